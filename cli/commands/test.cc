@@ -4,6 +4,7 @@
 
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
+#include "cli/commands/server_option.h"
 #include "cli/interrupt.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
@@ -12,6 +13,7 @@
 #include "models/analysis/tool_test/scenario_export.h"
 #include "models/backend/serve/control_syntax.h"
 #include "models/scenario/load.h"
+#include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 
@@ -23,6 +25,8 @@ struct TestOptions {
   tool_test::ToolTestOptions campaign;
   std::vector<std::string> injected;  // --inject arguments
   std::optional<std::string> record, junit, sarif;
+  std::vector<std::string> servers;
+  std::string fail_on = "permanent";
   bool json = false;
 };
 
@@ -50,7 +54,9 @@ ExitStatus test(const TestOptions& options) {
   if (options.junit) require_writable("--junit", *options.junit);
   if (options.sarif) require_writable("--sarif", *options.sarif);
   tool_test::ToolTestOptions campaign = options.campaign;
-  campaign.scenario = scenario::load_file(options.file);
+  campaign.scenario = scenario::load_for_serving(scenario::read_file(options.file), options.file);
+  campaign.binaries = load_servers(options.servers);
+  campaign.fail_on = *sim::parse_severity(options.fail_on);
   for (const std::string& arg : options.injected)
     campaign.requested.push_back(parse_injected_fault(arg, campaign.scenario));
   const tool_test::CampaignResult result = run_with_progress(campaign);
@@ -59,53 +65,99 @@ ExitStatus test(const TestOptions& options) {
   if (options.sarif) write_file("--sarif", *options.sarif, format_json(make_sarif_report(cases)));
   write_out(options.json ? format_json(campaign_to_json(campaign, result))
                          : format_campaign(campaign, result));
-  if (options.record && result.runs.front().commands.empty()) {
+  const bool has_requested_run = !campaign.requested.empty() && !result.runs.empty();
+  const tool_test::TestRun& recorded = (has_requested_run ? result.runs : result.baselines).front();
+  if (options.record && recorded.commands.empty()) {
     write_err("slotlab: --record: no commands were logged, so no scenario was written\n");
   } else if (options.record) {
-    write_file("--record", *options.record,
-               tool_test::export_scenario(campaign, result.runs.front()));
+    write_file("--record", *options.record, tool_test::export_scenario(campaign, recorded));
   }
   return to_exit_status(result.status);
 }
 
-void declare(CLI::App& command, TestOptions& options) {
-  command.add_option("FILE", options.file, "Scenario file that defines the nodes and keys")
-      ->required();
+void declare_requirements(CLI::App& command, TestOptions& options) {
+  tool_test::ToolTestOptions& campaign = options.campaign;
+  CLI::Option* const goal =
+      command
+          .add_option("--goal", campaign.goal,
+                      "State that the program must reach, such as 'owner(0-99) = B', 'slots(D) >= "
+                      "4096', 'joined(D)', 'left(A1)' or 'unchanged' (default: any change)")
+          ->type_name("GOAL");
+  CLI::Option* const rerun = command.add_flag(
+      "--rerun", campaign.rerun,
+      "Start the program a second time in each run, and require it to finish its task");
   command
-      .add_option("PROGRAM", options.campaign.program,
-                  "Program and arguments, after '--'. Placeholders: {A} (address of node A), "
-                  "{A.id} (its id), {seeds} (master addresses), {directory} (a temporary "
-                  "directory, emptied before each run)")
-      ->required();
+      .add_flag("--controller", campaign.controller,
+                "The program does not exit: run it until the goal is reached and stable, and "
+                "require that after every fault")
+      ->needs(goal)
+      ->excludes(rerun);
+  command.add_flag("--traffic", campaign.traffic,
+                   "Add a client that reads and writes the scenario's keys during each run");
   command
-      .add_option("--faults", options.campaign.max_faults,
+      .add_option("--fail-on", options.fail_on,
+                  "Mildest violation that fails: transient, documented or permanent (default)")
+      ->type_name("SEVERITY")
+      ->check(CLI::IsMember(
+          std::vector<std::string>(sim::kSeverityNames.begin(), sim::kSeverityNames.end())));
+}
+
+void declare_faults(CLI::App& command, TestOptions& options) {
+  tool_test::ToolTestOptions& campaign = options.campaign;
+  command
+      .add_option("--faults", campaign.max_faults,
                   "Maximum number of faults per run, 0 to 2 (default: 1)")
       ->type_name("N")
       ->transform(count_validator(0, 2));
-  command
-      .add_option("--goal", options.campaign.goal,
-                  "Required state after the fault-free run, such as 'B.owner(0) = B'")
-      ->type_name("GOAL");
-  command
-      .add_option("--max-states", options.campaign.max_states,
-                  "State limit for each search of gossip interleavings (default: 50000)")
-      ->type_name("N")
-      ->transform(count_validator(1));
-  command.add_flag("--rerun", options.campaign.rerun,
-                   "Restart the program after each run and require it to close all open slots");
   command
       .add_option("--inject", options.injected,
                   "Inject only this fault: '5 crash B' crashes B at command 5 (repeatable)")
       ->type_name("FAULT")
       ->allow_extra_args(false);
-  command
-      .add_option("--timeout", options.campaign.timeout_seconds,
-                  "Wall-clock limit for each invocation of the program (default: 10s)")
-      ->type_name("TIME")
-      ->transform(duration_validator());
-  command.add_flag("--inject-hangs", options.campaign.inject_hangs,
+  command.add_flag("--inject-hangs", campaign.inject_hangs,
                    "Also inject hangs: a node executes a command but never replies. Each such run "
                    "lasts until the program times out");
+  command
+      .add_option("--seed", campaign.seed,
+                  "First seed, which sets latencies and the order of CLUSTER NODES (default: 1)")
+      ->type_name("N")
+      ->transform(count_validator(0));
+  command.add_option("--seeds", campaign.seed_count, "Maximum number of seeds (default: 8)")
+      ->type_name("N")
+      ->transform(count_validator(1, 10'000));
+}
+
+void declare_test_limits(CLI::App& command, tool_test::ToolTestOptions& campaign) {
+  command
+      .add_option("--budget", campaign.budget,
+                  "Sample the faults so that their runs have about N commands (default: 500K)")
+      ->type_name("N")
+      ->transform(count_validator(1));
+  command
+      .add_option("--timeout", campaign.timeout_seconds,
+                  "Stop the program after this wall-clock time without progress (default: 10s)")
+      ->type_name("TIME")
+      ->transform(duration_validator());
+  command
+      .add_option("--max-states", campaign.max_states,
+                  "State limit for each search of gossip interleavings (default: 50000)")
+      ->type_name("N")
+      ->transform(count_validator(1));
+}
+
+void declare(CLI::App& command, TestOptions& options) {
+  command
+      .add_option("FILE", options.file, "Scenario file that defines the nodes, keys and clients")
+      ->required();
+  command
+      .add_option("PROGRAM", options.campaign.program,
+                  "Program and arguments, after '--'. Placeholders: {A} (address of node A), "
+                  "{A.id}, {A.host}, {A.port}, {seeds} (master addresses), {directory} (a "
+                  "temporary directory, emptied before each run); {{x}} is a literal {x}")
+      ->required();
+  declare_requirements(command, options);
+  declare_faults(command, options);
+  declare_test_limits(command, options.campaign);
   command
       .add_option("--record", options.record,
                   "Write the program's commands to FILE as a scenario for 'slotlab check'")
@@ -116,6 +168,8 @@ void declare(CLI::App& command, TestOptions& options) {
   command.add_option("--sarif", options.sarif, "Write the violations to FILE as SARIF")
       ->type_name("FILE");
   add_dialect(command, options.campaign.dialect);
+  add_server(command, options.servers, "Run this server binary instead of model nodes")
+      ->excludes("--dialect");
   add_json(command, options.json);
 }
 
@@ -126,10 +180,12 @@ void add_test(Program& program) {
       {.name = "test",
        .group = kToolTestingGroup,
        .description = "Test a resharding tool against a simulated cluster with injected faults",
-       .examples = "  slotlab test scenarios/serve/three-nodes.yaml --goal 'B.owner(0) = B' -- \\\n"
+       .examples = "  slotlab test scenarios/serve/three-nodes.yaml --goal 'owner(0) = B' -- \\\n"
                    "    redis-cli --cluster reshard {A} \\\n"
                    "    --cluster-from {A.id} --cluster-to {B.id} --cluster-slots 1 "
-                   "--cluster-yes"},
+                   "--cluster-yes\n"
+                   "  slotlab test scenarios/serve/six-nodes.yaml --server redis-server \\\n"
+                   "    --controller --goal 'left(A1)' -- ./my-operator {seeds}"},
       declare, test);
 }
 

@@ -19,97 +19,126 @@
 namespace slotlab::cli {
 namespace {
 
+using tool_test::CampaignResult;
+using tool_test::TestOutcome;
 using tool_test::TestRun;
+using tool_test::ToolTestOptions;
+using RunGroup = std::vector<const TestRun*>;
 
-// The key by which runs are grouped. Sorts the most severe outcome first.
-struct OutcomeKey {
-  std::vector<std::string> failed, lost, open, inconclusive;
-  bool exited = true;
-  bool operator<(const OutcomeKey& other) const {
-    const auto rank = [](const OutcomeKey& key) {
-      return std::tuple(key.lost.empty(), key.open.empty(), key.exited);
-    };
-    return std::tuple(rank(*this), lost, open, inconclusive) <
-           std::tuple(rank(other), other.lost, other.open, other.inconclusive);
-  }
-};
+constexpr std::size_t kMaxCausesShown = 3;
+constexpr std::size_t kMaxRowsShown = 12;      // per group of runs
+constexpr std::size_t kMaxFaultsShown = 16;    // per row
+constexpr std::size_t kMaxCommandsShown = 60;  // of a single run
 
-std::vector<std::string> collect_descriptions(const std::vector<tool_test::Violation>& violations) {
-  std::vector<std::string> out;
-  for (const tool_test::Violation& each : violations) out.push_back(each.text);
-  return out;
+bool is_incomplete(const TestOutcome& outcome) {
+  return outcome.timed_out || !outcome.inconclusive.empty();
 }
 
-// Returns the names of the violated properties.
-std::set<std::string> list_violated_properties(const tool_test::TestOutcome& outcome) {
+bool is_clean(const TestOutcome& outcome) {
+  return outcome.violations.empty() && !is_incomplete(outcome);
+}
+
+// Returns the names of the properties that are violated with at least this severity.
+std::set<std::string> list_violated_properties(const TestOutcome& outcome,
+                                               std::optional<sim::Severity> severity) {
   std::set<std::string> out;
-  for (const auto* violations : {&outcome.lost, &outcome.open}) {
-    for (const tool_test::Violation& each : *violations) out.insert(each.property);
+  for (const tool_test::Violation& each : outcome.violations) {
+    if (each.severity >= severity) out.insert(each.property);
   }
   return out;
 }
 
-OutcomeKey make_outcome_key(const tool_test::TestOutcome& outcome) {
-  return {outcome.failed, collect_descriptions(outcome.lost), collect_descriptions(outcome.open),
-          outcome.inconclusive, outcome.exited};
+// Groups the runs that are not clean by their worst violations, the most severe group first.
+std::vector<RunGroup> group_runs(const std::vector<TestRun>& runs) {
+  using Key = std::tuple<std::optional<sim::Severity>, bool, bool, std::set<std::string>>;
+  std::map<Key, RunGroup, std::greater<>> groups;
+  for (const TestRun& run : runs) {
+    const TestOutcome& outcome = run.outcome;
+    if (is_clean(outcome)) continue;
+    groups[{outcome.severity(), outcome.timed_out, !outcome.inconclusive.empty(),
+            list_violated_properties(outcome, outcome.severity())}]
+        .push_back(&run);
+  }
+  std::vector<RunGroup> out;
+  for (auto& [key, group] : groups) out.push_back(std::move(group));
+  return out;
 }
 
-bool is_clean(const OutcomeKey& key) {
-  return key.lost.empty() && key.open.empty() && key.exited && key.failed.empty() &&
-         key.inconclusive.empty();
+std::size_t count_runs(const CampaignResult& result, bool (*test)(const TestOutcome&)) {
+  return static_cast<std::size_t>(std::ranges::count_if(result.baselines, test, &TestRun::outcome) +
+                                  std::ranges::count_if(result.runs, test, &TestRun::outcome));
 }
 
-std::string format_outcome(const OutcomeKey& key) {
-  // Apply the colour after wrapping, so that escape sequences do not count as columns.
-  const auto format_line = [](std::string_view label, auto colour,
-                              const std::vector<std::string>& details) {
-    const std::string text =
-        wrap_text(fmt::format("{}  ", label), fmt::format("{}", fmt::join(details, "; ")));
-    return colour(label) + text.substr(label.size());
-  };
+std::string format_outcome(const ToolTestOptions& options, const TestOutcome& outcome) {
   std::string text;
-  if (!key.failed.empty()) text += format_line("FAILED", red, key.failed);
-  if (!key.lost.empty()) text += format_line("LOST", red, key.lost);
-  if (!key.open.empty()) text += format_line("LEFT OPEN", yellow, key.open);
-  if (!key.inconclusive.empty()) text += format_line("INCONCLUSIVE", yellow, key.inconclusive);
-  if (!key.exited)
-    text += format_line("TIMEOUT", yellow, {"the program did not exit in time (--timeout)"});
+  // Apply the colour after wrapping, so that escape sequences do not count as columns.
+  const auto add = [&](const std::string& label, bool fails, const std::string& detail) {
+    text +=
+        (fails ? red(label) : yellow(label)) + wrap_text(label + "  ", detail).substr(label.size());
+  };
+  for (const tool_test::Violation& each : outcome.violations) {
+    add(to_upper(sim::severity_name(each.severity)), each.severity >= options.fail_on, each.text);
+  }
+  for (const std::string& reason : outcome.inconclusive) add("INCONCLUSIVE", false, reason);
+  if (outcome.timed_out) {
+    add("TIMEOUT", false,
+        fmt::format("the program made no progress for {} s; raise --timeout{}",
+                    options.timeout_seconds,
+                    options.controller ? "" : ", or use --controller if it never exits"));
+  }
+  return text;
+}
+
+std::string format_test_options(const ToolTestOptions& options) {
+  const ToolTestOptions defaults;
+  std::string text;
+  if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
+  for (const auto& [name, binary] : options.binaries) {
+    text += " --server " + shell_quote(name.empty() ? binary.path : name + "=" + binary.path);
+  }
+  if (options.timeout_seconds != defaults.timeout_seconds) {
+    text += fmt::format(" --timeout {}s", options.timeout_seconds);
+  }
+  if (options.rerun) text += " --rerun";
+  if (options.controller) text += " --controller";
+  if (options.traffic) text += " --traffic";
+  if (options.goal) text += " --goal " + shell_quote(*options.goal);
+  if (options.max_states != defaults.max_states)
+    text += fmt::format(" --max-states {}", options.max_states);
+  if (options.fail_on != defaults.fail_on)
+    text += fmt::format(" --fail-on {}", sim::severity_name(options.fail_on));
   return text;
 }
 
 // Returns the command line that reproduces this run.
-std::string format_replay_command(const tool_test::ToolTestOptions& options, const TestRun& run) {
+std::string format_replay_command(const ToolTestOptions& options, const TestRun& run) {
   std::string text = "slotlab test " + shell_quote(options.scenario.file);
-  if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
-  if (run.faults.empty()) text += " --faults 0";
-  if (options.timeout_seconds != tool_test::ToolTestOptions().timeout_seconds) {
-    text += fmt::format(" --timeout {}s", options.timeout_seconds);
-  }
-  if (options.rerun) text += " --rerun";
-  if (options.goal) text += " --goal " + shell_quote(*options.goal);
-  if (options.max_states != tool_test::ToolTestOptions().max_states)
-    text += fmt::format(" --max-states {}", options.max_states);
-  for (const tool_test::TestFault& fault : run.faults) {
+  if (run.request.seed != 1) text += fmt::format(" --seed {}", run.request.seed);
+  if (run.request.faults.empty()) text += " --seeds 1 --faults 0";
+  text += format_test_options(options);
+  for (const tool_test::TestFault& fault : run.request.faults) {
     for (const serve::FaultTrigger& trigger : fault.triggers)
       text += " --inject " + shell_quote(serve::format_trigger(trigger));
   }
+  if (run.outcome.stopped_at != 0)
+    text += fmt::format(" --inject '{} kill'", run.outcome.stopped_at);
   text += " --";
   for (const std::string& arg : options.program) text += " " + shell_quote(arg);
   return text;
 }
 
-// Formats all faults but the last, under whose command the run is listed.
-std::string format_earlier_faults(const TestRun& run) {
+// Formats the faults of a run, which is listed under the command of the last one.
+std::string format_run_faults(const TestRun& run) {
+  const std::vector<tool_test::TestFault>& faults = run.request.faults;
   std::string text;
-  for (std::size_t i = 0; i + 1 < run.faults.size(); ++i) {
-    text += fmt::format("{} (command {}), then ", run.faults[i].text, run.faults[i].command());
+  for (std::size_t i = 0; i + 1 < faults.size(); ++i) {
+    text += fmt::format("{} (command {}), then ", faults[i].text, faults[i].command());
   }
-  return text;
+  return text + faults.back().text;
 }
 
 // Formats the most frequent causes in a group of runs.
-std::string format_causes(const std::vector<const TestRun*>& group) {
-  constexpr std::size_t kMaxCausesShown = 3;
+std::string format_causes(const RunGroup& group) {
   std::vector<std::pair<std::string, std::size_t>> counts;
   for (const TestRun* run : group) {
     for (const std::string& cause : run->outcome.causes) {
@@ -118,41 +147,69 @@ std::string format_causes(const std::vector<const TestRun*>& group) {
     }
   }
   std::ranges::stable_sort(counts, std::greater(), &std::pair<std::string, std::size_t>::second);
+  if (group.size() > 1 && counts.size() > kMaxCausesShown) counts.resize(kMaxCausesShown);
   std::string text;
-  for (std::size_t i = 0; i < std::min(counts.size(), kMaxCausesShown); ++i) {
-    text += wrap_text(i == 0 ? "Cause:  " : "        ", counts[i].first);
-  }
+  for (const auto& [cause, count] : counts)
+    text += wrap_text(text.empty() ? "Cause:  " : "        ", cause);
   return text;
 }
 
-std::string format_logged_command(const TestRun& run, std::uint64_t number) {
-  if (number > run.commands.size()) return fmt::format("{:>4}  (not logged)", number);
-  const tool_test::ToolCommand& command = run.commands[number - 1];
-  return fmt::format("{:>4}  {}: {}", number, command.node, command.text());
+// Formats the faults at commands that differ only in slots and keys.
+std::string format_fault_row(const RunGroup& row) {
+  std::vector<std::string> faults;
+  std::set<std::uint64_t> commands;
+  for (const TestRun* run : row) {
+    commands.insert(run->request.faults.back().command());
+    const std::string fault = format_run_faults(*run);
+    if (std::ranges::count(faults, fault) == 0) faults.push_back(fault);
+  }
+  if (const std::size_t count = faults.size(); count > kMaxFaultsShown) {
+    faults.resize(kMaxFaultsShown);
+    faults.push_back(fmt::format("and {} more", count - kMaxFaultsShown));
+  }
+  const tool_test::RunRequest& first = row.front()->request;
+  return fmt::format(
+      "{:>4}  {}{}{}\n{}", first.faults.back().command(), first.faults.back().command_text,
+      first.seed == 1 ? "" : fmt::format(" (seed {})", first.seed),
+      commands.size() == 1 ? "" : fmt::format(" (and {} similar)", commands.size() - 1),
+      wrap_list("        ", faults));
 }
 
-std::string format_run_group(const tool_test::ToolTestOptions& options,
-                             const std::vector<const TestRun*>& group) {
-  std::string text;
-  // One row per command, with the faults injected at it.
-  std::vector<std::pair<std::string, std::vector<std::string>>> rows;
+std::string format_run_group(const ToolTestOptions& options, const RunGroup& group) {
+  std::vector<RunGroup> rows;
+  std::map<std::string, std::size_t> row_by_shape;
   for (const TestRun* run : group) {
-    const std::uint64_t number = run->faults.back().command();
-    const std::string row = format_logged_command(*run, number);
-    const auto it = std::ranges::find(rows, row, [](const auto& each) { return each.first; });
-    auto& faults = it == rows.end() ? rows.emplace_back(row, std::vector<std::string>{}) : *it;
-    faults.second.push_back(format_earlier_faults(*run) + run->faults.back().text);
+    const auto [entry, is_new] =
+        row_by_shape.emplace(run->request.faults.back().command_shape, rows.size());
+    if (is_new) rows.emplace_back();
+    rows[entry->second].push_back(run);
   }
-  for (const auto& [row, faults] : rows) text += row + "\n" + wrap_list("        ", faults);
-  return text + format_causes(group) +
-         wrap_text("Replay: ", format_replay_command(options, *group.front()), 4096);
+  std::string text = format_outcome(options, group.front()->outcome);
+  text +=
+      fmt::format("{} of this kind, by command and fault:\n", format_count(group.size(), "run"));
+  for (std::size_t i = 0; i < std::min(rows.size(), kMaxRowsShown); ++i)
+    text += format_fault_row(rows[i]);
+  if (rows.size() > kMaxRowsShown) {
+    text += fmt::format("      ({}; see --json)\n",
+                        format_count(rows.size() - kMaxRowsShown, "other command"));
+  }
+  return text + format_causes(group) + "Replay: " + format_replay_command(options, *group.front()) +
+         "\n";
 }
 
+// Lists the first and the last commands of a run.
 std::string format_command_log(const TestRun& run) {
+  const std::size_t count = run.first_commands().size();
   std::string text;
-  for (std::size_t n = 1; n <= run.first_commands().size(); ++n)
-    text += format_logged_command(run, n) + "\n";
-  return text;
+  for (std::size_t i = 0; i < count; ++i) {
+    if (count > kMaxCommandsShown && i == kMaxCommandsShown / 2) {
+      text += fmt::format("      ({}; see --json)\n",
+                          format_count(count - kMaxCommandsShown, "other command"));
+      i += count - kMaxCommandsShown;
+    }
+    text += fmt::format("{:>4}  {}\n", i + 1, run.commands[i].describe());
+  }
+  return text.empty() ? text : "Commands:\n" + text;
 }
 
 const char* format_test_status(Status status) {
@@ -160,157 +217,237 @@ const char* format_test_status(Status status) {
   return status == Status::failed ? "failed" : "inconclusive";
 }
 
-std::string format_program_output(const TestRun& run) {
-  if (!run.faults.empty() || is_clean(make_outcome_key(run.outcome))) return "";
+std::string format_program_output(const ToolTestOptions& options, const TestRun& run) {
+  if (run.outcome.compute_status(options.fail_on) == Status::passed) return "";
   std::string_view output = run.outcome.output;
   if (output.ends_with('\n')) output.remove_suffix(1);
   if (output.empty()) return "Program output: none\n";
   return fmt::format("Program output:\n  | {}\n", fmt::join(split(output, '\n'), "\n  | "));
 }
 
-std::string format_test_run(const TestRun& run) {
-  const OutcomeKey key = make_outcome_key(run.outcome);
-  return fmt::format("{}: {}, {}\n{}{}",
-                     run.faults.empty() ? "Without faults" : "With injected faults",
-                     format_count(run.first_command_count, "command"), run.outcome.termination,
-                     is_clean(key) ? "no slot or key is lost, no slot is left open\n"
-                                   : format_outcome(key) + format_causes({&run}),
-                     format_program_output(run));
+std::string format_test_run(const ToolTestOptions& options, const TestRun& run) {
+  std::string text = fmt::format(
+      "{} (seed {}): {}, {}\n",
+      run.request.faults.empty() ? "Without faults" : "With injected faults", run.request.seed,
+      format_count(run.first_command_count, "command"), run.outcome.termination);
+  if (is_clean(run.outcome)) return text + "no slot, key or write is lost, no slot is left open\n";
+  return text + format_outcome(options, run.outcome) + format_causes({&run}) +
+         format_program_output(options, run);
 }
 
-std::string format_interrupt(const tool_test::CampaignResult& result) {
-  return fmt::format("interrupted after {} of {}", format_number(result.runs.size()),
-                     format_count(result.runs.size() + result.missing, "run"));
+// Returns the first of the worst fault-free runs.
+const TestRun& select_baseline(const ToolTestOptions& options, const CampaignResult& result) {
+  return *std::ranges::max_element(result.baselines, {}, [&](const TestRun& run) {
+    return std::tuple(run.outcome.severity() >= options.fail_on, is_incomplete(run.outcome),
+                      run.outcome.severity());
+  });
 }
 
-std::string format_run_totals(std::span<const TestRun> runs) {
-  const auto [lost, inconclusive, open, inapplicable, clean] = tool_test::count_outcomes(runs);
-  std::string text =
-      fmt::format("\n{} with faults: {} with slot or key loss, {} left open, {} clean",
-                  format_count(runs.size(), "run"), lost, open, clean);
-  if (inconclusive > 0) text += fmt::format(", {} inconclusive", inconclusive);
-  if (inapplicable > 0) text += fmt::format(", {} with an inapplicable fault", inapplicable);
-  return text + "\n";
+// Returns the run whose commands are reported.
+const TestRun& select_listed_run(const ToolTestOptions& options, const CampaignResult& result) {
+  const bool is_requested = !options.requested.empty() && !result.runs.empty();
+  return is_requested ? result.runs.front() : select_baseline(options, result);
 }
 
-std::vector<std::string> list_unchecked(const tool_test::ToolTestOptions& options,
-                                        const tool_test::CampaignResult& result) {
-  std::vector<std::string> out = {"values of keys", "concurrent client writes"};
-  if (!result.has_key_transfer()) {
+// Returns the reason why planned runs are missing, or "".
+std::string describe_missing_runs(const CampaignResult& result) {
+  if (result.missing > 0) {
+    return fmt::format("interrupted after {} of {} with faults", format_number(result.runs.size()),
+                       format_count(result.runs.size() + result.missing, "run"));
+  }
+  if (!result.exceeds_budget) return "";
+  return "the default budget does not cover every group of fault points; choose one with --budget";
+}
+
+std::string format_run_totals(const std::vector<TestRun>& runs) {
+  std::map<std::string, std::size_t> counts = {{"permanent", 0}, {"clean", 0}};
+  for (const TestRun& run : runs) {
+    const auto severity = run.outcome.severity();
+    if (is_incomplete(run.outcome) && severity != sim::Severity::permanent) {
+      ++counts["inconclusive"];
+    } else if (severity) {
+      ++counts[sim::severity_name(*severity)];
+    } else {
+      ++counts[run.outcome.inapplicable.empty() ? "clean" : "inapplicable"];
+    }
+  }
+  std::vector<std::string> parts;
+  for (const char* name :
+       {"permanent", "documented", "transient", "clean", "inconclusive", "inapplicable"}) {
+    if (counts.contains(name)) parts.push_back(format_number(counts[name]) + " " + name);
+  }
+  return wrap_list(format_count(runs.size(), "run") + " with faults: ", parts);
+}
+
+std::size_t count_shortened_runs(const CampaignResult& result) {
+  return count_runs(result, [](const TestOutcome& each) { return each.stopped_at != 0; });
+}
+
+std::size_t count_real_time_runs(const CampaignResult& result) {
+  return count_runs(result, [](const TestOutcome& each) { return each.used_real_time; });
+}
+
+std::string format_test_coverage(const ToolTestOptions& options, const CampaignResult& result) {
+  const tool_test::Coverage& coverage = result.coverage;
+  std::vector<std::string> parts = {format_count(result.baselines.size(), "seed")};
+  if (options.requested.empty() && coverage.points > 0) {
+    parts.push_back(fmt::format("{} of {}", format_number(coverage.points_run),
+                                format_count(coverage.points, "fault point")));
+    parts.push_back(fmt::format("{} of {} of equivalent points", format_number(coverage.groups_run),
+                                format_count(coverage.groups, "group")));
+  }
+  if (const std::uint64_t writes = result.baselines.front().outcome.client_writes) {
+    parts.push_back(format_count(writes, "client write") + " in the first run");
+  }
+  std::string text = wrap_list("Coverage:   ", parts);
+  if (const std::size_t count = count_real_time_runs(result)) {
+    text +=
+        wrap_text("Timing:     ",
+                  fmt::format("not deterministic: in {}, the program waited on a real timer and "
+                              "the cluster followed the real clock, so a replay may differ",
+                              format_count(count, "run")));
+  }
+  return text;
+}
+
+std::vector<std::string> list_unchecked(const ToolTestOptions& options,
+                                        const CampaignResult& result) {
+  std::vector<std::string> out;
+  const TestRun& baseline = result.baselines.front();
+  if (baseline.outcome.client_writes == 0) {
+    out.emplace_back(options.traffic ? "concurrent client writes (none succeeded)"
+                                     : "concurrent client writes (--traffic)");
+  }
+  if (std::ranges::none_of(baseline.commands, &tool_test::ToolCommand::is_migrate)) {
     out.emplace_back("key transfer by MIGRATE (none was sent)");
   }
   if (!options.goal) out.emplace_back("the intended result (--goal)");
-  if (result.runs.back().faults.empty()) {
+  if (result.runs.empty()) {
     out.emplace_back("any fault");
-  } else if (!options.rerun) {
-    out.emplace_back("recovery of open slots and crashed nodes (--rerun)");
+  } else if (!options.requires_recovery()) {
+    out.emplace_back("completion after a fault (--rerun)");
   }
-  const std::size_t skipped = result.count_skipped_searches();
-  if (skipped > 0)
-    out.push_back(fmt::format("other gossip interleavings in {} with a node down",
-                              format_count(skipped, "run")));
+  if (const std::size_t count = count_shortened_runs(result)) {
+    out.push_back(fmt::format("the end of {} stopped at least {} commands after the fault",
+                              format_count(count, "run"), tool_test::kShortenedTail));
+  }
+  if (const std::size_t count =
+          count_runs(result, [](const TestOutcome& each) { return each.search_skipped; })) {
+    out.push_back("other gossip interleavings after " + format_count(count, "run"));
+  }
   return out;
 }
 
-Json test_run_to_json(const tool_test::ToolTestOptions& options, const TestRun& run) {
-  const tool_test::TestOutcome& outcome = run.outcome;
-  Json faults = Json::array();
-  for (const tool_test::TestFault& fault : run.faults) {
+Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
+  const TestOutcome& outcome = run.outcome;
+  const Status status = outcome.compute_status(options.fail_on);
+  Json faults = Json::array(), violations = Json::array();
+  for (const tool_test::TestFault& fault : run.request.faults) {
     faults.push_back({{"command", fault.command()}, {"fault", fault.text}});
   }
-  return {{"faults", std::move(faults)},
-          {"verdict", format_test_status(outcome.compute_status(options.rerun))},
+  for (const tool_test::Violation& each : outcome.violations) {
+    violations.push_back({{"property", each.property},
+                          {"severity", sim::severity_name(each.severity)},
+                          {"text", each.text}});
+  }
+  return {{"seed", run.request.seed},
+          {"faults", std::move(faults)},
+          {"verdict", format_test_status(status)},
+          {"severity", outcome.severity() ? Json(sim::severity_name(*outcome.severity())) : Json()},
           {"commands", run.first_command_count},
           {"termination", outcome.termination},
-          {"failed", outcome.failed},
-          {"lost", collect_descriptions(outcome.lost)},
-          {"open", collect_descriptions(outcome.open)},
+          {"client_writes", outcome.client_writes},
+          {"violations", std::move(violations)},
+          {"violated", list_violated_properties(outcome, sim::Severity::documented)},
           {"inconclusive", outcome.inconclusive},
           {"inapplicable", outcome.inapplicable},
-          {"violated", list_violated_properties(outcome)},
           {"causes", outcome.causes},
-          {"output", format_program_output(run).empty() ? Json() : Json(outcome.output)},
+          {"output", status == Status::passed ? Json() : Json(outcome.output)},
           {"replay", format_replay_command(options, run)}};
 }
 
 }  // namespace
 
-std::string format_campaign(const tool_test::ToolTestOptions& options,
-                            const tool_test::CampaignResult& result) {
-  const std::vector<TestRun>& runs = result.runs;
+std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {
   std::string text = fmt::format("{}: {}\n", to_upper(format_test_status(result.status)),
                                  fmt::join(options.program, " "));
-  if (result.missing > 0) text += format_interrupt(result) + "\n";
-  if (!result.unexpanded.empty()) {
-    text += wrap_list("Not placeholders, passed unchanged: ",
-                      {result.unexpanded.begin(), result.unexpanded.end()});
+  if (const std::string reason = describe_missing_runs(result); !reason.empty())
+    text += reason + "\n";
+  const TestRun& baseline = select_baseline(options, result);
+  text += "\n" + format_test_run(options, baseline);
+  if (baseline.request.seed != options.seed)
+    text += "Replay: " + format_replay_command(options, baseline) + "\n";
+  if (result.runs.empty()) {
+    text += format_command_log(baseline);
+  } else if (!options.requested.empty()) {
+    text += "\n" + format_test_run(options, result.runs.front()) +
+            format_command_log(result.runs.front());
+  } else {
+    text += "\n" + format_run_totals(result.runs);
+    for (const RunGroup& group : group_runs(result.runs))
+      text += "\n" + format_run_group(options, group);
   }
-  text += "\n";
-  if (result.baseline) text += format_test_run(*result.baseline) + "\n";
-  if (runs.size() == 1 && !runs.front().commands.empty())
-    text += format_command_log(runs.front()) + "\n";
-  text += format_test_run(runs.front());
-  std::map<OutcomeKey, std::vector<const TestRun*>> groups;
-  for (std::size_t i = 1; i < runs.size(); ++i) {
-    groups[make_outcome_key(runs[i].outcome)].push_back(&runs[i]);
-  }
-  if (runs.size() > 1) text += format_run_totals(std::span(runs).subspan(1));
-  for (const auto& [key, group] : groups) {
-    if (is_clean(key)) continue;
-    text += "\n" + format_outcome(key) + format_run_group(options, group);
-  }
-  return text + "\n" + wrap_list("Not checked: ", list_unchecked(options, result)) +
-         format_assumptions(result.assumptions);
+  text += "\n" + format_test_coverage(options, result);
+  const std::vector<std::string> unchecked = list_unchecked(options, result);
+  if (!unchecked.empty()) text += wrap_list("Not checked: ", unchecked);
+  return text + format_assumptions(result.assumptions);
 }
 
-Json campaign_to_json(const tool_test::ToolTestOptions& options,
-                      const tool_test::CampaignResult& result) {
-  Json runs = Json::array();
+Json campaign_to_json(const ToolTestOptions& options, const CampaignResult& result) {
+  Json baselines = Json::array(), runs = Json::array(), commands = Json::array();
+  for (const TestRun& run : result.baselines) baselines.push_back(test_run_to_json(options, run));
   for (const TestRun& run : result.runs) runs.push_back(test_run_to_json(options, run));
-  Json commands = Json::array();
-  for (const tool_test::ToolCommand& command : result.runs.front().first_commands()) {
+  for (const tool_test::ToolCommand& command :
+       select_listed_run(options, result).first_commands()) {
     commands.push_back({{"node", command.node}, {"command", command.text()}});
   }
-  return {{"format", "slotlab-test/2"},
+  return {{"format", "slotlab-test/3"},
           {"target", options.scenario.file},
           {"program", options.program},
           {"verdict", format_test_status(result.status)},
           {"interrupted", result.missing > 0},
           {"runs_planned", result.runs.size() + result.missing},
+          {"coverage",
+           {{"points", result.coverage.points},
+            {"points_run", result.coverage.points_run},
+            {"groups", result.coverage.groups},
+            {"groups_run", result.coverage.groups_run},
+            {"shortened_runs", count_shortened_runs(result)}}},
+          {"real_time_runs", count_real_time_runs(result)},
           {"not_checked", list_unchecked(options, result)},
           {"assumptions", assumptions_to_json(result.assumptions)},
-          {"unexpanded", result.unexpanded},
           {"commands", std::move(commands)},
-          {"baseline", result.baseline ? test_run_to_json(options, *result.baseline) : Json()},
+          {"baselines", std::move(baselines)},
           {"runs", std::move(runs)}};
 }
 
-std::vector<TestReportCase> make_test_cases(const tool_test::ToolTestOptions& options,
-                                            const tool_test::CampaignResult& result) {
+std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
+                                            const CampaignResult& result) {
   std::vector<TestReportCase> cases;
-  const auto add = [&](std::string name, ExitStatus status, const std::string& text) {
-    cases.push_back({.file = std::move(name),
+  const auto add = [&](const std::string& name, ExitStatus status, const std::string& text) {
+    cases.push_back({.file = options.scenario.file + ", " + name,
                      .dialect = options.dialect.value_or(""),
                      .status = status,
                      .summary = text.substr(0, text.find('\n')),
                      .text = text});
   };
   const auto add_run = [&](const TestRun& run) {
-    const ExitStatus status = to_exit_status(run.outcome.compute_status(options.rerun));
+    const ExitStatus status = to_exit_status(run.outcome.compute_status(options.fail_on));
     if (status == ExitStatus::success && !run.outcome.inapplicable.empty()) return;
-    std::string name = options.scenario.file;
-    for (const tool_test::TestFault& fault : run.faults) {
+    std::string name = fmt::format("seed {}", run.request.seed);
+    for (const tool_test::TestFault& fault : run.request.faults) {
       name += fmt::format(", command {}: {}", fault.command(), fault.text);
     }
     add(name, status,
-        strip_colours(format_outcome(make_outcome_key(run.outcome))) + format_program_output(run) +
-            format_replay_command(options, run));
+        strip_colours(format_outcome(options, run.outcome)) + format_causes({&run}) +
+            format_program_output(options, run) + format_replay_command(options, run));
+    if (status == ExitStatus::failure) cases.back().severity = run.outcome.severity();
   };
-  if (result.baseline) add_run(*result.baseline);
+  std::ranges::for_each(result.baselines, add_run);
   std::ranges::for_each(result.runs, add_run);
-  if (result.missing > 0)
-    add(options.scenario.file + ", remaining runs", ExitStatus::inconclusive,
-        format_interrupt(result));
+  if (const std::string reason = describe_missing_runs(result); !reason.empty()) {
+    add("remaining runs", ExitStatus::inconclusive, reason);
+  }
   return cases;
 }
 

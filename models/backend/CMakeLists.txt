@@ -19,6 +19,7 @@ slotlab_library(slotlab_backend COLD
     serve/operator_group.cc
     serve/ports.cc
     serve/reply_splitter.cc
+    serve/program_runner.cc
     serve/session.cc
     serve/socket_frontend.cc
     simulated/node_snapshot.cc

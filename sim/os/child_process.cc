@@ -13,7 +13,6 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
@@ -35,6 +34,37 @@ namespace {
           0);  // the child must not inherit listening sockets
   execvp(args[0], args);
   _exit(ChildProcess::kExecFailed);
+}
+
+// Returns "" if the thread has ended in the meantime.
+std::string read_proc_line(const std::filesystem::path& path) {
+  std::ifstream file(path);
+  std::string line;
+  std::getline(file, line);
+  return line;
+}
+
+void add_thread_activity(const std::filesystem::path& thread, ChildProcess::Activity& activity) {
+  // The format is "17 (name) R 1 ...", with an arbitrary name. Fields 14 and 15 are utime and
+  // stime. SOURCE: proc(5).
+  const std::string text = read_proc_line(thread / "stat");
+  const auto fields = split_whitespace(std::string_view(text).substr(text.rfind(')') + 1));
+  if (fields.size() < 13) return;
+  if (fields[0] == "R" || fields[0] == "D") activity.is_runnable = true;
+  const std::uint64_t ticks = read_number<std::uint64_t>(fields[11]).value_or(0) +
+                              read_number<std::uint64_t>(fields[12]).value_or(0);
+  activity.cpu_time.us += ticks * 1'000'000 / static_cast<std::uint64_t>(sysconf(_SC_CLK_TCK));
+}
+
+void add_process_activity(std::string_view pid, ChildProcess::Activity& activity) {
+  std::error_code error;
+  std::filesystem::directory_iterator thread(fmt::format("/proc/{}/task", pid), error);
+  for (; !error && thread != std::filesystem::directory_iterator(); thread.increment(error)) {
+    // Children come first, so that a child that exits has woken its parent by the time it is read.
+    const std::string children = read_proc_line(thread->path() / "children");
+    for (const auto child : split_whitespace(children)) add_process_activity(child, activity);
+    add_thread_activity(thread->path(), activity);
+  }
 }
 
 }  // namespace
@@ -94,17 +124,10 @@ int ChildProcess::open_exit_descriptor() const {
   return descriptor;
 }
 
-std::optional<std::uint64_t> ChildProcess::read_runnable_cpu_ticks() const {
-  std::ifstream file(fmt::format("/proc/{}/stat", pid_));
-  const std::string text{std::istreambuf_iterator<char>(file), {}};
-  // The format is "17 (name) R 1 ...", with an arbitrary name. Fields 14 and 15 are utime and
-  // stime.
-  const std::size_t name = text.rfind(')');
-  if (name == std::string::npos) return std::nullopt;
-  const auto fields = split_whitespace(std::string_view(text).substr(name + 1));
-  if (fields.size() < 13 || fields[0] != "R") return std::nullopt;
-  return read_number<std::uint64_t>(fields[11]).value_or(0) +
-         read_number<std::uint64_t>(fields[12]).value_or(0);
+ChildProcess::Activity ChildProcess::read_activity() const {
+  Activity activity;
+  add_process_activity(std::to_string(pid_), activity);
+  return activity;
 }
 
 std::string find_executable(const std::string& program) {

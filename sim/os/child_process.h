@@ -38,8 +38,13 @@ class ChildProcess {
   // Returns a descriptor that becomes readable when the process exits. The caller closes it.
   // ERRORS: throws InputError if the kernel does not support this (before Linux 5.3).
   int open_exit_descriptor() const;
-  // Returns the CPU time in clock ticks, or nullopt if the process is not runnable.
-  std::optional<std::uint64_t> read_runnable_cpu_ticks() const;
+
+  struct Activity {
+    bool is_runnable = false;     // a thread computes, or waits for a CPU or a disk
+    sim::Duration cpu_time = {};  // of the threads that still exist, in steps of a clock tick
+  };
+  // Inspects all threads of the process and of its descendants. The result is not atomic.
+  Activity read_activity() const;
 
  private:
   void reap(int flags);

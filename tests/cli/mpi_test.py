@@ -42,6 +42,8 @@ def make_commands(path):
         yield [
             "test",
             "--json",
+            "--seeds=2",
+            "--budget=3000",
             str(path),
             "--",
             "redis-cli",

@@ -39,8 +39,8 @@ def run_controller(slotlab, *options, bug=()):
 def run_with_faults(slotlab, *faults, bug=()):
     """Returns the exit status and the single run with these faults."""
     options = [token for item in faults for token in ("--inject", item)] or ["--faults", 0]
-    status, report = run_controller(slotlab, "--rerun", *options, bug=bug)
-    (run,) = report["runs"]
+    status, report = run_controller(slotlab, "--rerun", "--seeds", 1, *options, bug=bug)
+    (run,) = report["runs"] if faults else report["baselines"]
     return status, run
 
 
@@ -48,7 +48,7 @@ def run_with_faults(slotlab, *faults, bug=()):
 def test_correct_controller_tolerates_faults(slotlab, pytestconfig):
     if pytestconfig.getoption("exhaustive"):
         status, report = run_controller(slotlab, "--rerun")
-        bad = [run for run in report["runs"] if run["lost"] or run["open"]]
+        bad = [run for run in report["runs"] if run["violations"]]
         assert (status, bad) == (0, [])
         assert len(report["runs"]) > 150
         return
@@ -62,14 +62,14 @@ def test_correct_controller_tolerates_faults(slotlab, pytestconfig):
         ["7 crash B", "7 restart B"],
     ):
         status, run = run_with_faults(slotlab, *faults)
-        assert (status, run["lost"], run["open"]) == (0, [], [])
+        assert (status, run["violations"]) == (0, [])
 
 
 @pytest.mark.no_sanitize
 def test_restarted_node_is_reachable(slotlab):
     status, report = run_controller(slotlab, "--inject", "10 crash B", "--inject", "10 restart B")
     (run,) = report["runs"]
-    assert (status, run["termination"], run["open"]) == (0, "status 0", [])
+    assert (status, run["termination"], run["violations"]) == (0, "status 0", [])
 
 
 @pytest.mark.no_sanitize
@@ -87,7 +87,7 @@ def assert_detected(slotlab, bug, *faults, violation, cause):
     """Asserts that the faults expose the bug and that the report gives its cause."""
     status, run = run_with_faults(slotlab, *faults, bug=bug)
     assert status == 1, run
-    assert violation in "; ".join(run["lost"] + run["open"])
+    assert violation in "; ".join(each["text"] for each in run["violations"])
     assert cause in "; ".join(run["causes"])
 
 
@@ -167,6 +167,7 @@ def test_output_is_independent_of_thread_count(slotlab):
         slotlab.run(
             "test",
             THREE_NODES,
+            "--goal=unchanged",
             "--threads",
             threads,
             "--",
@@ -214,7 +215,8 @@ def test_timeout_and_start_failure_are_reported(slotlab):
 def assert_verdict(slotlab, tmp_path, status, message, script, *options, scenario=THREE_NODES):
     """Tests a shell script. Text, JSON and JUnit must agree with the exit status."""
     junit = tmp_path / "junit.xml"
-    args = [scenario, "--timeout", "500s", *(options or ("--faults", 0)), "--", "sh", "-c", script]
+    options = ["--timeout", "500s", "--seeds", 1, *(options or ("--faults", 0))]
+    args = [scenario, *options, "--", "sh", "-c", script]
     text = slotlab.expect(status, message, "test", "--junit", junit, *args)
     name = {0: "passed", 1: "failed", 3: "inconclusive"}[status]
     assert text.startswith(name.upper()), text
@@ -222,6 +224,13 @@ def assert_verdict(slotlab, tmp_path, status, message, script, *options, scenari
     tags = {element.tag for element in xml.parse(junit).iter()}
     assert (1 if "failure" in tags else 3 if "error" in tags else 0) == status
     return text
+
+
+def expect_script(slotlab, status, message, script, *options, scenario=THREE_NODES):
+    """Tests a shell script with one seed, by default without faults."""
+    faults = [] if {"--inject", "--budget"} & set(options) else ["--faults", 0]
+    args = [scenario, "--seeds", 1, *faults, *options, "--", "sh", "-c", script]
+    return slotlab.expect(status, message, "test", *args)
 
 
 def test_run_without_key_transfer_is_flagged(slotlab, tmp_path):
@@ -239,14 +248,14 @@ def test_run_without_key_transfer_is_flagged(slotlab, tmp_path):
 
 
 def test_pass_states_its_scope(slotlab, tmp_path):
-    text = assert_verdict(slotlab, tmp_path, 0, "Not checked: values of keys", RESHARD)
+    text = assert_verdict(slotlab, tmp_path, 0, "Not checked: concurrent client writes", RESHARD)
     assert "one message schedule" in " ".join(text.split())
 
 
 def test_replay_command_repeats_the_options(slotlab):
     options = ["--faults", "0", "--timeout", "90s"]
     result = slotlab.run("test", THREE_NODES, "--json", *options, "--", "true")
-    assert " ".join(options) in json.loads(result.stdout)["runs"][0]["replay"]
+    assert " ".join(options) in json.loads(result.stdout)["baselines"][0]["replay"]
 
 
 def test_no_command(slotlab, tmp_path):
@@ -268,7 +277,7 @@ def test_output_is_bounded_and_escaped(slotlab, tmp_path):
 
 def test_open_slot(slotlab, tmp_path):
     assert_verdict(
-        slotlab, tmp_path, 1, "left a slot open", CLI + " cluster setslot 0 migrating {B.id}"
+        slotlab, tmp_path, 1, "0 is still open", CLI + " cluster setslot 0 migrating {B.id}"
     )
 
 
@@ -292,14 +301,15 @@ def test_removed_node_is_not_an_open_slot(slotlab):
         "{A}",
         "{A1.id}",
     )
-    assert json.loads(result.stdout)["runs"][0]["open"] == []
-    assert result.returncode != 1
+    assert json.loads(result.stdout)["baselines"][0]["violations"] == []
+    assert result.returncode == 0
 
 
 def test_no_change(slotlab, tmp_path):
-    assert_verdict(slotlab, tmp_path, 3, "changed no slot", CLI + " set {06S}1 garbage")
+    assert_verdict(slotlab, tmp_path, 1, "sent only read-only commands", CLI + " cluster nodes")
+    assert_verdict(slotlab, tmp_path, 1, "goal is not met", RESHARD, "--goal", "unchanged")
     script = CLI + " cluster setslot 0 bogus"
-    assert_verdict(slotlab, tmp_path, 3, "changed no slot", script, "--inject", "1 drop-reply")
+    assert_verdict(slotlab, tmp_path, 1, "changed no slot", script, "--inject", "1 drop-reply")
 
 
 def test_goal(slotlab, tmp_path):
@@ -324,16 +334,10 @@ def test_slot_stays_with_a_replaced_master(slotlab, tmp_path):
 
 
 def test_placeholders(slotlab, tmp_path):
-    slotlab.expect(
-        2, "unknown placeholder '{A.port}'", "test", THREE_NODES, "--", "echo", "{A.port}"
-    )
-    assert_verdict(
-        slotlab,
-        tmp_path,
-        0,
-        "unchanged: {b}, {user.id}",
-        f"{CLI} mget {{b}}1 {{user.id}}; {RESHARD}",
-    )
+    for name in ("{A.address}", "{D}", "{D.id}", "{seed}"):
+        slotlab.expect(2, f"unknown placeholder '{name}'", "test", THREE_NODES, "--", "echo", name)
+    script = "x=1; echo {b} {{user}} ${x} {} {A.host}:{A.port}"
+    assert_verdict(slotlab, tmp_path, 1, "| {b} {user} 1 {} A", script)
 
 
 @pytest.mark.parametrize(
@@ -367,10 +371,12 @@ def test_program_that_stops_sending_commands(slotlab, tmp_path):
         "command 1 was never sent",
         "test",
         THREE_NODES,
+        "--goal=unchanged",
+        "--seeds=1",
         "--",
         "sh",
         "-c",
-        f"echo >>{log}; [ $(wc -l <{log}) -gt 2 ] || {CLI} ping",
+        f"echo >>{log}; [ $(wc -l <{log}) -gt 1 ] || {CLI} ping",
     )
 
 
@@ -379,16 +385,110 @@ def test_truncated_search(slotlab, tmp_path):
     assert_verdict(slotlab, tmp_path, 3, "stopped at 1 state", RESHARD, *options)
 
 
-def test_command_log_overflow(slotlab, tmp_path):
-    assert_verdict(
-        slotlab, tmp_path, 3, "more than 10,000 commands", f"seq -f 'echo x%g' 10001 | {CLI}"
-    )
+@pytest.mark.no_sanitize
+def test_cause_precedes_the_last_10000_commands(slotlab):
+    script = f"{CLI} cluster setslot 0 bogus; seq -f 'echo x%g' 10001 | {CLI}"
+    text = expect_script(slotlab, 1, "setslot 0 bogus failed", script)
+    assert "10,00" in text and len(text) < 20_000
 
 
 def test_interrupt(slotlab, tmp_path):
     # The program signals Slotlab in the first run in which its command fails.
     for name in ("INT", "TERM"):
-        assert_verdict(
-            slotlab, tmp_path, 3, "of 15 runs", f"{CLI} ping || kill -{name} $PPID", "--threads", 1
-        )
+        script = f"{CLI} ping || kill -{name} $PPID"
+        options = ["--threads", 1, "--goal", "unchanged"]
+        assert_verdict(slotlab, tmp_path, 3, "of 14 runs", script, *options)
     assert_verdict(slotlab, tmp_path, 3, "interrupted", f"{RESHARD} || kill $PPID", "--threads", 1)
+
+
+def setslot(node, action):
+    return f"redis-cli -e -u redis://{{{node}}} cluster setslot 0 {action}"
+
+
+OPEN_SLOT = setslot("B", "importing {A.id}") + " && " + setslot("A", "migrating {B.id}")
+MOVE_KEYS = CLI + " -e migrate {B.host} {B.port} '' 0 5000 keys {06S}1 {06S}2"
+CLOSE_SLOT = setslot("B", "node {B.id}") + " && " + setslot("A", "node {B.id}")
+
+
+@pytest.mark.parametrize(
+    "goal, status",
+    [
+        ("owner(0) = B, owner(1-5000) = A, slots(B) = 5462, joined(C), B.key({06S}1)", 0),
+        ("owner(0-1) = B or slots(B) > 5462 or left(C) or A.key({06S}1)", 1),
+        ("owner(9-1) = B", 2),
+        ("procedure-done", 2),
+    ],
+)
+def test_goals_about_the_whole_cluster(slotlab, goal, status):
+    expect_script(slotlab, status, "", RESHARD, "--goal", goal)
+
+
+def test_node_has_left_only_if_all_have_forgotten_it(slotlab):
+    for status, script in [
+        (0, "redis-cli --cluster del-node {A} {A1.id}"),
+        (1, "redis-cli -u redis://{A1} cluster reset hard"),
+    ]:
+        expect_script(slotlab, status, "", script, "--goal", "left(A1)", scenario=SIX_NODES)
+
+
+def test_new_cluster_needs_all_slots(slotlab):
+    scenario = "scenarios/serve/empty-nodes.yaml"
+    create = "redis-cli --cluster create {A} {B} {C} {D} {E} {F} --cluster-replicas 1 --cluster-yes"
+    expect_script(slotlab, 0, "PASSED", create, scenario=scenario)
+    expect_script(slotlab, 1, "has no owner", CLI + " cluster addslots 0", scenario=scenario)
+
+
+def test_values_are_checked(slotlab):
+    expect_script(slotlab, 1, "returned 'garbage'", f"{CLI} set {{06S}}1 garbage; {RESHARD}")
+    expect_script(slotlab, 1, "{06S}1 is lost", f"{OPEN_SLOT}; {CLI} del {{06S}}1; {CLOSE_SLOT}")
+
+
+def test_traffic_exposes_a_stale_copy(slotlab):
+    script = " && ".join(
+        [OPEN_SLOT, MOVE_KEYS.replace("keys", "copy keys"), CLI + " del {06S}1 {06S}2", CLOSE_SLOT]
+    )
+    expect_script(slotlab, 0, "PASSED", script)
+    expect_script(slotlab, 1, "PERMANENT GET {06S}1 returned", script, "--traffic")
+    expect_script(slotlab, 0, "client writes in the first run", RESHARD, "--traffic")
+
+
+def test_severities(slotlab):
+    script = " && ".join([OPEN_SLOT, MOVE_KEYS, *reversed(CLOSE_SLOT.split(" && "))])
+    expect_script(slotlab, 0, "TRANSIENT slot 0 has no owner", script)
+    expect_script(slotlab, 1, "TRANSIENT", script, "--fail-on", "transient")
+    expect_script(slotlab, 0, "DOCUMENTED slot 0 is still open", script, "--inject", "3 kill")
+    expect_script(slotlab, 1, "PERMANENT slot 0 has no owner", script, "--inject", "5 kill")
+
+
+def test_success_after_an_ignored_failure(slotlab):
+    script = f"{OPEN_SLOT} && {MOVE_KEYS} && {CLOSE_SLOT}"
+    options = ["--goal", "owner(0) = B", "--inject", "1 close"]
+    expect_script(slotlab, 0, "PASSED", script, *options)
+    expect_script(slotlab, 1, "status 0, but the goal is not met", script + "; true", *options)
+
+
+def test_seeds_vary_the_order_of_nodes(slotlab, tmp_path):
+    script = f"{CLI} cluster nodes | cut -c1-40 | xargs >>{tmp_path}/orders"
+    slotlab.output("test", THREE_NODES, "--faults=0", "--goal=unchanged", "--", "sh", "-c", script)
+    assert len(set((tmp_path / "orders").read_text().splitlines())) > 2
+
+
+@pytest.mark.no_sanitize
+def test_controller_must_keep_the_goal(slotlab):
+    options = ["--controller", "--goal", "owner(0) = B"]
+    script = RESHARD + "; while sleep 5; do %s; done"
+    expect_script(slotlab, 0, "stopped at the goal", script % f"{CLI} ping", *options)
+    flap = setslot("B", "migrating {A.id}") + "; " + setslot("B", "stable")
+    expect_script(slotlab, 1, "does not reach a stable", script % flap, *options)
+
+
+@pytest.mark.no_sanitize
+def test_long_runs_are_sampled(slotlab):
+    reports = [
+        json.loads(expect_script(slotlab, 0, "", RESHARD + zeros, "--json", "--budget", 2000))
+        for zeros in ("0", "80")
+    ]
+    short, long = (report["coverage"] for report in reports)
+    assert long["points"] - short["points"] == 170 * 6 * 14  # slots, commands and faults
+    assert long["groups"] == short["groups"]
+    assert 0 < long["groups_run"] == len(reports[1]["runs"]) < 20

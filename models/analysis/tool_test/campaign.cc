@@ -1,21 +1,25 @@
 #include "models/analysis/tool_test/campaign.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
-#include "models/analysis/tool_test/causes.h"
+#include "models/analysis/tool_test/fault_plan.h"
+#include "models/analysis/tool_test/test_runner.h"
 #include "sim/base/quantities.h"
+#include "sim/os/pinned_workers.h"
 #include "sim/search/communicator.h"
 #include "sim/search/wire.h"
-#include "sim/search/worker_pool.h"
 
 namespace slotlab::tool_test {
 namespace {
 
-// Distributes all results to all ranks. Rank i % size executed run i; runs[i] is empty if it was
-// interrupted.
-void all_gather_runs(sim::Communicator& communicator, std::vector<std::vector<TestRun>>& runs) {
+constexpr std::size_t kRunsPerWorker = 64;  // between two progress reports
+
+// One entry per run. It is empty if the run was interrupted, and otherwise has one element.
+using RunResults = std::vector<std::vector<TestRun>>;
+
+// Distributes all results to all ranks. Rank i % size executed run i.
+void all_gather_runs(sim::Communicator& communicator, RunResults& runs) {
   sim::SendBuffer outgoing;
   for (std::size_t i = communicator.rank(); i < runs.size(); i += communicator.size()) {
     sim::put_object(outgoing, runs[i]);
@@ -26,167 +30,181 @@ void all_gather_runs(sim::Communicator& communicator, std::vector<std::vector<Te
     sim::take_object(readers[i % communicator.size()], runs[i]);
 }
 
+std::vector<scenario::Assumption> list_model_assumptions(const ToolTestOptions& options) {
+  // A SimulatedCluster always has failure detection, all heartbeats and a timed network.
+  scenario::Scenario scenario = serve::prepare_for_serving(options.scenario);
+  scenario.operators.clear();
+  scenario.servers.failure_detection = true;
+  scenario.network.suppressed_heartbeats.clear();
+  scenario::FaultSpec& crash = scenario.faults.emplace_back();
+  crash.kind = sim::FaultKind::crash;
+  crash.any = true;
+  auto list = scenario::assumptions(scenario, options.dialect.value_or(""));
+  std::erase_if(list, [](const auto& each) {
+    return each.name == "links" || each.name == "no-migrate-timeout" ||
+           each.name == "permanent-forget";
+  });
+  return list;
+}
+
+std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& options) {
+  std::vector<scenario::Assumption> list;
+  if (options.binaries.empty()) list = list_model_assumptions(options);
+  for (const auto& [name, binary] : options.binaries) {
+    list.push_back({"server-binary", binary.description() + " in simulated time"});
+  }
+  list.push_back({"one-schedule", "one message schedule per seed while the program runs"});
+  if (options.max_faults > 0) list.push_back({"nodes-recover", "crashed nodes restart eventually"});
+  return list;
+}
+
 class Campaign {
  public:
-  Campaign(const ToolTestOptions& options, const AnalysisContext& context);
+  Campaign(const ToolTestOptions& options, const AnalysisContext& context)
+      : options_(options), context_(context), search_(options) {}
   CampaignResult run_all();
 
  private:
-  TestRun run(const std::vector<TestFault>& faults);
-  std::unique_ptr<TestRunner> acquire_runner();
-  std::vector<std::vector<TestFault>> extend_faults(const TestRun& test_run);
-  std::vector<TestRun> run_each(const std::vector<std::vector<TestFault>>& fault_sets);
+  std::uint64_t budget() const { return options_.budget.value_or(kDefaultBudget); }
+  std::vector<TestRun> run_one(TestRunner& runner, const RunRequest& request) const;
+  TestRun run_baseline(std::uint64_t seed);
+  bool run_baselines();
+  RunResults run_batch(std::span<const PlannedRun> batch);
+  void run_plan(const FaultPlan& plan);
+  void run_faults();
+  Status compute_status() const;
 
   const ToolTestOptions& options_;
   const AnalysisContext& context_;
-  std::shared_ptr<SharedCache> cache_ = std::make_shared<SharedCache>();
-  sim::WorkerPool pool_;
-  std::mutex mutex_;
-  std::vector<std::unique_ptr<TestRunner>> idle_runners_;
-  TestRun baseline_;
+  GossipSearch search_;
+  CampaignResult result_;
 };
 
-Campaign::Campaign(const ToolTestOptions& options, const AnalysisContext& context)
-    : options_(options), context_(context), pool_(options.threads) {
-  idle_runners_.push_back(std::make_unique<TestRunner>(options_, cache_));
-}
-
-std::unique_ptr<TestRunner> Campaign::acquire_runner() {
-  {
-    const std::lock_guard lock(mutex_);
-    if (!idle_runners_.empty()) {
-      std::unique_ptr<TestRunner> runner = std::move(idle_runners_.back());
-      idle_runners_.pop_back();
-      return runner;
-    }
+std::vector<TestRun> Campaign::run_one(TestRunner& runner, const RunRequest& request) const {
+  const bool has_faults = !request.faults.empty();
+  std::vector<TestRun> result;
+  try {
+    result.push_back(runner.run(
+        request, has_faults ? &result_.baselines[request.seed - options_.seed] : nullptr));
+  } catch (const os::Interrupted&) {
+    return {};
   }
-  return std::make_unique<TestRunner>(options_, cache_);
+  if (options_.is_interrupted()) return {};  // the signal may have ended this run
+  if (has_faults && options_.requested.empty() && request.faults.size() == options_.max_faults) {
+    result.front().commands = std::vector<ToolCommand>();
+    result.front().resolved = std::vector<Violation>();
+  }
+  return result;
 }
 
-TestRun Campaign::run(const std::vector<TestFault>& faults) {
-  std::unique_ptr<TestRunner> runner = acquire_runner();
-  TestRun test_run = runner->run(faults);
-  test_run.outcome.causes = find_causes(test_run, baseline_);
-  const std::lock_guard lock(mutex_);
-  idle_runners_.push_back(std::move(runner));
-  return test_run;
+// Every rank runs it, so that all report an error in the input. All use the result of rank 0, so
+// that they derive the same plan even from a nondeterministic program.
+TestRun Campaign::run_baseline(std::uint64_t seed) {
+  context_.on_progress("fault-free run with seed " + std::to_string(seed));
+  RunResults results(1);
+  os::run_pinned_workers(1, [&](unsigned) {
+    TestRunner runner(options_, search_);
+    results.front() = run_one(runner, {.seed = seed});
+  });
+  if (context_.communicator != nullptr) all_gather_runs(*context_.communicator, results);
+  if (results.front().empty()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
+  results.front().front().request.seed = seed;
+  return std::move(results.front().front());
 }
 
-std::vector<TestRun> Campaign::run_each(const std::vector<std::vector<TestFault>>& fault_sets) {
+// Returns whether faults should be injected. Further seeds may use a quarter of the budget.
+bool Campaign::run_baselines() {
+  const unsigned count = options_.requested.empty() ? options_.seed_count : 1;
+  std::uint64_t cost = 0;
+  for (unsigned i = 0; i < count && cost <= budget() / 4; ++i) {
+    const TestRun& run = result_.baselines.emplace_back(run_baseline(options_.seed + i));
+    if (run.outcome.compute_status(options_.fail_on) == Status::failed || run.outcome.timed_out ||
+        run.commands.size() >= kMaxRunCommands) {
+      return false;
+    }
+    cost += kRunOverhead + run.commands.size();
+  }
+  return true;
+}
+
+RunResults Campaign::run_batch(std::span<const PlannedRun> batch) {
   sim::Communicator* const communicator = context_.communicator;
-  // An entry is empty if its run was interrupted.
-  std::vector<std::vector<TestRun>> results(fault_sets.size());
-  const auto run_one = [&](std::size_t i) {
-    if (communicator != nullptr && i % communicator->size() != communicator->rank()) return;
-    if (!options_.is_interrupted()) results[i].push_back(run(fault_sets[i]));
-    if (options_.is_interrupted()) results[i].clear();  // the signal may have ended this run
-  };
-  // Work in batches, because only the calling thread may report progress.
-  const std::size_t batch =
-      std::size_t{16} * pool_.threads() * (communicator != nullptr ? communicator->size() : 1);
-  for (std::size_t first = 0; first < fault_sets.size(); first += batch) {
-    context_.on_progress(format_number(first) + " of " + format_count(fault_sets.size(), "run"));
-    pool_.run(std::min(batch, fault_sets.size() - first),
-              [&](std::size_t i) { run_one(first + i); });
-  }
+  RunResults results(batch.size());
+  std::atomic<std::size_t> next = 0;
+  os::run_pinned_workers(options_.threads, [&](unsigned) {
+    TestRunner runner(options_, search_);
+    for (std::size_t i = next++; i < batch.size() && !options_.is_interrupted(); i = next++) {
+      if (communicator != nullptr && i % communicator->size() != communicator->rank()) continue;
+      results[i] = run_one(runner, batch[i].request);
+    }
+  });
   if (communicator != nullptr) all_gather_runs(*communicator, results);
-  std::vector<TestRun> out;
-  for (std::size_t i = 0; i < results.size(); ++i) {
-    if (results[i].empty()) continue;
-    out.push_back(std::move(results[i].front()));
-    out.back().faults = fault_sets[i];
-  }
-  return out;
+  return results;
 }
 
-// Returns every extension of the run's faults by one later fault. Two faults at the same command
-// are generated only in the order of list_faults().
-std::vector<std::vector<TestFault>> Campaign::extend_faults(const TestRun& test_run) {
-  std::vector<std::vector<TestFault>> out;
-  const std::uint64_t last = test_run.faults.empty() ? 0 : test_run.faults.back().command();
-  for (std::uint64_t n = std::max<std::uint64_t>(last, 1); n <= test_run.first_commands().size();
-       ++n) {
-    std::vector<TestFault> next = idle_runners_.front()->list_faults(n, test_run.commands[n - 1]);
-    if (n == last) {
-      const auto same = std::ranges::find(next, test_run.faults.back());
-      if (same != next.end()) next.erase(next.begin(), same + 1);
-    }
-    for (TestFault& fault : next) {
-      out.push_back(test_run.faults);
-      out.back().push_back(std::move(fault));
+// Works in batches, because only the calling thread may report progress. Ranks may have different
+// numbers of threads, so they use a single batch.
+void Campaign::run_plan(const FaultPlan& plan) {
+  const std::size_t count = plan.runs.size();
+  const std::size_t size =
+      context_.communicator != nullptr ? count : kRunsPerWorker * options_.threads;
+  std::set<std::size_t> groups;
+  for (std::size_t first = 0; first < count; first += size) {
+    context_.on_progress(format_number(first) + " of " + format_count(count, "run"));
+    const auto batch = std::span(plan.runs).subspan(first, std::min(size, count - first));
+    RunResults results = run_batch(batch);
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      if (results[i].empty()) {
+        ++result_.missing;
+        continue;
+      }
+      result_.runs.push_back(std::move(results[i].front()));
+      result_.runs.back().request = batch[i].request;
+      groups.insert(batch[i].group);
     }
   }
-  return out;
+  result_.coverage.points += plan.point_count;
+  result_.coverage.groups += plan.group_count;
+  result_.coverage.points_run = result_.runs.size();
+  result_.coverage.groups_run += groups.size();
+  if (!options_.budget && count < plan.group_count) result_.exceeds_budget = true;
+}
+
+void Campaign::run_faults() {
+  if (!options_.requested.empty()) {
+    const RunRequest request{.seed = options_.seed, .faults = options_.requested};
+    return run_plan({.runs = {{request}}, .point_count = 1, .group_count = 1});
+  }
+  if (options_.max_faults >= 1) run_plan(plan_faults(options_, result_.baselines, budget()));
+  if (options_.max_faults >= 2 && result_.missing == 0) {
+    run_plan(plan_faults(options_, result_.runs, budget()));
+  }
+}
+
+Status Campaign::compute_status() const {
+  Status worst =
+      result_.missing > 0 || result_.exceeds_budget ? Status::inconclusive : Status::passed;
+  for (const std::vector<TestRun>* runs : {&result_.baselines, &result_.runs}) {
+    for (const TestRun& run : *runs) {
+      const Status status = run.outcome.compute_status(options_.fail_on);
+      if (status == Status::failed) return status;
+      if (status == Status::inconclusive) worst = status;
+    }
+  }
+  return worst;
 }
 
 CampaignResult Campaign::run_all() {
-  baseline_ = idle_runners_.front()->run({});
-  baseline_.outcome.causes = find_causes(baseline_, baseline_);
-  if (options_.is_interrupted()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
-  CampaignResult result{.runs = {baseline_},
-                        .unexpanded = idle_runners_.front()->unexpanded(),
-                        .assumptions = idle_runners_.front()->assumptions()};
-  if (!baseline_.outcome.failed.empty() || !baseline_.outcome.exited || baseline_.commands.empty())
-    return result;
-  std::vector<TestRun>& done = result.runs;
-  if (!options_.requested.empty()) {
-    result.baseline = baseline_;
-    done = {run(options_.requested)};
-    if (options_.is_interrupted()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
-    return result;
-  }
-  for (std::size_t begin = 0, faults = 0; faults < options_.max_faults && result.missing == 0;
-       ++faults) {
-    std::vector<std::vector<TestFault>> next;
-    for (std::size_t i = begin; i < done.size(); ++i) {
-      std::ranges::move(extend_faults(done[i]), std::back_inserter(next));
-    }
-    begin = done.size();
-    std::ranges::move(run_each(next), std::back_inserter(done));
-    result.missing = begin + next.size() - done.size();
-  }
-  return result;
+  result_.assumptions = list_assumptions(options_);
+  if (run_baselines()) run_faults();
+  result_.status = compute_status();
+  return std::move(result_);
 }
 
 }  // namespace
 
 CampaignResult run_campaign(const ToolTestOptions& options, const AnalysisContext& context) {
-  CampaignResult result = Campaign(options, context).run_all();
-  result.status = result.missing > 0 ? Status::inconclusive : Status::passed;
-  const auto include = [&](const TestRun& run) {
-    const Status status = run.outcome.compute_status(options.rerun);
-    if (status != Status::passed && result.status != Status::failed) result.status = status;
-  };
-  if (result.baseline) include(*result.baseline);
-  std::ranges::for_each(result.runs, include);
-  return result;
-}
-
-RunTotals count_outcomes(std::span<const TestRun> runs) {
-  RunTotals totals;
-  for (const TestRun& run : runs) {
-    const TestOutcome& outcome = run.outcome;
-    if (!outcome.lost.empty()) {
-      ++totals.lost;
-    } else if (outcome.compute_status(false) == Status::inconclusive) {
-      ++totals.inconclusive;
-    } else if (!outcome.open.empty()) {
-      ++totals.open;
-    } else {
-      ++(outcome.inapplicable.empty() ? totals.clean : totals.inapplicable);
-    }
-  }
-  return totals;
-}
-
-bool CampaignResult::has_key_transfer() const {
-  return std::ranges::any_of((baseline ? *baseline : runs.front()).commands,
-                             &ToolCommand::is_migrate);
-}
-
-std::size_t CampaignResult::count_skipped_searches() const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(runs, [](const TestRun& run) { return run.outcome.search_skipped; }));
+  return Campaign(options, context).run_all();
 }
 
 }  // namespace slotlab::tool_test

@@ -4,108 +4,125 @@
 
 #include <algorithm>
 #include <optional>
-#include <ranges>
+#include <set>
+
+#include "models/analysis/tool_test/invariant_monitor.h"
 
 namespace slotlab::tool_test {
 namespace {
 
-std::string format_command(const ToolCommand& command) {
-  return fmt::format("{}: {}", command.node, command.text());
+// Whether a node executed an equal command after command number `after`.
+bool is_executed(std::span<const ToolCommand> commands, const ToolCommand& command,
+                 std::uint64_t after) {
+  return std::ranges::any_of(commands.subspan(after), [&](const ToolCommand& each) {
+    return each.executed && each.error.empty() && each.is_same_request(command);
+  });
 }
 
-// Whether a node executed an equal command with a number in (after, last].
-bool is_executed(const TestRun& test_run, const ToolCommand& command, std::uint64_t after,
-                 std::size_t last) {
-  for (std::size_t i = after; i < last; ++i) {
-    const ToolCommand& each = test_run.commands[i];
-    if (!each.reply.empty() && each.is_same_request(command)) return true;
+// Describes command `number`. For EXEC, describes the commands of its transaction.
+std::string describe_command(const TestRun& run, std::uint64_t number) {
+  if (number == 0) return "";
+  const ToolCommand& command = run.commands.at(number - 1);
+  if (!equals_ignore_case(command.args[0], "EXEC")) return command.describe();
+  constexpr std::uint64_t kMaxTransactionShown = 6;
+  std::string text = command.text();
+  for (std::uint64_t n = number - 1; n > 0 && number - n <= kMaxTransactionShown; --n) {
+    const ToolCommand& earlier = run.commands[n - 1];
+    if (earlier.node != command.node) continue;
+    text = earlier.text() + ", " + text;
+    if (equals_ignore_case(earlier.args[0], "MULTI")) break;
   }
-  return false;
+  return command.node + ": " + text;
 }
 
-// Returns the command that resolves this violation in the fault-free run, or null if there is none.
-// Of several occurrences, prefers the one that was introduced by the same command.
-const ToolCommand* find_resolving_command(const Violation& violation, const TestRun& test_run,
-                                          const TestRun& baseline) {
-  const auto format_trigger = [](const Violation& each, const TestRun& run) {
-    return each.since == 0 ? "" : format_command(run.commands.at(each.since - 1));
-  };
-  const Violation* found = nullptr;
+// Returns the number of the command that resolves the same violation in the fault-free run, or 0.
+std::uint64_t find_resolving_command(const Violation& violation, const TestRun& run,
+                                     const TestRun& baseline) {
+  if (&run == &baseline) return violation.until;
   for (const Violation& each : baseline.resolved) {
-    if (each.property != violation.property || each.until == 0) continue;
-    if (format_trigger(each, baseline) == format_trigger(violation, test_run)) {
-      found = &each;
-      break;
+    if (each.property != violation.property || each.origin != violation.origin) continue;
+    if (each.origin == Violation::Origin::initial_state ||
+        baseline.commands.at(each.since - 1)
+            .is_same_request(run.commands.at(violation.since - 1))) {
+      return each.until;
     }
-    if (found == nullptr) found = &each;
   }
-  return found == nullptr ? nullptr : &baseline.commands.at(found->until - 1);
+  return 0;
 }
 
-std::string describe_cause(const Violation& violation, const TestRun& test_run,
+std::string describe_cause(const Violation& violation, const TestRun& run,
                            const TestRun& baseline) {
-  const ToolCommand* const resolver = find_resolving_command(violation, test_run, baseline);
-  if (violation.initial) {
-    return resolver == nullptr
-               ? "the violation exists in the initial state"
-               : fmt::format("the violation exists in the initial state, and {} did not follow",
-                             format_command(*resolver));
+  if (violation.property == kSlotsServed)
+    return "the owner failed before its replica had learned that it owns the slot";
+  const std::string trigger = describe_command(run, violation.since);
+  if (violation.origin == Violation::Origin::after_exit) {
+    return "the violation arises after the program exits" +
+           (trigger.empty() ? "" : "; its last change was " + trigger);
   }
-  if (violation.since == 0) return "the violation arises after the program exits";
-  const ToolCommand& trigger = test_run.commands.at(violation.since - 1);
-  if (resolver == nullptr)
-    return fmt::format("the violation begins with {}", format_command(trigger));
-  if (resolver->is_same_request(trigger))
-    return fmt::format("{} was executed too late", format_command(*resolver));
-  return is_executed(test_run, *resolver, violation.since, test_run.commands.size())
-             ? fmt::format("{} was executed before {}", format_command(trigger),
-                           format_command(*resolver))
-             : fmt::format("{} was executed, but {} did not follow", format_command(trigger),
-                           format_command(*resolver));
+  const std::uint64_t number = find_resolving_command(violation, run, baseline);
+  const std::string resolver = describe_command(baseline, number);
+  if (violation.origin == Violation::Origin::initial_state) {
+    return violation.property + " is violated in the initial state" +
+           (number == 0 ? "" : ", and " + resolver + " did not follow");
+  }
+  if (number == 0 || resolver == trigger)
+    return violation.property + " is violated after " + trigger;
+  return is_executed(run.commands, baseline.commands[number - 1], violation.since)
+             ? fmt::format("{} was executed before {}", trigger, resolver)
+             : fmt::format("{} was executed, but {} did not follow", trigger, resolver);
 }
 
-// Describes the first command that no node executed although the program continued after it.
-std::optional<std::string> find_ignored_failure(const TestRun& test_run) {
-  for (std::size_t i = 0; i + 1 < test_run.first_command_count; ++i) {
-    const ToolCommand& command = test_run.commands[i];
-    if (command.reply.empty() &&
-        !is_executed(test_run, command, i + 1, test_run.first_command_count)) {
-      return fmt::format("{} was never executed, but the program continued",
-                         format_command(command));
+// Describes the first change that no node executed although the program continued after it.
+std::optional<std::string> find_ignored_failure(const TestRun& run) {
+  const std::span<const ToolCommand> commands = run.first_commands();
+  for (std::size_t i = 0; i + 1 < commands.size(); ++i) {
+    const ToolCommand& command = commands[i];
+    if (command.is_mutating && !command.executed && !is_executed(commands, command, i + 1)) {
+      return command.describe() + " was never executed, but the program continued";
     }
   }
   return std::nullopt;
 }
 
-// Returns the last command with an error reply, or null. Skips errors that also occur in the
-// fault-free run, unless they end the run.
-const ToolCommand* find_last_error(const TestRun& test_run, const TestRun& baseline) {
-  for (const ToolCommand& each : test_run.commands | std::views::reverse) {
-    if (!each.reply.starts_with('-')) continue;
-    const bool in_baseline = std::ranges::any_of(baseline.commands, [&](const ToolCommand& other) {
-      return other.is_same_request(each) && other.reply == each.reply;
-    });
-    if (!in_baseline || &each == &test_run.commands.back()) return &each;
+// Returns the last command with an error reply, or null. In a run with faults, skips errors that
+// also occur without them.
+const ToolCommand* find_last_error(const TestRun& run, const TestRun& baseline) {
+  std::set<std::string> usual;
+  for (const ToolCommand& command : baseline.first_commands()) {
+    if (&run != &baseline && !command.error.empty())
+      usual.insert(command.describe() + command.error);
   }
-  return nullptr;
+  const auto last =
+      std::find_if(run.commands.rbegin(), run.commands.rend(), [&](const ToolCommand& command) {
+        return !command.error.empty() && !usual.contains(command.describe() + command.error);
+      });
+  return last == run.commands.rend() ? nullptr : &*last;
 }
 
 }  // namespace
 
-std::vector<std::string> find_causes(const TestRun& test_run, const TestRun& baseline) {
+std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline) {
   std::vector<std::string> out;
-  if (test_run.commands.empty()) return out;
+  if (run.commands.empty() || run.outcome.violations.empty()) return out;
   const auto add = [&](std::string message) {
     if (std::ranges::find(out, message) == out.end()) out.push_back(std::move(message));
   };
-  for (const Violation& violation : test_run.outcome.lost)
-    add(describe_cause(violation, test_run, baseline));
-  for (const Violation& violation : test_run.outcome.open)
-    add(describe_cause(violation, test_run, baseline));
-  if (const auto message = find_ignored_failure(test_run); message && !out.empty()) add(*message);
-  if (const ToolCommand* last = find_last_error(test_run, baseline);
-      last != nullptr && !out.empty()) {
-    add(fmt::format("{} failed: {}", format_command(*last), last->reply.substr(1)));
+  for (const Violation& violation : run.outcome.violations) {
+    if (violation.origin == Violation::Origin::none || violation.severity != run.outcome.severity())
+      continue;
+    add(describe_cause(violation, run, baseline));
+  }
+  if (const auto message = find_ignored_failure(run)) add(*message);
+  if (const ToolCommand* last = find_last_error(run, baseline)) {
+    add(fmt::format("{} failed: {}", last->describe(), last->error));
+  }
+  const auto last_change =
+      std::find_if(run.commands.rbegin(), run.commands.rend(),
+                   [](const ToolCommand& command) { return command.is_mutating; });
+  if (last_change == run.commands.rend()) {
+    add("the program sent only read-only commands");
+  } else if (out.empty()) {
+    add("the program's last change was " + last_change->describe());
   }
   return out;
 }

@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "models/analysis/tool_test/test_runner.h"
+#include "models/analysis/tool_test/test_run.h"
 
 namespace slotlab::tool_test {
 
 // Returns one message per distinct cause, or none if the run has no violation. `baseline` is the
 // fault-free run.
-std::vector<std::string> find_causes(const TestRun& test_run, const TestRun& baseline);
+std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline);
 
 }  // namespace slotlab::tool_test

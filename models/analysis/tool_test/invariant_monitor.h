@@ -1,4 +1,4 @@
-// Evaluates the properties after every event of a test run, and records which command introduces
+// Evaluates properties on successive snapshots of a test run, and records which command introduces
 // and which resolves each violation.
 #pragma once
 
@@ -8,29 +8,51 @@
 #include <vector>
 
 #include "models/analysis/tool_test/test_run.h"
-#include "models/backend/simulated/simulated_cluster.h"
+#include "models/analysis/tool_test/topology.h"
 
 namespace slotlab::tool_test {
 
+inline constexpr const char* kSlotHasOwner = "slot-has-owner";
+inline constexpr const char* kSlotsServed = "slots-served";
+inline constexpr const char* kOneOwner = "one-owner";
+inline constexpr const char* kViewsAgree = "views-agree";
+inline constexpr const char* kNoOpenSlots = "no-open-slots";
+inline constexpr const char* kNoOrphanedKeys = "no-orphaned-keys";
+inline constexpr const char* kNoKeyLoss = "no-key-loss";
+inline constexpr const char* kNoLostWrites = "no-lost-writes";
+
+// A point of a run at which a violation can begin.
+struct RunPosition {
+  Violation::Origin origin = Violation::Origin::initial_state;
+  std::uint64_t command = 0;  // number of the last mutating command
+
+  Violation make_violation(std::string property, std::string text) const {
+    return {.property = std::move(property),
+            .text = std::move(text),
+            .origin = origin,
+            .since = command};
+  }
+};
+
 class InvariantMonitor {
  public:
-  void reset(bool enabled);
-  void observe(const backend::SimulatedCluster& cluster, std::uint64_t command);
-  void set_program_running(bool running) { running_ = running; }
-  void record_loss(const std::string& property, const std::string& text);
-  void collect_violations(const backend::SimulatedCluster& cluster, TestRun& test_run) const;
+  // Evaluates the properties of the views. A slot is checked once it has been assigned.
+  // REQUIRES: `members` is a result of select_members().
+  void observe(const ClusterSnapshot& members, RunPosition position);
+  // Records the state of a property. `violation` describes it, or is nullopt if it holds.
+  void record(const std::string& property, const std::optional<std::string>& violation,
+              RunPosition position);
+
+  const std::map<std::string, Violation>& active() const { return active_; }  // by property
+  const std::vector<Violation>& resolved() const { return resolved_; }
+  // The reason why the last snapshot left a property undecided, or "".
+  const std::string& undecided() const { return undecided_; }
 
  private:
-  struct MonitoredProperty {
-    sim::Property property;
-    bool is_invariant = true;
-    std::optional<Violation> violation;  // set while the property is violated
-  };
-  properties::ActorRolesPtr roles_;
-  std::vector<MonitoredProperty> monitored_;
-  std::map<std::string, Violation> lost_;
+  std::vector<protocol::SlotRange> slots_;
+  std::map<std::string, Violation> active_;
   std::vector<Violation> resolved_;
-  bool enabled_ = true, running_ = false;
+  std::string undecided_;
 };
 
 }  // namespace slotlab::tool_test

@@ -4,9 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
+
 #include <utility>
 
+#include "models/backend/serve/cluster_server.h"
 #include "models/node/modules.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/load.h"
@@ -19,27 +20,9 @@ namespace {
 
 using protocol::Args;
 
-constexpr std::array<std::string_view, 15> kReadOnlySubcommands = {"nodes",
-                                                                   "info",
-                                                                   "slots",
-                                                                   "shards",
-                                                                   "myid",
-                                                                   "myshardid",
-                                                                   "links",
-                                                                   "replicas",
-                                                                   "slaves",
-                                                                   "countkeysinslot",
-                                                                   "getkeysinslot",
-                                                                   "keyslot",
-                                                                   "help",
-                                                                   "count-failure-reports",
-                                                                   "getslotmigrations"};
-
-bool is_mutating(const Args& args) {
-  if (equals_ignore_case(args[0], "CLUSTER")) {
-    return args.size() > 1 &&
-           std::ranges::find(kReadOnlySubcommands, to_lower(args[1])) == kReadOnlySubcommands.end();
-  }
+bool is_step(const ToolCommand& command) {
+  const Args& args = command.args;
+  if (equals_ignore_case(args[0], "CLUSTER")) return command.is_mutating;
   const auto specs = node::command_specs();
   return std::ranges::any_of(specs, [&](const node::CommandSpec& spec) {
     return spec.name == to_lower(args[0]) && spec.has('w');
@@ -66,7 +49,10 @@ oper::Plan make_steps(const TestRun& test_run) {
   for (std::size_t i = 0; i < test_run.first_command_count; ++i) {
     const ToolCommand& command = test_run.commands[i];
     const Args& args = command.args;
-    if (command.reply.empty() || !is_mutating(args)) continue;
+    if (!command.executed || !is_step(command)) continue;
+    if (command.is_truncated && !command.is_migrate()) {
+      throw InputError(fmt::format("cannot record a scenario: command {} is too long", i + 1));
+    }
     oper::Step step;
     step.label.value = std::to_string(i + 1);
     step.to.value = command.node;
@@ -83,7 +69,7 @@ oper::Plan make_steps(const TestRun& test_run) {
       step.send->command_text.value = command.text();
     }
     // The program continued after an error reply.
-    if (command.reply.starts_with('-') && i + 1 < test_run.first_command_count) {
+    if (!command.error.empty() && i + 1 < test_run.first_command_count) {
       step.error_policy.on_error = oper::OnError::proceed;
     }
     steps.push_back(std::move(step));

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "models/analysis/tool_test/test_runner.h"
+#include "models/analysis/tool_test/options.h"
 
 namespace slotlab::tool_test {
 

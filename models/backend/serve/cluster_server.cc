@@ -194,23 +194,27 @@ std::optional<CommandFault> ClusterServer::take_fault(std::size_t node,
 }
 
 void ClusterServer::submit(ConnectionId id, Args args) {
-  Client& client = clients_.at(id);
-  SIM_ASSERT(!client.busy && !args.empty());
-  client.busy = true;
-  client.command_number = ++command_count_;
-  if (options_.record) {
-    record_event({sim::EventKind::command, std::to_string(id), name(client.node), args});
-  }
-  log_.push_back({.number = command_count_,
+  SIM_ASSERT(!clients_.at(id).busy && !args.empty());
+  const std::size_t node = clients_.at(id).node;
+  if (options_.admit_command && !options_.admit_command(node, args))
+    return close_connection(id, false);
+  if (options_.record)
+    record_event({sim::EventKind::command, std::to_string(id), name(node), args});
+  log_.push_back({.number = ++command_count_,
                   .at = now(),
-                  .node = client.node,
+                  .node = node,
                   .connection = id,
                   .args = truncate_for_log(args),
                   .reply = {}});
   if (log_.size() > kMaxLogEntries) log_.pop_front();
+  if (!clients_.contains(id)) return;  // closed during admit_command()
+  Client& client = clients_.at(id);
+  client.busy = true;
+  client.command_number = command_count_;
   if (!triggers_.empty() && !fire_triggers(id, client)) return;
   if (manual_clock_ && pace_.us > 0) apply_pace(client, args);
   if (!clients_.contains(id)) return;  // the node has closed the connection meanwhile
+  if (options_.prepare_command) options_.prepare_command(args);
   if (!faults_.empty() && !client.fault) client.fault = take_fault(client.node, args[0]);
   if (client.fault && client.fault->kind == CommandFault::Kind::reply) {
     const std::string bytes = std::exchange(client.fault, std::nullopt)->bytes;
@@ -229,6 +233,8 @@ void ClusterServer::submit(ConnectionId id, Args args) {
 
 void ClusterServer::apply_pace(const Client& client, const Args& args) {
   constexpr sim::Duration kMaxPace = sim::seconds(1);
+  constexpr std::size_t kMaxPollingCycle = 1000;  // a second scan of all slots is not polling
+  if (seen_commands_.size() >= kMaxPollingCycle) seen_commands_.clear();
   const bool repeated =
       !seen_commands_.insert(name(client.node) + " " + protocol::format_quoted(args)).second;
   current_pace_ = repeated ? std::min(sim::Duration{current_pace_.us * 2}, kMaxPace) : pace_;

@@ -41,6 +41,11 @@ struct ClusterServerOptions {
   // Optional. Invoked after reset(), after each client command, and after every event of a model
   // node or change to the nodes.conf of a binary. It may take snapshots.
   std::function<void()> on_event = {};
+  // Optional. Called when a command arrives, before it is numbered. If it returns false, the
+  // connection is closed instead.
+  std::function<bool(std::size_t node, const Args&)> admit_command = {};
+  // Optional. Called after the command's triggers and pace, unless they prevent its execution.
+  std::function<void(const Args&)> prepare_command = {};
   // Returns the Unix time in ms, for the nodes' clocks at the start and at each reset(). Without
   // it, they start on a fixed date.
   std::function<std::uint64_t()> wall_clock = {};

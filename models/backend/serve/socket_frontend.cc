@@ -17,12 +17,10 @@
 
 #include "models/backend/serve/control.h"
 #include "models/backend/serve/ports.h"
-#include "models/backend/serve/program_output.h"
+#include "models/backend/serve/program_runner.h"
 #include "sim/base/input_error.h"
-#include "sim/os/child_process.h"
 #include "sim/os/clock.h"
 #include "sim/os/descriptors.h"
-#include "sim/os/sleep_interceptor.h"
 
 namespace slotlab::serve {
 namespace {
@@ -83,42 +81,11 @@ class SocketFrontend::Impl final : public Transport {
     io_.run();
   }
 
-  ProgramResult run_program(const Args& args, os::Milliseconds limit) {
-    os::SleepInterceptor interceptor;
-    ProgramOutput pipe(io_);
-    program_.emplace(args, pipe.descriptor(), &interceptor);
-    killed_ = false;
-    bool exited = false;
-    asio::posix::stream_descriptor exit_event(io_, program_->open_exit_descriptor());
-    exit_event.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
-      exited = !error;
-      if (exited) io_.stop();
-    });
-    asio::posix::stream_descriptor listener(io_);
-    if (const int fd = interceptor.receive_listener(); fd >= 0) {
-      listener.assign(dup(fd));
-      handle_sleeps(listener, interceptor);
-    }
-    asio::steady_timer timer(io_);
-    count_down(timer, limit, std::nullopt);
-    io_.restart();
-    io_.run();
-    if (!exited) program_->kill();
-    const int status = program_->wait();
+  ProgramResult run_program(const ProgramOptions& options) {
+    program_.emplace(io_, options, [this] { process_work(); });
+    const ProgramResult result = program_->run(options_.interrupt);
     program_.reset();
-    const std::string output = pipe.finish();
-    exit_event.close();
-    listener.close();
-    timer.cancel();
-    io_.restart();
-    while (io_.poll() > 0) {  // process its last commands and disconnects
-    }
-    if (!exited) return {.outcome = ProgramResult::Outcome::timed_out, .output = output};
-    if (killed_) return {.outcome = ProgramResult::Outcome::killed, .output = output};
-    if (status == os::ChildProcess::kExecFailed && output.empty()) {
-      throw InputError(fmt::format("{}: cannot be started", args.front()));
-    }
-    return {.status = status, .output = output};
+    return result;
   }
 
   ClusterServer& server() const { return *server_; }
@@ -162,7 +129,6 @@ class SocketFrontend::Impl final : public Transport {
   }
   bool kill_program() override {
     if (!program_) return false;
-    killed_ = true;
     program_->kill();
     return true;
   }
@@ -176,33 +142,6 @@ class SocketFrontend::Impl final : public Transport {
   }
 
  private:
-  // Enforces the timeout, excluding time in which the program or slotlab is starved of CPU.
-  void count_down(asio::steady_timer& timer, os::Milliseconds remaining,
-                  std::optional<std::uint64_t> last_ticks) {
-    constexpr os::Milliseconds kStep = 50;
-    if (remaining <= 0) return io_.stop();
-    timer.expires_after(asio::chrono::milliseconds(std::min(remaining, kStep)));
-    timer.async_wait([this, &timer, remaining, last_ticks](Error error) {
-      if (error || !program_) return;
-      if (options_.interrupt != nullptr && *options_.interrupt) return io_.stop();
-      const auto ticks = program_->read_runnable_cpu_ticks();
-      count_down(timer, ticks && ticks == last_ticks ? remaining : remaining - kStep, ticks);
-    });
-  }
-
-  // Completes each of the program's sleeps immediately and advances virtual time instead.
-  void handle_sleeps(asio::posix::stream_descriptor& listener,
-                     const os::SleepInterceptor& interceptor) {
-    listener.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
-      if (error || interceptor.has_child_exited()) return;
-      if (const auto sleep = interceptor.next()) {
-        dispatch([&] { server_->advance(sleep->time); });
-        interceptor.complete(*sleep);
-      }
-      handle_sleeps(listener, interceptor);
-    });
-  }
-
   void enqueue(const PeerPtr& peer) {
     if (!std::exchange(peer->queued, true)) work_queue_.push_back(peer);
   }
@@ -243,8 +182,13 @@ class SocketFrontend::Impl final : public Transport {
   // Advances virtual time, handles an external event and flushes the resulting output.
   template <class Event>
   void dispatch(Event event) {
+    if (program_) program_->end_wait();
     server_->advance_to(virtual_now());
     event();
+    process_work();
+  }
+
+  void process_work() {
     while (!work_queue_.empty()) {
       const PeerPtr peer = std::move(work_queue_.front());
       work_queue_.pop_front();
@@ -437,8 +381,7 @@ class SocketFrontend::Impl final : public Transport {
   std::deque<PeerPtr> work_queue_;  // peers that may have pending input or output
   std::array<char, std::size_t{64} << 10> chunk_;
   std::string input_buffer_;
-  std::optional<os::ChildProcess> program_;
-  bool killed_ = false;
+  std::optional<ProgramRunner> program_;
   std::uint64_t real_origin_ = 0;  // real time at offset_, in microseconds
   sim::Instant offset_;
   std::uint64_t timer_deadline_ = kNoTimer;  // real time, in microseconds
@@ -448,9 +391,10 @@ SocketFrontend::SocketFrontend(ClusterServerOptions server, FrontendOptions opti
     : impl_(std::make_unique<Impl>(std::move(server), std::move(options))) {}
 SocketFrontend::~SocketFrontend() = default;
 void SocketFrontend::run() { impl_->run(); }
-ProgramResult SocketFrontend::run_program(const Args& args, os::Milliseconds limit) {
-  return impl_->run_program(args, limit);
+ProgramResult SocketFrontend::run_program(const ProgramOptions& options) {
+  return impl_->run_program(options);
 }
+void SocketFrontend::kill_program() { impl_->kill_program(); }
 ClusterServer& SocketFrontend::server() const { return impl_->server(); }
 std::uint16_t SocketFrontend::control_port() const { return impl_->control_port(); }
 

@@ -25,6 +25,16 @@ struct FrontendOptions {
   const std::atomic<bool>* interrupt = nullptr;  // ends run_program() like a timeout
 };
 
+struct ProgramOptions {
+  Args args;
+  // Wall-clock time after which the program is killed. It restarts when count_progress() changes.
+  sim::Duration timeout;
+  std::function<std::uint64_t()> count_progress;
+  // The program has waited, so the cluster should advance. `is_real` is false for a sleep that was
+  // intercepted, and true for time that was measured with the wall clock.
+  std::function<void(sim::Duration time, bool is_real)> on_wait;
+};
+
 // The result of running a program against the cluster.
 struct ProgramResult {
   enum class Outcome : std::uint8_t { exited, killed, timed_out };
@@ -44,9 +54,10 @@ class SocketFrontend {
   // Serves until SIGINT or SIGTERM, or until the end of an input stream.
   void run();
 
-  // Starts a program and serves until it exits. Kills it after `limit`.
+  // Starts a program and serves until it ends.
   // ERRORS: throws InputError if it cannot be started.
-  ProgramResult run_program(const Args& args, os::Milliseconds limit);
+  ProgramResult run_program(const ProgramOptions& options);
+  void kill_program();  // for callbacks within run_program()
 
   ClusterServer& server() const;
   std::uint16_t control_port() const;

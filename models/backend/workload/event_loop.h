@@ -15,10 +15,11 @@ namespace slotlab::backend {
 // Callbacks run only within run(), in a deterministic order if the cluster has virtual time.
 class EventLoop {
  public:
-  explicit EventLoop(Cluster& cluster) : cluster_(cluster) {}
+  explicit EventLoop(Cluster& cluster, std::uint32_t first_connection = 65536)
+      : cluster_(cluster), next_connection_(first_connection) {}
 
   Cluster& cluster() const { return cluster_; }
-  // Returns an unused connection number. Numbers below 65536 are left to other users.
+  // Returns an unused connection number. Those below `first_connection` are left to other users.
   std::uint32_t allocate_connection() { return next_connection_++; }
 
   void schedule(sim::Duration delay, std::function<void()> task);
@@ -43,7 +44,7 @@ class EventLoop {
   Cluster& cluster_;
   std::multimap<sim::Instant, std::function<void()>> timers_;
   std::vector<PendingCall> calls_;  // oldest first
-  std::uint32_t next_connection_ = 65536;
+  std::uint32_t next_connection_;
 };
 
 }  // namespace slotlab::backend

@@ -44,7 +44,10 @@ void RoutingClient::send_to(const std::string& node) {
 
 bool RoutingClient::follow(const Redirection& redirection) {
   const std::vector<Endpoint>& nodes = loop_.cluster().endpoints();
-  const auto target = std::ranges::find(nodes, redirection.address, &Endpoint::address);
+  const auto alias = aliases_.find(redirection.address);
+  const auto target = alias != aliases_.end()
+                          ? std::ranges::find(nodes, alias->second, &Endpoint::name)
+                          : std::ranges::find(nodes, redirection.address, &Endpoint::address);
   if (target == nodes.end() || ++redirections_ > kMaxClientRedirections) return false;
   if (redirection.is_ask) {
     loop_.call(target->name, {"ASKING"}, connection_, kClientTimeout,

@@ -44,6 +44,11 @@ class RoutingClient {
   // REQUIRES: the loop is not running.
   std::optional<protocol::Reply> read(const protocol::Args& args);
 
+  // Makes redirections to this "hostname:port" lead to `node`.
+  void add_address(const std::string& address, const std::string& node) {
+    aliases_[address] = node;
+  }
+
  private:
   void send_to(const std::string& node);
   void on_reply(const Exchange& exchange);
@@ -53,6 +58,7 @@ class RoutingClient {
   ExchangeHandler observer_;
   std::uint32_t connection_;
   std::map<protocol::Slot, std::string> owners_;
+  std::map<std::string, std::string> aliases_;  // node names by address
   std::size_t failures_ = 0;
   // The current command.
   protocol::Args args_;

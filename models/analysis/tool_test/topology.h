@@ -1,0 +1,48 @@
+// Queries about the slots, roles and members in a snapshot.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/properties/snapshot.h"
+
+namespace slotlab::tool_test {
+
+using properties::ClusterSnapshot;
+using properties::NodeSnapshot;
+
+// Encodes every node's view of slot owners, open slots, membership and roles, but not epochs or
+// keys. The result is only meant to be compared with another one of the same cluster.
+std::string encode_topology(const ClusterSnapshot& snapshot);
+
+// Removes the nodes that have left the cluster or have not joined it.
+ClusterSnapshot select_members(ClusterSnapshot snapshot);
+
+// Returns `slots` and the slots that any view assigns, as ascending, disjoint ranges.
+std::vector<protocol::SlotRange> add_assigned_slots(std::vector<protocol::SlotRange> slots,
+                                                    const ClusterSnapshot& snapshot);
+
+// Returns the name of each node's master, or "" for a node that is not known to be a replica.
+std::vector<std::string> list_masters(const ClusterSnapshot& snapshot);
+
+// Returns the slots that are migrating or importing on the node.
+std::vector<protocol::Slot> list_open_slots(const NodeSnapshot& node);
+
+// Returns whether every node is up and its view is known.
+bool are_all_running(const ClusterSnapshot& snapshot);
+
+// Returns whether a master lists the key.
+bool is_stored(const std::string& key, const ClusterSnapshot& snapshot);
+// Describes the first key on a master that does not own its slot.
+std::optional<std::string> find_orphaned_key(const ClusterSnapshot& snapshot);
+
+// A slot that is claimed only by a master that is down.
+struct UnservedSlot {
+  std::string text;          // "slot 0 is not served: ..."
+  bool failed_over = false;  // a replica of that master was promoted without the slot
+};
+// Returns the first such slot of each master.
+std::vector<UnservedSlot> find_unserved_slots(const ClusterSnapshot& snapshot);
+
+}  // namespace slotlab::tool_test

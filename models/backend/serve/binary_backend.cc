@@ -50,7 +50,6 @@ class BinaryBackend final : public NodeBackend {
   void reset(std::optional<std::uint64_t> unix_time_ms) override {
     const bool follows_clock = unix_time_ms && !options_.manual_clock;
     if (cluster_ && !(follows_clock && *unix_time_ms > snapshot_ms_ + kMaxCatchUpMs)) {
-      cluster_->set_observer({});
       cluster_->restore(*snapshot_);
     } else {
       start(unix_time_ms, follows_clock ? kLongSetupTime : kUsualSetupTime);
@@ -61,7 +60,6 @@ class BinaryBackend final : public NodeBackend {
     snapshot_ms_ = read_clock_ms();
     session_ = {};
     operators_.emplace(scenario_, options_.dialect, *cluster_);
-    if (options_.on_event) cluster_->set_observer([this] { report_config_change(); });
   }
 
   backend::Cluster& cluster() override { return *cluster_; }
@@ -146,7 +144,6 @@ class BinaryBackend final : public NodeBackend {
     std::map<StreamId, ClientStream> clients;
     std::deque<NodeOutput> output;
     std::map<std::size_t, std::size_t> key_counts;
-    std::string configs;  // the nodes.conf files when on_event was last called
     std::size_t seen_terminations = 0, seen_failures = 0;
   };
 
@@ -176,15 +173,6 @@ class BinaryBackend final : public NodeBackend {
     }
     for (const backend::Endpoint& node : cluster_->endpoints())
       simulation().write_file(cluster_->host(node.name), ".hosts", hosts);
-  }
-
-  void report_config_change() {
-    std::string configs;
-    for (const backend::Endpoint& node : cluster_->endpoints())
-      configs += simulation().read_file(cluster_->host(node.name), "nodes.conf").value_or("");
-    if (configs == session_.configs) return;
-    session_.configs = std::move(configs);
-    options_.on_event();
   }
 
   void close(ConnectionId id) {

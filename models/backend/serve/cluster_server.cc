@@ -254,7 +254,6 @@ void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
   const bool advances_clock = manual_clock_ && !waits_for_clients(args[0]);
   client.awaiting_reply = true;
   nodes_->submit(id, client.node, std::move(args));
-  if (options_.on_event) options_.on_event();
   deliver_events();
   if (advances_clock) run_until_reply(id, std::move(midway), keys);
 }
@@ -414,7 +413,6 @@ void ClusterServer::reset() {
   blocked_.clear();
   log_.clear();
   start();
-  if (options_.on_event) options_.on_event();
 }
 
 }  // namespace slotlab::serve

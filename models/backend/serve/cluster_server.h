@@ -35,12 +35,6 @@ struct ClusterServerOptions {
   std::vector<std::uint16_t> ports = {};  // one per node, in scenario order
   bool record = false;                    // record events for session()
   bool manual_clock = false;              // the initial clock mode
-  // Slots that are modelled individually. The others are grouped, which is valid as long as no
-  // command refers to them.
-  std::optional<std::vector<protocol::SlotRange>> slots = {};  // nullopt: all slots
-  // Optional. Invoked after reset(), after each client command, and after every event of a model
-  // node or change to the nodes.conf of a binary. It may take snapshots.
-  std::function<void()> on_event = {};
   // Optional. Called when a command arrives, before it is numbered. If it returns false, the
   // connection is closed instead.
   std::function<bool(std::size_t node, const Args&)> admit_command = {};
@@ -109,10 +103,6 @@ class ClusterServer {
   void add_trigger(FaultTrigger trigger);
   void unblock();  // executes the blocked commands of running nodes, in arrival order
 
-  // Sets ClusterServerOptions::slots. Takes effect at the next reset().
-  void set_distinguished_slots(std::optional<std::vector<protocol::SlotRange>> slots) {
-    options_.slots = std::move(slots);
-  }
   void reset();  // restores the initial state and disconnects all clients
 
   std::size_t node_count() const { return options_.scenario.nodes.size(); }

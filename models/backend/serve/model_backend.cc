@@ -22,13 +22,10 @@ class ModelBackend final : public NodeBackend {
     backend::ClusterOptions options{
         .dialect = options_.dialect,
         .seed = options_.seed,
-        .slots = options_.slots ? *options_.slots : list_all_slots(),
+        .slots = list_all_slots(),
         .ports = options_.ports,
         .settle = false,
         .unix_time_ms = unix_time_ms.value_or(sim::process::kStartUnixSeconds * 1000)};
-    if (options_.on_event) {
-      options.observer = [this](const sim::World&, const sim::RunStep&) { options_.on_event(); };
-    }
     cluster_ = std::make_unique<backend::SimulatedCluster>(options_.scenario, options);
     output_.clear();
     initial_ids_.clear();

@@ -467,6 +467,11 @@ def test_success_after_an_ignored_failure(slotlab):
     expect_script(slotlab, 1, "status 0, but the goal is not met", script + "; true", *options)
 
 
+def test_tool_that_fails_at_the_first_key(slotlab):
+    script = f"{OPEN_SLOT} && {MOVE_KEYS.replace('keys', 'bogus')}"
+    assert "still open" in expect_script(slotlab, 1, "failed: ERR syntax error", script)
+
+
 def test_seeds_vary_the_order_of_nodes(slotlab, tmp_path):
     script = f"{CLI} cluster nodes | cut -c1-40 | xargs >>{tmp_path}/orders"
     slotlab.output("test", THREE_NODES, "--faults=0", "--goal=unchanged", "--", "sh", "-c", script)

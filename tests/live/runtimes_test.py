@@ -36,6 +36,10 @@ def test_controller_must_follow_a_failover(run_controller, backend):
     run_controller(1, "SETSLOT only with masters", *options, bug=["ignore-failover"])
 
 
+def test_controller_that_only_logs_while_a_node_is_down(run_controller):
+    run_controller(0, "stopped at the goal", "--inject", "9 crash A")
+
+
 def test_all_faults_in_a_controller(run_controller):
     run_controller(0, " 0 permanent")
     run_controller(1, "B crashes", bug=["ignore-failover"])

@@ -122,7 +122,8 @@ std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline
   if (last_change == run.commands.rend()) {
     add("the program sent only read-only commands");
   } else if (out.empty()) {
-    add("the program's last change was " + last_change->describe());
+    add("the program's last change was " + last_change->describe() +
+        (last_change->executed ? "" : ", which got no reply"));
   }
   return out;
 }

@@ -68,8 +68,11 @@ void ProgramRunner::end_wait() {
 sim::Duration ProgramRunner::poll() {
   const std::uint64_t start = os::monotonic_us();
   const sim::Duration interval = is_waiting_ ? kWaitingSampleInterval : kSampleInterval;
-  if (io_.run_one_for(boost::asio::chrono::microseconds(interval.us)) > 0) {
-    return std::min(sim::microseconds(os::monotonic_us() - start), interval);
+  // Output does not postpone a sample, because a program may log while it waits.
+  const std::uint64_t due = std::max(accounted_us_, sampled_us_) + interval.us;
+  const sim::Duration remaining = sim::microseconds(due - std::min(due, start));
+  if (io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0) {
+    return std::min(sim::microseconds(os::monotonic_us() - start), remaining);
   }
   const os::ChildProcess::Activity activity = process_.read_activity();
   const sim::Duration previous = std::exchange(cpu_time_, activity.cpu_time);
@@ -81,7 +84,8 @@ sim::Duration ProgramRunner::poll() {
     report_real_wait();
     flush_();
   }
-  if (is_idle) return interval;
+  sampled_us_ = os::monotonic_us();
+  if (is_idle) return remaining;
   return std::min(sim::Duration{cpu_time_.us - std::min(previous, cpu_time_).us},
                   kWaitingSampleInterval);
 }

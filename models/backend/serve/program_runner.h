@@ -44,10 +44,11 @@ class ProgramRunner {
   os::ChildProcess process_;
   boost::asio::posix::stream_descriptor exit_event_, sleep_event_;
   bool exited_ = false, killed_ = false;
-  bool is_waiting_ = false;      // in real time
-  unsigned idle_samples_ = 0;    // consecutive ones
-  std::uint64_t accounted_us_;   // real time of the last input, or of the last reported wait
-  sim::Duration cpu_time_ = {};  // at the last sample
+  bool is_waiting_ = false;       // in real time
+  unsigned idle_samples_ = 0;     // consecutive ones
+  std::uint64_t accounted_us_;    // real time of the last input, or of the last reported wait
+  std::uint64_t sampled_us_ = 0;  // real time of the last sample
+  sim::Duration cpu_time_ = {};   // at the last sample
 };
 
 }  // namespace slotlab::serve

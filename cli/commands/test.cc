@@ -185,7 +185,7 @@ void add_test(Program& program) {
                    "    --cluster-from {A.id} --cluster-to {B.id} --cluster-slots 1 "
                    "--cluster-yes\n"
                    "  slotlab test scenarios/serve/six-nodes.yaml --server redis-server \\\n"
-                   "    --controller --goal 'left(A1)' -- ./my-operator {seeds}"},
+                   "    --goal 'left(A1)' -- redis-cli --cluster del-node {A} {A1.id}"},
       declare, test);
 }
 

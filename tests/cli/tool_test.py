@@ -229,7 +229,7 @@ def assert_verdict(slotlab, tmp_path, status, message, script, *options, scenari
 def expect_script(slotlab, status, message, script, *options, scenario=THREE_NODES):
     """Tests a shell script with one seed, by default without faults."""
     faults = [] if {"--inject", "--budget"} & set(options) else ["--faults", 0]
-    args = [scenario, "--seeds", 1, *faults, *options, "--", "sh", "-c", script]
+    args = [scenario, "--timeout=500s", "--seeds=1", *faults, *options, "--", "sh", "-c", script]
     return slotlab.expect(status, message, "test", *args)
 
 

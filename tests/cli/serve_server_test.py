@@ -106,7 +106,8 @@ def test_replication_stream_passes_through(cluster, pytestconfig, tmp_path):
     assert path.read_bytes().startswith((b"REDIS", b"VALKEY"))
 
 
-def test_fault_in_the_middle_of_migrate(cluster, connect):
+@pytest.mark.parametrize("attempt", range(8))  # latencies differ after each reset
+def test_fault_in_the_middle_of_migrate(cluster, connect, attempt):
     cluster.clock("manual")
     connection = connect("A")
     connection.call("SET", "{b}1", "v")
@@ -153,7 +154,7 @@ cluster:
   A1: {replica-of: A, ip: 127.0.0.3, hostname: a1.test}
   B: {slots: [anchor], ip: 127.0.0.4, hostname: b.test}
   N: {joined: false, ip: 127.0.0.5}
-servers: {password: secret, prefer-hostnames: true}
+servers: {password: secret, prefer-hostnames: true, node-timeout-ms: 2000}
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 3300 IMPORTING A}
@@ -174,7 +175,7 @@ def test_host_names_with_a_common_port_and_a_password(slotlab, serve, tmp_path, 
         assert a.call("AUTH", password) == new.call("AUTH", password) == "+OK"
         assert [a.call("MSET", "{b}1", 1, "{b}2", 2), a.call("WAIT", 1, 5000)] == ["+OK", 1]
         assert new.call("CLUSTER", "MEET", "127.0.0.4", port) == "+OK"
-        cluster.settle()
+        cluster.advance("15s")  # gossip is random, and `settle` only waits for a pause in it
         assert f" 127.0.0.5:{port}@" in a.call("CLUSTER", "NODES")
         assert new.call("GET", "{b}1") == f"-MOVED 3300 a.test:{port}"
         cluster.step(2)

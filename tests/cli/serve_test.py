@@ -121,6 +121,7 @@ def test_fragmented_and_pipelined_requests(connect):
 
 
 def test_cluster_slots_covers_all_slots_and_nodes(cluster, connect):
+    cluster.advance("12s")  # Redis 7.0 lists an idle replica only after its master's first PING
     slots = connect("C1").call("CLUSTER", "SLOTS")
     assert [slots[0][0], slots[-1][1]] == [0, 16383]
     for before, after in zip(slots, slots[1:]):

@@ -70,6 +70,8 @@ class BinaryBackend final : public NodeBackend {
   }
 
   std::size_t count_keys(std::size_t node) override {
+    // Let the server read what has already arrived, which DBSIZE could otherwise overtake.
+    cluster_->query(name(node), {"PING"});
     if (const auto reply = cluster_->query(name(node), {"DBSIZE"}))
       session_.key_counts[node] = static_cast<std::size_t>(reply->number);
     return session_.key_counts[node];

@@ -30,7 +30,7 @@ def pytest_addoption(parser):
     add("--server", default="redis-server", help="server binary for live tests")
     add("--tool", default="redis-cli", help="redis-cli or valkey-cli binary for live tests")
     add("--accept", action="store_true", help="update the output shown in the documentation")
-    add("--exhaustive", action="store_true", help="inject every fault in tool_test")
+    add("--exhaustive", action="store_true", help="use all faults or seeds, not a sample")
     add("--kills", type=int, default=8, help="number of kills in endurance_test")
     add("--scenarios", type=int, help="sample size in endurance_test and same_bytes_test")
     add("--max-threads", type=int, default=2, help="maximum thread count in same_bytes_test")

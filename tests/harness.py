@@ -1,5 +1,6 @@
 """Helpers and scenarios shared by the Python tests."""
 
+import functools
 import json
 import pathlib
 import re
@@ -110,6 +111,16 @@ def assert_rejected(result, *messages):
     assert result.stderr.count("\n") == 1
     for message in messages:
         assert message in result.stderr
+
+
+@functools.cache
+def install_server(release):
+    """Returns the path of a release such as redis-8.8.0. Redis 7.0.15 is Debian's."""
+    if release != "redis-7.0.15":
+        return subprocess.check_output([ROOT / "dev", "servers", release], text=True).strip()
+    path = "/usr/bin/redis-server"
+    assert "v=7.0.15 " in subprocess.check_output([path, "--version"], text=True)
+    return path
 
 
 def make_workspace(directory):

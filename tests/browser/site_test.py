@@ -93,12 +93,12 @@ def test_every_lesson_has_a_cluster_and_an_exercise():
         assert re.search("data-goal|data-answer", text), lesson
 
 
-def test_every_finding_has_a_cluster():
+def test_findings_have_version_tables_and_clusters():
     text = (SITE / "findings.html").read_text(encoding="utf-8")
-    findings = [section for section in text.split("<h2 ") if re.match(r'id="\d-', section)]
-    assert len(findings) == 5
-    for finding in findings:
-        assert "<iframe" in finding
+    findings = [section for section in text.split("<h2 ") if re.match(r'id="\d+-', section)]
+    assert len(findings) >= 17
+    assert all("<table" in finding for finding in findings)
+    assert sum("<iframe" in finding for finding in findings) == 6
 
 
 def test_exercise_detects_its_solution(browser, site):

@@ -19,14 +19,6 @@ function(live_test name file)
   set_tests_properties(live_${name}_${release} PROPERTIES RUN_SERIAL ON)
 endfunction()
 
-# Registers a standalone reproduction, with any further arguments, for the current `server`.
-function(live_finding name labels script)
-  add_test(NAME live_${name}_${release}
-    COMMAND ${SLOTLAB_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN}
-            --server ${server} --tool ${tool})
-  set_tests_properties(live_${name}_${release} PROPERTIES LABELS "slow;${labels}" RUN_SERIAL ON)
-endfunction()
-
 # Registers a suite of a test program for the current `server`. It runs in virtual time.
 function(simulated_test name program suite labels)
   if(SLOTLAB_SIMULATES_PROCESSES)
@@ -81,11 +73,6 @@ foreach(server IN LISTS servers)
     slotlab_pytest(live_replay_all_${release} ${replay} all_scenarios LABELS slow live nightly)
     set_tests_properties(live_replay_all_${release} PROPERTIES TIMEOUT 7200)
   endif()
-
-  # The findings of docs/findings.md. Each script repeats until the loss occurs, within a bound, and
-  # its control must lose nothing. A finding that depends on a narrow race runs nightly.
-  live_finding(fix_under_traffic live findings/fix_under_traffic.py --rounds 10)
-  live_finding(two_reshards_at_once "live;nightly" findings/two_reshards_at_once.py)
 endforeach()
 
 slotlab_pytest(live_runtimes FILE runtimes_test.py ARGS -k "not all_faults" LABELS slow live)
@@ -97,4 +84,18 @@ set_tests_properties(live_runtime_faults PROPERTIES TIMEOUT 3600)
 if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(live_regressions FILE regressions_test.py LABELS slow live nightly)
   set_tests_properties(live_regressions PROPERTIES TIMEOUT 3600)
+endif()
+
+# docs/findings.md. These tests also install their releases.
+set(findings FILE findings_test.py ARGS -k)
+slotlab_pytest(findings_page_test ${findings} page_is_current)
+slotlab_pytest(live_findings_standalone ${findings} standalone LABELS slow live nightly)
+set_tests_properties(live_findings_standalone PROPERTIES RUN_SERIAL ON)
+if(SLOTLAB_SIMULATES_PROCESSES)
+  slotlab_pytest(live_findings ${findings}
+    "affected and (8.8.0 and (deletes or old or two-reshards or step-4) or 9.1.0 and resync)"
+    LABELS slow live)
+  slotlab_pytest(live_findings_all ${findings} "affected or workaround" --exhaustive
+    LABELS slow live nightly)
+  set_tests_properties(live_findings_all PROPERTIES TIMEOUT 7200)
 endif()

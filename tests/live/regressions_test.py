@@ -3,11 +3,8 @@
 Each pair was confirmed on ordinary servers, without Slotlab. `./dev servers` installs them.
 """
 
-import functools
-import subprocess
-
 import pytest
-from harness import ROOT
+from harness import ROOT, install_server
 
 PAIRS = [
     (12344, "7.0.12", "7.2.0", {"views-agree", "slot-has-owner"}, "3300"),
@@ -19,7 +16,7 @@ PAIRS = [
     (12824, "7.2.4", "7.2.5", {"failures-detected"}, "A1 is down"),
     (9526, "7.0.0", "7.0.4", {"valid-redirections"}, "TRYAGAIN"),
 ]
-# The controls of docs/findings.md.
+# The safe procedures in scenarios/findings.
 HARMLESS = [
     "one-reshard-after-the-other",
     "same-source",
@@ -31,9 +28,8 @@ HARMLESS = [
 ]
 
 
-@functools.cache
 def install(version):
-    return subprocess.check_output([ROOT / "dev", "servers", f"redis-{version}"], text=True).strip()
+    return install_server(f"redis-{version}")
 
 
 @pytest.mark.parametrize("number, old, new, checks, symptom", PAIRS)

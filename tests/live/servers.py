@@ -1,21 +1,16 @@
-"""Starts clusters of real servers on loopback and runs reproductions against them.
+"""Starts clusters of real servers on loopback.
 
 Uses only the standard library. Each server gets a free port and a temporary directory, and is
 killed when its cluster is closed.
 """
 
-import argparse
 import binascii
-import concurrent.futures
 import contextlib
-import os
 import pathlib
 import random
 import re
-import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -54,7 +49,6 @@ class Node:
         self.tls, self.password = tls, password  # an ssl.SSLContext
         self.port, self.address, self.streams = port, f"127.0.0.1:{port}", threading.local()
         self.id = self("CLUSTER", "MYID")
-        self.process = int(re.search(r"process_id:(\d+)", self("INFO", "server")).group(1))
 
     def __call__(self, *args):
         if not hasattr(self.streams, "own"):
@@ -82,10 +76,6 @@ class Node:
             return [self.reply() for _ in range(int(rest))]
         return line if kind == "-" else rest
 
-    def signal(self, number):
-        """Sends a signal to the server process."""
-        os.kill(self.process, number)
-
     def local_view(self):
         """Returns the local view: node ID -> fields of its CLUSTER NODES line."""
         return {line.split()[0]: line.split() for line in self("CLUSTER", "NODES").splitlines()}
@@ -97,46 +87,6 @@ class Node:
     def claims(self):
         """Returns the slots that the node owns in its local view."""
         return parse_slots(self.local_view()[self.id])
-
-    def fill(self, slots):
-        """Puts one key into each of the lowest `slots` slots of the node, and returns the keys."""
-        empty, keys, number = set(sorted(self.claims())[:slots]), [], 0
-        while empty:
-            number += 1
-            key = f"key{number}"
-            if key_slot(key) in empty:
-                empty.remove(key_slot(key))
-                keys.append(key)
-                assert self("SET", key, "here") == "OK"
-        return keys
-
-
-class Probe(threading.Thread):
-    """Sends a command ten times per second and records the maximum latency in seconds."""
-
-    def __init__(self, node, *args):
-        super().__init__(daemon=True)
-        self.node, self.args, self.max_latency, self.done = node, args, 0, False
-        self.start()
-
-    def run(self):
-        while not self.done:
-            start = time.monotonic()
-            self.node(*self.args)
-            self.max_latency = max(self.max_latency, time.monotonic() - start)
-            time.sleep(0.1)
-
-    def end(self):
-        self.done = True
-        self.join()
-        return self.max_latency
-
-
-def migrate_keys(source, target, slot, keys):
-    """Opens a slot and migrates its keys (steps 1 to 3 of the manual)."""
-    for node, args in ((target, ("IMPORTING", source.id)), (source, ("MIGRATING", target.id))):
-        assert node("CLUSTER", "SETSLOT", slot, *args) == "OK"
-    assert source("MIGRATE", "127.0.0.1", target.port, "", 0, 5000, "KEYS", *keys) == "OK"
 
 
 class Cluster:
@@ -235,43 +185,6 @@ class Cluster:
         if self.run(*args) != "succeeded":
             raise SystemExit("failed: " + " ".join(self.tool(*args)))
 
-    def reshard(self, source, target, slots):
-        """Returns the tool arguments that migrate the source's lowest `slots` slots."""
-        return (
-            "reshard",
-            source.address,
-            "--cluster-from",
-            source.id,
-            "--cluster-to",
-            target.id,
-            "--cluster-slots",
-            slots,
-            "--cluster-yes",
-        )
-
-    def run_all(self, commands, overlap):
-        """Runs tool commands concurrently, or in sequence with epochs converging in between."""
-        if overlap:
-            with concurrent.futures.ThreadPoolExecutor() as threads:
-                return list(threads.map(lambda args: self.run(*args), commands))
-        results = []
-        for args in commands:
-            while len({node.info("cluster_current_epoch") for node in self.nodes}) > 1:
-                time.sleep(0.1)
-            results.append(self.run(*args))
-        return results
-
-    def interrupt_reshard(self, reshard, target, slot, moved):
-        """Starts a reshard and kills it once `moved` keys of the slot have arrived."""
-        process = subprocess.Popen(
-            self.tool(*reshard), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL
-        )
-        while process.poll() is None and int(target("CLUSTER", "COUNTKEYSINSLOT", slot)) < moved:
-            pass
-        process.kill()
-        process.wait()
-        return target("CLUSTER", "COUNTKEYSINSLOT", slot)
-
     def settle(self, seconds=60):
         """Waits until all nodes agree on slot owners and epochs, or the time runs out."""
         end = time.monotonic() + seconds
@@ -284,57 +197,3 @@ class Cluster:
             if all(view == views[0] for view in views) and states == {"ok"}:
                 return
             time.sleep(0.1)
-
-    def assess_damage(self, keys):
-        """Returns whether any key or slot is lost, and a summary."""
-        self.settle(5)
-        held = {key for node in self.nodes for key in node("KEYS", "*")}
-        lost = len(set(keys) - held)
-        unowned = SLOTS - len(set().union(*(node.claims() for node in self.nodes)))
-        states = {node.info("cluster_state") for node in self.nodes}
-        return lost + unowned > 0, (
-            f"keys lost: {lost} of {len(keys)}, slots without an owner: "
-            f"{unowned}, cluster_state: {' or '.join(sorted(states))}"
-        )
-
-
-def reproduce(text, rounds, experiment):
-    """Runs the control, then the finding until it reproduces. Returns the exit status.
-
-    `experiment(options, trigger)` runs the control if `trigger` is false. It returns whether a
-    violation occurred, and a summary.
-    """
-    parser = argparse.ArgumentParser(
-        description=text,
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-        epilog="Exit status: 0 if the finding reproduces and the control passes, otherwise 1.",
-    )
-    parser.add_argument("--server", default="redis-server", help="server binary")
-    parser.add_argument("--tool", default="redis-cli", help="redis-cli or valkey-cli binary")
-    parser.add_argument(
-        "--rounds",
-        type=int,
-        default=rounds,
-        metavar="N",
-        help=f"maximum number of rounds (default: {rounds})",
-    )
-    parser.add_argument(
-        "--rates",
-        action="store_true",
-        help="run all rounds of both the finding and the control to measure rates",
-    )
-    options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # unwinding stops the servers
-
-    violations = {}
-    for name, trigger, max_rounds in (
-        ("control", False, options.rounds if options.rates else 1),
-        ("finding", True, options.rounds),
-    ):
-        violations[name] = attempts = 0
-        while attempts < max_rounds and (options.rates or not violations[name]):
-            violated, summary = experiment(options, trigger)
-            attempts, violations[name] = attempts + 1, violations[name] + violated
-            print(f"{name} {attempts}: {'VIOLATION' if violated else 'ok'}: {summary}", flush=True)
-        print(f"{name}: violation in {violations[name]} of {attempts} rounds", flush=True)
-    return 0 if violations["finding"] and not violations["control"] else 1

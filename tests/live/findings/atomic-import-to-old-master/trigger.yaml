@@ -1,0 +1,18 @@
+title: An atomic migration to a master that runs an older release
+
+cluster:
+  A: {slots: [0-5460]}
+  B: {slots: [5461-10922], binary: old}
+  C: {slots: [10923-16383]}
+  B1: {replica-of: B}
+
+script:
+  - {to: A, send: "SET {b}string v"}
+  - {to: A, send: "HSET {b}hash f v"}
+  - {to: A, send: "RPUSH {b}list v"}
+  - {to: A, send: "SADD {b}set v"}
+  - {to: A, send: "ZADD {b}zset 1 v"}
+  - {to: A, send: "XADD {b}stream * f v"}
+  - {migrate: 3300, to: B, atomic: true, after: 10s}
+  - {to: [A, B], send: CLUSTER NODES, assert: owner 3300 B, within: 20s}
+  - {to: B, send: CLUSTER COUNTKEYSINSLOT 3300, assert: is 6}

@@ -1,0 +1,131 @@
+"""Checks the claims of docs/findings.md on each release of the server matrix.
+
+--exhaustive repeats each command 20 times with different seeds. --accept updates the page.
+"""
+
+import json
+import os
+import re
+import subprocess
+
+import pytest
+
+import catalog
+from harness import ROOT, install_server
+
+
+def parametrize(pairs, label=lambda finding: finding.name):
+    """Runs a test for each (finding, release)."""
+    cases = [pytest.param(f, release, id=f"{label(f)}-{release}") for f, release in pairs]
+    return pytest.mark.parametrize("finding, release", cases)
+
+
+def make_server_options(finding, release):
+    old = ["--server", "old=" + install_server(catalog.OLDER[release])] if finding.is_mixed else []
+    return ["--server", install_server(release), *old]
+
+
+def run_to_verdict(slotlab, *args):
+    result = slotlab.run(*args, "--threads", 1, "--json")
+    assert result.returncode in (0, 1), result.stderr + result.stdout[-3000:]
+    return json.loads(result.stdout)
+
+
+def reproduces(slotlab, finding, servers, repetition):
+    """Runs the page's command. Repetitions after the first use other seeds."""
+    seed = ["--seed", 1000 * repetition] if repetition else []
+    args = [finding.script("trigger"), *servers, "--runs", finding.runs, *seed]
+    outcomes = [each["outcome"] for each in run_to_verdict(slotlab, "fuzz", *args)["findings"]]
+    assert not outcomes or re.search(finding.symptom, "\n".join(outcomes)), outcomes
+    return bool(outcomes)
+
+
+def assert_harmless(slotlab, path, servers, runs):
+    args = [path, *servers, "--runs", runs, "--fail-on", "documented"]
+    report = run_to_verdict(slotlab, "fuzz", *args)
+    assert [each["outcome"] for each in report["findings"]] == []
+    assert report["statistics"]["runs"] == runs
+
+
+def is_violated_in_model(slotlab, finding, servers):
+    """Also requires that the binary confirms the model's counterexample."""
+    report = run_to_verdict(slotlab, "check", finding.scenario, *servers)
+    (result,) = [each for each in report["properties"] if each["name"] == finding.model_property]
+    if result["verdict"] in ("holds", "bounded"):
+        return False
+    replays = {each["property"]: each["status"] for each in report["server"]["replays"]}
+    assert replays[finding.model_property] == "confirmed"
+    assert result["severity"] == finding.model_severity
+    return True
+
+
+@parametrize((finding, release) for finding in catalog.FINDINGS for release in finding.releases)
+def test_affected(slotlab, pytestconfig, finding, release):
+    is_exhaustive = pytestconfig.getoption("exhaustive")
+    servers = make_server_options(finding, release)
+    repetitions, failures = 20 if is_exhaustive else 2, 0
+    while failures < repetitions and reproduces(slotlab, finding, servers, failures):
+        failures += 1
+    if failures > 0:
+        control_runs = finding.runs if is_exhaustive else 2
+        assert_harmless(slotlab, finding.script("control"), servers, control_runs)
+    is_possible = failures > 0
+    if finding.model_property:
+        is_possible = is_violated_in_model(slotlab, finding, servers)
+        assert is_possible or failures == 0, "the model misses the failure"
+    result = "yes" if failures == repetitions else "possible" if is_possible else "no"
+    if pytestconfig.getoption("accept"):
+        catalog.save_result(finding, release, result)
+    assert result == catalog.read_results()[finding.name][release]
+
+
+def list_workarounds():
+    findings = {finding.workaround: finding for finding in catalog.FINDINGS if finding.workaround}
+    current = (catalog.REDIS[-1], catalog.VALKEY[-1])
+    return [(f, release) for f in findings.values() for release in current if release in f.releases]
+
+
+@pytest.mark.parametrize("fault", ["crash", "pause"])
+@parametrize(list_workarounds(), lambda finding: (ROOT / finding.workaround).stem)
+def test_workaround(slotlab, write_file, finding, release, fault):
+    text = (ROOT / finding.workaround).read_text(encoding="utf-8")
+    assert "{crash:" in text and "promoted: reached" in text
+    path = write_file(text.replace("{crash:", f"{{{fault}:"))
+    report = run_to_verdict(slotlab, "check", path, "--dialect", release)
+    failed = [each for each in report["properties"] if each["verdict"] not in ("holds", "bounded")]
+    assert [(each["name"], each["outcome"]) for each in failed] == []
+    assert_harmless(slotlab, path, make_server_options(finding, release), catalog.RUNS)
+
+
+def run_standalone(name, *args):
+    """Returns whether the script lost keys."""
+    script = ROOT / catalog.DIRECTORY / "standalone" / f"{name}.sh"
+    environment = os.environ | {"PORT": str(12000 + os.getpid() % 2000 * 4)}
+    status = subprocess.run([script, *args], env=environment, timeout=600, check=False).returncode
+    assert status in (0, 1)
+    return status == 1
+
+
+def test_standalone_fix():
+    server = install_server("redis-8.8.0")
+    assert any(run_standalone("fix-deletes-keys", server) for _ in range(30))  # a race
+    assert not run_standalone("fix-deletes-keys", server, "50")
+
+
+@pytest.mark.parametrize("name", ["reshard-with-old-replica", "atomic-import-to-old-master"])
+def test_standalone_upgrade(name):
+    new, old = install_server("redis-8.8.0"), install_server("redis-8.6.2")
+    assert run_standalone(name, new, old)
+    assert not run_standalone(name, new, new)
+
+
+def test_page_is_current(pytestconfig):
+    """Needs no server. Runs last, so that --accept uses the new results."""
+    expected = catalog.render_page(catalog.PAGE.read_text(encoding="utf-8"))
+    if pytestconfig.getoption("accept"):
+        catalog.PAGE.write_text(expected, encoding="utf-8")
+    assert catalog.PAGE.read_text(encoding="utf-8") == expected
+    triggers = (ROOT / catalog.DIRECTORY).glob("*/trigger.yaml")
+    assert {path.parent.name for path in triggers} == {each.name for each in catalog.FINDINGS}
+    for name, results in catalog.read_results().items():
+        assert "yes" in results.values(), name

@@ -156,10 +156,20 @@ bool is_stale_role(const IncomingPacket& in, NodeId successor) {
          in.context.find(top_master(in.context.state, successor))->config_epoch > header_epoch;
 }
 
+// Unassigns the sender's slots that its header does not list.
+void del_unlisted_slots(const IncomingPacket& in) {
+  SlotSet slots = in.context.config().owner.slots_of(in.sender);
+  slots.remove_all(in.header().slots);
+  for (std::size_t c = slots.next(0); c != SlotSet::kNone; c = slots.next(c + 1)) {
+    del_slot(in.context, static_cast<SlotClass>(c));
+  }
+}
+
 // The successor may be this node. It then adopts the header's epoch, even a lower one.
 void learn_successor(const IncomingPacket& in, NodeId successor) {
   Context& context = in.context;
   if (context.rule(Rule::stale_role_ignored) && !context.find(successor)->replica) return;
+  if (context.rule(Rule::failover_moves_listed_slots)) del_unlisted_slots(in);
   if (context.rule(Rule::failover_moves_slots)) move_node_slots(context, in.sender, successor);
   set_node_as_master(context, successor);
   context.find(successor)->config_epoch = in.header().config_epoch;
@@ -219,6 +229,9 @@ void apply_slots(const IncomingPacket& in, bool was_replica) {
   const bool dirty = known && !context.config().owner.has_exact_slots(claimant, in.header().slots);
   const bool promoted = context.rule(Rule::promotion_always_updates) && was_replica;
   const bool replica = record.replica;
+  if (!replica) {
+    defend_recent_imports(context, in.sender, in.header().config_epoch, in.header().slots);
+  }
   if (!replica && (dirty || promoted)) {
     update_slots_config_with(context, in.sender, in.header().config_epoch, in.header().slots);
   }
@@ -290,6 +303,8 @@ void apply_update(const IncomingPacket& in) {
   set_node_as_master(context, in.packet.subject);
   subject->config_epoch = in.packet.subject_epoch;
   context.todo.save = context.todo.fsync = true;
+  defend_recent_imports(context, in.packet.subject, in.packet.subject_epoch,
+                        in.packet.subject_slots);
   update_slots_config_with(context, in.packet.subject, in.packet.subject_epoch,
                            in.packet.subject_slots);
 }

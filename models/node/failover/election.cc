@@ -96,7 +96,7 @@ void recompute_rank(Context& context) {
 void request_votes(Context& context) {
   DurableState& config = context.config();
   Election& election = context.memory().election;
-  config.current_epoch += 1;
+  config.current_epoch += context.rule(Rule::election_outranks_bump) ? 2U : 1U;
   election.epoch = config.current_epoch;
   election.sent = true;
   context.effects.note_routine("requests votes in epoch {}", election.epoch);

@@ -191,8 +191,12 @@ void close_import(Context& context, const Request& request) {
   const bool to_my_master =
       context.rule(Rule::setslot_replicated_first) && request.node == context.my_record().master;
   if (importing_from == kNoNode || (!to_myself && !to_my_master)) return;
+  const NodeId source = importing_from;
   importing_from = kNoNode;
   if (!to_myself) return;
+  if (context.rule(Rule::import_outranks_source)) {
+    context.memory().recent_imports[request.slot] = source;
+  }
   if (context.rule(Rule::bump_on_import)) bump_config_epoch_without_consensus(context);
   if (context.rule(Rule::broadcast_after_import)) announce(context);
 }
@@ -219,6 +223,7 @@ void execute(Context& context, const Request& request) {
   DurableState& config = context.config();
   switch (request.action) {
     case Action::migrating:
+      context.memory().recent_imports.erase(request.slot);  // the slot may move back
       config.migrating_to[request.slot] = request.node;
       break;
     case Action::importing:

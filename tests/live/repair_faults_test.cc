@@ -1,12 +1,14 @@
 // Runs repair_cluster() on server binaries under the scheduler, with a writer and one fault at one
 // of its commands, and then runs it again. SLOTLAB_SERVER selects the binary, SLOTLAB_STRIDE=N
-// runs every Nth case, and SLOTLAB_LOGS prints the logs of the target shard after a loss.
+// runs every Nth case, and SLOTLAB_CASE="pause of B at command 7" runs one and prints its logs.
+// That value may also be a shell pattern, such as "* of [AB] at *".
 //
 // Replicas are in sync when the fault occurs. Asynchronous replication therefore excuses only the
 // writes that the affected master acknowledges afterwards. Any other loss must have been announced
 // as a risk of the plan.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <fnmatch.h>
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -78,7 +80,7 @@ struct Write {
 // Appends a unique token to a key with each write, and follows redirections.
 class Writer {
  public:
-  explicit Writer(ProcessCluster& cluster) : cluster_(cluster) {}
+  explicit Writer(ProcessCluster& cluster) : cluster_(&cluster) {}
 
   // Also creates two new keys.
   void write(bool after_fault) {
@@ -91,7 +93,7 @@ class Writer {
       if (reply && !reply->is_error()) acknowledged.push_back({key, token, node, after_fault});
       asking = reply && reply->text.starts_with("ASK ");
       if (!reply || (!asking && !reply->text.starts_with("MOVED "))) return;
-      for (const backend::Endpoint& endpoint : cluster_.endpoints()) {
+      for (const backend::Endpoint& endpoint : cluster_->endpoints()) {
         if (reply->text.ends_with(endpoint.address())) node = endpoint.name;
       }
     }
@@ -101,41 +103,56 @@ class Writer {
 
  private:
   std::optional<Reply> call(const std::string& node, const Args& args) {
-    const backend::CallId id = cluster_.send_async(node, args, 1);
-    if (!cluster_.advance(milliseconds(20), [&] { return cluster_.poll(id).complete; }))
-      cluster_.disconnect(node, 1);
-    return cluster_.poll(id).reply;
+    const backend::CallId id = cluster_->send_async(node, args, 1);
+    if (!cluster_->advance(milliseconds(20), [&] { return cluster_->poll(id).complete; }))
+      cluster_->disconnect(node, 1);
+    return cluster_->poll(id).reply;
   }
 
-  ProcessCluster& cluster_;
+  ProcessCluster* cluster_;
   int count_ = 0;
+};
+
+// The repair without a fault. Other runs receive its replies up to their fault, and continue from
+// its snapshot of the servers.
+struct ReferenceRun {
+  struct Call {
+    Args first_command;
+    std::vector<Reply> replies;
+  };
+  struct Checkpoint {
+    std::shared_ptr<const ProcessCluster::SavedState> cluster;
+    Writer writer;
+  };
+  std::vector<Call> calls;
+  std::vector<Checkpoint> checkpoints;  // before each command of a plan
+  VerificationCache cache;
 };
 
 // One repair with a fault, and the repair that follows it.
 class FaultRun final : public Transport, public RepairObserver {
  public:
-  FaultRun(ProcessCluster& cluster, const Writer& writer, VerificationCache& cache,
+  FaultRun(ProcessCluster& cluster, const Writer& writer, ReferenceRun& reference,
            bool starts_stranded)
       : cluster_(cluster),
         writer_(writer),
+        reference_(reference),
         starts_stranded_(starts_stranded),
         backend_(
             make_backend_transport(cluster, {.timeout = milliseconds(500), .pipelined = true})) {
     options_.probe.seeds = {{"127.0.0.1", 7003}, {"127.0.0.1", 7001}};
-    options_.plan = {.migrate = {.batch = 4, .timeout_ms = 400}, .cache = &cache};
+    options_.plan = {.migrate = {.batch = 4, .timeout_ms = 400}, .cache = &reference.cache};
     options_.max_wait = seconds(3);
     options_.max_retries = 1;
   }
 
-  // Returns the number of commands between the start and the end of a plan.
-  int run_without_fault() {
+  void record_reference() {
     EXPECT_EQ(repair_cluster(*this, options_, *this).outcome, RepairOutcome::verified);
-    classify_losses();
-    return commands_;
+    EXPECT_FALSE(classify_losses().starts_with("announced, lost"));
   }
 
   // Returns the worst loss.
-  std::string run(const FaultCase& fault, int position) {
+  std::string run(const FaultCase& fault, std::size_t position) {
     fault_ = fault;
     position_ = position;
     try {
@@ -155,19 +172,22 @@ class FaultRun final : public Transport, public RepairObserver {
     options_.max_wait = seconds(15);
     const RepairResult result = repair_cluster(*this, options_, *this);
     EXPECT_EQ(result.outcome, RepairOutcome::verified) << describe_result(result);
-    EXPECT_TRUE(cluster_.failures().empty());
-    const std::string outcome = classify_losses();
-    if (std::getenv("SLOTLAB_LOGS") && outcome != "no loss") {
-      fmt::print("{} at {}: {}\n{}\n{}\n", fault.name, position + 1, outcome, cluster_.log("B"),
-                 cluster_.log("B1"));
-    }
-    return outcome;
+    for (const auto& failure : cluster_.failures())
+      ADD_FAILURE() << failure.node << ": " << failure.summary;
+    return classify_losses();
+  }
+
+  void print_logs() const {
+    fmt::print("{}risks: {}\n", journal_, risks_);
+    for (const backend::Endpoint& node : cluster_.endpoints())
+      fmt::print("log of {}:\n{}", node.name, cluster_.log(node.name));
   }
 
   std::unique_ptr<Session> connect(const Address& address) override {
     return std::make_unique<FaultySession>(*this, address);
   }
   void wait(sim::Duration time) override {
+    if (is_replaying()) return;
     write();
     cluster_.advance(time);
   }
@@ -179,6 +199,12 @@ class FaultRun final : public Transport, public RepairObserver {
       risks_ += join_with_spaces(assessment.plans.repairs[*assessment.plans.next].risks);
   }
   void on_plan_end(std::size_t) override { executing_ = false; }
+  void on_command(const oper::Request& request) override {
+    std::string text = request.node;
+    for (const oper::CommandArg& arg : request.args) text += " " + arg.text;
+    record(text);
+  }
+  void on_reply(const std::string& reply) override { record(reply); }
 
  private:
   struct Aborted {};
@@ -193,6 +219,7 @@ class FaultRun final : public Transport, public RepairObserver {
 
     std::vector<Reply> call_all(const std::vector<Args>& commands, sim::Duration grace) override {
       const bool hit = run_.before_command();
+      if (run_.is_replaying()) return run_.replay(commands);
       const FaultCase& fault = run_.fault_;
       if (hit && fault.kind == FaultKind::abort) throw Aborted{};
       if (hit && fault.kind == FaultKind::drop_reply) session_->call_all(commands, grace);
@@ -200,7 +227,9 @@ class FaultRun final : public Transport, public RepairObserver {
       const bool crashed = run_.injected_ && predates_fault_ && fault.kind == FaultKind::crash &&
                            fault.node == node_;
       if (crashed || (hit && fault.node.empty())) throw backend::ConnectionError("closed");
-      return session_->call_all(commands, grace);
+      std::vector<Reply> replies = session_->call_all(commands, grace);
+      if (!run_.position_) run_.reference_.calls.push_back({commands.front(), replies});
+      return replies;
     }
 
    private:
@@ -219,12 +248,26 @@ class FaultRun final : public Transport, public RepairObserver {
   }
 
   void write() { writer_.write(injected_); }
+  void record(const std::string& text) {
+    journal_ += fmt::format("{} ms: {}\n", injected_ ? cluster_.now().us / 1000 : 0, text);
+  }
+
+  bool is_replaying() const { return position_ && !injected_; }
+  const std::vector<Reply>& replay(const std::vector<Args>& commands) {
+    const ReferenceRun::Call& call = reference_.calls.at(replayed_++);
+    EXPECT_EQ(commands.front(), call.first_command);
+    return call.replies;
+  }
 
   // Returns true if the fault was injected now.
   bool before_command() {
     if (!executing_) return false;
-    write();
-    if (injected_ || commands_++ != position_) return false;
+    if (!is_replaying()) write();
+    if (!position_) reference_.checkpoints.push_back({cluster_.save(), writer_});
+    if (!is_replaying() || commands_++ != position_) return false;
+    const ReferenceRun::Checkpoint& checkpoint = reference_.checkpoints.at(*position_);
+    cluster_.restore(*checkpoint.cluster);
+    writer_ = checkpoint.writer;
     cluster_.advance(milliseconds(5));  // replication
     injected_ = true;
     injected_at_ = cluster_.now();
@@ -235,6 +278,7 @@ class FaultRun final : public Transport, public RepairObserver {
 
   // A network fault affects the links to all other nodes.
   void inject(bool recovery) {
+    record(recovery ? "recovery" : fault_.name);
     sim::Fault fault{.kind = fault_.kind,
                      .actor = fault_.node,
                      .recovery = recovery,
@@ -308,14 +352,16 @@ class FaultRun final : public Transport, public RepairObserver {
 
   ProcessCluster& cluster_;
   Writer writer_;
+  ReferenceRun& reference_;
   bool starts_stranded_;
   std::unique_ptr<Transport> backend_;
   RepairOptions options_;
   FaultCase fault_;
-  int position_ = -1, commands_ = 0;
+  std::optional<std::size_t> position_;  // of the fault; unset in the reference run
+  std::size_t commands_ = 0, replayed_ = 0;
   bool executing_ = false, injected_ = false;
   sim::Instant injected_at_;
-  std::string saved_, risks_;
+  std::string saved_, risks_, journal_;
 };
 
 // The slot moves from A to B. Unless all keys have moved, one is a duplicate.
@@ -348,25 +394,30 @@ void sweep(Breakage breakage, int stride) {
   ASSERT_EQ(std::ssize(writer.acknowledged), kInitialKeys);
   break_slot(cluster, breakage);
   cluster.advance(seconds(2));
-  const auto broken = cluster.save();
-  VerificationCache cache;
-  const auto start = [&] {
-    cluster.restore(*broken);
-    return FaultRun(cluster, writer, cache, breakage == Breakage::stranded);
-  };
-  const int commands = start().run_without_fault();
+  ReferenceRun reference;
+  const bool stranded = breakage == Breakage::stranded;
+  FaultRun(cluster, writer, reference, stranded).record_reference();
+  const std::size_t commands = reference.checkpoints.size();
   // Valkey assigns a released slot by itself.
   ASSERT_TRUE(commands > 0 ||
               (breakage == Breakage::released_early && cluster.binary("A").product == "valkey"));
+  const char* const selected = std::getenv("SLOTLAB_CASE");
   std::map<std::string, int> outcomes;
   int number = 0;
-  for (int position = 0; position < commands; ++position) {
+  for (std::size_t position = 0; position < commands; ++position) {
     for (const FaultCase& fault : list_faults()) {
+      const std::string name = fmt::format("{} at command {}", fault.name, position + 1);
+      if (selected && fnmatch(selected, name.c_str(), FNM_EXTMATCH) != 0) continue;
       if (number++ % stride != 0) continue;
-      SCOPED_TRACE(fmt::format("{} at command {} of {}", fault.name, position + 1, commands));
-      ++outcomes[start().run(fault, position)];
+      SCOPED_TRACE(name);
+      FaultRun run(cluster, writer, reference, stranded);
+      const std::string outcome = run.run(fault, position);
+      ++outcomes[outcome];
+      if (outcome.starts_with("announced, lost")) fmt::print("{}: {}\n", name, outcome);
+      if (selected && name == selected) run.print_logs();
     }
-    fmt::print("up to command {} of {}: {}\n", position + 1, commands, outcomes);
+    fmt::print("up to command {} of {}, {} model checks: {}\n", position + 1, commands,
+               reference.cache.entries.size(), outcomes);
     std::fflush(stdout);
   }
 }

@@ -109,6 +109,7 @@ CONTAINERS = {
 }
 NODE_LINE_CONTAINERS = {
     "markdown": lambda text: re.sub(r"[][]", r"\\\g<0>", text),
+    "table": map_lines(lambda line: f"|{line.replace(' ', '|')}|" if "connected" in line else line),
     "carriage-returns": lambda text: text.replace("\n", "\r"),
     "joined": lambda text: text.replace("\n", " "),
     "interleaved": map_lines("{}\nanother log record".format),
@@ -126,6 +127,11 @@ def test_output_inside_other_text(slotlab, name):
     expected = summarize(diagnose(slotlab, text))
     for label, embed in (CONTAINERS | (NODE_LINE_CONTAINERS if "myself" in text else {})).items():
         assert summarize(diagnose(slotlab, embed(text))) == expected, label
+
+
+def test_utf_16(slotlab, tmp_path):
+    (tmp_path / "views.txt").write_text(format_views(), encoding="utf-16", newline="\r\n")
+    assert slotlab.run("diagnose", tmp_path / "views.txt").returncode == 0
 
 
 def test_number_after_a_view_is_not_a_slot(slotlab):
@@ -194,6 +200,7 @@ ISOLATED = re.sub(r" (master|slave) ", r" \1,fail? ", format_view(A))
 CYCLE = {**LINES, A: f"10.0.0.1:6379@16379 slave {R} 0 0 1 connected"}
 NO_WRITES = "10.0.0.1:6379> info replication\nmin_slaves_good_slaves:0\n"
 CHECK_WARNING = f"M: {A} 10.0.0.1:6379\nNode 10.0.0.1:6379 has slots in migrating state 7.\n"
+SUMMARY = "10.0.0.1:6379 (aaaaaaaa...) -> 1 keys | {} slots | 0 slaves.\n"
 CHECK = f"""\
 Could not connect to Redis at 10.0.0.1:6379: Connection refused
 >>> Performing Cluster Check (using node 10.0.0.2:6379)
@@ -228,6 +235,10 @@ S: {R} 10.0.0.4:6379
         (format_views() + NO_WRITES, "inconclusive", "cluster-state"),
         (format_views() + CHECK_WARNING, "problem", "log-message"),
         (CHECK, "problem", "failed-master slot-state"),
+        (SUMMARY.format(16384), "inconclusive", ""),
+        (SUMMARY.format(5461), "problem", "log-message"),
+        ("[WARNING] Slot 100 has 2 owners:\n", "problem", "log-message"),
+        ("[ERR] Calling MIGRATE: IOERR error or timeout reading\n", "problem", "log-message"),
         ("cluster_state:fail cluster_slots_assigned:0", "problem", "no-slots"),
         ("cluster_slots_assigned=0, cluster_known_nodes=1", "problem", "unjoined-node"),
         ("cluster_state:ok\ncluster_slots_ok:16384\n", "inconclusive", ""),

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "models/repair/pasted/pasted_text.h"
+#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
 namespace slotlab::repair {
@@ -34,8 +35,9 @@ class CheckOutputParser {
     for (PastedLine& line : text_.lines) {
       if (line.recognized) continue;
       line.recognized = read_node(line) || read_details(line.text) || read_open_slots(line) ||
-                        read_key_count(line.text) || read_progress(line.text);
+                        read_summary(line) || read_progress(line.text);
     }
+    if (text_.views.empty() && !slot_counts_.empty()) add_slot_total();
   }
 
  private:
@@ -106,10 +108,27 @@ class CheckOutputParser {
   }
 
   // "10.0.0.1:6379 (f2948fa6...) -> 1 keys | 5461 slots | 0 slaves."
-  bool read_key_count(std::string_view line) {
-    const auto count = read_digits<std::uint32_t>(find_word_after(line, "...) -> "));
-    if (count) key_counts_[std::string(find_word_after(line, " (").substr(0, 8))] = *count;
-    return count.has_value();
+  bool read_summary(const PastedLine& line) {
+    const auto keys = read_digits<std::uint32_t>(find_word_after(line.text, "...) -> "));
+    if (!keys) return false;
+    const std::string id(find_word_after(line.text, " (").substr(0, 8));
+    key_counts_[id] = *keys;
+    if (const auto slots = read_digits<std::uint16_t>(find_word_after(line.text, " keys | ")))
+      slot_counts_[id] = *slots;
+    return true;
+  }
+
+  // `--cluster info` prints only the summary.
+  void add_slot_total() {
+    std::size_t total = 0;
+    for (const auto& [id, count] : slot_counts_) total += count;
+    text_.evidence.infos.push_back({.source = text_.file});
+    if (total == protocol::kSlots) return;
+    text_.evidence.messages.push_back(
+        {text_.file,
+         "The listed masters claim " + format_count(total, "slot") + " instead of 16,384",
+         "Add the CLUSTER NODES output of every node: the list omits unreachable masters.",
+         KnownMessage::Topic::unserved_slots});
   }
 
   bool read_progress(std::string_view line) {
@@ -132,8 +151,9 @@ class CheckOutputParser {
 
   PastedText& text_;
   PastedView* view_ = nullptr;
-  bool from_start_ = false;                          // no part of the report has been omitted
-  std::map<std::string, std::uint32_t> key_counts_;  // by the first 8 digits of the id
+  bool from_start_ = false;  // no part of the report has been omitted
+  std::map<std::string, std::uint32_t> key_counts_,
+      slot_counts_;  // by the first 8 digits of the id
 };
 
 }  // namespace

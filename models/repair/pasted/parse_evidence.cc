@@ -106,6 +106,14 @@ void add_replies(const CommandReplies& replies, Evidence& evidence) {
   evidence.jobs = parse_jobs(replies.values);
 }
 
+// Windows PowerShell redirects output as little-endian UTF-16. Only ASCII characters matter here.
+std::string decode_file(const std::string& bytes) {
+  if (!bytes.starts_with("\xff\xfe")) return bytes;
+  std::string text;
+  for (std::size_t i = 2; i + 1 < bytes.size(); i += 2) text += bytes[i + 1] == 0 ? bytes[i] : '?';
+  return text;
+}
+
 void select_dialect(Evidence& evidence) {
   evidence.dialect_guessed = evidence.versions.empty();
   if (!evidence.versions.empty()) {
@@ -124,13 +132,14 @@ Evidence parse_evidence(const std::vector<scenario::NodesDump>& files) {
   std::vector<InputError> errors;
   for (const scenario::NodesDump& file : files) {
     if (split_whitespace(file.text).empty()) throw InputError(file.file, {}, "the file is empty");
-    PastedText text{file.file, evidence, split_pasted_lines(file.text)};
+    const std::string decoded = decode_file(file.text);
+    PastedText text{file.file, evidence, split_pasted_lines(decoded)};
     parse_node_lines(text);
     parse_check_output(text);
     parse_array_replies(text);
     find_known_messages(text);
     parse_command_replies(text, replies);
-    evidence.versions.merge(parse_versions(file.text));
+    evidence.versions.merge(parse_versions(decoded));
     std::ranges::move(text.views, std::back_inserter(views));
     errors.insert(errors.end(), text.errors.begin(), text.errors.end());
   }

@@ -57,6 +57,8 @@ std::string decode_line(std::string_view line) {
     for (const auto& [from, to] : kEscapes) decode_sequence(text, from, to);
   }
   for (const auto& [from, to] : kCharacters) decode_sequence(text, from, to);
+  if (text.starts_with('|') && has_substring(text, "connected"))
+    decode_sequence(text, "|", " ");  // a row of a table
   return remove_colours(text);
 }
 

@@ -23,6 +23,7 @@ namespace {
 struct RepairArguments {
   ClusterSource source;
   bool yes = false, dry_run = false, allow_data_loss = false, explain = false, json = false;
+  bool include_warnings = false;
   std::optional<std::string> journal;
   std::uint16_t batch = repair::MigrateOptions().batch;
   double pause = 0, migrate_timeout = 5, max_wait = 30, stall_time = 10;  // seconds
@@ -118,6 +119,7 @@ repair::RepairOptions make_repair_options(const RepairArguments& arguments) {
   return {.probe = make_probe_options(arguments.source),
           .plan = {.migrate = {arguments.batch, std::max(to_ms(arguments.migrate_timeout), 1u)},
                    .allow_data_loss = arguments.allow_data_loss,
+                   .include_warnings = arguments.include_warnings,
                    .budget = {.interrupt = &Interrupt::flag()}},
           .dialect = arguments.source.dialect.value_or(""),
           .max_wait = sim::milliseconds(to_ms(arguments.max_wait)),
@@ -175,6 +177,8 @@ void declare(CLI::App& command, RepairArguments& arguments) {
   command.add_flag("--dry-run", arguments.dry_run, "Show the plans and change nothing");
   command.add_flag("--allow-data-loss", arguments.allow_data_loss,
                    "Permit plans that discard data, such as a takeover");
+  command.add_flag("--include-warnings", arguments.include_warnings,
+                   "Also execute the plans for warnings, such as stale entries");
   command
       .add_option("--journal", arguments.journal,
                   "Journal file (default: slotlab-repair-TIME.jsonl)")

@@ -228,8 +228,11 @@ std::string format_repair(const PlanReport& report) {
            format_counterexamples(report);
   }
   if (report.finding.warning) {
-    return format_section("Plan:",
-                          "optional and not model-checked; slotlab repair does not execute it.") +
+    const std::string flags =
+        repair.discards.empty() ? "--include-warnings" : "--include-warnings and --allow-data-loss";
+    return format_section(
+               "Plan:",
+               "optional and not model-checked; slotlab repair executes it with " + flags + ".") +
            format_actions(report);
   }
   std::string text =

@@ -30,9 +30,11 @@ constexpr std::array<const char*, 7> kOutcomeNames = {
 }
 
 bool needs_consent(const RepairResult& result) {
-  return !result.last.plans.next &&
-         std::ranges::any_of(result.last.plans.repairs,
-                             [](const repair::Repair& each) { return !each.discards.empty(); });
+  const repair::Assessment& last = result.last;
+  for (std::size_t i = 0; i < last.plans.repairs.size() && !last.plans.next; ++i) {
+    if (!last.plans.repairs[i].discards.empty() && !last.diagnosis.findings[i].warning) return true;
+  }
+  return false;
 }
 
 // Returns the headline, without a final period, and the next step.

@@ -132,6 +132,7 @@ class ClusterProbe {
     query_key_counts(*session, probe.facts);
     probe.jobs = query_jobs(*session, probe.facts.version);
     probe.facts.jobs_listed = true;
+    query_write_pause(*session, self, probe.facts);
   }
 
   void merge(NodeProbe& probe) {

@@ -23,6 +23,10 @@ std::optional<std::uint64_t> NodeFacts::count_keys() const {
   return total;
 }
 
+std::string NodeFacts::describe_write_errors() const {
+  return cannot_persist ? "cannot write to its disk (MISCONF)" : refuses_writes;
+}
+
 bool NodeFacts::uses_other_databases() const {
   return databases && databases->size() > databases->count(0);
 }

@@ -71,9 +71,16 @@ struct NodeFacts {
   std::string version = {};  // "redis-7.0.15"
   bool cluster_down = false;
   bool loading = false;
-  // The ids of the nodes in its shard. Read only from a Valkey master that lists a failing master.
+  // The ids of the nodes in its shard. Read only from a master that lists a failing master, on
+  // Valkey and since Redis 8.0.
   std::optional<std::set<std::string>> shard = {};
   std::string refuses_writes = {};  // the reason, if it does: "is above maxmemory"
+  bool cannot_persist = false;      // a failed save or AOF write makes it reply MISCONF
+  bool paused = false;              // by CLIENT PAUSE, a failover or a slot handover
+  bool has_former_replid = false;   // it was promoted, or has restarted from a snapshot
+  // The CLUSTER subcommands that it has executed since its start, in lower case. Read only if it
+  // lists an unassigned slot. Servers before 7.0 do not report them.
+  std::set<std::string> subcommands = {};
   bool master_link_down = false;
   std::optional<std::uint64_t> replication_offset = {};  // replicas only
   std::optional<MemoryUse> memory = {};
@@ -84,6 +91,7 @@ struct NodeFacts {
   bool jobs_listed = false;     // its atomic slot migrations were read
   std::uint16_t peer_port = 0;  // the port for MIGRATE and MEET, if not the listed one
 
+  std::string describe_write_errors() const;  // "is above maxmemory"; empty if none are expected
   std::optional<std::uint64_t> count_keys() const;  // the sum of `databases`
   bool uses_other_databases() const;                // other than 0
 };

@@ -61,6 +61,10 @@ bool read_info_line(std::string_view line, NodeFacts& facts) {
   if (name == "slave_repl_offset") facts.replication_offset = number;
   if (name == "used_memory" && number) facts.memory = MemoryUse{.used = *number};
   if (facts.memory) read_memory_limit(name, value, facts);
+  if (name == "second_repl_offset") facts.has_former_replid = value != "-1";
+  if (name == "paused_actions") facts.paused = value != "none";
+  if (line == "rdb_last_bgsave_status:err" || line == "aof_last_write_status:err")
+    facts.cannot_persist = true;
   if (line == "min_slaves_good_slaves:0")
     facts.refuses_writes = "has too few replicas for min-replicas-to-write";
   return true;

@@ -60,6 +60,18 @@ struct KeyCounts {
   bool operator==(const KeyCounts&) const = default;
 };
 
+// Covers a small database in one call.
+Args make_scan() { return {"SCAN", "0", "COUNT", std::to_string(10 * kSmallDatabaseKeys)}; }
+
+// Returns the results, or nothing if the server refuses the transaction.
+std::vector<Reply> run_transaction(Session& session, const std::vector<Args>& commands) {
+  if (session.call({"MULTI"}).is_error()) return {};
+  session.call_all(commands);
+  Reply results = session.call({"EXEC"});
+  if (results.items.size() != commands.size()) return {};
+  return std::move(results.items);
+}
+
 // COUNTKEYSINSLOT for some slots of the selected database, then INFO keyspace.
 class CountQuery {
  public:
@@ -75,11 +87,21 @@ class CountQuery {
 
   // Returns nullopt if the server refuses the transaction.
   std::optional<KeyCounts> run_atomically(Session& session, std::uint32_t database) const {
-    if (session.call({"MULTI"}).is_error()) return std::nullopt;
-    session.call_all(commands_);
-    const Reply transaction = session.call({"EXEC"});
-    if (transaction.items.size() != commands_.size()) return std::nullopt;
-    return parse(transaction.items, database);
+    const std::vector<Reply> results = run_transaction(session, commands_);
+    if (results.empty()) return std::nullopt;
+    return parse(results, database);
+  }
+
+  // Also returns nullopt unless a complete SCAN at the same instant equals `scan`, and no key can
+  // be missing from it because of its expiry.
+  std::optional<KeyCounts> run_with_scan(Session& session, const Reply& scan) const {
+    std::vector<Args> commands = commands_;
+    commands.push_back(make_scan());
+    std::vector<Reply> results = run_transaction(session, commands);
+    if (results.empty() || results.back() != scan || scan.items[0].text != "0") return std::nullopt;
+    results.pop_back();
+    if (results.back().text.find(",expires=0,") == std::string::npos) return std::nullopt;
+    return parse(results, 0);
   }
 
  private:
@@ -103,15 +125,17 @@ class CountQuery {
 };
 
 // In a small database, one SCAN shows which slots to count. Returns nullopt unless these slots
-// account for all keys at one instant.
-std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t database) {
-  const Reply scan = session.call({"SCAN", "0", "COUNT", std::to_string(10 * kSmallDatabaseKeys)});
+// account for all visible keys at one instant. Servers that hide keys have only database 0.
+std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t database,
+                                             bool hides_keys) {
+  const Reply scan = session.call(make_scan());
   if (scan.items.size() != 2) return std::nullopt;
   std::set<Slot> slots;
   for (const Reply& key : scan.items[1].items) slots.insert(protocol::key_slot(key.text));
-  const auto counts =
-      CountQuery(std::vector(slots.begin(), slots.end())).run_atomically(session, database);
-  return counts && counts->uncounted == 0 ? counts : std::nullopt;
+  const CountQuery scanned(std::vector(slots.begin(), slots.end()));
+  auto counts = scanned.run_atomically(session, database);
+  if (!counts || counts->uncounted == 0) return counts;
+  return hides_keys ? scanned.run_with_scan(session, scan) : std::nullopt;
 }
 
 // Redis 8.6.2 and 8.8.0 reply 0 for a slot that the node neither owns nor imports (`hides_keys`),
@@ -172,6 +196,27 @@ std::optional<std::set<std::string>> query_shard(Session& session, const std::st
   return std::nullopt;
 }
 
+bool lists_unassigned_slot(const View& view) {
+  std::size_t assigned = 0;
+  for (const node::NodeLine& line : view.table.nodes) {
+    for (const protocol::SlotRange& range : line.slots) assigned += range.last + 1u - range.first;
+  }
+  return assigned < protocol::kSlots;
+}
+
+// Reads lines such as "cmdstat_cluster|forget:calls=1,usec=20".
+std::set<std::string> query_subcommands(Session& session) {
+  constexpr std::string_view kPrefix = "cmdstat_cluster|";
+  const Reply stats = session.call({"INFO", "commandstats"});
+  std::set<std::string> names;
+  for (std::string_view line : split(stats.text, '\n')) {
+    if (!line.starts_with(kPrefix) || line.find(":calls=0,") != line.npos) continue;
+    line.remove_prefix(kPrefix.size());
+    names.emplace(line.substr(0, line.find(':')));
+  }
+  return names;
+}
+
 }  // namespace
 
 View query_view(Session& session, const Address& address) {
@@ -208,8 +253,30 @@ void query_status(Session& session, View& view, NodeFacts& facts) {
   const bool lists_failing_master = std::ranges::any_of(view.table.nodes, [](const auto& line) {
     return line.master && (line.fail || line.pfail || line.no_addr);
   });
-  if (lists_failing_master && view.self()->master && facts.version.starts_with("valkey")) {
+  const auto [product, release] = parse_release(facts.version);
+  if (lists_failing_master && view.self()->master && (product == "valkey" || release >= 800)) {
     facts.shard = query_shard(session, view.self()->id);
+  }
+  if (lists_unassigned_slot(view)) facts.subcommands = query_subcommands(session);
+  // Depending on its settings, the server refuses both writes and PING, or neither.
+  if (facts.cannot_persist) facts.cannot_persist = session.call({"PING"}).is_error();
+}
+
+void query_write_pause(Session& session, const node::NodeLine& self, NodeFacts& facts) {
+  const auto [product, release] = parse_release(facts.version);
+  if (self.slots.empty() || (product == "valkey" && release >= 900)) return;
+  const protocol::SlotRange owned = std::ranges::max(
+      self.slots, {}, [](const protocol::SlotRange& range) { return range.last - range.first; });
+  std::string key;
+  for (int tag = 0; key.empty(); ++tag) {
+    const Slot slot = protocol::key_slot(std::to_string(tag));
+    if (owned.first <= slot && slot <= owned.last)
+      key = "slotlab-pause-probe{" + std::to_string(tag) + "}";
+  }
+  try {
+    session.call({"PFCOUNT", key});
+  } catch (const ConnectionError&) {
+    facts.paused = true;
   }
 }
 
@@ -235,8 +302,8 @@ void query_key_counts(Session& session, NodeFacts& facts) {
   std::int64_t uncounted = 0;
   for (const auto& [database, total] : *facts.databases) {
     if (database != 0) query(session, {"SELECT", std::to_string(database)}, Reply::Type::status);
-    auto counts =
-        total <= kSmallDatabaseKeys ? count_scanned_slots(session, database) : std::nullopt;
+    auto counts = total <= kSmallDatabaseKeys ? count_scanned_slots(session, database, hides_keys)
+                                              : std::nullopt;
     if (!counts) counts = count_all_slots(session, database, hides_keys);
     uncounted += counts->uncounted;
     for (const auto& [slot, count] : counts->by_slot)

@@ -11,8 +11,8 @@ namespace slotlab::repair {
 // ERRORS: also throws InputError for a malformed line.
 View query_view(Session& session, const Address& address);
 
-// Sends CLUSTER INFO, INFO and, for NodeFacts::shard, CLUSTER SHARDS. A node that is loading its
-// data set is an error.
+// Sends CLUSTER INFO, INFO and, if needed, CLUSTER SHARDS, INFO commandstats and PING. A node that
+// is loading its data set is an error.
 void query_status(Session& session, View& view, NodeFacts& facts);
 
 // Returns the port at which other nodes reach this one, or 0 for the port in `self`. CLUSTER NODES
@@ -27,6 +27,11 @@ void query_key_counts(Session& session, NodeFacts& facts);
 
 // Adds the names of the slot's keys in the selected database.
 void query_key_names(Session& session, protocol::Slot slot, SlotKeys& keys);
+
+// Sets NodeFacts::paused if INFO does not report it. PFCOUNT of a missing key changes nothing, but
+// a write pause delays it. The session must not be used afterwards. Error replies are ignored.
+// SOURCE: Redis 7.0.15, processCommand in src/server.c.
+void query_write_pause(Session& session, const node::NodeLine& self, NodeFacts& facts);
 
 // Lists the atomic slot migrations, if this server version has them.
 std::vector<MigrationJob> query_jobs(Session& session, const std::string& version);

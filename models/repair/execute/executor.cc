@@ -22,6 +22,9 @@ constexpr sim::Duration kFirstPause = sim::milliseconds(20);
 constexpr sim::Duration kWatchTime = sim::milliseconds(100);
 // After a change, cluster_state and replication links can lag behind the node tables.
 constexpr sim::Duration kGracePeriod = sim::seconds(5);
+// Before a slot is migrated back. On Valkey, a heartbeat from before the first handover would end
+// the new import early, and the keys that have not moved would be deleted.
+constexpr sim::Duration kHeartbeatDrainTime = sim::seconds(2);
 
 // The actions of a plan, independent of its slot and checks, and the data that it discards.
 using PlanKey = std::tuple<std::vector<std::pair<std::string, std::string>>, std::string>;
@@ -121,6 +124,28 @@ std::map<std::string, std::uint64_t> measure_migrations(const Evidence& evidence
   return received;
 }
 
+// Adds the second half of Candidate::returns_slot, for those of `slots` that have reached `owner`.
+void request_return(const std::string& owner, const std::string& source, SlotSet slots,
+                    Diagnosis& diagnosis) {
+  const auto& members = diagnosis.topology.members;
+  if (!members.contains(owner) || !members.contains(source))
+    throw RepairStop{RepairOutcome::drift, "a master has left before its slots were migrated back"};
+  slots &= members.at(owner).slots;
+  for (const Finding& other : diagnosis.findings) slots &= ~to_slot_set(other.slots);
+  if (slots.none()) return;
+  Finding finding{
+      .slots = list_slots(slots),
+      .nodes = {source},
+      .problem = "temporarily owned by " + owner,
+      .data_at_risk = "all keys of that node, if its failed former master restarts",
+      .next_step = "Migrate these slots back to " + source + ".",
+      .status = SlotStatus{
+          .claimants = {owner}, .views = {{owner, owner}, {source, owner}}, .holders = {owner}}};
+  if (const auto keys = count_keys(diagnosis.topology, slots)) finding.keys[owner] = *keys;
+  const auto first_warning = std::ranges::find_if(diagnosis.findings, &Finding::warning);
+  diagnosis.findings.insert(first_warning, std::move(finding));
+}
+
 class Executor {
  public:
   explicit Executor(const RepairEnvironment& environment)
@@ -135,6 +160,7 @@ class Executor {
     for (unsigned retries = 0;; ++retries) {
       try {
         if (retries > 0) {
+          retried_ = true;
           environment_.wait(sim::seconds(retries));
           diagnose_again();
         }
@@ -160,6 +186,8 @@ class Executor {
     last_.diagnosis = diagnose(evidence);
     last_.evidence = std::move(evidence);
     last_.plans = {};
+    for (const auto& [nodes, slots] : returns_)
+      request_return(nodes.first, nodes.second, slots, last_.diagnosis);
   }
 
   Evidence probe(ProbeScope scope) const try {
@@ -229,7 +257,11 @@ class Executor {
     const Repair& repair = last_.plans.repairs[*last_.plans.next];
     // No plan is completed twice, which bounds the number of rounds.
     if (completed_.contains(repair, to_slot_set(finding.slots))) return wait_for_gossip();
+    // A master that has only just failed is likely to return between the two migrations.
+    if (repair.chosen.returns_slot && retried_ && returns_.empty())
+      throw RepairStop{RepairOutcome::drift, "the target has failed; restart it before the repair"};
     if (!confirmed_.contains(repair, to_slot_set(finding.slots))) confirm();
+    if (finding.status && finding.status->is_healthy()) environment_.wait(kHeartbeatDrainTime);
     if (finding.migration && !have_migrations_stalled()) return wait_for_gossip();
     sessions.disconnect();  // servers and proxies close connections that were idle at the prompt
     sessions.require_no_other_tool();
@@ -243,6 +275,7 @@ class Executor {
     const Status status = last_.diagnosis.status();
     if (status != Status::failed && !find_stale_view(topology()).empty()) return true;
     if (status == Status::passed) return false;
+    if (has_finding(last_.diagnosis, FindingKind::cluster_state)) return true;  // after a restart
     // A master that was reconnected keeps its fail flag for two node timeouts.
     if (result_.commands > 0 && has_finding(last_.diagnosis, FindingKind::partition)) return true;
     return std::ranges::any_of(last_.plans.repairs, &Repair::waits) ||
@@ -287,6 +320,10 @@ class Executor {
     const oper::Plan& plan = repair.chosen.plan;
     PlanRunner runner(environment_, topology(), sessions, plan);
     environment_.observer.on_plan_start(last_);
+    if (repair.chosen.returns_slot) {
+      returns_[{repair.chosen.owner, *finding.status->claimants.begin()}] |=
+          to_slot_set(finding.slots);
+    }
     SlotSet done;
     if (repair.kind == RepairKind::locate_keys) {
       done =
@@ -344,6 +381,8 @@ class Executor {
   Backoff backoff_{kFirstPause};  // since the last completed plan
   VerificationCache cache_;
   PlanSet confirmed_, completed_;
+  std::map<std::pair<std::string, std::string>, SlotSet> returns_;  // by target and source
+  bool retried_ = false;
   SlotSet known_slots_;  // open at the start, or opened by a plan
 };
 

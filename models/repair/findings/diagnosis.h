@@ -52,7 +52,7 @@ struct Finding {
   bool self_healing = false;     // expected to resolve without a command
 
   // At most one of the following three is set. The planner derives a repair from it.
-  std::optional<SlotStatus> status = {};
+  std::optional<SlotStatus> status = {};  // if healthy, the slots must move to the one of `nodes`
   std::optional<ActiveMigration> migration = {};
   // Numbered MEET, REPLICATE, FORGET and FAILOVER steps. A REPLICATE after a MEET fails until the
   // handshake completes, and has OnError::retry.

@@ -89,7 +89,9 @@ void check_infos(const Evidence& evidence, Diagnosis& out) {
     out.findings.push_back(std::move(finding));
   }
   if (explained || !reported.empty() || out.impact.refusing.empty() ||
-      has_finding(out, FindingKind::partition))
+      has_finding(out, FindingKind::partition) ||
+      std::ranges::count(evidence.messages, KnownMessage::Topic::unserved_slots,
+                         &KnownMessage::topic) > 0)
     return;
   out.findings.push_back(
       {.kind = FindingKind::cluster_state,
@@ -101,16 +103,23 @@ void check_infos(const Evidence& evidence, Diagnosis& out) {
            "persists, collect CLUSTER INFO and CLUSTER NODES from that node at the same time."});
 }
 
-// A diagnosis sends no write, so this is an inference from INFO. It prevents an OK result.
+// A diagnosis sends no write, so this is an inference. It prevents an OK result.
 void check_writes(const Member& member, Diagnosis& out) {
-  if (!member.is_owner() || member.facts.refuses_writes.empty()) return;
+  std::string cause = member.facts.describe_write_errors();
+  const char* next_step = "Make it accept writes: add memory or replicas, or change that setting.";
+  if (member.facts.cannot_persist) {
+    next_step = "Read its log, check the disk's free space and permissions, then send it BGSAVE.";
+  } else if (member.facts.paused) {
+    cause = "appears to have paused writes, because of CLIENT PAUSE, a failover or a slot handover";
+    next_step = "If that persists and no failover or migration is running, send it CLIENT UNPAUSE.";
+  }
+  if (!member.is_owner() || cause.empty()) return;
   out.anomalies.push_back("writes to the slots of " + member.name + " probably fail");
-  out.findings.push_back(
-      {.kind = FindingKind::cluster_state,
-       .warning = true,
-       .nodes = {member.name},
-       .problem = fmt::format("Master {} {}", member.name, member.facts.refuses_writes),
-       .next_step = "Make it accept writes: add memory or replicas, or change that setting."});
+  out.findings.push_back({.kind = FindingKind::cluster_state,
+                          .warning = true,
+                          .nodes = {member.name},
+                          .problem = fmt::format("Master {} {}", member.name, cause),
+                          .next_step = next_step});
 }
 
 // A node that CLUSTER INFO counts but no view lists may import a slot or have keys.

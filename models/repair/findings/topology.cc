@@ -237,8 +237,14 @@ scenario::ImportResult import_topology(const Topology& topology, const std::stri
 }
 
 SlotSet make_slot_set(const NodeLine& line) {
+  constexpr std::size_t kMinShiftedRange = 256;  // shorter ones are faster bit by bit
   SlotSet slots;
   for (const protocol::SlotRange& range : line.slots) {
+    const std::size_t length = range.last + 1u - range.first;
+    if (length >= kMinShiftedRange) {
+      slots |= ~SlotSet() >> (protocol::kSlots - length) << range.first;
+      continue;
+    }
     for (std::size_t slot = range.first; slot <= range.last; ++slot) slots[slot] = true;
   }
   return slots;

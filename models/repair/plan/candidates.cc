@@ -50,6 +50,8 @@ Candidate make_node_repair(const Topology& topology, const Finding& finding) {
     append_step(repair.plan, std::move(check));
     append_step(repair.plan, expect_reply(command));
   }
+  if (finding.kind == FindingKind::stale_entry)
+    repair.summary = "forget " + format_names(finding.nodes);
   if (finding.kind != FindingKind::failed_master) return repair;
   const Member& master = topology.at(*finding.nodes.begin());
   const oper::Step& last = finding.commands.back();

@@ -32,6 +32,7 @@ struct Candidate {
   oper::Plan plan = {};
   std::vector<std::string> postconditions = {};  // names of properties
   bool partial = false;                          // a further plan will be needed
+  bool returns_slot = false;                     // that plan migrates the slot back
 };
 
 // Returns assign_slot, update_views or close_slot.
@@ -40,6 +41,10 @@ RepairKind classify_slot_repair(const SlotStatus& status);
 // REQUIRES: the claimants and the nodes that may have keys are live masters.
 std::vector<Candidate> generate_slot_repairs(const SlotContext& context,
                                              const MigrateOptions& options);
+
+// REQUIRES: the slot is healthy, and `target` is another live master.
+Candidate make_migration(const SlotContext& context, const MigrateOptions& options,
+                         const std::string& target);
 
 // Adds checks to Finding::commands.
 Candidate make_node_repair(const Topology& topology, const Finding& finding);

@@ -39,16 +39,20 @@ Names list_failed_peers(const SlotContext& context) {
   return peers;
 }
 
-// Whether a third node with keys of the slot can be a promoted replica of the failed master. Such a
-// node has a greater epoch and is in the same shard.
-bool has_successor(const SlotContext& context, const Member& failed) {
+// Returns the promoted replica of a failed master, or null. It has a greater epoch and is in the
+// same shard. If shards are unknown, it must have keys of the slot and a former replication id.
+const Member* find_successor(const SlotContext& context, const Member& failed) {
   const SlotStatus& status = context.status;
-  return std::ranges::any_of(status.holders, [&](const std::string& node) {
-    const Member& holder = context.topology.at(node);
-    return !status.claimants.contains(node) && !status.migrating.contains(node) &&
-           holder.line.epoch > failed.line.epoch &&
-           (!holder.facts.shard || holder.facts.shard->contains(failed.line.id));
-  });
+  for (const std::string& node : context.list_voters()) {
+    const Member& master = context.topology.at(node);
+    if (master.line.epoch <= failed.line.epoch || status.claimants.contains(node) ||
+        status.migrating.contains(node))
+      continue;
+    if (master.facts.shard ? master.facts.shard->contains(failed.line.id)
+                           : master.facts.has_former_replid && status.holders.contains(node))
+      return &master;
+  }
+  return nullptr;
 }
 
 // Pasted output can lack the keys of a node that neither owns nor imports the slot.
@@ -108,9 +112,9 @@ std::string find_finalising_node(const SlotContext& context, const SlotStatus& s
   return "";
 }
 
-// Whether the node replies CLUSTERDOWN to the commands of a key migration.
+// Whether the node replies CLUSTERDOWN to the commands of a key migration, and waiting cannot help.
 bool is_cluster_down(const SlotContext& context, const Diagnosis& diagnosis, const Member& member) {
-  if (context.evidence.live) return member.facts.cluster_down;
+  if (context.evidence.live) return member.facts.cluster_down && member.unserved > 0;
   return member.unserved > 0 || !diagnosis.impact.refusing.empty();
 }
 
@@ -122,12 +126,11 @@ std::optional<Obstacle> find_migrate_obstacle(const SlotContext& context,
     if (!is_cluster_down(context, diagnosis, member)) continue;
     return Obstacle{"MIGRATE fails while the cluster is down on " + node,
                     "Repair the slots without an owner first, as slotlab repair does, or set "
-                    "cluster-require-full-coverage to no.",
-                    /*temporary=*/member.unserved == 0};
+                    "cluster-require-full-coverage to no."};
   }
   const Member& target = context.topology.at(move.to.value);
-  if (!target.facts.refuses_writes.empty()) {
-    return Obstacle{"MIGRATE fails because " + target.name + " " + target.facts.refuses_writes,
+  if (const std::string cause = target.facts.describe_write_errors(); !cause.empty()) {
+    return Obstacle{"MIGRATE fails because " + target.name + " " + cause,
                     "Make that node accept writes, then run slotlab repair."};
   }
   if (!target.peer_address.is_known()) return Obstacle{target.name + " has no address", ""};
@@ -176,13 +179,51 @@ bool may_evict(const SlotContext& context, const Candidate& candidate) {
   return false;
 }
 
+// Whether each range of unowned slots lies between two slots of one master.
+bool are_gaps_enclosed(const Topology& topology) {
+  std::vector<protocol::SlotRange> gaps;
+  for (const protocol::Slot slot : list_slots(topology.unowned)) {
+    if (slot == 0 || slot == protocol::kSlots - 1) return false;
+    if (!topology.unowned[slot - 1u]) gaps.push_back({slot, slot});
+    gaps.back().last = slot;
+  }
+  return std::ranges::all_of(gaps, [&](const protocol::SlotRange& gap) {
+    return std::ranges::any_of(topology.members, [&](const auto& each) {
+      return each.second.slots[gap.first - 1u] && each.second.slots[gap.last + 1u];
+    });
+  });
+}
+
+// Whether the current epoch is the config epoch of no listed node.
+bool has_unexplained_epoch(const Topology& topology) {
+  protocol::Epoch listed = 0;
+  for (const auto& [name, member] : topology.members) listed = std::max(listed, member.line.epoch);
+  return std::ranges::any_of(topology.views, [&](const auto& each) {
+    return each.second.table.current_epoch.value_or(0) > listed;
+  });
+}
+
 // After CLUSTER FORGET, a master's slots look like slots that were never assigned or were deleted.
-// Only their number suggests the difference: at least a quarter of an average master's share.
+// Command statistics that reach back to an assignment or a deletion show the difference. Without
+// them, only small gaps within the slots of one master are taken for deleted.
 bool may_belong_to_forgotten_master(const SlotContext& context, const Finding& finding) {
   const auto is_unassigned = [](const auto& view) { return view.second.empty(); };
-  return context.status.holders.empty() &&
-         std::ranges::all_of(context.status.views, is_unassigned) &&
-         4 * finding.slots.size() * (context.list_voters().size() + 1) >= protocol::kSlots;
+  if (!context.status.claimants.empty() ||
+      !std::ranges::all_of(context.status.views, is_unassigned))
+    return false;
+  Names executed;
+  for (const auto& [id, facts] : context.evidence.nodes)
+    executed.insert(facts.subcommands.begin(), facts.subcommands.end());
+  if (executed.contains("forget")) return true;
+  if (!context.status.holders.empty()) return false;
+  // At least a quarter of an average master's share.
+  if (4 * finding.slots.size() * (context.list_voters().size() + 1) >= protocol::kSlots)
+    return true;
+  if (executed.empty())
+    return !are_gaps_enclosed(context.topology) || has_unexplained_epoch(context.topology);
+  return std::ranges::none_of(executed, [](const std::string& name) {
+    return name.starts_with("addslots") || name.starts_with("delslots");
+  });
 }
 
 // Whether a node may have copies that a client's DEL on another node did not remove.
@@ -209,6 +250,27 @@ const Member* find_former_target(const SlotContext& context, const Candidate& ca
     if (!target.shard || target.shard->contains(member.line.id)) return &member;
   }
   return nullptr;
+}
+
+// Adds what the plan assumes about masters that are down or may have been removed.
+void add_absent_masters(const SlotContext& context, const Candidate& candidate,
+                        std::vector<std::string>& risks) {
+  for (const std::string& failed : list_failed_peers(context)) {
+    const Member* successor = find_successor(context, context.topology.at(failed));
+    if (successor == nullptr || successor->facts.shard) continue;
+    risks.push_back(successor->name + " is taken for the promoted replica of " + failed +
+                    ". Otherwise, keys of the slot remain only in that node's data files");
+  }
+  if (context.status.claimants.empty() && context.status.holders.empty()) {
+    risks.emplace_back(
+        "the slot starts empty. If a removed node has its keys, stop and add --from "
+        "with that node's address");
+  }
+  if (!candidate.returns_slot) return;
+  risks.push_back("server bug: if " + find_former_target(context, candidate)->name +
+                  " restarts with its nodes.conf while " + candidate.owner +
+                  " owns the slot, it can complete its old import and roll back the whole shard. "
+                  "If the repair stops between the two migrations, migrate the slot back yourself");
 }
 
 // This bug needs a pause, which the model check does not have.
@@ -302,6 +364,11 @@ std::string describe_pending_change(const SlotContext& context, const Diagnosis&
     const std::string node = finding.status ? find_finalising_node(context, *finding.status) : "";
     if (!node.empty()) return node + " is about to take a released slot by itself";
   }
+  for (const std::string& node : context.list_involved()) {
+    const Member& member = context.topology.at(node);
+    if (member.facts.paused || (member.facts.cluster_down && member.unserved == 0))
+      return node + " has not resumed writes yet";
+  }
   if (have_epochs_converged(context.topology)) return "";
   return "the nodes do not agree on roles and config epochs yet";
 }
@@ -323,18 +390,33 @@ std::optional<Obstacle> find_plan_obstacle(const SlotContext& context, const Dia
           : kUseFrom};
 }
 
+bool needs_round_trip(const SlotContext& context, const Finding& finding,
+                      const Candidate& candidate) {
+  if (!find_former_target(context, candidate) || find_demoted(context, finding, candidate))
+    return false;
+  const Member& source = context.topology.at(*context.status.claimants.begin());
+  const Member& target = context.topology.at(candidate.owner);
+  SlotContext after = context;
+  after.status = {.claimants = {target.name}, .holders = {target.name}};
+  const Candidate back = make_migration(after, {}, source.name);
+  return target.is_owner() && source.facts.version == target.facts.version &&
+         source.facts.describe_write_errors().empty() && !find_former_target(after, back) &&
+         !may_evict(after, back);
+}
+
 std::string describe_discarded_data(const SlotContext& context, const Finding& finding,
                                     const Candidate& candidate) {
   const SlotStatus& status = context.status;
   if (classify_slot_repair(status) == RepairKind::update_views) return "";
   for (const std::string& failed : list_failed_peers(context)) {
-    if (has_successor(context, context.topology.at(failed))) continue;
+    if (find_successor(context, context.topology.at(failed))) continue;
     return "any keys of these slots that only failed master " + failed + " has";
   }
   if (may_belong_to_forgotten_master(context, finding)) {
     return "the keys of the former owner, which may be a master that the cluster has forgotten";
   }
-  if (const Member* former = find_former_target(context, candidate)) {
+  const Member* former = find_former_target(context, candidate);
+  if (former != nullptr && !candidate.returns_slot) {
     return "all that " + candidate.owner + " has stored since its promotion, if " + former->name +
            " ever restarts with its nodes.conf: a server bug then undoes the failover. To avoid "
            "that, restart it before the repair";
@@ -361,6 +443,7 @@ std::vector<std::string> list_known_risks(const SlotContext& context, const Find
   if (const Member* demoted = find_demoted(context, finding, candidate)) {
     risks.push_back(demoted->name + " can lose its last slot and become a replica");
   }
+  add_absent_masters(context, candidate, risks);
   add_undone_failover(context, candidate, risks);
   add_lost_open_states(context, candidate, risks);
   const auto move = std::ranges::find_if(

@@ -26,6 +26,10 @@ std::string describe_pending_change(const SlotContext& context, const Diagnosis&
 std::optional<Obstacle> find_plan_obstacle(const SlotContext& context, const Diagnosis& diagnosis,
                                            const Finding& finding, const Candidate& candidate);
 
+// Whether the slot can and must be migrated back after the plan, to avoid a server bug.
+bool needs_round_trip(const SlotContext& context, const Finding& finding,
+                      const Candidate& candidate);
+
 // Describes the data that the plan gives up, or returns an empty string.
 std::string describe_discarded_data(const SlotContext& context, const Finding& finding,
                                     const Candidate& candidate);

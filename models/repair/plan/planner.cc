@@ -147,7 +147,7 @@ class FindingPlanner {
       repair_.risks.emplace_back(
           "since Redis 7.2, gossip removes the node again within 60 seconds of a CLUSTER FORGET");
     }
-    if (!repair_.has_plan() || !finding_.discards_data || finding_.warning) return;
+    if (!repair_.has_plan() || !finding_.discards_data) return;
     repair_.discards = promotes ? "the writes that " + last.to.value + " has not received"
                        : failed ? "all keys of " + *finding_.nodes.begin()
                                 : "the data that is listed as at risk";
@@ -227,12 +227,25 @@ class FindingPlanner {
     }
   }
 
+  std::vector<Candidate> generate_candidates() {
+    if (context_.status.is_healthy()) {
+      context_.also_modelled = finding_.nodes;
+      return {make_migration(context_, options_.migrate, *finding_.nodes.begin())};
+    }
+    std::vector<Candidate> candidates = generate_slot_repairs(context_, options_.migrate);
+    if (!candidates.empty() && needs_round_trip(context_, finding_, candidates.front())) {
+      candidates.front().returns_slot = candidates.front().partial = true;
+      candidates.front().summary += " and later migrate the slot back";
+    }
+    return candidates;
+  }
+
   void plan_slot() {
     std::erase_if(context_.status.possible_holders,
                   [&](const std::string& node) { return !context_.is_live_master(node); });
     std::optional<Obstacle> obstacle = find_slot_obstacle(context_, diagnosis_, finding_);
     if (obstacle) return withhold(*obstacle);
-    const std::vector<Candidate> candidates = generate_slot_repairs(context_, options_.migrate);
+    const std::vector<Candidate> candidates = generate_candidates();
     if (candidates.empty()) return withhold({"no master can take the slot", ""});
     obstacle = find_plan_obstacle(context_, diagnosis_, finding_, candidates.front());
     if (obstacle) return withhold(*obstacle);
@@ -356,7 +369,8 @@ RepairPlans plan_repairs(const Evidence& evidence, Diagnosis& diagnosis, const P
                   ""};
     }
     const bool permitted = !repair.waits && (repair.discards.empty() || options.allow_data_loss);
-    if (!plans.next && repair.has_plan() && permitted && !finding.warning) plans.next = i;
+    const bool wanted = !finding.warning || (options.include_warnings && !diagnosis.has_problems());
+    if (!plans.next && repair.has_plan() && permitted && wanted) plans.next = i;
     if (!obstacle && ((plans.next && options.next_only) || states > kMaxTotalStates)) {
       obstacle = {"it is planned once the other findings are repaired", ""};
     }

@@ -38,12 +38,13 @@ struct Repair {
 struct RepairPlans {
   std::vector<Repair> repairs;           // indexed like Diagnosis::findings
   std::vector<std::string> assumptions;  // of the model checks; no final period
-  std::optional<std::size_t> next;       // the repair to execute first; never for a warning
+  std::optional<std::size_t> next;       // the repair to execute first
 };
 
 struct PlanOptions {
   MigrateOptions migrate = {};
   bool allow_data_loss = false;        // `next` may be a plan that discards data
+  bool include_warnings = false;       // `next` may be for a warning, once no problem is left
   bool unsafe_actions = false;         // also check the commands that operators commonly try
   bool next_only = false;              // stop at the first executable plan
   sim::Budget budget = {};             // once it is exhausted, there are no further plans

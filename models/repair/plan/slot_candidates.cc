@@ -294,6 +294,14 @@ std::vector<Candidate> generate_closures(const SlotContext& context,
 
 }  // namespace
 
+Candidate make_migration(const SlotContext& context, const MigrateOptions& options,
+                         const std::string& target) {
+  Candidate candidate =
+      PlanBuilder(context, options, target).migrate_from(*context.status.claimants.begin());
+  candidate.summary = "migrate the slot to " + target;
+  return candidate;
+}
+
 RepairKind classify_slot_repair(const SlotStatus& status) {
   if (status.claimants.empty()) return RepairKind::assign_slot;
   const bool agreed = std::ranges::all_of(

@@ -262,10 +262,17 @@ scenario::Scenario reduce_to_slot(const SlotContext& context, const oper::Plan& 
 }
 
 std::string make_key_in_slot(Slot slot, int number) {
-  for (int tag = 0;; ++tag) {
-    if (protocol::key_slot(std::to_string(tag)) == slot)
-      return fmt::format("{{{}}}{}", tag, number);
-  }
+  static const std::vector<int> least_tags = [] {
+    std::vector<int> tags(protocol::kSlots, -1);
+    for (int tag = 0, missing = protocol::kSlots; missing > 0; ++tag) {
+      int& least = tags[protocol::key_slot(std::to_string(tag))];
+      if (least >= 0) continue;
+      least = tag;
+      --missing;
+    }
+    return tags;
+  }();
+  return fmt::format("{{{}}}{}", least_tags[slot], number);
 }
 
 }  // namespace slotlab::repair

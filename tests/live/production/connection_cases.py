@@ -5,7 +5,7 @@ import re
 import ssl
 import subprocess
 
-from .lab import PASSWORD, case
+from .lab import NEVER, PASSWORD, case
 from .nodes import SLOTS, Node, Proxy, raw
 
 MONITOR = "+info +ping +cluster|nodes +cluster|info"
@@ -19,6 +19,30 @@ def with_password(lab, rules):
     lab.half()
     if rules:
         lab.log_in("ops", rules)
+    lab.repair()
+
+
+@case("password-with-quotes", "default", " it's \"$(id)\" \\ ")
+@case("password-is-a-keyword", "ops", "KEYS")
+@case("user-with-quotes", "o'p\"s$;", PASSWORD)
+def unusual_login(lab, user, password):
+    lab.cluster(password=PASSWORD)
+    lab.half()
+    for node in lab.nodes:
+        node("ACL", "SETUSER", user, "on", "~*", "+@all", ">" + password)
+    lab.flags = [] if user == "default" else ["--user", user]
+    lab.env = {"REDISCLI_AUTH": password}
+    lab.repair()
+
+
+@case("acl-key-pattern")
+def acl_key_pattern(lab):
+    """The user may move only some of the keys."""
+    lab.cluster(password=PASSWORD)
+    lab.half()
+    lab.log_in("ops", "+@all resetkeys ~*k1*")
+    assert "NOPERM" in lab.attempt()["reason"] and lab.count_unowned() == 0
+    lab.log_in("ops", "+@all")
     lab.repair()
 
 
@@ -151,6 +175,18 @@ def hostnames(lab):
     lab.repair()
 
 
+@case("unknown-endpoint", "cluster-preferred-endpoint-type unknown-endpoint", redis=(7, 0))
+@case("unresolvable-hostname", "cluster-announce-hostname node-0.invalid", redis=(7, 0))
+@case("hostname-as-ip", "cluster-announce-ip localhost", valkey=NEVER)
+@case("renamed-commands", *(f'rename-command {name} ""' for name in ("SCAN", "KEYS", "PFCOUNT")))
+@case("append-only", "appendonly yes", "appendfsync always")
+@case("cache-with-free-memory", "maxmemory 100mb", "maxmemory-policy allkeys-lru")
+def with_settings(lab, *config):
+    lab.cluster(*config)
+    lab.half()
+    lab.repair()
+
+
 @case("nat", "127.0.0.1", True)
 @case("ipv6", "::1", False)
 def addresses(lab, host, nat):
@@ -184,6 +220,18 @@ def target_connection_lost(lab):
     b.proxy.drop = lambda request: b"\r\nnode\r\n" in request.lower()
     assert lab.attempt()["outcome"] == "failed" and lab.count_unowned() == 0
     b.proxy.drop = lambda request: False
+    lab.repair()
+
+
+@case("connection-lost-during-migrate")
+def connection_lost_during_migrate(lab):
+    """The target stores the keys, but its replies do not reach the source."""
+    _, b, _ = lab.cluster(nat=True)
+    lab.half()
+    b.proxy.rewrite = lambda reply: b"" if reply.startswith(b"+OK\r\n+OK") else reply
+    lab.attempt("--migrate-timeout", "300ms")
+    assert "IOERR" in lab.output and lab.count_unowned() == 0
+    b.proxy.rewrite = lambda reply: reply
     lab.repair()
 
 

@@ -5,7 +5,7 @@ import signal
 import time
 
 from .lab import case
-from .nodes import SLOTS, TAG, Node, find_port, raw, slot_of, until
+from .nodes import SLOTS, TAG, Connection, Node, find_port, raw, slot_of, until
 
 
 def wait_for_sync(master, replica):
@@ -38,12 +38,26 @@ def failed_over(lab, index, crashes):
     else:
         nodes[3]("CLUSTER", "FAILOVER")
     until(lambda: all(node.owners()[index * 5462] == nodes[3].id for node in lab.live()))
+    lab.repair()
     if crashes and index == 1 and lab.product == "valkey":
-        # The former target would undo the failover if it returned after the migration.
-        assert "server bug" in lab.expect_no_change()["diagnosis"]["findings"][0]["discards"]
+        # The former target undoes the failover if it finds that the source has released the slot.
+        assert nodes[0].owners()[100:102] == [nodes[0].id] * 2
         nodes[1].start()
-        until(lambda: not nodes[1].is_master())
-        lab.until_all_list(lambda text: "fail" not in text)
+        until(lambda: not nodes[1].is_master() and not lab.find_topology_problem())
+        lab.verify()
+
+
+@case("source-restarted", 0)
+@case("target-restarted", 1)
+@case("all-restarted", 0, 1, 2)
+def restarted(lab, *indices):
+    """The repair starts while the cluster is still down."""
+    nodes = lab.cluster()
+    lab.half()
+    for node in (nodes[index] for index in indices):
+        node("SAVE")
+        node.kill()
+        node.start()
     lab.repair()
 
 
@@ -110,6 +124,7 @@ def dead_target_and_orphans(lab):
     keys = lab.half(target=target)
     b.setslot(100, "IMPORTING", a)
     lab.migrate(a, b, keys[-2:])
+    b("CLUSTER", "BUMPEPOCH")
     lab.fail(target)
     lab.expect_no_change()
 
@@ -136,6 +151,19 @@ def master_forgotten_during_repair(lab):
 
     assert "forgotten" in lab.attempt_after(forget)["reason"]
     assert not any(node.owners()[0] for node in others)
+
+
+@case("small-master-forgotten", 0)
+@case("small-master-forgotten-within-a-range", 100)
+def small_master_forgotten(lab, own):
+    *others, small = lab.cluster(masters=4, owner=lambda s: 3 if s == own else s * 3 // SLOTS)
+    lab.fill(own)
+    small.kill()
+    for node in others:
+        node.link.many([("CLUSTER", "FORGET", small.id)])
+    assert "forgotten" in lab.expect_no_change()["diagnosis"]["findings"][0]["discards"]
+    lab.data = {name: entry for name, entry in lab.data.items() if slot_of(name[1]) != own}
+    lab.repair("--allow-data-loss")
 
 
 @case("forgotten-master")
@@ -184,6 +212,51 @@ def bystander_hung(lab):
     lab.repair()
 
 
+@case("bystander-busy")
+def bystander_busy(lab):
+    c = lab.cluster("cluster-node-timeout 120000", "lua-time-limit 10")[2]
+    lab.half()
+    Connection(c).socket.sendall(b'EVAL "while true do end" 0\r\n')
+    until(lambda: c.link.many([("PING",)]) != [b"PONG"])
+    assert_slot_is_reported(lab)
+    c("SCRIPT", "KILL")
+    lab.repair()
+
+
+@case("bystander-at-maxclients")
+def bystander_at_maxclients(lab):
+    c = lab.cluster()[2]
+    lab.half()
+    c("CONFIG", "SET", "maxclients", 1)
+    assert_slot_is_reported(lab)
+    c("CONFIG", "SET", "maxclients", 100)
+    lab.repair()
+
+
+@case("master-cannot-save")
+def master_cannot_save(lab):
+    _, b, _ = lab.cluster("save 3600 1")
+    os.mkdir(b.dir + "/dump.rdb")
+    b("BGSAVE")
+    until(lambda: b"rdb_last_bgsave_status:err" in b("INFO"))
+    assert lab.diagnose()["exit"] == 3 and "MISCONF" in lab.output
+    lab.half(moved=0)
+    assert lab.expect_no_change()["commands"] == 0
+    b("CONFIG", "SET", "stop-writes-on-bgsave-error", "no")
+    lab.repair()
+
+
+@case("master-paused")
+def master_paused(lab):
+    _, b, _ = lab.cluster()
+    b("CLIENT", "PAUSE", 600000, "WRITE")
+    assert lab.diagnose()["exit"] == 3 and "CLIENT PAUSE" in lab.output
+    b("CLIENT", "UNPAUSE")
+    lab.half()
+    b("CLIENT", "PAUSE", 12000, "WRITE")
+    assert lab.repair()["duplicates"] == 0 and "IOERR" not in lab.output
+
+
 @case("noaddr")
 def noaddr(lab):
     replica = lab.cluster(replicas=(2,))[3]
@@ -192,6 +265,18 @@ def noaddr(lab):
     lab.until_all_list(lambda text: "noaddr" in text)
     lab.half()
     lab.repair()
+    assert all(replica.id in node.text() for node in lab.live())
+    lab.repair("--include-warnings")
+    assert not any(replica.id in node.text() for node in lab.live())
+
+
+@case("stale-master-entry")
+def stale_master_entry(lab):
+    spare = lab.cluster(masters=4, owner=lambda slot: slot * 3 // SLOTS)[3]
+    lab.fail(spare)
+    assert lab.repair("--include-warnings")["commands"] == 0
+    lab.repair("--include-warnings", "--allow-data-loss")
+    assert not any(spare.id in node.text() for node in lab.live())
 
 
 @case("handshake")

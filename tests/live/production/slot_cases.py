@@ -130,6 +130,15 @@ def multi_db(lab, stranded):
         assert scratch("GET", keys[0]) == b"15000"
 
 
+@case("multi-db-without-database-0", redis=NEVER, valkey=(9, 0))
+def multi_db_without_database_0(lab):
+    a, b, _ = lab.cluster("cluster-databases 16")
+    keys = lab.fill(100, db=7)
+    lab.half(count=0, moved=0)
+    lab.migrate(a, b, keys[:5], db=7)
+    lab.repair()
+
+
 @case("multi-db-wrong-dialect", redis=NEVER, valkey=(9, 0))
 def multi_db_wrong_dialect(lab):
     lab.cluster("cluster-databases 16")
@@ -177,6 +186,22 @@ def last_slot(lab, has_orphans):
     lab.repair()
 
 
+@case("two-masters")
+def two_masters(lab):
+    lab.cluster(masters=2)
+    lab.half()
+    lab.repair()
+
+
+@case("keys-on-three-masters")
+def keys_on_three_masters(lab):
+    a, _, c = lab.cluster(replicas=(0, 1, 2))[:3]
+    keys = lab.half()
+    c.setslot(100, "IMPORTING", a)
+    lab.migrate(a, c, keys[-3:])
+    lab.repair()
+
+
 @case("first-slot")
 def first_slot(lab):
     nodes = lab.cluster(masters=4, owner=lambda slot: slot * 3 // SLOTS)
@@ -187,6 +212,8 @@ def first_slot(lab):
 @case("key-200k-name", TAG[100] + b"x" * 200000)
 @case("key-dash", b"-x" + TAG[100], b"--help" + TAG[100])
 @case("key-empty", b"")
+@case("key-is-a-keyword", b"KEYS", b"{KEYS}AUTH")
+@case("key-all-bytes", TAG[100] + bytes(range(256)))
 @case("key-nul", TAG[100] + b"a\0b")
 @case("key-newline", TAG[100] + b"a\nb")
 @case("key-spaces-quotes", *(TAG[100] + key for key in (b" a ", b"it's", b'"q', b"\\n", b"$(id)*")))
@@ -194,7 +221,27 @@ def unusual_keys(lab, *keys):
     lab.cluster()
     for key in keys:
         lab.put(key, "SET", b"value\0\n" + key[:50])
-    lab.half(slot_of(keys[0]))
+    slot = slot_of(keys[0])
+    lab.half(slot, next(node for node in lab.nodes if node is not lab.first_owner[slot]))
+    lab.repair()
+
+
+@case("large-value")
+def large_value(lab):
+    """It exceeds the limit for replies."""
+    lab.cluster("rdbcompression no")
+    lab.put(TAG[100] + b"large", "SET", b"x" * 70_000_000)
+    lab.half()
+    lab.repair()
+
+
+@case("expired-keys")
+def expired_keys(lab):
+    """GETKEYSINSLOT lists keys that have expired but were not deleted yet."""
+    a, _, _ = lab.cluster(*["enable-debug-command yes"] * (lab.version >= (7, 0)))
+    a("DEBUG", "SET-ACTIVE-EXPIRE", 0)
+    a.many([("SET", TAG[100] + raw(i), "v", "PX", 1) for i in range(300)])
+    lab.half()
     lab.repair()
 
 
@@ -299,9 +346,10 @@ def open_in_a_cycle(lab):
     lab.repair()
 
 
-@case("fragmented")
-def fragmented(lab):
-    lab.cluster(owner=lambda slot: slot // 32 % 3)
+@case("fragmented", 32)
+@case("fragmented-into-single-slots", 1)
+def fragmented(lab, length):
+    lab.cluster(owner=lambda slot: slot // length % 3)
     lab.half(96)
     lab.repair()
 
@@ -433,6 +481,19 @@ def atomic_stalled(lab, behind_bgsave):
     a.process.send_signal(signal.SIGCONT)
     lab.repair("--stall-time", "2s")
     assert a.owners()[100] == a.id
+
+
+@case("atomic-target-restarted", 1, redis=(8, 4), valkey=(9, 0))
+@case("atomic-source-restarted", 0, redis=(8, 4), valkey=(9, 0))
+def atomic_restarted(lab, index):
+    _, b = start_atomic_migration(lab, 100000)
+    until(lambda: b.count_keys() > 5 or b("CLUSTER", "COUNTKEYSINSLOT", 100))
+    node = lab.nodes[index]
+    node("CONFIG", "SET", "rdb-key-save-delay", 0)
+    node.link.socket.sendall(b"SHUTDOWN SAVE\r\n")
+    node.process.wait(60)
+    node.start()
+    lab.repair("--stall-time", "2s")
 
 
 @case("atomic-in-progress", redis=(8, 4), valkey=(9, 0))

@@ -320,7 +320,8 @@ class FaultRun final : public Transport, public RepairObserver {
          saved && (starts_stranded_ || (source && (stalled || crashed)))},
         {"its epoch bump can undo the failover", target && stalled && returned},
         {"deletes the keys of slots that a node neither owns nor imports",
-         target && (fault_.power_loss || (starts_stranded_ && (stalled || crashed)))}};
+         target && (fault_.power_loss || (starts_stranded_ && crashed && !fault_.lasting))},
+        {"A failover or restart deletes", target && starts_stranded_ && (stalled || crashed)}};
     for (const auto& [text, applies] : risks) {
       if (applies && risks_.find(text) != risks_.npos) return text;
     }

@@ -304,7 +304,10 @@ void add_lost_open_states(const SlotContext& context, const Candidate& candidate
   }
   if (!has_rule(context, Rule::foreign_keys_mark_importing) &&
       (!effects.empty() || !std::ranges::includes(status.claimants, status.holders))) {
-    effects += ". A restart deletes the keys of slots that a node neither owns nor imports";
+    // The effect of a failover was observed on Valkey 9.1.0.
+    const bool valkey = context.evidence.dialect.starts_with("valkey");
+    effects += replicated && valkey ? ". A failover or restart" : ". A restart";
+    effects += " deletes the keys of slots that a node neither owns nor imports";
   }
   if (effects.empty()) return;
   const bool by_failover = replicated && !has_rule(context, Rule::setslot_replicated_first);

@@ -4,6 +4,9 @@ slotlab_library(slotlab_node
     # Slot ownership, replication and persistence
     heartbeat.cc
     replication.cc
+    replication_history.cc
+    blocked_clients.cc
+    failover/replica_validity.cc
     replies.cc
     ownership/epochs.cc
     ownership/setslot.cc
@@ -46,6 +49,7 @@ slotlab_library(slotlab_node
     commands/slot_commands.cc
     commands/table_commands.cc
     # Atomic slot migration
+    migration/admission.cc
     migration/by_source.cc
     migration/by_target.cc
     migration/exchange.cc

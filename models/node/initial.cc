@@ -91,6 +91,7 @@ NodeState initial_state(const NodeSettings& settings, NodeId me, const InitialCl
   state.config.current_epoch = greatest_epoch(cluster);
   for (const auto& [id, node] : cluster.nodes) add_node(state, settings, id, cluster);
   state.memory.replicating_from = mine.master;
+  state.memory.history.id.creator = state.memory.attached.empty() ? mine.master : me;
   const auto view = cluster.views.find(me);
   if (view != cluster.views.end()) apply_view(state, view->second);
   const ClusterHealth status = evaluate_cluster(state, settings);

@@ -14,6 +14,7 @@
 #include "models/node/commands/dispatch.h"
 #include "models/node/commands/replicated_setslot.h"
 #include "models/node/commands/wait.h"
+#include "models/node/failover/replica_validity.h"
 #include "models/node/failover/steps.h"
 #include "models/node/heartbeat_timers.h"
 #include "models/node/migration/commands.h"
@@ -41,7 +42,8 @@ constexpr Module kModules[] = {
     {.steps = replication_steps, .messages = replication_messages},
     {.steps = replicated_setslot_steps, .messages = replicated_setslot_messages},
     {.steps = wait_steps, .commands = wait_commands},
-    {.steps = client_pause_steps},
+    {.steps = client_pause_steps, .commands = client_pause_commands},
+    {.steps = replica_validity_steps},
     {.messages = client_messages, .commands = connection_commands},
     {.steps = expiry_steps, .commands = key_commands},
     {.commands = string_commands},

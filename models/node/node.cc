@@ -63,10 +63,11 @@ std::unique_ptr<sim::Actor> Node::clone() const { return std::make_unique<Node>(
 
 void Node::encode(sim::Encoder& out) const {
   sim::encode(out, std::tie(state_.config, state_.memory, state_.keys, state_.expires,
-                            state_.unlogged, state_.interrupted_clients));
+                            state_.unlogged, state_.interrupted_clients, state_.histories_started));
   if (settings_->migrations != AtomicMigration::none) sim::encode(out, state_.jobs);
   if (settings_->can_crash) sim::encode(out, state_.written);
   if (settings_->power_loss) sim::encode(out, state_.synced);
+  if (!settings_->persist_keys) sim::encode(out, state_.dump);
 }
 
 void Node::enabled_steps(std::vector<sim::EnabledStep>& out) const {

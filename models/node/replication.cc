@@ -7,6 +7,9 @@
 #include <memory>
 #include <utility>
 
+#include "models/node/blocked_clients.h"
+#include "models/node/modules.h"
+#include "models/node/replication_history.h"
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
@@ -34,24 +37,60 @@ void feed_exports(Context& context, const protocol::KeyWrite& write) {
   }
 }
 
+// A master that has had a replica keeps feeding its backlog.
+bool produces_stream(Context& context) {
+  return !context.memory().attached.empty() ||
+         (context.settings.partial_resync && context.memory().history.id.is_set() &&
+          !context.my_record().replica);
+}
+
+// True if SETSLOT or WAIT depends on the attached replicas.
+bool counts_replicas(const NodeSettings& settings) {
+  return settings.uses_wait || settings.dialect.has(Rule::setslot_replicated_first);
+}
+
 template <class Message>  // ReplicatedCommand or ReplicatedJob
 void propagate(Context& context, Message command) {
   VolatileState& memory = context.memory();
   command.master = context.me();
   command.offset = ++memory.offset;
   const auto message = std::make_shared<const Message>(std::move(command));
+  append_to_backlog(context, message);
   for (const NodeId replica : memory.attached) {
     context.effects.send(context.actor_of(replica), protocol::kReplication, message);
   }
 }
 
-void detach_from(Context& context, NodeId master) {
+// Keeps an import that is retried indefinitely from making the backlog, and a search, infinite.
+bool repeats_last_entry(const History& history, const protocol::ReplicatedJob& update) {
+  if (history.backlog.empty()) return false;
+  const auto* last =
+      dynamic_cast<const protocol::ReplicatedJob*>(history.backlog.back().message.get());
+  return last != nullptr && last->job == update.job && last->phase == update.phase;
+}
+
+// The backlog of a promoted replica also has messages of its former master.
+template <class Message>
+void receive_from_master(Context& context, NodeId master, const sim::Message& stored) {
+  const auto* original = dynamic_cast<const Message*>(&stored);
+  if (original == nullptr) return;
+  Message message = *original;
+  message.master = master;
+  find_handler(message).receive(context, {context.actor_of(master), protocol::kReplication},
+                                message);
+}
+
+void detach_from_master(Context& context) {
+  const NodeId master = context.memory().replicating_from;
+  close_master_link(context);
+  if (master == kNoNode) return;
   auto message = std::make_shared<protocol::ReplicaDetach>();
+  message->connection = context.memory().master_connection++;
   message->replica = context.me();
   context.effects.send(context.actor_of(master), protocol::kReplication, std::move(message));
 }
 
-void enable_full_sync(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_sync(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!needs_full_sync(state)) return;
   const NodeId master = state.config.nodes.at(state.config.me).master;
   out.push_back({.code = make_step(StepKind::full_sync, master),
@@ -61,8 +100,17 @@ void enable_full_sync(const NodeState& state, const NodeSettings& settings, Enab
                  .delay_max = sim::milliseconds(1100)});
 }
 
-void request_full_sync(Context& context, sim::StepCode) {
+bool can_resume(const NodeState& state, const NodeSettings& settings) {
+  return settings.partial_resync && state.memory.history.id.is_set();
+}
+
+void request_sync(Context& context, sim::StepCode) {
   auto request = std::make_shared<protocol::SyncRequest>();
+  if (can_resume(context.state, context.settings)) {
+    request->history = context.memory().history.id;
+    request->offset = context.memory().offset;
+  }
+  request->connection = context.memory().master_connection;
   request->replica = context.me();
   request->master = context.my_record().master;
   const sim::ActorId master = context.actor_of(request->master);
@@ -76,10 +124,16 @@ void enable_loading(const NodeState& state, const NodeSettings&, EnabledSteps& o
                  .delay_max = sim::milliseconds(1100)});
 }
 
+void complete_full_sync(Context& context) {
+  context.memory().data_too_old = false;
+  save_dump(context.state, context.settings);
+}
+
 // Applies the open slots from the snapshot. Slots that are already open are never closed.
 void finish_loading(Context& context) {
   if (!context.memory().loading) return;
   const OpenSlots loaded = *std::exchange(context.memory().loading, std::nullopt);
+  complete_full_sync(context);
   for (std::size_t i = 0; i < context.slot_classes(); ++i) {
     if (loaded.migrating_to[i] != kNoNode)
       context.config().migrating_to[i] = loaded.migrating_to[i];
@@ -100,17 +154,18 @@ std::string format_loading_step(const NodeState& state, const NodeSettings& sett
                      settings.directory[state.memory.replicating_from].name);
 }
 
-std::string format_full_sync_step(const NodeState&, const NodeSettings& settings,
-                                  sim::StepCode code) {
-  return fmt::format("requests a full sync from {}", settings.directory[step_node(code)].name);
+std::string format_sync_step(const NodeState& state, const NodeSettings& settings,
+                             sim::StepCode code) {
+  return fmt::format("requests a {} from {}",
+                     can_resume(state, settings) ? "partial resync" : "full sync",
+                     settings.directory[step_node(code)].name);
 }
 
 constexpr sim::Duration kResetDetectionDelay = sim::milliseconds(1);
 
-// Enabled only if SETSLOT or WAIT depends on the attached replicas.
 void enable_detach(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   const bool setslot_waits = settings.dialect.has(Rule::setslot_replicated_first);
-  if (!setslot_waits && !settings.uses_wait) return;
+  if (!counts_replicas(settings)) return;
   for (const NodeId replica : state.memory.attached) {
     // A crash closes the connection and is detected immediately. A partition needs a timeout.
     const sim::ActorId peer = settings.directory[replica].actor;
@@ -127,11 +182,16 @@ void enable_detach(const NodeState& state, const NodeSettings& settings, Enabled
   }
 }
 
-void detach(Context& context, NodeId replica) {
+void erase_replica(Context& context, NodeId replica) {
   context.memory().attached.erase(replica);
   context.memory().syncing.erase(replica);
   context.memory().acknowledged.erase(replica);
-  context.effects.note("a replica disconnected");
+  context.memory().replica_connections.erase(replica);
+}
+
+void detach(Context& context, NodeId replica) {
+  erase_replica(context, replica);
+  context.effects.note_routine("a replica disconnected");
 }
 
 // A replica that is still alive must learn that its link is closed, or it would never reconnect.
@@ -147,41 +207,26 @@ std::string format_detach_step(const NodeState&, const NodeSettings& settings, s
                                        : fmt::format("times out waiting for replica {}", name);
 }
 
-// Needs clocks: a search would let this timer, the longest of all, prevent every election.
-// SOURCE: Redis 7.0.15, data_age in clusterHandleSlaveFailover.
-void enable_validity_timeout(const NodeState& state, const NodeSettings& settings,
-                             EnabledSteps& out) {
-  if (!settings.timed_guards || settings.replica_validity_factor == 0) return;
-  const NodeId master = state.config.nodes.at(state.config.me).master;
-  if (master == kNoNode || state.memory.data_too_old) return;
-  constexpr sim::Duration kPingPeriod = sim::seconds(10);  // repl-ping-replica-period
-  const sim::Duration limit{kPingPeriod.us +
-                            settings.node_timeout.us * (settings.replica_validity_factor + 1u)};
-  const auto enable = [&](std::uint32_t cause, sim::Guard guard, sim::Duration delay) {
-    out.push_back({.code = make_step(StepKind::validity_timeout, master, cause),
-                   .guard = guard,
-                   .peer = settings.directory[master].actor,
-                   .delay_min = delay,
-                   .delay_max = delay});
-  };
-  enable(kProcessEnded, sim::Guard::dead, limit);
-  // The age starts again from zero when a silent link times out.
-  const sim::Duration timeout = settings.replication_timeout;
-  enable(kLinkTimeout, sim::Guard::unresponsive, timeout < limit ? timeout + limit : limit);
+void attach(Context& context, const protocol::SyncRequest& request) {
+  erase_replica(context, request.replica);
+  context.memory().attached.insert(request.replica);
+  if (request.connection == 0) return;
+  context.memory().replica_connections[request.replica] = request.connection;
 }
 
-void expire_data(Context& context, sim::StepCode) {
-  close_master_link(context);
-  context.memory().data_too_old = true;
+bool try_partial_resync(Context& context, Sender from, const protocol::SyncRequest& request) {
+  auto missed = read_backlog(context.state, request);
+  if (!missed) return false;
+  auto reply = std::make_shared<protocol::SyncContinue>();
+  reply->master = context.me();
+  reply->history = context.memory().history.id;
+  reply->commands = *std::move(missed);
+  attach(context, request);
+  context.effects.reply(from.actor, std::move(reply));
+  return true;
 }
 
-std::string format_validity_step(const NodeState&, const NodeSettings& settings,
-                                 sim::StepCode code) {
-  return fmt::format("has been disconnected from {} for too long to replace it",
-                     settings.directory[step_node(code)].name);
-}
-
-// Replies with a snapshot if this node is the requested master and is not blocked.
+// Replies if this node is the requested master and is not blocked.
 void on_sync_request(Context& context, Sender from, const protocol::SyncRequest& request) {
   if (context.memory().migration) {
     context.effects.note_routine("blocked in MIGRATE: full sync refused");
@@ -191,8 +236,11 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
     context.effects.note("full sync refused: not a master");
     return;
   }
-  context.memory().attached.insert(request.replica);
+  if (try_partial_resync(context, from, request)) return;
+  attach(context, request);
+  create_history(context.state);
   auto data = std::make_shared<protocol::SyncData>();
+  data->history = context.memory().history.id;
   data->master = context.me();
   data->offset = context.memory().offset;
   data->keys = context.state.keys;
@@ -216,6 +264,7 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
     return;
   }
   context.memory().replicating_from = data.master;
+  context.memory().history = {.id = data.history};
   context.memory().offset = data.offset;
   touch_all_watched(context);
   context.state.keys = data.keys;
@@ -228,11 +277,25 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
                 [&](const Job& job) { return !lists_own_jobs || !is_finished(job.phase); });
   if (context.rule(Rule::setslot_replicated_first)) {
     context.memory().loading = {data.migrating_to, data.importing_from};
+  } else {
+    complete_full_sync(context);
   }
 }
 
+// Unlike a snapshot, the backlog lacks any SETSLOT that ran while no replica was online.
+void on_sync_continue(Context& context, Sender, const protocol::SyncContinue& reply) {
+  context.memory().replicating_from = reply.master;
+  context.memory().data_too_old = false;
+  adopt_history(context.state, reply.history);
+  if (context.settings.uses_wait) acknowledge(context, reply.master, context.memory().offset);
+  apply_stream(context, reply.commands);
+}
+
 void on_detached(Context& context, Sender, const protocol::ReplicaDetach& message) {
-  detach(context, message.replica);
+  const auto& connections = context.memory().replica_connections;
+  const auto entry = connections.find(message.replica);
+  const int current = entry == connections.end() ? 0 : entry->second;
+  if (message.connection == current) detach(context, message.replica);  // else it has reconnected
 }
 
 }  // namespace
@@ -240,29 +303,45 @@ void on_detached(Context& context, Sender, const protocol::ReplicaDetach& messag
 void close_master_link(Context& context) {
   // A replica finishes loading its snapshot before it is promoted.
   if (!context.my_record().replica) finish_loading(context);
+  if (context.memory().loading) context.memory().history = {};
   context.memory().loading.reset();
+  context.memory().unapplied.clear();
   context.memory().replicating_from = kNoNode;
 }
 
 void leave_replication(Context& context) {
-  const NodeId master = context.memory().replicating_from;
-  if (master != kNoNode) detach_from(context, master);
-  close_master_link(context);
+  detach_from_master(context);
   context.memory().attached.clear();
   context.memory().syncing.clear();
   context.memory().acknowledged.clear();
-  // SOURCE: Redis 7.0.15, disconnectAllBlockedClients.
-  for (const auto& [number, wait] : std::exchange(context.memory().waits, {})) {
-    send_reply(context, wait.caller,
-               Reply::error("UNBLOCKED force unblock from blocking operation, instance state "
-                            "changed (master -> replica?)"));
+  context.memory().replica_connections.clear();
+  unblock_clients(context);
+}
+
+void stop_replicating(Context& context) {
+  counts_replicas(context.settings) ? detach_from_master(context) : close_master_link(context);
+  fork_history(context);
+  context.memory().data_too_old = false;
+  // Replicas from an earlier term as master must reconnect.
+  for (const auto& [node, record] : context.config().nodes) {
+    if (record.master != context.me()) continue;
+    context.effects.reply(context.actor_of(node), std::make_shared<protocol::Disconnected>());
+  }
+}
+
+void reset_replication_links(Context& context, sim::ActorId peer) {
+  const NodeId master = context.memory().replicating_from;
+  if (master != kNoNode && context.actor_of(master) == peer) close_master_link(context);
+  if (!counts_replicas(context.settings)) return;
+  for (const NodeId replica : NodeSet(context.memory().attached)) {
+    if (context.actor_of(replica) == peer) detach(context, replica);
   }
 }
 
 void propagate_set(Context& context, SlotClass slot, const std::string& key,
                    const StoredValue& stored) {
   feed_exports(context, {.slot = slot, .key = key, .value = stored.value, .ttl_ms = stored.ttl_ms});
-  if (context.memory().attached.empty()) return;
+  if (!produces_stream(context)) return;
   ReplicatedCommand command;
   command.slot = slot;
   command.key = key;
@@ -273,7 +352,11 @@ void propagate_set(Context& context, SlotClass slot, const std::string& key,
 
 void propagate_delete(Context& context, SlotClass slot, const std::string& key) {
   feed_exports(context, {.slot = slot, .removed = true, .key = key});
-  if (context.memory().attached.empty()) return;
+  replicate_delete(context, slot, key);
+}
+
+void replicate_delete(Context& context, SlotClass slot, const std::string& key) {
+  if (!produces_stream(context)) return;
   ReplicatedCommand command;
   command.kind = ReplicatedCommand::Kind::remove;
   command.slot = slot;
@@ -282,7 +365,7 @@ void propagate_delete(Context& context, SlotClass slot, const std::string& key) 
 }
 
 void propagate_job(Context& context, const Job& job) {
-  if (context.memory().attached.empty()) return;
+  if (!produces_stream(context)) return;
   protocol::ReplicatedJob message;
   message.job = job.id;
   message.slots = job.slots;
@@ -290,6 +373,8 @@ void propagate_job(Context& context, const Job& job) {
   message.phase =
       static_cast<std::uint8_t>(is_finished(job.phase) ? job.phase : JobPhase::replicated);
   message.reason = job.last_error;
+  const VolatileState& memory = context.memory();
+  if (memory.attached.empty() && repeats_last_entry(memory.history, message)) return;
   propagate(context, std::move(message));
 }
 
@@ -308,47 +393,20 @@ bool needs_full_sync(const NodeState& state) {
   return mine.replica && mine.master != kNoNode && state.memory.replicating_from != mine.master;
 }
 
+bool has_reached_offset(const NodeState& state, std::uint64_t offset) {
+  const History& history = state.memory.history;
+  return state.memory.offset == offset &&
+         (!needs_full_sync(state) || (history.id.is_set() && !history.from_disk));
+}
+
 std::size_t online_replicas(const NodeState& state) {
   return state.memory.attached.size() - state.memory.syncing.size();
 }
 
-void update_write_offset(Context& context, const Caller& caller, bool has_propagated) {
-  VolatileState& memory = context.memory();
-  if (!context.settings.uses_wait || caller.is_node || memory.offset == 0) return;
-  if (!has_propagated && context.rule(Rule::wait_covers_own_writes)) return;
-  memory.connections[caller].write_offset = memory.offset;
-}
-
-std::size_t count_acknowledgements(const NodeState& state, std::uint64_t offset) {
-  const VolatileState& memory = state.memory;
-  std::size_t count = 0;
-  for (const NodeId replica : memory.attached) {
-    const auto entry = memory.acknowledged.find(replica);
-    const std::uint64_t reached = entry == memory.acknowledged.end() ? 0 : entry->second;
-    if (reached >= offset && !memory.syncing.contains(replica)) ++count;
-  }
-  return count;
-}
-
-void record_replica_offset(Context& context, NodeId replica, std::uint64_t offset) {
-  VolatileState& memory = context.memory();
-  if (!context.settings.uses_wait || !memory.attached.contains(replica)) return;
-  if (offset != 0) memory.acknowledged[replica] = offset;
-  for (auto& [number, wait] : std::exchange(memory.waits, {})) {
-    const std::size_t count = count_acknowledgements(context.state, wait.offset);
-    if (count < wait.needed) {
-      memory.waits[number] = wait;
-    } else {
-      send_reply(context, wait.caller, Reply::integer(static_cast<std::int64_t>(count)));
-    }
-  }
-}
-
 std::span<const TimerHandler> replication_steps() {
   static constexpr TimerHandler kHandlers[] = {
-      {StepKind::full_sync, enable_full_sync, request_full_sync, format_full_sync_step},
+      {StepKind::full_sync, enable_sync, request_sync, format_sync_step},
       {StepKind::load_snapshot, enable_loading, load, format_loading_step},
-      {StepKind::validity_timeout, enable_validity_timeout, expire_data, format_validity_step},
       {StepKind::detached, enable_detach, drop_replica, format_detach_step}};
   return kHandlers;
 }
@@ -356,30 +414,41 @@ std::span<const TimerHandler> replication_steps() {
 std::vector<MessageHandler> replication_messages() {
   return {make_message_handler<protocol::SyncRequest, on_sync_request>(),
           make_message_handler<protocol::SyncData, on_sync_data>(),
+          make_message_handler<protocol::SyncContinue, on_sync_continue>(),
           make_message_handler<protocol::ReplicaDetach, on_detached>()};
 }
 
-bool advance_replication_offset(Context& context, NodeId master, std::uint64_t offset) {
+bool advance_replication_offset(Context& context, NodeId master, std::uint64_t offset,
+                                sim::MessagePtr message) {
   VolatileState& memory = context.memory();
   if (memory.replicating_from != master) {
     context.effects.note("replicated command ignored: not from this node's master");
-    detach_from(context, master);
+    return false;
+  }
+  if (memory.client_pause) {
+    memory.unapplied.push_back({std::move(message)});
+    context.effects.note("clients are paused: replicated command postponed");
+    return false;
+  }
+  if (offset <= memory.offset) {
+    context.effects.note("replicated command ignored: sent on an earlier connection");
     return false;
   }
   if (offset != memory.offset + 1) {
-    close_master_link(context);
-    detach_from(context, master);
+    detach_from_master(context);
     context.effects.note("replication broken: a command is missing");
     return false;
   }
   finish_loading(context);  // the snapshot precedes the stream
   memory.offset = offset;
+  append_to_backlog(context, std::move(message));
   if (context.settings.uses_wait) acknowledge(context, master, offset);
   return true;
 }
 
 ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand& command) {
-  if (!advance_replication_offset(context, command.master, command.offset))
+  if (!advance_replication_offset(context, command.master, command.offset,
+                                  std::make_shared<ReplicatedCommand>(command)))
     return ApplyResult::ignored;
   switch (command.kind) {
     case ReplicatedCommand::Kind::set:
@@ -395,7 +464,19 @@ ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand
   return ApplyResult::run_setslot;
 }
 
+void apply_stream(Context& context, const std::vector<protocol::StreamEntry>& entries) {
+  const NodeId master = context.memory().replicating_from;
+  for (const protocol::StreamEntry& entry : entries) {
+    receive_from_master<ReplicatedCommand>(context, master, *entry.message);
+    receive_from_master<protocol::ReplicatedJob>(context, master, *entry.message);
+  }
+}
+
+// Supersedes any earlier acknowledgement of the same event.
 void acknowledge(Context& context, NodeId master, std::uint64_t offset) {
+  std::erase_if(context.effects.outputs, [](const sim::Output& output) {
+    return dynamic_cast<const protocol::ReplicationAck*>(output.message.get()) != nullptr;
+  });
   auto ack = std::make_shared<protocol::ReplicationAck>();
   ack->replica = context.me();
   ack->offset = offset;

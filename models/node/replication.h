@@ -1,5 +1,6 @@
-// Asynchronous replication: a full sync followed by a command stream with per-replica lag. A
-// replica detects a missing command from the offset and requests another full sync.
+// Asynchronous replication: a sync followed by a command stream with per-replica lag. A replica
+// whose history is a prefix of its master's gets a partial resync: the missed commands, in one
+// event. Any other replica gets a full sync.
 //
 // Writes made while a snapshot loads are applied after it, so loading keys is modelled as
 // instantaneous. The loading time matters only in Valkey: the snapshot contains the master's open
@@ -15,11 +16,18 @@ namespace slotlab::node {
 // Disconnects from the master, notifying it, and from all replicas. The keys remain until the next
 // full sync.
 void leave_replication(Context& context);
+// Ends replication on a replica that has just become a master.
+// SOURCE: Redis 7.0.15, replicationUnsetMaster.
+void stop_replicating(Context& context);
+// Handles the reset of any replication link with `peer`.
+void reset_replication_links(Context& context, sim::ActorId peer);
 
 // Propagates a write to the attached replicas and to the target of any export of the slot.
 void propagate_set(Context& context, SlotClass slot, const std::string& key,
                    const StoredValue& stored);
 void propagate_delete(Context& context, SlotClass slot, const std::string& key);
+// Propagates a deletion to the replicas only.
+void replicate_delete(Context& context, SlotClass slot, const std::string& key);
 // Replicates a SETSLOT. Returns the offset that the replicas must acknowledge.
 std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& args);
 
@@ -32,31 +40,26 @@ void close_master_link(Context& context);
 
 // True for a replica that has not yet synchronized with its master.
 bool needs_full_sync(const NodeState& state);
+// True if a replica is at this offset of its master. Its link need not be up.
+// SOURCE: Redis 7.0.15, replicationGetSlaveOffset.
+bool has_reached_offset(const NodeState& state, std::uint64_t offset);
 
 // Returns the number of replicas that must acknowledge a SETSLOT.
 std::size_t online_replicas(const NodeState& state);
 
-// Advances the write offset of `caller` after one of its commands. Before Redis 7.2 every command
-// does so, and WAIT then also covers earlier writes of other connections, such as MIGRATE's.
-// SOURCE: woff in processCommand of Redis 7.0.15, and in call of Redis 7.2.4.
-void update_write_offset(Context& context, const Caller& caller, bool has_propagated);
-// Returns the number of online replicas that have acknowledged `offset`.
-// REQUIRES: NodeSettings::uses_wait. SOURCE: Redis 7.0.15, replicationCountAcksByOffset.
-std::size_t count_acknowledgements(const NodeState& state, std::uint64_t offset);
-// Records a replica's progress, and replies to each WAIT that it completes.
-// SOURCE: Redis 7.0.15, processClientsWaitingReplicas.
-void record_replica_offset(Context& context, NodeId replica, std::uint64_t offset);
-
-// Handlers for full sync and disconnection. commands/replicated_setslot.h receives the stream.
+// Handlers for sync and disconnection. commands/replicated_setslot.h receives the stream.
 std::span<const TimerHandler> replication_steps();
 std::vector<MessageHandler> replication_messages();
 
 // The result of apply_replicated(). For `run_setslot`, the caller must run and acknowledge the
 // command.
 enum class ApplyResult : std::uint8_t { ignored, applied, run_setslot };
-// Accepts a stream message if it comes from the current master and has the next offset. Otherwise
-// detaches from `master` and returns false. If the run uses WAIT, acknowledges each message.
-bool advance_replication_offset(Context& context, NodeId master, std::uint64_t offset);
+// Returns true if a stream message is to be applied now: it comes from the current master, has the
+// next offset, and clients are not paused. If the run uses WAIT, acknowledges each such message.
+bool advance_replication_offset(Context& context, NodeId master, std::uint64_t offset,
+                                sim::MessagePtr message);
+// Applies stored stream messages as if the current master had just sent them.
+void apply_stream(Context& context, const std::vector<protocol::StreamEntry>& entries);
 ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand& command);
 void acknowledge(Context& context, NodeId master, std::uint64_t offset);
 

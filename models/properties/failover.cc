@@ -73,6 +73,13 @@ std::string describe_stuck_failover(const ActorRoles& roles, const sim::SystemVi
           roles.directory[me.master].actor != dead) {
         continue;
       }
+      if (replica.memory.data_too_old) {
+        message = fmt::format(
+            "{} is permanently down, and {} starts no election because it has not synchronized "
+            "recently (cluster-replica-validity-factor)",
+            view.system().name(dead), view.system().name(id));
+        continue;
+      }
       const VoteCount votes = count_votes(roles, view, replica, me.master);
       if (votes.voters - votes.denials >= node::quorum(replica)) {
         message.clear();

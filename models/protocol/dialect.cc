@@ -57,6 +57,7 @@ constexpr std::array<ReleaseRow, 6> kReleases = {{
                     Rule::extended_command_options,
                     Rule::slots_parsed_first,
                     Rule::slots_listed_in_order,
+                    Rule::resync_across_failover,
                     Rule::longer_strings_embedded}),
      make_rule_set(
          {Rule::cluster_down_checked_first, Rule::replica_reads_by_flag, Rule::todo_read_live})},
@@ -92,7 +93,8 @@ constexpr std::array<ReleaseRow, 6> kReleases = {{
           Rule::denied_vote_updates, Rule::no_vote_after_restart, Rule::failed_masters_ranked,
           Rule::short_election_delay, Rule::best_replica_skips_delay, Rule::promotion_checks_keys,
           Rule::meet_without_inbound_link, Rule::setslot_not_to_self, Rule::crossslot_first,
-          Rule::exec_checks_key_presence, Rule::granted_slot_accepts_any_claim}),
+          Rule::exec_checks_key_presence, Rule::demotion_keeps_blocked_clients,
+          Rule::granted_slot_accepts_any_claim}),
      make_rule_set({Rule::votes_rate_limited})},
 }};
 
@@ -133,6 +135,7 @@ struct VersionRow {
   Release base;
   RuleSet flipped = {};          // relative to `base`
   std::string_view caveat = {};  // a known limit of the model of `modelled`
+  std::string_view family = {};  // a row that differs so little that its expectations apply
 };
 
 constexpr RuleSet add_rules(RuleSet set, std::initializer_list<Rule> rules) {
@@ -165,8 +168,8 @@ constexpr VersionRow kVersions[] = {
      {6, 2, 0},
      "6.2.6",
      Release::redis_7_0,
-     kAddedAfter6_2,
-     "without its stall after a manual failover"},
+     add_rules(kAddedAfter6_2, {Rule::failover_pause_persists})},
+    {"redis-6.2.8", {6, 2, 8}, "6.2.8", Release::redis_7_0, kAddedAfter6_2, kUntested, "redis-6.2"},
     {"redis-7.0.2", {7, 0, 0}, "7.0.2", Release::redis_7_0, kAddedAfter7_0_2, kUntested},
     {"redis-7.0.12", {7, 0, 3}, "7.0.12", Release::redis_7_0, kAddedAfter7_0_12, kUntested},
     {"redis-7.0", {7, 0, 13}, "7.0.15", Release::redis_7_0},
@@ -195,6 +198,13 @@ constexpr VersionRow kVersions[] = {
      make_rule_set({Rule::epoch_change_broadcast}),
      kUntested},
     {"redis-8", {8, 6, 0}, "8.6.2", Release::redis_8},
+    {"redis-8.8",
+     {8, 8, 0},
+     "8.8.0",
+     Release::redis_8,
+     make_rule_set({Rule::export_waits_for_trim, Rule::pause_timeout_names_limit}),
+     {},
+     "redis-8"},
     {"valkey-7.2", {7, 2, 0}, "7.2.6", Release::redis_7_2, {}, kUntested},
     {"valkey-8.0", {8, 0, 0}, "8.0.1", Release::valkey_8_0},
     {"valkey-8.1",
@@ -330,6 +340,12 @@ ParsedName parse_name(std::string_view name) {
   return known ? parsed : ParsedName{};
 }
 
+std::string find_family_name(const Dialect& dialect) {
+  const ParsedName parsed = parse_name(dialect.name);
+  if (parsed.row->family.empty()) return dialect.name;
+  return std::string(parsed.row->family).append(parsed.switches);
+}
+
 }  // namespace
 
 Dialect Dialect::with(Rule rule, bool on) const {
@@ -374,7 +390,7 @@ std::optional<Dialect> find_dialect(std::string_view name) {
 bool is_same_dialect(std::string_view a, std::string_view b) {
   const auto first = find_dialect(a);
   const auto second = find_dialect(b);
-  return first && second && first->name == second->name;
+  return first && second && find_family_name(*first) == find_family_name(*second);
 }
 
 std::string describe_approximation(std::string_view name) {
@@ -385,7 +401,7 @@ std::string describe_approximation(std::string_view name) {
   std::string caveat(parsed.row->caveat);
   // "redis-7.2" also covers later patch releases, which have a row of their own.
   const VersionRow* next = parsed.row + 1;
-  if (next != std::end(kVersions) && next->name.starts_with(given + ".")) {
+  if (next != std::end(kVersions) && next->family.empty() && next->name.starts_with(given + ".")) {
     caveat = std::string(next->name) + " behaves differently";
   }
   if (caveat.empty() && (modelled + ".").starts_with(number + ".")) return {};

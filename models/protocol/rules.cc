@@ -189,6 +189,17 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
     {Rule::granted_slot_accepts_any_claim, "granted-slot-accepts-any-claim", kOther,
      "After handing off a slot, the source of an atomic slot migration accepts a claim on "
      "it with any config epoch."},
+    {Rule::resync_across_failover, "resync-across-failover", kOther,
+     "A partial resync is also possible with a promoted replica, and after a restart."},
+    {Rule::failover_pause_persists, "failover-pause-persists", kOther,
+     "After a manual failover, the demoted master applies no writes until its pause of 10 s ends."},
+    {Rule::demotion_keeps_blocked_clients, "demotion-keeps-blocked-clients", kOther,
+     "A demoted master redirects blocked clients or lets them wait, instead of replying "
+     "UNBLOCKED."},
+    {Rule::export_waits_for_trim, "export-waits-for-trim", kOther,
+     "The source of an atomic slot migration refuses slots whose keys it is still deleting."},
+    {Rule::pause_timeout_names_limit, "pause-timeout-names-limit", kOther,
+     "The error of a task whose write pause has expired includes the time limit."},
     {Rule::wait_covers_own_writes, "wait-covers-own-writes", kOther,
      "WAIT waits for the last write of its connection, not for its last command."},
     {Rule::todo_read_live, "before-sleep-rereads-flags", kOther,

@@ -84,6 +84,11 @@ enum class Rule : std::uint8_t {
   exec_checks_key_presence,        // in MULTI, only EXEC checks for missing keys of an open slot
   unowned_keys_hidden,             // keys in unowned slots are neither counted nor listed
   granted_slot_accepts_any_claim,  // after handoff, the source accepts a claim with any epoch
+  resync_across_failover,          // a partial resync is possible after a failover or a restart
+  failover_pause_persists,         // the write pause of a manual failover always lasts 10 s
+  demotion_keeps_blocked_clients,  // a change of role does not reply UNBLOCKED
+  export_waits_for_trim,           // a source refuses to export slots that it is trimming
+  pause_timeout_names_limit,       // the error of an expired handoff includes the time limit
   wait_covers_own_writes,          // WAIT ignores the writes of other connections
   todo_read_live,                  // 3.0: flags set during clusterBeforeSleep apply immediately
 };

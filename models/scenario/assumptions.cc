@@ -63,19 +63,10 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout,
                                             const node::NodeSettings& settings) {
   const Scenario& scenario = *layout.scenario;
   std::vector<std::string> rules;
-  if (uses_replication(scenario)) {
-    if (settings.failure_detection || has_check(scenario, "failover-possible") ||
-        has_check(scenario, "failover-impossible")) {
-      rules.emplace_back("replica validity factor");
-    }
-    const bool node_faults = std::ranges::any_of(scenario.faults, [](const auto& fault) {
-      return !fault_syntax(fault.kind).targets_operators();
-    });
-    if (node_faults || settings.failure_detection ||
-        sends_command(scenario, {"CLUSTER", "FAILOVER"}) ||
-        sends_command(scenario, {"CLUSTER", "REPLICATE"})) {
-      rules.emplace_back("partial resync");
-    }
+  const bool elects = settings.failure_detection || has_check(scenario, "failover-possible") ||
+                      has_check(scenario, "failover-impossible");
+  if (elects && settings.replica_validity_factor != 0 && can_reconnect_replica(scenario)) {
+    rules.emplace_back("replica validity timeout");
   }
   if (settings.migrations != node::AtomicMigration::none) {
     rules.emplace_back("atomic migration timeout on a live link");
@@ -116,6 +107,8 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (settings.has_writers && settings.can_crash && settings.persist_keys) {
     list.push_back({"durable-keys", "durable keys"});
   }
+  if (settings.partial_resync) list.push_back({"partial-resync", "no backlog overflow"});
+  if (!scenario.servers.partial_resync) list.push_back({"full-sync", "no partial resync"});
   if (settings.data_links && sends_migrate(scenario) &&
       scenario.servers.max_migrate_timeouts == 0) {
     list.push_back({"no-migrate-timeout", "no MIGRATE timeout on a live link"});

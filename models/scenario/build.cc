@@ -72,7 +72,7 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
                          .max_in_flight = is_data ? migrate_limit : heartbeat_limit,
                          .capacity = is_data ? data_capacity : network.max_messages_in_flight,
                          .coalesce = !is_data && !is_live,
-                         .survives_partition = is_data,
+                         .survives_partition = is_data || stream == protocol::kReplication,
                          .survives_sender_crash = is_migration});
       }
     }

@@ -48,4 +48,7 @@ std::size_t count_commands(const Scenario& scenario, const std::vector<std::stri
 // Whether any operator sends a command that starts with `args`, ignoring case.
 bool sends_command(const Scenario& scenario, const std::vector<std::string>& args);
 
+// Returns false if no replica can ever resume its replication, so that no backlog is needed.
+bool can_reconnect_replica(const Scenario& scenario);
+
 }  // namespace slotlab::scenario

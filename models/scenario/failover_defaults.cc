@@ -54,6 +54,12 @@ bool has_failure_detection(const Scenario& scenario) {
          sends_command(scenario, {"CLUSTER", "REPLICATE"});
 }
 
+bool can_reconnect_replica(const Scenario& scenario) {
+  return uses_replication(scenario) && (count_failures(scenario) > 0 || !scenario.views.empty() ||
+                                        sends_command(scenario, {"CLUSTER", "FAILOVER"}) ||
+                                        sends_command(scenario, {"CLUSTER", "REPLICATE"}));
+}
+
 std::uint8_t compute_max_elections(const Scenario& scenario) {
   if (scenario.servers.max_elections) return *scenario.servers.max_elections;
   std::size_t count = count_commands(scenario, {"CLUSTER", "FAILOVER"}) -

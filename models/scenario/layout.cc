@@ -6,6 +6,7 @@
 #include <set>
 
 #include "models/node/initial.h"
+#include "models/node/replication_history.h"
 #include "models/protocol/id_comparisons.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/build.h"
@@ -374,6 +375,9 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   }
   settings.persist_keys = scenario.servers.persist_keys;
   settings.reads_when_down = scenario.servers.reads_when_down;
+  settings.partial_resync =
+      scenario.servers.partial_resync && (layout.is_live || can_reconnect_replica(scenario));
+  settings.replica_validity_factor = scenario.servers.replica_validity_factor;
   settings.uses_wait = layout.is_live || sends_command(scenario, {"WAIT"});
   settings.data_links = layout.is_live || uses_keys(scenario);
   settings.migrations = select_migration_mode(layout);
@@ -399,6 +403,7 @@ std::vector<node::NodeState> make_node_states(const SystemLayout& layout,
     states.push_back(
         node::initial_state(settings, layout.directory.by_name(spec.name.value), cluster));
     add_keys(layout, spec, states.back());
+    if (spec.replica_of) node::save_dump(states.back(), settings);
   }
   return states;
 }

@@ -391,7 +391,8 @@ ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
   const MapReader map = value->map(
       {"require-full-coverage", "allow-replica-migration", "persist-keys", "allow-reads-when-down",
        "node-timeout-ms", "blacklist-ttl-ms", "failure-detection", "max-false-suspicions",
-       "max-elections", "max-migrate-timeouts", "password", "prefer-hostnames", "options"});
+       "max-elections", "max-migrate-timeouts", "partial-resync", "replica-validity-factor",
+       "password", "prefer-hostnames", "options"});
   const auto flag = [&](const char* key, auto& target) {
     if (const auto item = map.find(key)) target = item->flag();
   };
@@ -402,6 +403,10 @@ ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
   flag("persist-keys", servers.persist_keys);
   flag("allow-reads-when-down", servers.reads_when_down);
   flag("failure-detection", servers.failure_detection);
+  flag("partial-resync", servers.partial_resync);
+  if (const auto factor = map.find("replica-validity-factor")) {
+    servers.replica_validity_factor = static_cast<std::uint16_t>(factor->number(0, 1000));
+  }
   if (const auto ms = map.find("node-timeout-ms")) {
     servers.node_timeout_ms = static_cast<std::uint32_t>(ms->number(1, 86400000));
   }

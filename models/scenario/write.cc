@@ -361,6 +361,10 @@ std::string format_servers(const ServerSpec& servers) {
       fmt::format("  allow-replica-migration: {}\n", format_bool(servers.allow_replica_migration));
   out += fmt::format("  persist-keys: {}\n", format_bool(servers.persist_keys));
   out += fmt::format("  allow-reads-when-down: {}\n", format_bool(servers.reads_when_down));
+  if (!servers.partial_resync) out += "  partial-resync: false\n";
+  if (servers.replica_validity_factor != ServerSpec().replica_validity_factor) {
+    out += fmt::format("  replica-validity-factor: {}\n", servers.replica_validity_factor);
+  }
   if (!servers.password.empty()) out += "  password: " + format_scalar(servers.password) + "\n";
   if (servers.prefer_hostnames) out += "  prefer-hostnames: true\n";
   out += fmt::format("  node-timeout-ms: {}\n", servers.node_timeout_ms);

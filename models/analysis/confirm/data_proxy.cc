@@ -240,6 +240,10 @@ void DataProxy::request_snapshot(ActorId replica, ActorId master) {
   };
   while (!requests_sync() && forward(link->initiator, link->acceptor))
     forward(link->acceptor, link->initiator);
+  if (!model_.settings().partial_resync) {
+    link->initiator.input.clear();
+    protocol::append_request(link->initiator.input, {"PSYNC", "?", "-1"});
+  }
   forward(link->initiator, link->acceptor);
   // The master needs ticks only if it waits for an earlier child. A later one puts the replica
   // online.
@@ -275,6 +279,17 @@ void DataProxy::acknowledge_snapshot(ActorId replica, ActorId master) {
   servers_.advance(master);  // reaps its child
   if (Connection* link = find_replication(replica, master))
     forward(link->initiator, link->acceptor);
+}
+
+void DataProxy::resume_replication(ActorId replica, ActorId master) {
+  request_snapshot(replica, master);
+  Connection* link = find_replication(replica, master);
+  if (!link->snapshot.starts_with("+CONTINUE")) {
+    load_snapshot(replica, master);
+    return acknowledge_snapshot(replica, master);
+  }
+  servers_.send(link->initiator, std::exchange(link->snapshot, {}));
+  awaiting_remainder_.erase(replica);
 }
 
 bool DataProxy::flush_replication(ActorId replica) {

@@ -39,6 +39,9 @@ class DataProxy {
   void load_snapshot(ActorId replica, ActorId master);
   // The master learns that the replica has loaded it.
   void acknowledge_snapshot(ActorId replica, ActorId master);
+  // A partial resync. The servers fall back to a full sync if their streams differ in commands that
+  // belong to no message; the comparison then shows whether that matters.
+  void resume_replication(ActorId replica, ActorId master);
   // If the model's replica has caught up with its master, delivers the commands that belong to no
   // message, such as PING. Returns true if there were any.
   bool flush_replication(ActorId replica);

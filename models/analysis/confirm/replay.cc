@@ -126,6 +126,8 @@ class Replayer {
       clients_.enqueue(activation, *command);
     } else if (message_as<protocol::SyncData>(message) != nullptr) {
       synchronize(activation.node, activation.from, after.loading);
+    } else if (message_as<protocol::SyncContinue>(message) != nullptr) {
+      data_.resume_replication(activation.node, activation.from);
     } else if (message_as<protocol::Disconnected>(message) != nullptr) {
       if (activation.before.memory.migration == after.migration) return;
       data_.reset_migrate(activation.node, activation.from);

@@ -82,6 +82,7 @@ void ServerGroup::start(ActorId node) {
 }
 
 void ServerGroup::remove_data_files(ActorId node) {
+  if (model_.state(node).dump.id.is_set()) return;  // a full sync has replaced the initial keys
   for (const std::string& path : simulation_.list_files(at(node).host)) {
     if (path != "nodes.conf") simulation_.remove_file(at(node).host, path);
   }

@@ -41,16 +41,21 @@ bool awaits_election(const node::NodeState& state) {
   return master != state.config.nodes.end() && master->second.fail && !state.memory.election.sent;
 }
 
-// Returns the node timeout under which a server handles a packet as the model does: without a limit
-// on the rate of votes, and with the model's view of whether the sender's FAIL flag may be cleared.
+// Returns the node timeout under which a server handles a packet as the model does: with the
+// model's view of whether the vote cooldown has ended, and of whether the sender's FAIL flag may be
+// cleared.
 std::optional<sim::Duration> find_packet_timeout(const Activation& activation) {
   const auto* packet = message_as<protocol::Packet>(activation.message);
   if (packet == nullptr) return std::nullopt;
   const node::DurableState& config = activation.before.config;
-  if (packet->header.type == protocol::PacketType::auth_request && config.last_vote_epoch > 0)
-    return kShortestTimeout;
   const auto sender = config.nodes.find(packet->header.sender);
-  if (sender == config.nodes.end() || !sender->second.fail) return std::nullopt;
+  if (sender == config.nodes.end()) return std::nullopt;
+  if (packet->header.type == protocol::PacketType::auth_request && config.last_vote_epoch > 0) {
+    const bool is_recent =
+        node::peer_state(activation.before, sender->second.master).voted_recently;
+    return is_recent ? kLongestTimeout : kShortestTimeout;
+  }
+  if (!sender->second.fail) return std::nullopt;
   return node::peer_state(activation.before, sender->first).fail_undo_elapsed ? kShortestTimeout
                                                                               : kLongestTimeout;
 }
@@ -122,6 +127,10 @@ void TimerDriver::finish(const Activation& activation) {
   if (before.manual.replica != protocol::kNoNode && !after.manual.running &&
       activation.kind == Activation::Kind::receive && !find_own_record(activation.after).replica) {
     let_elapse(activation, kManualFailoverTimeout);
+  }
+  // A server redirects a blocked client at its next tick.
+  for (const auto& [number, wait] : before.waits) {
+    if (wait.slot && !after.waits.contains(number)) servers_.advance(node);
   }
   // The model has no rejoin delay.
   if (!before.state_ok && after.state_ok &&

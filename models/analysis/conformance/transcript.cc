@@ -26,10 +26,11 @@ std::string parse_string(const Value& value) {
 void parse_config(const Value& value, Transcript& transcript) {
   scenario::ServerSpec& servers = transcript.cluster.servers;
   const std::vector<std::string> yes_or_no = {"no", "yes"};
-  const MapReader settings = value.map(
-      {"cluster-require-full-coverage", "cluster-allow-replica-migration", "cluster-node-timeout",
-       "enable-debug-command", "cluster-databases", "cluster-manual-failover-timeout",
-       "cluster-slot-migration-write-pause-timeout", "repl-timeout"});
+  const MapReader settings =
+      value.map({"cluster-require-full-coverage", "cluster-allow-replica-migration",
+                 "cluster-node-timeout", "enable-debug-command", "cluster-databases",
+                 "cluster-manual-failover-timeout", "cluster-slot-migration-write-pause-timeout",
+                 "repl-timeout", "cluster-replica-validity-factor"});
   for (std::size_t i = 0; i < settings.size(); ++i) {
     transcript.config[settings.key(i).text] = settings.item(i).text();
   }
@@ -53,6 +54,9 @@ void parse_config(const Value& value, Transcript& transcript) {
   std::uint32_t failover_ms = servers.write_pause_timeout_ms / 2, repl_timeout_s = 60;
   number("cluster-manual-failover-timeout", 1, failover_ms);
   number("repl-timeout", 1, repl_timeout_s);
+  std::uint32_t validity_factor = 0;
+  number("cluster-replica-validity-factor", 0, validity_factor);
+  servers.replica_validity_factor = static_cast<std::uint16_t>(std::min(validity_factor, 1000u));
   servers.write_pause_timeout_ms = 2 * failover_ms;
   servers.replication_timeout_ms = 1000 * repl_timeout_s;
 }
@@ -417,7 +421,8 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
   transcript.json = tree_to_json(tree);
   transcript.name = map.require("name").text();
   transcript.server = parse_string(map.require("server"));
-  transcript.cluster.servers.node_timeout_ms = 1000;  // the default during recording
+  transcript.cluster.servers.node_timeout_ms = 1000;  // the defaults during recording
+  transcript.cluster.servers.replica_validity_factor = 0;
   if (const auto config = map.find("config")) parse_config(*config, transcript);
   const auto persistence = map.find("persistence");
   transcript.cluster.servers.persist_keys = persistence && persistence->choice({"aof"}) == 0;

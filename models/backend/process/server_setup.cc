@@ -35,6 +35,9 @@ ServerConfig make_server_config(const scenario::Scenario& scenario, const scenar
   // Older versions lack these, so they are set only if they differ from the default.
   if (!spec.allow_replica_migration) config["cluster-allow-replica-migration"] = "no";
   if (spec.reads_when_down) config["cluster-allow-reads-when-down"] = "yes";
+  if (spec.replica_validity_factor != scenario::ServerSpec().replica_validity_factor) {
+    config["cluster-replica-validity-factor"] = std::to_string(spec.replica_validity_factor);
+  }
   if (node.no_failover) config["cluster-replica-no-failover"] = "yes";
   if (!node.hostname.empty()) config["cluster-announce-hostname"] = node.hostname;
   // Protected mode admits only 127.0.0.1.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "models/node/before_sleep.h"
+#include "models/node/blocked_clients.h"
 #include "models/node/commands/command_table.h"
 #include "models/node/failover/manual.h"
 #include "models/node/replication.h"
@@ -221,6 +222,12 @@ Reply process(Context& context, const CommandSpec* spec, const Args& args, Conne
   if (auto rejection = check_subscriber(*spec, connection)) {
     return reject_command(spec, connection, *std::move(rejection));
   }
+  const std::optional<ClientPause>& pause = context.memory().client_pause;
+  if (pause && (!pause->writes_only || may_write(context, *spec, connection))) {
+    postpone(context, args);
+    context.effects.note_routine("clients are paused: command postponed");
+    return Reply::nil();
+  }
   if (writes_are_paused(context.state) && may_write(context, *spec, connection)) {
     postpone(context, args);
     context.effects.note_routine(
@@ -351,6 +358,7 @@ void run_postponed_commands(Context& context) {
     run(context, next.caller, next.args);
     waiting.insert(waiting.end(), later.begin(), later.end());
   }
+  redirect_blocked_clients(context);
 }
 
 std::vector<CommandSpec> connection_commands() {

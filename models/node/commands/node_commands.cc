@@ -11,6 +11,7 @@
 #include "models/node/failover/membership.h"
 #include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
+#include "models/node/migration/reconcile.h"
 #include "models/node/ownership/epochs.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
@@ -35,12 +36,16 @@ void replicate_master(Context& context, NodeId master) {
 }
 
 void reset_cluster_state(Context& context) {
+  cancel_tasks(context, "CLUSTER RESET");
+  context.schedule_job_reconciliation();
   if (context.my_record().replica) {
     set_node_as_master(context, context.me());
+    leave_replication(context);
+    context.memory().history = {};
+    context.memory().data_too_old = false;
     remove_all_keys(context);
     if (context.rule(Rule::shard_ids)) context.my_record().shard = context.me();
   }
-  leave_replication(context);
   close_all_slots(context);
   reset_manual_failover(context);
   for (std::size_t c = 0; c < context.slot_classes(); ++c) {

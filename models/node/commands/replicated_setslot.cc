@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "models/node/before_sleep.h"
+#include "models/node/blocked_clients.h"
 #include "models/node/ownership/setslot.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"

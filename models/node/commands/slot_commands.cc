@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "models/node/commands/cluster_commands.h"
+#include "models/node/migration/reconcile.h"
 #include "models/node/ownership/setslot.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replies.h"
@@ -78,6 +79,8 @@ Reply change_slots(Context& context, Change change, const RequestedSlots& reques
     const auto slot = static_cast<SlotClass>(c);
     if (!requested.has(classes.range(slot).first)) continue;
     context.config().importing_from[slot] = kNoNode;
+    cancel_tasks(context, "slots configuration updated",
+                 [&](const Job& job) { return job.slots.has(slot); });
     if (change == Change::bind) {
       add_slot(context, context.me(), slot);
     } else {
@@ -86,8 +89,7 @@ Reply change_slots(Context& context, Change change, const RequestedSlots& reques
   }
   context.todo.update_state = true;
   context.todo.save = true;
-  if (context.settings.migrations == AtomicMigration::by_target)
-    context.schedule_job_reconciliation();
+
   return Reply::ok();
 }
 

@@ -4,9 +4,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
+#include <cstdlib>
 
+#include "models/node/blocked_clients.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
+#include "models/node/serving/keyspace.h"
 
 namespace slotlab::node {
 namespace {
@@ -31,7 +35,7 @@ std::int64_t count_replicas(const Context& context, std::uint64_t offset) {
 Reply block_client(Context& context, const PendingWait& wait) {
   auto& waits = context.memory().waits;
   if (waits.size() == kMaxWaits) {
-    return err(fmt::format("more than {} clients in WAIT are not modelled", kMaxWaits));
+    return err(fmt::format("more than {} blocked clients are not modelled", kMaxWaits));
   }
   std::uint8_t number = 0;
   while (waits.contains(number)) ++number;
@@ -48,17 +52,37 @@ Reply wait_for_replicas(Context& context, const Args& args) {
   }
   const auto needed = read_number<std::int64_t>(args[1]);
   if (!needed) return not_an_integer();
-  const auto timeout = read_number<std::int64_t>(args[2]);
-  if (!timeout) return err("timeout is not an integer or out of range");
-  if (*timeout < 0) return err("timeout is negative");
+  std::uint64_t timeout_ms = 0;
+  if (auto rejection = read_timeout_ms(args[2], timeout_ms)) return *std::move(rejection);
   const std::uint64_t offset = context.memory().connections[context.caller].write_offset;
   const std::int64_t count = count_replicas(context, offset);
   if (count >= *needed || context.in_exec) return Reply::integer(count);
+  return block_client(context, {.caller = context.caller,
+                                .offset = offset,
+                                .needed = static_cast<std::uint64_t>(*needed),
+                                .timeout_ms = timeout_ms});
+}
+
+Reply make_null_array() { return Reply::nil().as(Reply::WireType::null_array); }
+
+// No list can exist, so the client waits for its timeout or a redirection.
+// SOURCE: Redis 7.0.15, blockingPopGenericCommand in src/t_list.c.
+Reply pop_or_block(Context& context, const Args& args) {
+  char* end = nullptr;
+  const double ms = std::ceil(1000 * std::strtod(args.back().c_str(), &end));
+  if (args.back().empty() || *end != '\0' || !std::isfinite(ms)) {
+    return err("timeout is not a float or out of range");
+  }
+  if (ms < 0) return err("timeout is negative");
+  for (std::size_t i = 1; i + 1 < args.size(); ++i) {
+    if (read_key(context, args[i]) == nullptr) continue;
+    return Reply::error("WRONGTYPE Operation against a key holding the wrong kind of value");
+  }
+  if (context.in_exec) return make_null_array();
   return block_client(
       context, {.caller = context.caller,
-                .offset = offset,
-                .needed = static_cast<std::uint64_t>(*needed),
-                .timeout_ms = static_cast<std::uint64_t>(std::min(*timeout, kMaxTimeoutMs))});
+                .timeout_ms = static_cast<std::uint64_t>(std::min(ms, double{kMaxTimeoutMs})),
+                .slot = find_key_class(context.settings, args[1])});
 }
 
 void enable_wait_timeouts(const NodeState& state, const NodeSettings&, EnabledSteps& out) {
@@ -74,11 +98,14 @@ void enable_wait_timeouts(const NodeState& state, const NodeSettings&, EnabledSt
 void on_wait_timeout(Context& context, sim::StepCode code) {
   const PendingWait wait = context.memory().waits.at(step_b(code));
   context.memory().waits.erase(step_b(code));
-  send_reply(context, wait.caller, Reply::integer(count_replicas(context, wait.offset)));
+  send_reply(context, wait.caller,
+             wait.slot ? make_null_array() : Reply::integer(count_replicas(context, wait.offset)));
 }
 
-std::string format_wait_timeout_step(const NodeState&, const NodeSettings&, sim::StepCode code) {
-  return fmt::format("reaches the timeout of pending WAIT {}", step_b(code) + 1);
+std::string format_wait_timeout_step(const NodeState& state, const NodeSettings&,
+                                     sim::StepCode code) {
+  return fmt::format("reaches the timeout of pending {} {}",
+                     state.memory.waits.at(step_b(code)).slot ? "pop" : "WAIT", step_b(code) + 1);
 }
 
 }  // namespace
@@ -89,6 +116,18 @@ std::span<const TimerHandler> wait_steps() {
   return kHandlers;
 }
 
-std::vector<CommandSpec> wait_commands() { return {{"wait", 3, "", wait_for_replicas}}; }
+std::vector<CommandSpec> wait_commands() {
+  return {{"wait", 3, "", wait_for_replicas},
+          many_keys({"blpop", -3, "w", pop_or_block}, -2),
+          many_keys({"brpop", -3, "w", pop_or_block}, -2)};
+}
+
+std::optional<Reply> read_timeout_ms(const std::string& text, std::uint64_t& timeout_ms) {
+  const auto timeout = read_number<std::int64_t>(text);
+  if (!timeout) return err("timeout is not an integer or out of range");
+  if (*timeout < 0) return err("timeout is negative");
+  timeout_ms = static_cast<std::uint64_t>(std::min(*timeout, kMaxTimeoutMs));
+  return std::nullopt;
+}
 
 }  // namespace slotlab::node

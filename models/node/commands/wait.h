@@ -13,4 +13,8 @@ namespace slotlab::node {
 std::span<const TimerHandler> wait_steps();
 std::vector<CommandSpec> wait_commands();
 
+// Parses a timeout in milliseconds, and limits it to about 30 years. Returns the error reply for
+// an invalid one. SOURCE: Redis 7.0.15, getTimeoutFromObjectOrReply.
+std::optional<Reply> read_timeout_ms(const std::string& text, std::uint64_t& timeout_ms);
+
 }  // namespace slotlab::node

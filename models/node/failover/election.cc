@@ -61,6 +61,7 @@ std::string_view check_election_preconditions(const NodeState& state,
   if (!settings.dialect.has(Rule::slotless_master_failover) && !owns_slots(state, me.master)) {
     return "no election: the master owns no slots";
   }
+  if (state.memory.data_too_old && !manual) return "no election: this replica's data is too old";
   return {};
 }
 
@@ -107,6 +108,15 @@ void request_votes(Context& context) {
   context.todo.save = true;
   context.todo.update_state = true;
   context.todo.fsync = true;
+}
+
+// Without clocks, the cooldown is tracked only among competing replicas. That of a single replica
+// ends before its next automatic election.
+bool tracks_vote_cooldown(Context& context, NodeId master) {
+  const auto is_candidate = [&](const auto& entry) { return entry.second.master == master; };
+  return context.rule(Rule::votes_rate_limited) &&
+         (context.settings.timed_guards ||
+          std::ranges::count_if(context.config().nodes, is_candidate) > 1);
 }
 
 // Returns the reason to deny the vote, or an empty string. May send UPDATE to a stale candidate.
@@ -211,7 +221,7 @@ void on_auth_request(Context& context, const protocol::Packet& packet) {
   DurableState& config = context.config();
   const NodeId candidate = packet.header.sender;
   config.last_vote_epoch = config.current_epoch;
-  if (context.settings.timed_guards && context.rule(Rule::votes_rate_limited)) {
+  if (tracks_vote_cooldown(context, config.nodes.at(candidate).master)) {
     update_peer_state(context, config.nodes.at(candidate).master,
                       [](PeerState& memory) { memory.voted_recently = true; });
     context.effects.rearm(make_step(StepKind::vote_cooldown, config.nodes.at(candidate).master));
@@ -246,7 +256,7 @@ void take_over(Context& context) {
     return context.effects.note("no takeover: not a replica of a known master");
   }
   set_node_as_master(context, context.me());
-  close_master_link(context);
+  stop_replicating(context);
   const SlotSet taken = context.config().owner.slots_of(old_master);
   for (std::size_t c = taken.next(0); c != SlotSet::kNone; c = taken.next(c + 1)) {
     del_slot(context, static_cast<SlotClass>(c));

@@ -27,9 +27,11 @@ void on_mfstart(Context& context, NodeId sender) {
     return context.effects.note("MFSTART ignored: not from a replica of this node");
   }
   reset_manual_failover(context);
-  if (context.settings.migrations == AtomicMigration::by_target) {
-    // Cancel jobs before pausing, so that the paused offset includes the resulting writes.
-    reconcile_jobs(context, {.cancel_jobs_reason = "manual failover"});
+  // Cancel tasks before pausing, so that the paused offset includes the resulting writes.
+  cancel_tasks(context, "manual failover");
+  // SOURCE: Redis 6.2.6, resetManualFailover, which does not end the pause.
+  if (context.rule(protocol::Rule::failover_pause_persists) && context.settings.data_links) {
+    pause_clients(context, {.length_ms = 10000});
   }
   ManualFailover& manual = context.memory().manual;
   manual.running = true;
@@ -65,7 +67,7 @@ void manual_failover_step(Context& context) {
   if (!manual.offset_known) {
     return context.effects.note_routine("manual failover: the master has not paused");
   }
-  if (needs_full_sync(context.state) || context.memory().offset != manual.master_offset) {
+  if (!has_reached_offset(context.state, manual.master_offset)) {
     return context.effects.note_routine("manual failover: behind the master's offset");
   }
   manual.can_start = true;
@@ -92,7 +94,14 @@ void on_header_without_force_ack(Context& context, NodeId sender) {
 bool writes_are_paused(const NodeState& state) {
   const bool in_failover =
       state.memory.manual.running && !state.config.nodes.at(state.config.me).replica;
-  return in_failover || pauses_writes(state.jobs);
+  return in_failover || pauses_writes(state.jobs) || state.memory.client_pause;
+}
+
+void pause_clients(Context& context, ClientPause pause) {
+  const ClientPause earlier = context.memory().client_pause.value_or(ClientPause{});
+  if (pause.length_ms >= earlier.length_ms) context.effects.rearm(make_step(StepKind::unpause));
+  context.memory().client_pause = {.length_ms = std::max(pause.length_ms, earlier.length_ms),
+                                   .writes_only = pause.writes_only && earlier.writes_only};
 }
 
 }  // namespace slotlab::node

@@ -35,4 +35,7 @@ void on_header_without_force_ack(Context& context, NodeId sender);
 // True if this master has paused writes for a manual failover or a slot handoff.
 bool writes_are_paused(const NodeState& state);
 
+// Begins a client pause. An existing one can only become longer or stricter.
+void pause_clients(Context& context, ClientPause pause);
+
 }  // namespace slotlab::node

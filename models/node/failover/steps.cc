@@ -120,7 +120,7 @@ bool cron_has_work(const NodeState& state, const NodeSettings& settings) {
   const Election& election = state.memory.election;
   const bool replica = state.config.nodes.at(state.config.me).replica;
   if (replica && manual.running && !manual.can_start && manual.offset_known &&
-      manual.master_offset == state.memory.offset && !needs_full_sync(state)) {
+      has_reached_offset(state, manual.master_offset)) {
     return true;
   }
   if (!can_run_election(state, settings)) return false;

@@ -7,9 +7,11 @@
 #include <optional>
 #include <utility>
 
+#include "models/node/migration/admission.h"
 #include "models/node/migration/commands.h"
 #include "models/node/migration/exchange.h"
 #include "models/node/replies.h"
+#include "models/node/serving/keyspace.h"
 
 namespace slotlab::node {
 namespace {
@@ -162,6 +164,23 @@ Reply cancel_migrations(Context& context, const Args&) {
   return any ? Reply::ok() : err("No migrations ongoing");
 }
 
+// Unlike FLUSHDB, this does not end an export of the slot, whose target keeps the keys.
+// SOURCE: transcripts of Valkey 9.1.0.
+Reply flush_slot(Context& context, const Args& args) {
+  if (context.my_record().replica) {
+    return Reply::error("READONLY You can't write against a read only replica.");
+  }
+  const auto slot = protocol::parse_slot(args[2]);
+  if (!slot) return err("Invalid or out of range slot");
+  if (args.size() == 4 && !equals_ignore_case(args[3], "SYNC") &&
+      !equals_ignore_case(args[3], "ASYNC")) {
+    return err("syntax error");
+  }
+  if (const auto found = context.settings.slots.find_class(*slot))
+    delete_keys_in_slot(context, *found);
+  return Reply::ok();
+}
+
 // Times and sizes are not modelled and are reported as 0.
 Reply list_migrations(Context& context, const Args&) {
   std::vector<Reply> jobs;
@@ -238,6 +257,12 @@ std::vector<CommandSpec> by_source_commands() {
                               2, -1)),
           since(k9, {"cluster|cancelslotmigrations", 2, "", cancel_migrations}),
           since(k9, {"cluster|getslotmigrations", 2, "", list_migrations}),
+          since(k9, with_args({.name = "cluster|flushslot",
+                               .arity = -3,
+                               .flags = "w",
+                               .run = flush_slot,
+                               .max_args = 4},
+                              ArgKind::slots, 2, 2)),
           since(k9, {"cluster|syncslots", -3, "", valkey_syncslots})};
 }
 

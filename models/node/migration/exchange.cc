@@ -9,9 +9,11 @@
 #include <utility>
 
 #include "models/node/failover/manual.h"
+#include "models/node/migration/admission.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
 #include "models/protocol/packet.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 namespace {
@@ -109,23 +111,6 @@ void accept_snapshot(Context& context, Sender from, const JobMessage& message) {
   context.state.jobs.list.insert(context.state.jobs.list.begin(), std::move(job));
 }
 
-// Redis: returns the reason to reject an import request, or an empty string.
-std::string check_export(const Context& context, const JobMessage& message) {
-  if (context.state.config.nodes.at(context.me()).replica) {
-    return "slot migration not allowed on replica.";
-  }
-  if (any_slot_open(context.state)) {
-    return "all slot states must be STABLE to start a slot migration task.";
-  }
-  if (find_common_owner(context.state, message.slots) != context.me()) {
-    return "This node is not the owner of the slots";
-  }
-  const bool busy = std::ranges::any_of(context.state.jobs.list, [&](const Job& job) {
-    return (job.active() || job.phase == JobPhase::pending) && job.id != message.job;
-  });
-  return busy ? "Another ASM task is already in progress" : "";
-}
-
 // Redis: handles a new or retried import request on the source.
 void on_import_request(Context& context, Sender from, const JobMessage& message) {
   const std::string reason = check_export(context, message);
@@ -144,6 +129,11 @@ void on_import_request(Context& context, Sender from, const JobMessage& message)
           .attempt = message.attempt};
   if (context.state.jobs.debug_flags.prevent_snapshot)
     return send_job_message(context, job, Kind::wait);
+  const Job* const earlier = find_job(context, job.id);
+  if (earlier != nullptr && !is_finished(earlier->phase) && context.settings.keep_finished_jobs) {
+    job.retried = true;
+    job.last_error = earlier->last_error;
+  }
   std::erase_if(list, [&](const Job& old) { return old.id == job.id && !is_finished(old.phase); });
   send_snapshot(context, job);
   replicate_job(context, job);
@@ -151,6 +141,13 @@ void on_import_request(Context& context, Sender from, const JobMessage& message)
 }
 
 void on_rejection(Context& context, Job& job, const std::string& text) {
+  if (text == "-ERR " + format_unknown_target(context, job.target)) {
+    return fail_job(context, job,
+                    "Main channel - Failed to sync with source node: Error reply to CLUSTER "
+                    "SYNCSLOTS CONF from the source: " +
+                        text,
+                    true, "handshake-reply");
+  }
   const char* const prefix = is_source_driven(context)
                                  ? "Received error during handshake to target: "
                                  : "Main channel - Failed to sync with source node: Error reply to "
@@ -161,6 +158,7 @@ void on_rejection(Context& context, Job& job, const std::string& text) {
 // Redis: handles the requested snapshot on the target.
 void on_snapshot(Context& context, Job& job, const JobMessage& message) {
   job.phase = JobPhase::streaming;
+  job.has_snapshot = context.settings.keep_finished_jobs;
   apply_writes(context, message.writes);
   send_job_message(context, job, Kind::ready);
 }
@@ -236,7 +234,9 @@ void on_job_message(Context& context, Sender from, const JobMessage& message) {
 // Creates or updates a replica's record of its master's job. The replica may also have an older
 // record from when it was a master.
 void on_replicated_job(Context& context, Sender, const protocol::ReplicatedJob& update) {
-  if (!advance_replication_offset(context, update.master, update.offset)) return;
+  if (!advance_replication_offset(context, update.master, update.offset,
+                                  std::make_shared<protocol::ReplicatedJob>(update)))
+    return;
   std::vector<Job>& list = context.state.jobs.list;
   auto job = std::ranges::find_if(list, [&](const Job& each) {
     return each.id == update.job && each.phase == JobPhase::replicated;
@@ -302,13 +302,17 @@ bool needs_connection(const Job& job) {
 
 void enable_job_disconnect(const NodeState& state, const NodeSettings& settings,
                            EnabledSteps& out) {
-  enable_job_steps(state, settings, out, StepKind::job_disconnect,
-                   [&](const Job& job, sim::EnabledStep& step) {
-                     step.guard = sim::Guard::dead;
-                     step.delay_min = sim::milliseconds(2);  // after in-flight messages
-                     step.delay_max = sim::milliseconds(10);
-                     return needs_connection(job);
-                   });
+  enable_job_steps(
+      state, settings, out, StepKind::job_disconnect, [&](const Job& job, sim::EnabledStep& step) {
+        step.guard = sim::Guard::dead;
+        step.delay_min = sim::milliseconds(2);  // after in-flight messages
+        step.delay_max = sim::milliseconds(10);
+        if (needs_connection(job)) return true;
+        // A refused retry changes only the task's status, so searches skip it.
+        step.delay_min = step.delay_max = sim::seconds(1);
+        return settings.timed_guards && job.is_import && job.phase == JobPhase::retry_pending &&
+               find_common_owner(state, job.slots) == job.source;
+      });
 }
 
 void enable_job_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
@@ -349,6 +353,12 @@ void enable_trim(const NodeState& state, const NodeSettings&, EnabledSteps& out)
 void on_pause_timeout(Context& context, sim::StepCode code) {
   Job& job = job_for_step(context, code);
   const bool granted = job.phase == JobPhase::granted;
+  if (context.rule(protocol::Rule::pause_timeout_names_limit)) {
+    return fail_job(context, job,
+                    fmt::format("Write pause timeout during slot handoff: destination did not take "
+                                "ownership within {} ms.",
+                                context.settings.write_pause_timeout.us / 1000));
+  }
   const char* const reason = !is_source_driven(context) ? "Server paused timeout"
                              : granted ? "Unpaused before migration completed (migration may have "
                                          "succeeded with lost writes)"
@@ -356,8 +366,25 @@ void on_pause_timeout(Context& context, sim::StepCode code) {
   fail_job(context, job, reason);
 }
 
+// Redis: resets an import for its next attempt.
+void begin_attempt(Job& job) {
+  job.retried = job.retried || job.phase == JobPhase::retry_pending;
+  job.has_snapshot = false;
+}
+
+void on_peer_down(Context& context, sim::StepCode code) {
+  Job& job = job_for_step(context, code);
+  const bool connects = job.phase == JobPhase::handshake || job.phase == JobPhase::retry_pending;
+  if (!job.is_import || !connects) return on_connection_lost(context, job);
+  begin_attempt(job);
+  fail_job(context, job, "Main channel - Failed to sync with source node: Connection refused", true,
+           "connecting");
+}
+
 void on_job_timeout(Context& context, sim::StepCode code) {
   Job& job = job_for_step(context, code);
+  if (!is_source_driven(context))
+    return fail_job(context, job, "Main channel - Connection timeout");
   const std::string reason = "Timed out after too long with no interaction";
   send_job_message(context, job, Kind::close, reason);
   fail_job(context, job, reason, true);
@@ -385,36 +412,13 @@ std::string format_job_step(const NodeState& state, const NodeSettings& settings
 
 }  // namespace
 
-std::string check_import(const Context& context, const SlotSet& slots, NodeId source) {
-  const NodeState& state = context.state;
-  if (state.config.nodes.at(context.me()).replica) {
-    return "Slot migration can only be used on primary nodes.";
-  }
-  const auto is_open = [](NodeId node) { return node != kNoNode; };
-  if (std::ranges::any_of(state.config.importing_from, is_open)) {
-    return "Slots are being manually imported";
-  }
-  if (any_slot_open(state)) return "Slots are being manually migrated";
-  if (!state.config.nodes.contains(source)) return "Target node does not know the source node";
-  if (source == context.me()) return "Source node is target node itself";
-  const bool overlaps = std::ranges::any_of(state.jobs.list, [&](const Job& job) {
-    return job.is_import && !is_finished(job.phase) && job.slots.overlaps(slots);
-  });
-  if (overlaps) return "Slot is already being imported on the target by a different migration";
-  if (find_common_owner(state, slots) != source) {
-    return "Target node does not agree about current slot ownership";
-  }
-  return {};
-}
-
 void begin_import(Context& context, Job& job) {
   if (!context.state.jobs.pending_trims.empty() || writes_are_paused(context.state)) return;
   const NodeId owner = find_common_owner(context.state, job.slots);
-  if (context.my_record().replica || any_slot_open(context.state) || owner == kNoNode ||
-      owner == context.me()) {
-    return cancel_job(context, job, "slots configuration updated");
-  }
-  job.retried = job.retried || job.phase == JobPhase::retry_pending;
+  begin_attempt(job);
+  std::string obstacle = check_task_slots(context, job.slots);
+  if (obstacle.empty() && owner == context.me()) obstacle = "slots owned by myself now";
+  if (!obstacle.empty()) return cancel_job(context, job, obstacle, "none");
   job.source = owner;
   job.attempt = static_cast<std::uint8_t>(job.attempt % kAttemptModulus + 1);
   job.phase = JobPhase::handshake;
@@ -430,11 +434,7 @@ std::span<const TimerHandler> job_steps() {
        },
        format_job_step},
       {StepKind::job_pause_timeout, enable_pause_timeout, on_pause_timeout, format_job_step},
-      {StepKind::job_disconnect, enable_job_disconnect,
-       [](Context& context, sim::StepCode code) {
-         on_connection_lost(context, job_for_step(context, code));
-       },
-       format_job_step},
+      {StepKind::job_disconnect, enable_job_disconnect, on_peer_down, format_job_step},
       {StepKind::job_timeout, enable_job_timeout, on_job_timeout, format_job_step},
       {StepKind::job_start, enable_import_start,
        [](Context& context, sim::StepCode code) {

@@ -19,8 +19,6 @@ namespace slotlab::node {
 std::span<const TimerHandler> job_steps();
 std::vector<MessageHandler> job_messages();
 
-// Valkey: returns the reason to reject an import of `slots` from `source`, or an empty string.
-std::string check_import(const Context& context, const SlotSet& slots, NodeId source);
 // Redis: starts or restarts an import from the current owner in the local view.
 void begin_import(Context& context, Job& job);
 

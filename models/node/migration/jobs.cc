@@ -27,13 +27,13 @@ void for_each_slot(const Context& context, const SlotSet& slots, Visitor visit) 
 }
 
 // Formats the suffix of a Redis task error: "(state: send-stream, rdb_channel_state: completed)".
-std::string format_state_suffix(const Context& context, const Job& job) {
-  const bool copied = !job.is_import || job.phase > JobPhase::handshake;
+std::string format_state_suffix(const Context& context, const Job& job, std::string_view state) {
+  const bool copied = !job.is_import || job.has_snapshot;
   const bool awaits_reply = job.is_import && job.phase == JobPhase::handshake;
-  return fmt::format(
-      "(state: {}, rdb_channel_state: {})",
-      awaits_reply ? "syncslots-reply" : state_name(context.settings.migrations, job),
-      copied ? "completed" : "none");
+  if (state.empty()) {
+    state = awaits_reply ? "syncslots-reply" : state_name(context.settings.migrations, job);
+  }
+  return fmt::format("(state: {}, rdb_channel_state: {})", state, copied ? "completed" : "none");
 }
 
 void record_error(const Context& context, Job& job, std::string reason) {
@@ -165,19 +165,21 @@ void take_slots(Context& context, Job& job) {
   context.effects.note("takes the migrated slots");
 }
 
-void fail_job(Context& context, Job& job, std::string_view reason, bool peer_notified) {
+void fail_job(Context& context, Job& job, std::string_view reason, bool peer_notified,
+              std::string_view state) {
   const bool permanent = is_source_driven(context);
   record_error(context, job,
                permanent ? std::string(reason)
-                         : fmt::format("{} {}", reason, format_state_suffix(context, job)));
+                         : fmt::format("{} {}", reason, format_state_suffix(context, job, state)));
   context.effects.note(fmt::format("the migration fails: {}", reason));
   stop_job(context, job, permanent ? JobPhase::failed : JobPhase::retry_pending, peer_notified);
 }
 
-void cancel_job(Context& context, Job& job, std::string_view reason) {
+void cancel_job(Context& context, Job& job, std::string_view reason, std::string_view state) {
   if (!is_source_driven(context)) {
-    record_error(context, job,
-                 fmt::format("Cancelled due to {} {}", reason, format_state_suffix(context, job)));
+    record_error(
+        context, job,
+        fmt::format("Cancelled due to {} {}", reason, format_state_suffix(context, job, state)));
   }
   context.effects.note(fmt::format("the migration is cancelled: {}", reason));
   stop_job(context, job, JobPhase::cancelled, false);

@@ -43,10 +43,12 @@ void replicate_job(Context& context, const Job& job);
 // without consensus.
 void take_slots(Context& context, Job& job);
 // Fails the job: closes the connection and, on a target, deletes the imported keys. Redis retries
-// later. No close message is sent if `peer_notified` is set.
-void fail_job(Context& context, Job& job, std::string_view reason, bool peer_notified = false);
+// later. No close message is sent if `peer_notified` is set. `state` overrides the name of the
+// job's state in Redis's error text.
+void fail_job(Context& context, Job& job, std::string_view reason, bool peer_notified = false,
+              std::string_view state = {});
 // Cancels the job permanently. Redis also records `reason`.
-void cancel_job(Context& context, Job& job, std::string_view reason);
+void cancel_job(Context& context, Job& job, std::string_view reason, std::string_view state = {});
 // Deletes the keys of those `slots` that this node does not own. Redis defers this while writes are
 // paused or a DEBUG flag prevents it.
 void trim(Context& context, const SlotSet& slots);

@@ -93,6 +93,15 @@ void reconcile_jobs(Context& context, const Todo& todo) {
   });
 }
 
+void cancel_tasks(Context& context, std::string_view reason,
+                  const std::function<bool(const Job&)>& is_affected) {
+  if (is_source_driven(context)) return;
+  for (Job& job : context.state.jobs.list) {
+    if (is_finished(job.phase) || job.phase == JobPhase::replicated) continue;
+    if (!is_affected || is_affected(job)) cancel_job(context, job, reason);
+  }
+}
+
 void recover_jobs(Context& context) {
   if (context.settings.migrations == AtomicMigration::none) return;
   if (!context.my_record().replica) {

@@ -1,6 +1,9 @@
 // Updates atomic slot migration jobs after an ownership change, role change, restart or flush.
 #pragma once
 
+#include <functional>
+#include <string_view>
+
 #include "models/node/context.h"
 
 namespace slotlab::node {
@@ -8,6 +11,11 @@ namespace slotlab::node {
 // Ends the jobs that no longer match the slot table or the node's role. Removes finished jobs
 // unless keep_finished_jobs is set.
 void reconcile_jobs(Context& context, const Todo& todo);
+
+// Redis: cancels the current task, even a failed one, if `is_affected` is empty or accepts it.
+// Has no effect on Valkey's jobs. SOURCE: Redis 8, clusterAsmCancel in src/cluster_asm.c.
+void cancel_tasks(Context& context, std::string_view reason,
+                  const std::function<bool(const Job&)>& is_affected = {});
 
 // After a restart, fails a master's interrupted imports and notifies peers that their migration
 // connections are closed.

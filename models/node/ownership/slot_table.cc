@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "models/node/failover/replica_validity.h"
+#include "models/node/migration/reconcile.h"
 #include "models/node/replication.h"
 #include "models/node/serving/commands.h"
 #include "models/protocol/rules.h"
@@ -142,6 +144,11 @@ void set_my_master(Context& context, SetMyMaster to) {
   context.schedule_job_reconciliation();
   const bool decided_by_caller = context.rule(Rule::same_shard_keeps_open_slots);
   if (decided_by_caller ? to.close_slots : !mine.replica) close_all_slots(context);
+  // Another shard has another history. Valkey also discards it on REPLICATE (full_sync_required).
+  if (to.close_slots && (decided_by_caller || !same_shard(context, context.me(), to.master))) {
+    context.memory().history = {};
+  }
+  if (!mine.replica) invalidate_replica_data(context.state, context.settings);
   mine.replica = true;
   mine.master = to.master;
   if (context.rule(Rule::shard_ids)) mine.shard = context.find(to.master)->shard;
@@ -161,7 +168,7 @@ void del_node(Context& context, NodeId node) {
     if (record.master == node) record.master = kNoNode;
   }
   context.config().nodes.erase(node);
-  context.schedule_job_reconciliation();
+  cancel_tasks(context, "node deleted", [&](const Job& job) { return job.peer() == node; });
 }
 
 NodeId top_master(const NodeState& state, NodeId node) {

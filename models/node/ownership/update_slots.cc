@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "models/node/migration/reconcile.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/rules.h"
@@ -175,7 +176,10 @@ bool follow_claimant(Update& update) {
              update.claimed.count() != update.taken_count) {
     return false;
   }
-  set_my_master(context, {.master = update.new_master, .close_slots = !update.in_my_shard});
+  // Without shard IDs, a successor is recognized by having exactly this shard's slots.
+  const bool is_successor = update.in_my_shard || (!context.rule(Rule::shard_ids) &&
+                                                   update.claimed.count() == update.taken_count);
+  set_my_master(context, {.master = update.new_master, .close_slots = !is_successor});
   schedule_config_update(context);
   return true;
 }
@@ -221,6 +225,9 @@ SlotSet find_affected_slots(Context& context, NodeId sender, const SlotSet& clai
 }
 
 void update_role_and_keys(Update& update) {
+  cancel_tasks(update.context, "slots configuration updated", [&](const Job& job) {
+    return job.slots.overlaps(update.lost) && job.slots != update.lost;
+  });
   detect_slotless_successor(update);
   if (follow_claimant(update) || follow_grand_master(update) || update.dirty.empty()) return;
   if (is_trimmed_by_migration(update)) return;

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
+#include "models/node/failover/replica_validity.h"
 #include "models/node/ownership/slot_table.h"
+#include "models/node/replication_history.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
@@ -116,9 +118,8 @@ void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim:
   discard_volatile_jobs(state.jobs, settings);
   if (settings.dialect.has(Rule::first_eval_counts_zero_masters)) state.memory.size = 0;
   if (settings.timed_guards) state.memory.rejoin_delay = RejoinDelay::after_start;
-  if (settings.persist_keys) return;
-  std::fill(state.keys.begin(), state.keys.end(), Keys{});
-  state.expires.clear();
+  if (state.config.nodes.at(state.config.me).replica) invalidate_replica_data(state, settings);
+  if (!settings.persist_keys) load_dump(state, settings);
 }
 
 void load_config(Context& context) {

@@ -14,7 +14,7 @@ DurableState to_saved_config(const DurableState& config, const NodeSettings& set
 // Writes nodes.conf. SOURCE: Redis 7.0.15, clusterSaveConfig in src/cluster.c.
 void save_config(Context& context, bool fsync);
 
-// Applies a crash. Only nodes.conf and, with persist_keys, the contents of the AOF survive.
+// Applies a crash. Only nodes.conf and the AOF or, without persist_keys, dump.rdb survive.
 void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim::CrashKind kind);
 
 // Loads nodes.conf.

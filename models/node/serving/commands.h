@@ -10,7 +10,7 @@ namespace slotlab::node {
 
 std::vector<CommandSpec> string_commands();
 std::vector<CommandSpec> key_commands();  // independent of the value type
-// Server-wide commands, and BLPOP, which the model can only redirect or reject.
+// Server-wide commands.
 std::vector<CommandSpec> server_commands();
 std::vector<CommandSpec> session_commands();  // PING, AUTH, HELLO, CLIENT and similar
 std::vector<CommandSpec> config_commands();

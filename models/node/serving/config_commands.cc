@@ -9,6 +9,7 @@
 #include "models/node/replies.h"
 #include "models/node/served_settings.h"
 #include "models/node/serving/commands.h"
+#include "sim/base/input_error.h"
 
 namespace slotlab::node {
 namespace {

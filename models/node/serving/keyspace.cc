@@ -202,13 +202,13 @@ void delete_keys_in_slot(Context& context, SlotClass slot) {
   std::vector<std::string> names;
   for (const auto& [key, value] : context.state.keys[slot]) names.push_back(key);
   for (const std::string& name : names) {
-    if (context.rule(Rule::dirty_deletion_propagated)) {
-      remove_key_from(context, slot, name);
-      continue;
-    }
     const std::optional<StoredValue> stored = remove_key_unpropagated(context, slot, name);
     SIM_ASSERT(stored.has_value());
-    if (keeps_unlogged(context)) context.state.unlogged[name] = {.slot = slot, .stored = *stored};
+    if (context.rule(Rule::dirty_deletion_propagated)) {
+      replicate_delete(context, slot, name);
+    } else if (keeps_unlogged(context)) {
+      context.state.unlogged[name] = {.slot = slot, .stored = *stored};
+    }
   }
 }
 

@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "models/node/blocked_clients.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
 #include "models/node/serving/dump.h"
@@ -324,8 +325,7 @@ void on_target_reply(Context& context, Sender from, const protocol::ReplyMessage
 
 // All connections to the sender are closed: that of a MIGRATE, and that of a replica to its master.
 void on_peer_disconnected(Context& context, Sender from, const protocol::Disconnected&) {
-  const NodeId master = context.memory().replicating_from;
-  if (master != kNoNode && context.actor_of(master) == from.actor) close_master_link(context);
+  reset_replication_links(context, from.actor);
   const std::optional<Migration>& migration = context.memory().migration;
   if (!migration || migration->target != from.actor || migration->phase != Phase::reading) return;
   context.migrate_reply = on_connection_reset(context);

@@ -141,4 +141,13 @@ std::optional<Reply> route(const Context& context, const RoutedRequest& request,
   return redirect(context, "MOVED", lookup.slot, lookup.owner);
 }
 
+std::optional<Reply> route_blocked_client(const Context& context, SlotClass slot) {
+  if (!context.state.memory.state_ok) return cluster_down("The cluster is down");
+  const DurableState& config = context.state.config;
+  const NodeId owner = config.owner[slot];
+  if (owner == config.me || config.importing_from[slot] != kNoNode) return std::nullopt;
+  if (owner == kNoNode) return cluster_down("Hash slot not served");
+  return redirect(context, "MOVED", context.settings.slots.range(slot).first, owner);
+}
+
 }  // namespace slotlab::node

@@ -27,4 +27,8 @@ struct RoutedRequest {
 std::optional<Reply> route(const Context& context, const RoutedRequest& request,
                            const Connection& connection);
 
+// Returns the error for a client that is blocked on a key in `slot`, or nullopt if it keeps
+// waiting.
+std::optional<Reply> route_blocked_client(const Context& context, SlotClass slot);
+
 }  // namespace slotlab::node

@@ -194,26 +194,13 @@ Reply script_flush(Context&, const Args& args) {
   return has_flush_mode(args, 2) ? Reply::ok() : err("SCRIPT FLUSH only support SYNC|ASYNC option");
 }
 
-Reply blocking_pop(Context& context, const Args& args) {
-  for (std::size_t i = 1; i + 1 < args.size(); ++i) {
-    if (read_key(context, args[i]) == nullptr) continue;
-    return Reply::error("WRONGTYPE Operation against a key holding the wrong kind of value");
-  }
-  return not_modelled("blocking in " + to_upper(args[0]));
-}
-
 }  // namespace
 
 std::vector<CommandSpec> server_commands() {
-  return {{"dbsize", 1, "r", dbsize},
-          {"keys", 2, "r", list_keys},
-          {"scan", -2, "r", scan},
-          {"info", -1, "", info},
-          {"role", 1, "", role},
-          {"script|flush", -2, "", script_flush},
-          {"flushall", -1, "w", flush},
-          {"flushdb", -1, "w", flush},
-          many_keys({"blpop", -3, "w?", blocking_pop}, -2)};
+  return {{"dbsize", 1, "r", dbsize},   {"keys", 2, "r", list_keys},
+          {"scan", -2, "r", scan},      {"info", -1, "", info},
+          {"role", 1, "", role},        {"script|flush", -2, "", script_flush},
+          {"flushall", -1, "w", flush}, {"flushdb", -1, "w", flush}};
 }
 
 }  // namespace slotlab::node

@@ -43,8 +43,8 @@ constexpr CommandGroup kUnmodelledCommands[] = {
      "acl bgrewriteaof bgsave failover function lastsave latency lolwut memory module monitor "
      "pfselftest psync pubsub randomkey replconf replicaof save shutdown slaveof slowlog swapdb "
      "sync time client|caching client|getredir client|help client|info client|kill client|list "
-     "client|no-evict client|pause client|reply client|tracking client|trackinginfo client|unblock "
-     "client|unpause command|getkeysandflags command|help command|list config|help object|help "
+     "client|no-evict client|reply client|tracking client|trackinginfo client|unblock "
+     "command|getkeysandflags command|help command|list config|help object|help "
      "script|debug script|exists script|help script|kill script|load"},
     {kFirstArg, "r?",
      "bitcount bitfield_ro bitpos expiretime geodist geohash geopos georadius_ro "
@@ -66,7 +66,7 @@ constexpr CommandGroup kUnmodelledCommands[] = {
     {kAllArgs, "r?", "pfcount sdiff sinter sunion"},
     {kAllArgs, "w?", "pfmerge sdiffstore sinterstore sunionstore"},
     {kAllButFirst, "w?", "bitop"},
-    {kAllButLast, "w?", "brpop bzpopmax bzpopmin"},
+    {kAllButLast, "w?", "bzpopmax bzpopmin"},
     {kCountFirst, "r?", "sintercard zdiff zinter zintercard zunion"},
     {kCountFirst, "w?", "lmpop zmpop"},
     {kCountSecond, "?", "eval evalsha fcall"},
@@ -92,8 +92,7 @@ constexpr CommandGroup kUnmodelledCommands[] = {
      Release::redis_8},
 
     {kNoKeys, "?", "client|capa cluster|slot-stats", Release::valkey_8_0},
-    {kNoKeys, "?", "client|import-source cluster|flushslot clusterscan commandlog",
-     Release::valkey_9},
+    {kNoKeys, "?", "client|import-source clusterscan commandlog", Release::valkey_9},
     {kFirstArg, "r?", kFieldExpiryReads, Release::valkey_9},
     {kFirstArg, "w?", kFieldExpiryWrites, Release::valkey_9},
     {kSecondArg, "w?", "msetex", Release::valkey_9},

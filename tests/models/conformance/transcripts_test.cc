@@ -48,6 +48,8 @@ INSTANTIATE_TEST_SUITE_P(Valkey8_0_1, Transcripts,
                          testing::ValuesIn(list_transcripts("valkey-8.0.1")), test_name);
 INSTANTIATE_TEST_SUITE_P(Redis8_6_2, Transcripts,
                          testing::ValuesIn(list_transcripts("redis-8.6.2")), test_name);
+INSTANTIATE_TEST_SUITE_P(Redis8_8_0, Transcripts,
+                         testing::ValuesIn(list_transcripts("redis-8.8.0")), test_name);
 INSTANTIATE_TEST_SUITE_P(Valkey9_1_0, Transcripts,
                          testing::ValuesIn(list_transcripts("valkey-9.1.0")), test_name);
 INSTANTIATE_TEST_SUITE_P(Redis6_2_6, Transcripts,

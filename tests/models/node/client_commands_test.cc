@@ -332,7 +332,7 @@ TEST(CommandTable, DependsOnServerVersion) {
       return std::ranges::any_of(
           all.items, [&](const Reply& entry) { return entry.items.front() == Reply::bulk(name); });
     };
-    EXPECT_TRUE(has("get") && !has("cluster|slots") && !has("blpop"));  // BLPOP would block
+    EXPECT_TRUE(has("get") && !has("cluster|slots") && has("blpop"));
     EXPECT_EQ(has("getdel"), !old);
     EXPECT_EQ(all.items.front().items.size(), old ? 6u : 10u);
   }

@@ -67,7 +67,7 @@ TEST(Dialects, TrackReleaseAncestry) {
 TEST(Dialects, AreFoundByServerVersion) {
   const std::pair<const char*, const char*> cases[] = {
       {"redis-5.0.14", "redis-3.0"},
-      {"redis-6.2.14", "redis-6.2"},
+      {"redis-6.2.14", "redis-6.2.8"},
       {"redis-7.0.1", "redis-7.0.2"},
       {"redis-7.0.11", "redis-7.0.12"},
       {"redis-7.0.13", "redis-7.0"},
@@ -77,7 +77,7 @@ TEST(Dialects, AreFoundByServerVersion) {
       {"redis-7.2.12", "redis-7.2.11"},
       {"redis-7.4.0", "redis-7.4"},
       {"redis-8.4.1", "redis-8.4"},
-      {"redis-8.10", "redis-8"},
+      {"redis-8.10", "redis-8.8"},
       {"valkey-9.0.3", "valkey-9.0"},
       {"valkey-10.0.0", "valkey-9"},
       {"redis-6.2.6-bump-on-import", "redis-6.2-bump-on-import"}};
@@ -87,6 +87,8 @@ TEST(Dialects, AreFoundByServerVersion) {
     EXPECT_TRUE(is_same_dialect(version, dialect));
   }
   EXPECT_FALSE(is_same_dialect("redis-7.2", "redis-7.2.11"));
+  EXPECT_TRUE(is_same_dialect("redis-8-shard-ids", "redis-8.8.0-shard-ids"));
+  EXPECT_FALSE(is_same_dialect("redis-8", "redis-8.8.0-shard-ids"));
   for (const char* unknown :
        {"", "7.4.7", "redis-2.8.0", "redis", "redis-", "valkey-6.2", "redis-7", "redis-6.2.x",
         "redis-7.4.", "redis-7.4.7.1", "other-7.4.7"}) {
@@ -106,12 +108,12 @@ TEST(Dialects, ReportApproximatedVersions) {
                             "redis-8.6", "valkey-9.1.0-shard-ids"}) {
     EXPECT_EQ(describe_approximation(exact), "") << exact;
   }
-  EXPECT_EQ(describe_approximation("redis-8.8-bump-on-import"),
-            "redis-8.8 modelled as Redis 8.6.2");
+  EXPECT_EQ(describe_approximation("redis-8.10-bump-on-import"),
+            "redis-8.10 modelled as Redis 8.8.0");
   EXPECT_EQ(describe_approximation("valkey-9.0.1"), "valkey-9.0.1 modelled as Valkey 9.0.3");
   EXPECT_EQ(describe_approximation("redis-7.2"),
             "redis-7.2 modelled as Redis 7.2.6 (redis-7.2.11 behaves differently)");
-  for (const char* approximated : {"redis-6.2.6", "redis-7.0.1", "redis-7.2.8", "valkey-8.1"}) {
+  for (const char* approximated : {"redis-6.2.5", "redis-7.0.1", "redis-7.2.8", "valkey-8.1"}) {
     EXPECT_NE(describe_approximation(approximated), "") << approximated;
   }
 }

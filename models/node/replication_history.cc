@@ -1,0 +1,81 @@
+#include "models/node/replication_history.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "models/protocol/rules.h"
+
+namespace slotlab::node {
+namespace {
+
+// A server's default backlog of 1 MB holds this many commands of 256 bytes.
+constexpr std::ptrdiff_t kBacklogLength = 4096;
+
+protocol::ReplicationId allocate_replication_id(NodeState& state) {
+  return {.creator = state.config.me, .number = ++state.histories_started};
+}
+
+}  // namespace
+
+void create_history(NodeState& state) {
+  if (!state.memory.history.id.is_set()) state.memory.history.id = allocate_replication_id(state);
+}
+
+void fork_history(Context& context) {
+  History& history = context.memory().history;
+  // All other nodes are ahead of a snapshot from disk, if only by the master's periodic PINGs.
+  if (history.from_disk || !context.rule(protocol::Rule::resync_across_failover)) history = {};
+  if (history.id.is_set()) adopt_history(context.state, allocate_replication_id(context.state));
+}
+
+void adopt_history(NodeState& state, protocol::ReplicationId id) {
+  History& history = state.memory.history;
+  history.from_disk = false;
+  if (history.id == id) return;
+  history.previous_id = std::exchange(history.id, id);
+  history.previous_end = state.memory.offset;
+}
+
+void append_to_backlog(Context& context, sim::MessagePtr message) {
+  if (!context.settings.partial_resync) return;
+  auto& backlog = context.memory().history.backlog;
+  if (std::ssize(backlog) == 2 * kBacklogLength) {
+    backlog.erase(backlog.begin(), backlog.begin() + kBacklogLength);
+  }
+  backlog.push_back({std::move(message)});
+}
+
+std::optional<std::vector<protocol::StreamEntry>> read_backlog(
+    const NodeState& state, const protocol::SyncRequest& request) {
+  const History& history = state.memory.history;
+  const bool is_prefix = request.history == history.id ? request.offset <= state.memory.offset
+                                                       : request.history == history.previous_id &&
+                                                             request.offset <= history.previous_end;
+  if (!request.history.is_set() || !is_prefix) return std::nullopt;
+  const auto missed = static_cast<std::ptrdiff_t>(state.memory.offset - request.offset);
+  if (missed > std::ssize(history.backlog)) return std::nullopt;
+  return std::vector<protocol::StreamEntry>(history.backlog.end() - missed, history.backlog.end());
+}
+
+void save_dump(NodeState& state, const NodeSettings& settings) {
+  if (settings.persist_keys || !settings.can_crash) return;
+  state.dump = {
+      .id = state.memory.history.id, .offset = state.memory.offset, .expires = state.expires};
+  for (std::size_t slot = 0; slot < state.keys.size(); ++slot) {
+    if (!state.keys[slot].empty()) state.dump.keys[static_cast<SlotClass>(slot)] = state.keys[slot];
+  }
+}
+
+void load_dump(NodeState& state, const NodeSettings& settings) {
+  std::ranges::fill(state.keys, Keys{});
+  for (const auto& [slot, keys] : state.dump.keys) state.keys[slot] = keys;
+  state.expires = state.dump.expires;
+  if (!state.config.nodes.at(state.config.me).replica || !state.dump.id.is_set() ||
+      !settings.dialect.has(protocol::Rule::resync_across_failover)) {
+    return;
+  }
+  state.memory.history = {.id = state.dump.id, .from_disk = true};
+  state.memory.offset = state.dump.offset;
+}
+
+}  // namespace slotlab::node

@@ -1,0 +1,33 @@
+// Replication IDs and the backlog, which make a partial resync possible, and the snapshot that a
+// full sync leaves on disk.
+// SOURCE: Redis 7.0.15, masterTryPartialResynchronization, slaveTryPartialResynchronization and
+// shiftReplicationId in src/replication.c; loadDataFromDisk in src/server.c.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "models/node/context.h"
+
+namespace slotlab::node {
+
+// Gives a master a replication ID and an empty backlog, unless it has them.
+void create_history(NodeState& state);
+// Gives a promoted replica a new ID. Nodes that are not ahead of it can resume under the old one.
+void fork_history(Context& context);
+// Continues the history under the ID of the master that has accepted a partial resync.
+void adopt_history(NodeState& state, protocol::ReplicationId id);
+
+// Stores a stream message. The backlog keeps at least the last 4,096.
+// REQUIRES: the node's offset is that of the message.
+void append_to_backlog(Context& context, sim::MessagePtr message);
+// Returns the messages after the replica's offset, or nullopt if it needs a full sync.
+std::optional<std::vector<protocol::StreamEntry>> read_backlog(
+    const NodeState& state, const protocol::SyncRequest& request);
+
+// Writes the data set to dump.rdb, if a restart in this run would load that file.
+void save_dump(NodeState& state, const NodeSettings& settings);
+// Replaces the data set with dump.rdb. A replica also recovers its position in the stream.
+void load_dump(NodeState& state, const NodeSettings& settings);
+
+}  // namespace slotlab::node

@@ -353,7 +353,7 @@ ExitStatus run_check(const CheckOptions& given) {
   if (options.explain) options.search.kind = SearchKind::exact;  // Also for textbook models.
   const bool is_single = options.paths.size() == 1 && !options.junit && !options.sarif &&
                          !is_scenario_directory(options.paths.front());
-  if (options.server_options.path) {
+  if (!options.server_options.servers.empty()) {
     validate_server_options(options, is_single);
     options.server = make_server_check(options.server_options);
     if (!options.dialect) options.dialect = options.server->dialect();

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "cli/commands/options.h"
+#include "cli/commands/server_option.h"
 #include "cli/interrupt.h"
 #include "cli/report/output.h"
 #include "cli/report/shell_quote.h"
@@ -45,8 +46,9 @@ void wait_for_debugger(std::size_t event, const sim::EventLabel& label,
 
 class BinaryCheck final : public ServerCheck {
  public:
-  explicit BinaryCheck(const ServerCheckOptions& options)
-      : binary_(backend::validate_server(*options.path)) {
+  explicit BinaryCheck(const ServerCheckOptions& options) {
+    replay_.named_binaries = load_servers(options.servers);
+    binary_ = replay_.named_binaries.at("");
     replay_.interrupt = &Interrupt::flag();
     replay_.stop_at = options.stop_at;
     replay_.on_stop = std::bind_front(wait_for_debugger, options.stop_at.value_or(0));
@@ -91,11 +93,9 @@ class BinaryCheck final : public ServerCheck {
 }  // namespace
 
 void add_server_check(CLI::App& command, ServerCheckOptions& options) {
-  auto* server = command
-                     .add_option("--server", options.path,
-                                 "Replay each counterexample on this redis-server or valkey-server "
-                                 "binary, whose version selects the default dialect")
-                     ->type_name("PATH");
+  auto* server = add_server(
+      command, options.servers,
+      "Replay each counterexample on this server binary, which selects the default dialect");
   command
       .add_option("--stop-at", options.stop_at,
                   "Pause the replay before event N, and print the commands that attach gdb")
@@ -105,7 +105,7 @@ void add_server_check(CLI::App& command, ServerCheckOptions& options) {
 }
 
 std::shared_ptr<const ServerCheck> make_server_check(const ServerCheckOptions& options) {
-  return options.path ? std::make_shared<BinaryCheck>(options) : nullptr;
+  return options.servers.empty() ? nullptr : std::make_shared<BinaryCheck>(options);
 }
 
 }  // namespace slotlab::cli

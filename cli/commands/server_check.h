@@ -6,13 +6,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cli/report/suite_report.h"
 
 namespace slotlab::cli {
 
 struct ServerCheckOptions {
-  std::optional<std::string> path;
+  std::vector<std::string> servers;    // [NAME=]PATH
   std::optional<std::size_t> stop_at;  // 1-based number of an event.
 };
 

@@ -175,6 +175,7 @@ void write_data(FactWriter& out) {
 std::vector<sim::Fact> local_view(const NodeState& state, const NodeSettings& settings) {
   FactWriter out{state, settings};
   write_myself(out);
+  if (settings.mixed_versions) out.label("version", settings.dialect.name);
   write_slots(out);
   write_peers(out);
   write_failover(out);

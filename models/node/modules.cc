@@ -154,7 +154,7 @@ void append_enabled_cache_key(const NodeState& state, const NodeSettings& settin
   out.push_back(settings.replication_timeout.us);
   out.push_back(settings.replica_validity_factor);
   BitPacker bits(out);
-  bits.flag(settings.allow_replica_migration);
+  bits.flag(settings.allow_replica_migration).flag(settings.upgrade != nullptr);
   bits.add(state.config.me).add(memory.replicating_from).flag(memory.data_too_old).end();
   for (const auto& [id, peer] : memory.peers) {
     bits.add(id).flag(peer.fail_undo_elapsed).flag(peer.voted_recently);

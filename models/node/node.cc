@@ -22,7 +22,7 @@ namespace {
 
 // Whether the connections between nodes, other than the cluster bus, carry anything in this run.
 bool uses_node_connections(const NodeSettings& settings) {
-  return settings.data_links || settings.uses_wait ||
+  return settings.data_links || settings.uses_wait || settings.mixed_versions ||
          settings.dialect.has(protocol::Rule::setslot_replicated_first);
 }
 
@@ -68,6 +68,7 @@ void Node::encode(sim::Encoder& out) const {
   if (settings_->can_crash) sim::encode(out, state_.written);
   if (settings_->power_loss) sim::encode(out, state_.synced);
   if (!settings_->persist_keys) sim::encode(out, state_.dump);
+  if (settings_->mixed_versions) sim::encode(out, settings_->upgrade != nullptr);
 }
 
 void Node::enabled_steps(std::vector<sim::EnabledStep>& out) const {
@@ -96,8 +97,10 @@ void Node::on_call_failed(sim::ActorId, const sim::Message&, sim::Effects& effec
 }
 
 void Node::crash(sim::CrashKind kind) {
-  discard_volatile_state(state_, *settings_, kind);
-  if (Settings saved = settings_->served ? settings_->served->saved : nullptr) settings_ = saved;
+  Settings next = settings_->served ? settings_->served->saved : nullptr;  // undoes CONFIG SET
+  if (settings_->upgrade) next = settings_->upgrade;
+  discard_volatile_state(state_, settings_->upgrade ? *next : *settings_, kind);
+  if (next) settings_ = next;
 }
 
 void Node::restart(sim::Effects& effects) {

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -44,9 +45,10 @@ bool produces_stream(Context& context) {
           !context.my_record().replica);
 }
 
-// True if SETSLOT or WAIT depends on the attached replicas.
+// True if SETSLOT or WAIT may depend on the attached replicas.
 bool counts_replicas(const NodeSettings& settings) {
-  return settings.uses_wait || settings.dialect.has(Rule::setslot_replicated_first);
+  return settings.uses_wait || settings.mixed_versions ||
+         settings.dialect.has(Rule::setslot_replicated_first);
 }
 
 template <class Message>  // ReplicatedCommand or ReplicatedJob
@@ -111,6 +113,8 @@ void request_sync(Context& context, sim::StepCode) {
     request->offset = context.memory().offset;
   }
   request->connection = context.memory().master_connection;
+  request->rdb_version = context.settings.dialect.rdb_version;
+  request->executes_setslot = context.rule(Rule::setslot_replicated_first);
   request->replica = context.me();
   request->master = context.my_record().master;
   const sim::ActorId master = context.actor_of(request->master);
@@ -134,6 +138,7 @@ void finish_loading(Context& context) {
   if (!context.memory().loading) return;
   const OpenSlots loaded = *std::exchange(context.memory().loading, std::nullopt);
   complete_full_sync(context);
+  if (!context.rule(Rule::setslot_replicated_first)) return;
   for (std::size_t i = 0; i < context.slot_classes(); ++i) {
     if (loaded.migrating_to[i] != kNoNode)
       context.config().migrating_to[i] = loaded.migrating_to[i];
@@ -185,6 +190,7 @@ void enable_detach(const NodeState& state, const NodeSettings& settings, Enabled
 void erase_replica(Context& context, NodeId replica) {
   context.memory().attached.erase(replica);
   context.memory().syncing.erase(replica);
+  context.memory().without_setslot.erase(replica);
   context.memory().acknowledged.erase(replica);
   context.memory().replica_connections.erase(replica);
 }
@@ -210,6 +216,9 @@ std::string format_detach_step(const NodeState&, const NodeSettings& settings, s
 void attach(Context& context, const protocol::SyncRequest& request) {
   erase_replica(context, request.replica);
   context.memory().attached.insert(request.replica);
+  if (context.rule(Rule::setslot_replicated_first) && !request.executes_setslot) {
+    context.memory().without_setslot.insert(request.replica);
+  }
   if (request.connection == 0) return;
   context.memory().replica_connections[request.replica] = request.connection;
 }
@@ -224,6 +233,13 @@ bool try_partial_resync(Context& context, Sender from, const protocol::SyncReque
   attach(context, request);
   context.effects.reply(from.actor, std::move(reply));
   return true;
+}
+
+// SOURCE: Valkey 9.1.0, replicaRdbVersion in src/replication.c.
+std::uint8_t select_snapshot_version(const Context& context, const protocol::SyncRequest& request) {
+  const std::uint8_t own = context.settings.dialect.rdb_version;
+  const bool adapts = context.rule(Rule::snapshot_matches_replica) && request.rdb_version < own;
+  return adapts ? std::min(own, protocol::kLastCommonRdbVersion) : own;
 }
 
 // Replies if this node is the requested master and is not blocked.
@@ -243,10 +259,12 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
   data->history = context.memory().history.id;
   data->master = context.me();
   data->offset = context.memory().offset;
+  data->rdb_version = select_snapshot_version(context, request);
   data->keys = context.state.keys;
   for (const auto& [key, expiry] : context.state.expires) data->ttl_ms[key] = get_ttl(context, key);
   if (context.rule(Rule::setslot_replicated_first)) {
     context.memory().syncing.insert(request.replica);
+    data->awaits_ack = true;
     data->migrating_to = context.config().migrating_to;
     data->importing_from = context.config().importing_from;
   }
@@ -257,11 +275,25 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
   }
 }
 
+// A replica discards its keys before it reads the snapshot's header, and then retries indefinitely.
+// SOURCE: Redis 7.0.15, readSyncBulkPayload in src/replication.c.
+void reject_snapshot(Context& context, const protocol::SyncData& data) {
+  touch_all_watched(context);
+  std::ranges::fill(context.state.keys, Keys{});
+  context.state.expires.clear();
+  context.memory().history = {};
+  context.memory().offset = 0;
+  context.effects.note("full sync failed: cannot load RDB version {}", data.rdb_version);
+}
+
 void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   const NodeRecord& mine = context.my_record();
   if (!mine.replica || mine.master != data.master) {
     context.effects.note("snapshot ignored: no longer a replica of the sender");
     return;
+  }
+  if (!protocol::can_load_rdb(context.settings.dialect.rdb_version, data.rdb_version)) {
+    return reject_snapshot(context, data);
   }
   context.memory().replicating_from = data.master;
   context.memory().history = {.id = data.history};
@@ -275,7 +307,7 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   const bool lists_own_jobs = context.settings.migrations == AtomicMigration::by_target;
   std::erase_if(context.state.jobs.list,
                 [&](const Job& job) { return !lists_own_jobs || !is_finished(job.phase); });
-  if (context.rule(Rule::setslot_replicated_first)) {
+  if (data.awaits_ack) {
     context.memory().loading = {data.migrating_to, data.importing_from};
   } else {
     complete_full_sync(context);
@@ -313,6 +345,7 @@ void leave_replication(Context& context) {
   detach_from_master(context);
   context.memory().attached.clear();
   context.memory().syncing.clear();
+  context.memory().without_setslot.clear();
   context.memory().acknowledged.clear();
   context.memory().replica_connections.clear();
   unblock_clients(context);
@@ -339,7 +372,7 @@ void reset_replication_links(Context& context, sim::ActorId peer) {
 }
 
 void propagate_set(Context& context, SlotClass slot, const std::string& key,
-                   const StoredValue& stored) {
+                   const StoredValue& stored, std::uint8_t rdb_version) {
   feed_exports(context, {.slot = slot, .key = key, .value = stored.value, .ttl_ms = stored.ttl_ms});
   if (!produces_stream(context)) return;
   ReplicatedCommand command;
@@ -347,6 +380,7 @@ void propagate_set(Context& context, SlotClass slot, const std::string& key,
   command.key = key;
   command.value = stored.value;
   command.ttl_ms = stored.ttl_ms;
+  command.rdb_version = rdb_version;
   propagate(context, std::move(command));
 }
 
@@ -399,8 +433,13 @@ bool has_reached_offset(const NodeState& state, std::uint64_t offset) {
          (!needs_full_sync(state) || (history.id.is_set() && !history.from_disk));
 }
 
-std::size_t online_replicas(const NodeState& state) {
-  return state.memory.attached.size() - state.memory.syncing.size();
+std::size_t count_setslot_replicas(const NodeState& state) {
+  const VolatileState& memory = state.memory;
+  std::size_t count = 0;
+  for (const NodeId replica : memory.attached) {
+    if (!memory.syncing.contains(replica) && !memory.without_setslot.contains(replica)) ++count;
+  }
+  return count;
 }
 
 std::span<const TimerHandler> replication_steps() {
@@ -452,6 +491,12 @@ ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand
     return ApplyResult::ignored;
   switch (command.kind) {
     case ReplicatedCommand::Kind::set:
+      // An error in the stream is only logged. SOURCE: Redis 7.0.15, afterErrorReply.
+      if (!protocol::can_load_rdb(context.settings.dialect.rdb_version, command.rdb_version)) {
+        context.effects.note("replicated RESTORE of {} rejected: cannot load RDB version {}",
+                             command.key, command.rdb_version);
+        return ApplyResult::applied;
+      }
       store_key_in(context, command.slot, command.key,
                    {.value = command.value, .ttl_ms = command.ttl_ms});
       return ApplyResult::applied;

@@ -23,8 +23,9 @@ void stop_replicating(Context& context);
 void reset_replication_links(Context& context, sim::ActorId peer);
 
 // Propagates a write to the attached replicas and to the target of any export of the slot.
+// `rdb_version` is that of the payload if the write is a RESTORE, or 0.
 void propagate_set(Context& context, SlotClass slot, const std::string& key,
-                   const StoredValue& stored);
+                   const StoredValue& stored, std::uint8_t rdb_version);
 void propagate_delete(Context& context, SlotClass slot, const std::string& key);
 // Propagates a deletion to the replicas only.
 void replicate_delete(Context& context, SlotClass slot, const std::string& key);
@@ -45,7 +46,7 @@ bool needs_full_sync(const NodeState& state);
 bool has_reached_offset(const NodeState& state, std::uint64_t offset);
 
 // Returns the number of replicas that must acknowledge a SETSLOT.
-std::size_t online_replicas(const NodeState& state);
+std::size_t count_setslot_replicas(const NodeState& state);
 
 // Handlers for sync and disconnection. commands/replicated_setslot.h receives the stream.
 std::span<const TimerHandler> replication_steps();

@@ -11,6 +11,8 @@
 namespace slotlab::protocol {
 namespace {
 
+constexpr std::uint8_t kFirstValkeyRdbVersion = 80;
+
 constexpr RuleSet make_rule_set(std::initializer_list<Rule> rules) {
   RuleSet set{};
   for (const Rule rule : rules) set[static_cast<std::size_t>(rule)] = true;
@@ -94,7 +96,7 @@ constexpr std::array<ReleaseRow, 6> kReleases = {{
           Rule::short_election_delay, Rule::best_replica_skips_delay, Rule::promotion_checks_keys,
           Rule::meet_without_inbound_link, Rule::setslot_not_to_self, Rule::crossslot_first,
           Rule::exec_checks_key_presence, Rule::demotion_keeps_blocked_clients,
-          Rule::granted_slot_accepts_any_claim}),
+          Rule::granted_slot_accepts_any_claim, Rule::snapshot_matches_replica}),
      make_rule_set({Rule::votes_rate_limited})},
 }};
 
@@ -219,8 +221,8 @@ constexpr VersionRow kVersions[] = {
      {9, 0, 0},
      "9.0.3",
      Release::valkey_9,
-     make_rule_set(
-         {Rule::no_vote_after_restart, Rule::best_replica_skips_delay, Rule::setslot_not_to_self})},
+     make_rule_set({Rule::no_vote_after_restart, Rule::best_replica_skips_delay,
+                    Rule::setslot_not_to_self, Rule::snapshot_matches_replica})},
     {"valkey-9", {9, 1, 0}, "9.1.0", Release::valkey_9},
 };
 
@@ -384,7 +386,26 @@ std::optional<Dialect> find_dialect(std::string_view name) {
   if (parsed.row == nullptr) return std::nullopt;
   RuleSet rules = compute_rules(row(parsed.row->base));
   for (std::size_t i = 0; i < kRuleCount; ++i) rules[i] = rules[i] != parsed.row->flipped[i];
-  return apply_switches({std::string(parsed.row->name), parsed.row->base, rules}, parsed.switches);
+  const auto release = static_cast<int>(100 * parsed.row->first[0] + parsed.row->first[1]);
+  const std::uint8_t rdb_version = find_rdb_version(name.substr(0, name.find('-')), release);
+  return apply_switches({std::string(parsed.row->name), parsed.row->base, rules, rdb_version},
+                        parsed.switches);
+}
+
+std::uint8_t find_rdb_version(std::string_view product, int release) {
+  if (product == "valkey") return release >= 900 ? kFirstValkeyRdbVersion : kLastCommonRdbVersion;
+  constexpr std::pair<int, std::uint8_t> kSince[] = {{808, 14}, {806, 13}, {704, 12}, {702, 11},
+                                                     {700, 10}, {500, 9},  {400, 8},  {302, 7}};
+  for (const auto& [first_release, version] : kSince) {
+    if (release >= first_release) return version;
+  }
+  return 6;
+}
+
+bool can_load_rdb(std::uint8_t own, std::uint8_t written) {
+  const bool is_foreign = own >= kFirstValkeyRdbVersion && written < kFirstValkeyRdbVersion &&
+                          written > kLastCommonRdbVersion;
+  return written <= own && !is_foreign;
 }
 
 bool is_same_dialect(std::string_view a, std::string_view b) {

@@ -69,12 +69,20 @@ struct Dialect {
 // Looks up a dialect such as "redis-7.0". Suffixes "+RULE" and "-RULE" enable and disable rules, as
 // in "redis-7.0-bump-on-import". A server version ("redis-6.2", "redis-7.2.11") gets all rule
 // differences that are known for it. Returns nullopt if the name is unknown or a suffix has no
-// effect. Of a name with bindings (mixed_versions.h), returns the default dialect.
+// effect.
 std::optional<Dialect> find_dialect(std::string_view name);
 bool is_same_dialect(std::string_view a, std::string_view b);  // compares canonical names
 // Returns a short clause if the model only approximates the named version, such as
 // "redis-8.8 modelled as Redis 8.6.2"; otherwise an empty string.
 std::string describe_approximation(std::string_view name);
+// Returns the RDB version of a release of "redis" or "valkey". `release` is 100 * major + minor.
+// SOURCE: RDB_VERSION in src/rdb.h, and the files that Redis 6.2 to 8.8 and Valkey 9 write.
+std::uint8_t find_rdb_version(std::string_view product, int release);
+// Returns true if a server with RDB version `own` accepts a payload or snapshot of version
+// `written`. SOURCE: Redis 7.0.15, verifyDumpPayload; Valkey 9.0.3, rdbIsVersionAccepted.
+bool can_load_rdb(std::uint8_t own, std::uint8_t written);
+inline constexpr std::uint8_t kLastCommonRdbVersion = 11;  // of Redis and Valkey
+
 std::vector<std::string> dialect_names();  // baseline first
 std::vector<std::string> version_names();  // dialect_names(), then the intermediate versions
 std::string_view rule_name(Rule rule);     // such as "bump-on-import"

@@ -40,7 +40,12 @@ struct SyncRequest final : sim::Message {
   ReplicationId history;  // unset: the replica needs a full sync
   std::uint64_t offset = 0;
   std::uint8_t connection = 0;  // distinguishes the replica's successive connections
-  auto members() const { return std::tie(replica, master, history, offset, connection); }
+  // The master derives these from the replica's REPLCONF VERSION.
+  std::uint8_t rdb_version = 0;
+  bool executes_setslot = false;
+  auto members() const {
+    return std::tie(replica, master, history, offset, connection, rdb_version, executes_setslot);
+  }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
@@ -62,8 +67,11 @@ struct SyncData final : sim::Message {
   std::map<std::string, std::uint64_t> ttl_ms;           // only keys with an expiry
   SlotMap migrating_to;  // Valkey 8.0: the snapshot includes the master's open slots
   SlotMap importing_from;
+  bool awaits_ack = false;  // Valkey 8.0: the replica is online once it has loaded the snapshot
+  std::uint8_t rdb_version = 0;
   auto members() const {
-    return std::tie(master, history, offset, keys, ttl_ms, migrating_to, importing_from);
+    return std::tie(master, history, offset, keys, ttl_ms, migrating_to, importing_from, awaits_ack,
+                    rdb_version);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
@@ -78,7 +86,10 @@ struct ReplicatedCommand final : sim::Message {
   std::string key, value;         // set, remove
   std::uint64_t ttl_ms = 0;       // set; 0: no expiry
   std::vector<std::string> args;  // setslot
-  auto members() const { return std::tie(kind, master, offset, slot, key, value, ttl_ms, args); }
+  std::uint8_t rdb_version = 0;   // set: of the payload of a RESTORE; 0: every version accepts it
+  auto members() const {
+    return std::tie(kind, master, offset, slot, key, value, ttl_ms, args, rdb_version);
+  }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 

@@ -202,6 +202,8 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
      "The error of a task whose write pause has expired includes the time limit."},
     {Rule::wait_covers_own_writes, "wait-covers-own-writes", kOther,
      "WAIT waits for the last write of its connection, not for its last command."},
+    {Rule::snapshot_matches_replica, "snapshot-matches-replica", kOther,
+     "A full sync to a replica that does not run Valkey 9 uses the RDB version of Redis 7.2."},
     {Rule::todo_read_live, "before-sleep-rereads-flags", kOther,
      "Flags set during clusterBeforeSleep take effect in the same call or are lost."},
 }};

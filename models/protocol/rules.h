@@ -90,6 +90,7 @@ enum class Rule : std::uint8_t {
   export_waits_for_trim,           // a source refuses to export slots that it is trimming
   pause_timeout_names_limit,       // the error of an expired handoff includes the time limit
   wait_covers_own_writes,          // WAIT ignores the writes of other connections
+  snapshot_matches_replica,        // a full sync uses RDB version 11 for an older replica
   todo_read_live,                  // 3.0: flags set during clusterBeforeSleep apply immediately
 };
 // Must refer to the last enumerator.

@@ -58,6 +58,19 @@ std::string format_suppressed(const std::vector<SuppressionSpec>& suppressed) {
   return fmt::format("heartbeats suppressed ({})", fmt::join(senders, ", "));
 }
 
+// "B on redis-7.4 until it restarts, B1 on redis-7.4".
+std::string format_node_dialects(const SystemLayout& layout) {
+  std::vector<std::string> nodes;
+  for (const NodeSpec& node : layout.scenario->nodes) {
+    if (node.dialect.value.empty()) continue;
+    const std::string note = protocol::describe_approximation(node.dialect.value);
+    nodes.push_back(fmt::format("{} on {}{}", node.name.value,
+                                note.empty() ? layout.node_dialects.at(node.name.value).name : note,
+                                node.upgrade ? " until it restarts" : ""));
+  }
+  return fmt::format("{}", fmt::join(nodes, ", "));
+}
+
 // docs/reference/limits.md describes each of these.
 std::vector<std::string> find_missing_rules(const SystemLayout& layout,
                                             const node::NodeSettings& settings) {
@@ -91,6 +104,10 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (!layout.version_note.empty()) list.push_back({"approximate-version", layout.version_note});
   if (!layout.version_note.starts_with(layout.dialect.name)) {
     list.push_back({"version", layout.dialect.name});
+  }
+  if (settings.mixed_versions) {
+    list.push_back({"node-versions", format_node_dialects(layout)});
+    if (settings.has_writers) list.push_back({"string-values", "all values are strings"});
   }
   if (!settings.failure_detection) {
     list.push_back({"no-failure-detection", "failure detection off (no automatic failover)"});

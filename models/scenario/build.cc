@@ -337,10 +337,11 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   sim::SystemSpec spec;
   spec.step_budgets = make_budgets(scenario, settings);
   compiled.node_settings = std::make_shared<const node::NodeSettings>(std::move(settings));
-  const std::vector<node::NodeState> states = make_node_states(layout, *compiled.node_settings);
+  const std::vector<node::Settings> by_node = assign_node_settings(layout, compiled.node_settings);
+  const std::vector<node::NodeState> states = make_node_states(layout, by_node);
   for (std::size_t i = 0; i < states.size(); ++i) {
     spec.names.push_back(scenario.nodes[i].name.value);
-    spec.actors.push_back(std::make_shared<const node::Node>(compiled.node_settings, states[i]));
+    spec.actors.push_back(std::make_shared<const node::Node>(by_node[i], states[i]));
   }
   for (const OperatorSpec& op : scenario.operators) {
     spec.names.push_back(op.name.value);

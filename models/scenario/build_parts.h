@@ -19,7 +19,8 @@ using Settings = std::vector<std::pair<std::string, std::string>>;
 // Node identities, actor ids and slot classes, computed before any actor is built.
 struct SystemLayout {
   const Scenario* scenario = nullptr;
-  protocol::Dialect dialect;
+  protocol::Dialect dialect;                               // of the nodes that name none
+  std::map<std::string, protocol::Dialect> node_dialects;  // of the others, by node name
   std::string version_note;                       // set if the server version is only approximated
   protocol::Directory directory;                  // NodeId i is the i-th node of the file
   std::map<std::string, sim::ActorId> actors;     // nodes and operators by name
@@ -29,13 +30,17 @@ struct SystemLayout {
 };
 
 // `live` is null if the system is built for a search.
+// ERRORS: throws InputError for an unknown dialect, or for versions that the model cannot mix.
 SystemLayout make_layout(const Scenario& scenario, const std::string& dialect,
                          const LiveOptions* live);
 
 std::vector<sim::FaultRule> make_faults(const SystemLayout& layout);
 node::NodeSettings make_node_settings(const SystemLayout& layout);
+// Returns the settings of each node, in file order. Nodes without a dialect share `common`.
+std::vector<node::Settings> assign_node_settings(const SystemLayout& layout,
+                                                 const node::Settings& common);
 std::vector<node::NodeState> make_node_states(const SystemLayout& layout,
-                                              const node::NodeSettings& settings);
+                                              const std::vector<node::Settings>& settings);
 Settings describe_settings(const SystemLayout& layout, const node::NodeSettings& settings);
 // Whether an operator sends a command that might create or change a key.
 bool sends_data_commands(const Scenario& scenario);

@@ -65,6 +65,7 @@ class BystanderReducer {
 
   std::optional<BystanderReduction> run() {
     if (has_slot_selecting_tool() || depends_on_majorities()) return std::nullopt;
+    if (!layout_.node_dialects.empty()) return std::nullopt;  // bystanders are not equivalent
     involve_by_cluster();
     for (const ViewSpec& view : full_.views) involve_by_view(view);
     for (const OperatorSpec& op : full_.operators) involve_by_operator(op);

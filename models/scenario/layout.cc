@@ -9,6 +9,7 @@
 #include "models/node/replication_history.h"
 #include "models/protocol/id_comparisons.h"
 #include "models/protocol/key_slot.h"
+#include "models/protocol/rules.h"
 #include "models/scenario/build.h"
 #include "models/scenario/build_parts.h"
 #include "sim/base/quantities.h"
@@ -238,16 +239,51 @@ std::string format_modelled_slots(const SystemLayout& layout) {
          format_count(anchors.size(), "anchor slot") + " (never migrated)";
 }
 
+node::AtomicMigration find_migration_mode(const protocol::Dialect& dialect) {
+  using protocol::Release;
+  if (dialect.descends_from(Release::valkey_9)) return node::AtomicMigration::by_source;
+  return dialect.descends_from(Release::redis_8) ? node::AtomicMigration::by_target
+                                                 : node::AtomicMigration::none;
+}
+
+bool starts_atomic_migration(const Scenario& scenario) {
+  return sends_command(scenario, {"CLUSTER", "MIGRATESLOTS"}) ||
+         sends_command(scenario, {"CLUSTER", "MIGRATION"});
+}
+
 // Atomic slot migration is enabled only if it can be used, so it does not affect other scenarios.
 node::AtomicMigration select_migration_mode(const SystemLayout& layout) {
-  using protocol::Release;
-  const bool requested = layout.is_live ||
-                         sends_command(*layout.scenario, {"CLUSTER", "MIGRATESLOTS"}) ||
-                         sends_command(*layout.scenario, {"CLUSTER", "MIGRATION"});
-  if (!requested) return node::AtomicMigration::none;
-  if (layout.dialect.descends_from(Release::valkey_9)) return node::AtomicMigration::by_source;
-  return layout.dialect.descends_from(Release::redis_8) ? node::AtomicMigration::by_target
-                                                        : node::AtomicMigration::none;
+  const node::AtomicMigration mode = find_migration_mode(layout.dialect);
+  const bool is_common = std::ranges::all_of(layout.node_dialects, [&](const auto& entry) {
+    return find_migration_mode(entry.second) == mode;
+  });
+  const bool requested = layout.is_live || starts_atomic_migration(*layout.scenario);
+  return requested && is_common ? mode : node::AtomicMigration::none;
+}
+
+// Rejects the combinations of versions whose behaviour is not modelled.
+void check_node_dialect(const SystemLayout& layout, const NodeSpec& node) {
+  const protocol::Dialect& own = layout.node_dialects.at(node.name.value);
+  const protocol::Dialect& common = layout.dialect;
+  const auto fail = [&](std::string_view problem) {
+    throw InputError(layout.scenario->file, node.dialect.at,
+                     fmt::format("{} runs {} in a cluster of {}: {}", node.name.value, own.name,
+                                 common.name, problem));
+  };
+  constexpr auto kOldBus = protocol::Release::redis_3_0;
+  if ((own.release == kOldBus) != (common.release == kOldBus)) {
+    fail("their cluster bus protocols are incompatible");
+  }
+  if (node.upgrade && !protocol::can_load_rdb(common.rdb_version, own.rdb_version)) {
+    fail(fmt::format("after the upgrade, it could not load its data (RDB version {})",
+                     own.rdb_version));
+  }
+  if (starts_atomic_migration(*layout.scenario) &&
+      find_migration_mode(own) != find_migration_mode(common)) {
+    fail(
+        "atomic slot migration is modelled only if all nodes have the same kind; "
+        "use 'slotlab fuzz FILE --server'");
+  }
 }
 
 }  // namespace
@@ -325,6 +361,11 @@ SystemLayout make_layout(const Scenario& scenario, const std::string& dialect,
   SystemLayout layout;
   layout.scenario = &scenario;
   layout.dialect = make_dialect(scenario, dialect);
+  for (const NodeSpec& node : scenario.nodes) {
+    if (node.dialect.value.empty()) continue;
+    layout.node_dialects[node.name.value] = make_dialect(scenario, node.dialect.value);
+    check_node_dialect(layout, node);
+  }
   layout.version_note = protocol::describe_approximation(dialect);
   layout.is_live = live != nullptr;
   layout.directory = make_directory(scenario, live);
@@ -352,6 +393,7 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   const Scenario& scenario = *layout.scenario;
   node::NodeSettings settings;
   settings.dialect = layout.dialect;
+  settings.mixed_versions = !layout.node_dialects.empty();
   settings.directory = layout.directory;
   settings.slots = layout.slots;
   settings.heartbeats =
@@ -395,15 +437,38 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   return settings;
 }
 
+std::vector<node::Settings> assign_node_settings(const SystemLayout& layout,
+                                                 const node::Settings& common) {
+  std::vector<node::Settings> result;
+  for (const NodeSpec& spec : layout.scenario->nodes) {
+    result.push_back(common);
+    if (spec.dialect.value.empty()) continue;
+    auto own = std::make_shared<node::NodeSettings>(*common);
+    own->dialect = layout.node_dialects.at(spec.name.value);
+    if (spec.upgrade) own->upgrade = common;
+    result.back() = std::move(own);
+  }
+  return result;
+}
+
 std::vector<node::NodeState> make_node_states(const SystemLayout& layout,
-                                              const node::NodeSettings& settings) {
+                                              const std::vector<node::Settings>& settings) {
   const node::InitialCluster cluster = initial_cluster(layout);
+  const auto replicates_setslot = [&](NodeId id) {
+    return settings[index(id)]->dialect.has(protocol::Rule::setslot_replicated_first);
+  };
   std::vector<node::NodeState> states;
   for (const NodeSpec& spec : layout.scenario->nodes) {
-    states.push_back(
-        node::initial_state(settings, layout.directory.by_name(spec.name.value), cluster));
-    add_keys(layout, spec, states.back());
-    if (spec.replica_of) node::save_dump(states.back(), settings);
+    const NodeId id = layout.directory.by_name(spec.name.value);
+    const node::NodeSettings& own = *settings[index(id)];
+    node::NodeState& state = states.emplace_back(node::initial_state(own, id, cluster));
+    add_keys(layout, spec, state);
+    if (spec.replica_of) node::save_dump(state, own);
+    for (const NodeId replica : state.memory.attached) {
+      if (replicates_setslot(id) && !replicates_setslot(replica)) {
+        state.memory.without_setslot.insert(replica);
+      }
+    }
   }
   return states;
 }

@@ -144,11 +144,25 @@ std::string read_password(const Value& value) {
   return password;
 }
 
+Sourced<std::string> read_dialect(const Value& value) {
+  const std::vector<std::string> known = protocol::dialect_names();
+  value.suggest(known, true);
+  const std::string name = resolve_dialect_name(value.text("the name of a dialect"));
+  if (!protocol::find_dialect(name)) {
+    value.fail(fmt::format(
+        "{}: unknown dialect {}; expected {}, optionally with a rule toggled, such "
+        "as redis-7.0-bump-on-import{}",
+        value.label(), quote_input(name), format_alternatives(known), did_you_mean(name, known)));
+  }
+  return {.value = name, .at = value.at()};
+}
+
 NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   NodeSpec node;
   node.name = std::move(name);
-  const MapReader map = value.map({"epoch", "slots", "replica-of", "keys", "id", "no-failover",
-                                   "joined", "ip", "hostname", "binary", "options"});
+  const MapReader map =
+      value.map({"epoch", "slots", "replica-of", "keys", "id", "no-failover", "joined", "ip",
+                 "hostname", "dialect", "upgrade", "binary", "options"});
   if (const auto id = map.find("id")) node.id = {.value = read_id(*id), .at = id->at()};
   if (const auto master = map.find("replica-of")) {
     node.replica_of = {.value = master->text("the name of a master"), .at = master->at()};
@@ -166,6 +180,13 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   if (const auto slots = map.find("slots")) read_slots(*slots, node);
   if (const auto keys = map.find("keys")) read_keys(*keys, node);
   if (const auto binary = map.find("binary")) node.binary = read_binary_name(*binary);
+  if (const auto dialect = map.find("dialect")) node.dialect = read_dialect(*dialect);
+  if (const auto flag = map.find("upgrade")) {
+    node.upgrade = flag->flag();
+    if (node.upgrade && node.dialect.value.empty() && node.binary.value.empty()) {
+      flag->fail("'upgrade' needs the 'dialect' or 'binary' that the node runs before it");
+    }
+  }
   if (const auto options = map.find("options")) node.options = read_server_options(*options);
   return node;
 }
@@ -279,20 +300,10 @@ Sourced<std::string> read_reference(const Value& value, const std::vector<std::s
 
 std::vector<Sourced<std::string>> read_dialects(const MapReader& top) {
   const auto value = top.find("dialect");
-  const std::vector<std::string> known = protocol::dialect_names();
-  if (!value) return {{.value = known.front(), .at = top.at()}};
+  if (!value) return {{.value = protocol::dialect_names().front(), .at = top.at()}};
   std::vector<Sourced<std::string>> dialects;
   for (const Value& item : value->list_or_one("'dialect'")) {
-    item.suggest(known, true);
-    Sourced<std::string> dialect = {
-        .value = resolve_dialect_name(item.text("the name of a dialect")), .at = item.at()};
-    if (!protocol::find_dialect(dialect.value)) {
-      item.fail(
-          fmt::format("{}: unknown dialect {}; expected {}, optionally with a rule toggled, such "
-                      "as redis-7.0-bump-on-import{}",
-                      item.label(), quote_input(dialect.value), format_alternatives(known),
-                      did_you_mean(dialect.value, known)));
-    }
+    Sourced<std::string> dialect = read_dialect(item);
     if (std::find(dialects.begin(), dialects.end(), dialect) != dialects.end()) {
       item.fail("dialect " + quote_input(dialect.value) + " is given twice");
     }

@@ -55,6 +55,8 @@ struct NodeSpec {
   bool joined = true;         // false: a new master that knows no other node, and that none knows
   std::string ip = {};        // an IPv4 loopback address; empty: 127.0.0.1
   std::string hostname = {};  // cluster-announce-hostname
+  Sourced<std::string> dialect = {};  // empty: that of the scenario
+  bool upgrade = false;  // from its first restart on, it runs the default dialect and binary
   // Overrides of position-dependent defaults, set by the bystander reduction. Not in the file
   // format.
   std::optional<protocol::Slot> anchor_slot;

@@ -48,6 +48,14 @@ Sourced<std::string> read_binary_name(const Value& value) {
   return {.value = name, .at = value.at()};
 }
 
+Scenario replace_dialects_with_binaries(Scenario scenario) {
+  for (NodeSpec& node : scenario.nodes) {
+    if (node.binary.value.empty()) node.binary = node.dialect;
+    node.dialect = {};
+  }
+  return scenario;
+}
+
 std::vector<Sourced<std::string>> list_binary_names(const Scenario& scenario) {
   std::vector<Sourced<std::string>> names;
   for (const NodeSpec& node : scenario.nodes) names.push_back(node.binary);
@@ -97,9 +105,15 @@ std::vector<std::string> list_server_only_settings(const Scenario& scenario) {
     for (const ServerOption& option : options) settings.insert("option " + option.name.value);
   };
   add_options(scenario.servers.options);
-  for (const NodeSpec& node : scenario.nodes) add_options(node.options);
-  for (const auto& name : list_binary_names(scenario)) settings.insert("binary " + name.value);
+  for (const NodeSpec& node : scenario.nodes) {
+    add_options(node.options);
+    if (node.dialect.value.empty() && !node.binary.value.empty()) {
+      settings.insert("binary " + node.binary.value);
+    }
+  }
   for (const FaultSpec& fault : scenario.faults) {
+    if (!fault.restart_binary.value.empty())
+      settings.insert("binary " + fault.restart_binary.value);
     if (!is_modelled(fault.kind)) settings.insert(format_fault_name(fault));
   }
   return {settings.begin(), settings.end()};

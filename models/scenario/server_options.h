@@ -13,6 +13,9 @@ namespace slotlab::scenario {
 // A name has 1 to 40 letters, digits, '.', '-' and '_', so it cannot be a path.
 bool is_binary_name(std::string_view text);
 Sourced<std::string> read_binary_name(const Value& value);
+// Returns the scenario as server binaries run it. A node's dialect is removed, and becomes the name
+// of its binary unless it has one.
+Scenario replace_dialects_with_binaries(Scenario scenario);
 // Returns every use of a binary's name by a node or a fault.
 std::vector<Sourced<std::string>> list_binary_names(const Scenario& scenario);
 

@@ -80,6 +80,8 @@ std::string format_node(const NodeSpec& node) {
     keys.push_back(fmt::format("{}: {}", each.slot.value, format_name_list(each.names)));
   }
   if (!keys.empty()) pairs.push_back("keys: " + format_flow_map(keys));
+  if (!node.dialect.value.empty()) pairs.push_back("dialect: " + node.dialect.value);
+  if (node.upgrade) pairs.emplace_back("upgrade: true");
   if (!node.binary.value.empty()) pairs.push_back("binary: " + format_scalar(node.binary.value));
   if (!node.options.empty()) pairs.push_back(format_server_options(node.options));
   return format_flow_map(pairs);

@@ -137,7 +137,7 @@ Comparator::Fields Comparator::read_node_table(ActorId node, const std::string& 
 }
 
 std::optional<Divergence> Comparator::compare_view(ActorId node, const node::NodeState& state) {
-  Fields model = read_node_table(node, node::format_nodes(state.config, model_.settings()));
+  Fields model = read_node_table(node, node::format_nodes(state.config, model_.settings(node)));
   Fields server = read_node_table(node, servers_.execute(node, {"CLUSTER", "NODES"}).text);
   model["current epoch"] = std::to_string(state.config.current_epoch);
   server["current epoch"] =

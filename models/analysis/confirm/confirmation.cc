@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "models/analysis/check/trace_replay.h"
-#include "models/scenario/server_options.h"
 #include "sim/base/quantities.h"
 #include "sim/explain/shrink.h"
 #include "sim/os/pinned_workers.h"
@@ -41,12 +40,16 @@ void require_replayable(const CheckTarget& target) {
   if (!target.scenario) {
     throw InputError(fmt::format("{}: a textbook model cannot run on a server", target.name));
   }
-  for (const Sourced<std::string>& name : scenario::list_binary_names(*target.scenario)) {
-    if (name.value == "default") continue;
-    throw InputError(target.name, name.at,
-                     "the model runs one version on all nodes; use 'slotlab fuzz --server' for a "
-                     "scenario with several binaries");
+  const auto reject_unless_default = [&](const Sourced<std::string>& binary) {
+    if (binary.value.empty() || binary.value == "default") return;
+    throw InputError(target.name, binary.at,
+                     "the model does not know the version of this binary; give the node a "
+                     "'dialect' and 'upgrade', or use 'slotlab fuzz --server'");
+  };
+  for (const scenario::NodeSpec& node : target.scenario->nodes) {
+    if (node.dialect.value.empty()) reject_unless_default(node.binary);
   }
+  for (const auto& fault : target.scenario->faults) reject_unless_default(fault.restart_binary);
 }
 
 std::vector<Confirmation> confirm_counterexamples(const CheckTarget& target,

@@ -17,7 +17,7 @@ struct Confirmation {
   ReplayResult replay = {};
 };
 
-// ERRORS: throws InputError if the target is a textbook model, or needs more than one binary.
+// ERRORS: throws InputError if the target is a textbook model, or names a binary but no dialect.
 void require_replayable(const CheckTarget& target);
 
 // Replays each counterexample, and the witness of `result.selected_property`, in the order of the

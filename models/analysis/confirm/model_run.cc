@@ -76,14 +76,18 @@ class ModelRun::RecordingNode final : public sim::Process {
 
 ModelRun::ModelRun(const sim::System& system) {
   sim::SystemSpec spec = system.spec();
-  const auto settings = std::make_shared<node::NodeSettings>(
-      dynamic_cast<const node::Node&>(*spec.actors.front()).settings());
-  settings->migrate_timeout_budget = static_cast<std::uint8_t>(spec.step_budgets.size());
+  const auto budget = static_cast<std::uint8_t>(spec.step_budgets.size());
+  const auto allow_timeouts = [&](node::NodeSettings settings) {
+    settings.migrate_timeout_budget = budget;
+    return std::make_shared<node::NodeSettings>(std::move(settings));
+  };
   spec.step_budgets.push_back({.name = "MIGRATE timeout", .max_count = UINT8_MAX});
   std::vector<std::unique_ptr<sim::Process>> processes;
   for (auto& actor : spec.actors) {
     const auto* initial = dynamic_cast<const node::Node*>(actor.get());
     if (initial == nullptr) break;
+    const auto settings = allow_timeouts(initial->settings());
+    if (settings->upgrade) settings->upgrade = allow_timeouts(*settings->upgrade);
     ids_.push_back(static_cast<ActorId>(ids_.size()));
     auto process =
         std::make_unique<RecordingNode>(*this, ids_.back(), node::Node(settings, initial->state()));

@@ -58,7 +58,9 @@ class ModelRun {
   const sim::World& world() const { return *world_; }
   const std::vector<ActorId>& nodes() const { return ids_; }
   const node::NodeState& state(ActorId id) const { return nodes_[index(id)]->state(); }
+  // All nodes have the same settings, except for the dialect.
   const node::NodeSettings& settings() const { return nodes_.front()->settings(); }
+  const node::NodeSettings& settings(ActorId id) const { return nodes_[index(id)]->settings(); }
   const std::string& name(ActorId id) const { return world_->system().name(id); }
   ActorId actor_of(protocol::NodeId id) const { return settings().directory[id].actor; }
   bool is_node(ActorId id) const { return index(id) < ids_.size(); }

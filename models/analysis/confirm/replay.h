@@ -53,7 +53,8 @@ struct DebugTarget {
 };
 
 struct ReplayOptions {
-  std::uint64_t seed = 1;  // of the servers' entropy
+  std::uint64_t seed = 1;                       // of the servers' entropy
+  backend::ServerBinaries named_binaries = {};  // for the nodes that have a dialect of their own
   const std::atomic<bool>* interrupt = nullptr;
   // Calls `on_stop` before the event with this 1-based number. The servers wait until it returns.
   std::optional<std::size_t> stop_at = {};

@@ -35,15 +35,16 @@ std::string describe_termination(const sim::process::Termination& end) {
 ServerGroup::ServerGroup(const scenario::Scenario& scenario, const ModelRun& model,
                          const backend::ServerBinary& binary, const ReplayOptions& options)
     : model_(model),
-      binary_(binary),
+      binaries_(options.named_binaries),
       simulation_({.seed = options.seed,
                    .debuggable = options.stop_at.has_value(),
                    .interrupt = options.interrupt}) {
+  binaries_[""] = binary;
   simulation_.set_directed(true);
   simulation_.set_intercepting(true);
   if (options.stop_at) simulation_.set_hang_cpu_time(sim::seconds(3600));  // for single-stepping
   for (backend::ServerSetup& setup :
-       backend::make_server_setups(scenario, {{"", binary}}, make_replay_config())) {
+       backend::make_server_setups(scenario, binaries_, make_replay_config())) {
     const auto node = static_cast<ActorId>(servers_.size());
     Server& server = servers_.emplace_back(Server{.setup = std::move(setup)});
     server.host =
@@ -63,10 +64,12 @@ void ServerGroup::start(ActorId node) {
   Server& server = at(node);
   const bool is_first_start = !std::exchange(server.has_started, true);
   if (!is_first_start && !model_.settings().persist_keys) remove_data_files(node);
-  simulation_.start(server.host, backend::make_server_program(binary_, server.setup));
+  if (!is_first_start && server.setup.upgrade) server.setup.binary.clear();
+  const backend::ServerBinary& binary = backend::find_binary(binaries_, server.setup.binary);
+  simulation_.start(server.host, backend::make_server_program(binary, server.setup));
   if (is_first_start && simulation_.status(server.host) != sim::Status::up) {
     throw InputError(fmt::format("{} does not start as node {}; check the scenario's options:\n{}",
-                                 binary_.path, model_.name(node), printable_lines(log(node))));
+                                 binary.path, model_.name(node), printable_lines(log(node))));
   }
   tick_until(node, [&] {  // some versions sleep before they listen
     close(server.control);

@@ -97,7 +97,7 @@ class ServerGroup {
   void settle();
 
   const ModelRun& model_;
-  backend::ServerBinary binary_;
+  backend::ServerBinaries binaries_;
   sim::process::Simulation simulation_;
   std::vector<Server> servers_;
   std::map<Port, std::vector<InterceptedConnection>> intercepted_;

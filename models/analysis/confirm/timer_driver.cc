@@ -80,7 +80,7 @@ void TimerDriver::hold_election(ActorId node, const node::NodeState& state, bool
 // Only the slots that a scenario names exist in the model. A server would find all others
 // uncovered, so it may require full coverage only while one of the named slots is uncovered too.
 void TimerDriver::apply_coverage(ActorId node, const node::NodeState& state) {
-  const node::NodeSettings& settings = model_.settings();
+  const node::NodeSettings& settings = model_.settings(node);
   std::uint32_t slots = 0;
   for (protocol::SlotClass c = 0; c < settings.slots.count(); ++c) slots += settings.slots.size(c);
   const bool required = slots == protocol::kSlots
@@ -161,7 +161,7 @@ void TimerDriver::await_view(const Activation& activation) {
 void TimerDriver::start_election(const Activation& activation) {
   // A replica that would skip the election delay is held until the model's delay has ended.
   if (!activation.before.memory.election.scheduled &&
-      !model_.settings().dialect.has(protocol::Rule::best_replica_skips_delay)) {
+      !model_.settings(activation.node).dialect.has(protocol::Rule::best_replica_skips_delay)) {
     hold_election(activation.node, activation.after, false);
     servers_.advance(activation.node);
   }

@@ -106,7 +106,7 @@ void ProcessCluster::inject(const sim::Fault& fault) {
     const auto kind = fault.power_loss ? sim::CrashKind::power_loss : sim::CrashKind::process_kill;
     return simulation_.crash(host(fault.actor), kind);
   }
-  find_setup(fault.actor);  // rejects a tool
+  const ServerSetup& setup = find_setup(fault.actor);  // rejects a tool
   if (!fault.binary.empty()) {
     try {
       find_binary(options_.binaries, fault.binary);
@@ -114,6 +114,8 @@ void ProcessCluster::inject(const sim::Fault& fault) {
       throw FaultError(error.message());
     }
     find_member(fault.actor).binary = fault.binary;
+  } else if (setup.upgrade) {
+    find_member(fault.actor).binary.clear();
   }
   start_node(fault.actor);
 }

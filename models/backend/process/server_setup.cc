@@ -110,11 +110,26 @@ void protect_orphaned_keys(const scenario::NodeSpec& node, const protocol::SlotC
   }
 }
 
+// A binary that is bound to the name of a dialect must be such a release.
+void check_dialect_binding(const scenario::Scenario& scenario, const scenario::NodeSpec& node,
+                           const ServerBinaries& binaries) {
+  const auto bound = binaries.find(node.dialect.value);
+  if (node.dialect.value.empty() || !node.binary.value.empty() || bound == binaries.end()) return;
+  const protocol::Dialect wanted = *protocol::find_dialect(node.dialect.value);
+  const protocol::Dialect found = *protocol::find_dialect(bound->second.dialect);
+  if (wanted.release == found.release && wanted.rdb_version == found.rdb_version) return;
+  throw InputError(scenario.file, node.dialect.at,
+                   fmt::format("{} runs {}, but the binary with that name is {}", node.name.value,
+                               node.dialect.value, bound->second.description()));
+}
+
 }  // namespace
 
-std::vector<ServerSetup> make_server_setups(const scenario::Scenario& scenario,
+std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
                                             const ServerBinaries& binaries,
                                             const ServerConfig& overrides) {
+  for (const auto& node : original.nodes) check_dialect_binding(original, node, binaries);
+  const scenario::Scenario scenario = scenario::replace_dialects_with_binaries(original);
   for (const auto& name : scenario::list_binary_names(scenario)) {
     try {
       find_binary(binaries, name.value);
@@ -136,6 +151,8 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& scenario,
     ServerSetup setup{{identity.name, identity.ip, identity.port},
                       identity.id,
                       make_server_config(scenario, spec, overrides)};
+    setup.binary = spec.binary.value;
+    setup.upgrade = spec.upgrade;
     add_key_file(scenario, spec, setup);
     protect_orphaned_keys(spec, settings.slots, state, setup);
     const bool has_shards = find_binary(binaries, spec.binary.value).is_at_least(7, 2);

@@ -21,11 +21,13 @@ struct ServerSetup {
   std::map<std::string, std::string> files = {};  // nodes.conf and the keys, by path
   std::vector<protocol::Args> commands = {};      // to execute right after the first start
   std::size_t key_count = 0;                      // in `files`
+  std::string binary = {};                        // a key of ServerBinaries, for the first start
+  bool upgrade = false;                           // a restart switches to the default binary
 };
 
 // Returns the setup of each node, in scenario order. `overrides` take precedence over the scenario.
-// ERRORS: throws InputError for an unbound binary, an unsupported option, or a replica whose keys
-// differ from those of its master.
+// ERRORS: throws InputError for a binary that is unbound or not of the node's dialect, an
+// unsupported option, or a replica whose keys differ from those of its master.
 std::vector<ServerSetup> make_server_setups(const scenario::Scenario& scenario,
                                             const ServerBinaries& binaries,
                                             const ServerConfig& overrides = {});

@@ -84,7 +84,8 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
   }
   state_->empty_setup = make_empty_server_setup(scenario, options_.config);
   for (ServerSetup& setup : make_server_setups(scenario, options_.binaries, options_.config)) {
-    register_node(std::move(setup), scenario.nodes[endpoints().size()].binary.value);
+    const std::string binary = setup.binary;
+    register_node(std::move(setup), binary);
   }
   // Start masters first: a replica that cannot reach its master waits a second before retrying.
   // Random gaps give the servers' timers different phases.

@@ -25,7 +25,9 @@ Caller make_caller(const PendingSetslot& pending) {
 
 void on_replicated(Context& context, Sender, const protocol::ReplicatedCommand& command) {
   if (apply_replicated(context, command) != ApplyResult::run_setslot) return;
-  const Reply reply = setslot_from_master(context, command.args);
+  const Reply reply = context.rule(protocol::Rule::setslot_replicated_first)
+                          ? setslot_from_master(context, command.args)
+                          : setslot(context, command.args);
   if (reply.is_error()) context.effects.note("replicated SETSLOT rejected: {}", reply.text);
   if (!context.settings.uses_wait) acknowledge(context, command.master, command.offset);
 }

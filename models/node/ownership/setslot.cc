@@ -244,7 +244,7 @@ void execute(Context& context, const Request& request) {
 bool replicate_first(Context& context, const std::vector<std::string>& args,
                      const Request& request) {
   if (!context.rule(Rule::setslot_replicated_first) || context.my_record().replica ||
-      online_replicas(context.state) == 0 || context.in_exec) {
+      count_setslot_replicas(context.state) == 0 || context.in_exec) {
     return false;
   }
   PendingSetslot pending{.args = args,
@@ -252,7 +252,7 @@ bool replicate_first(Context& context, const std::vector<std::string>& args,
                          .connection = context.caller.connection,
                          .timeout_ms = request.timeout_ms,
                          .acknowledged = {}};
-  pending.needed = static_cast<std::uint8_t>(online_replicas(context.state));
+  pending.needed = static_cast<std::uint8_t>(count_setslot_replicas(context.state));
   const auto& others = context.memory().pending;
   while (pending.timer < UINT8_MAX &&
          std::ranges::count(others, pending.timer, &PendingSetslot::timer) > 0) {

@@ -126,6 +126,13 @@ void load_config(Context& context) {
   DurableState& config = context.config();
   SIM_ASSERT(config.me != kNoNode && config.nodes.contains(config.me));
   config.current_epoch = std::max(config.current_epoch, greatest_config_epoch(config));
+  // A file from before Redis 7.2 has no shard IDs. SOURCE: Redis 7.2.11, clusterLoadConfig.
+  if (context.settings.mixed_versions && context.rule(Rule::shard_ids) &&
+      context.my_record().shard == kNoNode) {
+    for (auto& [id, record] : config.nodes) {
+      record.shard = record.master == kNoNode ? id : record.master;
+    }
+  }
   // A restart undoes CONFIG SET. SOURCE: Redis 7.0.15, clusterUpdateMyselfFlags in clusterInit.
   context.my_record().no_failover =
       std::ranges::count(context.settings.no_failover, context.actor_of(config.me)) > 0;

@@ -1,14 +1,31 @@
 // DUMP and RESTORE with the checks in the servers' order.
 #include "models/node/serving/dump.h"
 
+#include <fmt/format.h>
+
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/rules.h"
+#include "sim/base/text.h"
 
 namespace slotlab::node {
 namespace {
 
-constexpr std::string_view kPayloadPrefix = "dump:";
+constexpr std::string_view kPayloadPrefix = "dump";
+
+struct Payload {
+  std::uint8_t rdb_version = 0;  // 0: every version accepts it
+  std::string value;
+};
+
+std::optional<Payload> parse_payload(std::string_view text) {
+  const std::size_t colon = text.find(':');
+  if (!text.starts_with(kPayloadPrefix) || colon == std::string_view::npos) return std::nullopt;
+  const std::string_view digits = text.substr(0, colon).substr(kPayloadPrefix.size());
+  const auto version = read_digits<std::uint8_t>(digits.empty() ? "0" : digits);
+  if (!version) return std::nullopt;
+  return Payload{*version, std::string(text.substr(colon + 1))};
+}
 
 struct RestoreOptions {
   bool replace = false;
@@ -53,7 +70,7 @@ std::optional<Reply> read_options(const Context& context, const Args& args,
 
 Reply dump(Context& context, const Args& args) {
   const std::string* value = read_key(context, args[1]);
-  return value == nullptr ? Reply::nil() : Reply::bulk(make_dump_payload(*value));
+  return value == nullptr ? Reply::nil() : Reply::bulk(make_dump_payload(context.settings, *value));
 }
 
 Reply restore(Context& context, const Args& args) {
@@ -65,18 +82,22 @@ Reply restore(Context& context, const Args& args) {
   const auto ttl = read_number<std::int64_t>(args[2]);
   if (!ttl) return not_an_integer();
   if (*ttl < 0) return err("Invalid TTL value, must be >= 0");
-  if (!args[3].starts_with(kPayloadPrefix))
+  const std::optional<Payload> payload = parse_payload(args[3]);
+  if (!payload ||
+      !protocol::can_load_rdb(context.settings.dialect.rdb_version, payload->rdb_version)) {
     return err("DUMP payload version or checksum are wrong");
-  store_key(
-      context, args[1],
-      {.value = args[3].substr(kPayloadPrefix.size()), .ttl_ms = static_cast<std::uint64_t>(*ttl)});
+  }
+  store_key(context, args[1], {.value = payload->value, .ttl_ms = static_cast<std::uint64_t>(*ttl)},
+            payload->rdb_version);
   return Reply::ok();
 }
 
 }  // namespace
 
-std::string make_dump_payload(std::string_view value) {
-  return std::string(kPayloadPrefix) + std::string(value);
+std::string make_dump_payload(const NodeSettings& settings, std::string_view value) {
+  const std::string version =
+      settings.mixed_versions ? std::to_string(settings.dialect.rdb_version) : "";
+  return fmt::format("{}{}:{}", kPayloadPrefix, version, value);
 }
 
 std::vector<CommandSpec> dump_commands() {

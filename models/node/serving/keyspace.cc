@@ -125,14 +125,16 @@ const std::string* read_key(Context& context, const std::string& key) {
   return at == keys.end() ? nullptr : &at->second;
 }
 
-void store_key(Context& context, const std::string& key, StoredValue stored) {
+void store_key(Context& context, const std::string& key, StoredValue stored,
+               std::uint8_t rdb_version) {
   const auto slot = find_key_class(context.settings, key);
   SIM_ASSERT(slot.has_value());
-  store_key_in(context, *slot, key, std::move(stored));
+  store_key_in(context, *slot, key, std::move(stored), rdb_version);
 }
 
-void store_key_in(Context& context, SlotClass slot, const std::string& key, StoredValue stored) {
-  propagate_set(context, slot, key, stored);
+void store_key_in(Context& context, SlotClass slot, const std::string& key, StoredValue stored,
+                  std::uint8_t rdb_version) {
+  propagate_set(context, slot, key, stored, rdb_version);
   context.state.keys[slot][key] = std::move(stored.value);
   context.state.unlogged.erase(key);
   if (stored.ttl_ms == 0) {

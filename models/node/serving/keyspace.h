@@ -27,10 +27,12 @@ Expiry make_expiry(const NodeSettings& settings, std::uint64_t ttl_ms);
 // SOURCE: Redis 7.0.15, expireIfNeeded in src/db.c.
 const std::string* read_key(Context& context, const std::string& key);
 
-// Stores a key and propagates the write.
+// Stores a key and propagates the write. See propagate_set() for `rdb_version`.
 // REQUIRES: the key's slot is in the scenario.
-void store_key(Context& context, const std::string& key, StoredValue stored);
-void store_key_in(Context& context, SlotClass slot, const std::string& key, StoredValue stored);
+void store_key(Context& context, const std::string& key, StoredValue stored,
+               std::uint8_t rdb_version = 0);
+void store_key_in(Context& context, SlotClass slot, const std::string& key, StoredValue stored,
+                  std::uint8_t rdb_version = 0);
 void set_ttl(Context& context, const std::string& key, std::uint64_t ttl_ms);  // 0: no expiry
 // Deletes a key and propagates the deletion.
 // REQUIRES: the key's slot is in the scenario.

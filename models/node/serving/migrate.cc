@@ -99,7 +99,7 @@ Args make_restore_command(Context& context, const Migration& migration, const st
   const std::uint64_t ttl_ms = inherits ? inherited_ttl : key_ttl;
   inherited_ttl = ttl_ms;
   Args args = {"RESTORE-ASKING", key, std::to_string(ttl_ms),
-               make_dump_payload(context.state.keys[migration.slot].at(key))};
+               make_dump_payload(context.settings, context.state.keys[migration.slot].at(key))};
   if (migration.replace) args.push_back("REPLACE");
   return args;
 }

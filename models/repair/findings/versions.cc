@@ -3,31 +3,21 @@
 
 #include <algorithm>
 
+#include "models/protocol/dialect.h"
 #include "models/repair/findings/checks.h"
 
 namespace slotlab::repair {
 namespace {
 
 // Returns the version of the format of snapshots and MIGRATE payloads.
-// SOURCE: RDB_VERSION in src/rdb.h of Redis 4.0.14 and 5.0.0, and the files that Redis 7.0, 7.2,
-// 7.4, 8.6 and 8.8 and Valkey 9 write.
-int find_rdb_version(const std::string& version) {
+std::uint8_t find_rdb_version(const std::string& version) {
   const auto [product, release] = parse_release(version);
-  if (product == "valkey") return release >= 900 ? 80 : 11;
-  constexpr std::pair<int, int> kSince[] = {{808, 14}, {806, 13}, {704, 12},
-                                            {702, 11}, {700, 10}, {500, 9}};
-  for (const auto& [first_release, rdb] : kSince) {
-    if (release >= first_release) return rdb;
-  }
-  return 8;
+  return protocol::find_rdb_version(product, release);
 }
 
-// The formats of the two products diverged after version 11.
 bool can_load(const std::string& reader, const std::string& writer) {
-  if (reader.empty() || writer.empty()) return true;
-  const int written = find_rdb_version(writer);
-  return written <= find_rdb_version(reader) &&
-         (written <= 11 || parse_release(reader).first == parse_release(writer).first);
+  return reader.empty() || writer.empty() ||
+         protocol::can_load_rdb(find_rdb_version(reader), find_rdb_version(writer));
 }
 
 constexpr const char* kBusIncompatibilities =

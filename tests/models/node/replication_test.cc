@@ -161,9 +161,9 @@ TEST(FullSync, ReplicaIsOnlineOnlyAfterLoading) {
   for (const auto& [dialect, models_loading] :
        {std::pair{"redis-7.2", false}, std::pair{"valkey-8.0", true}}) {
     TestNode a(A, {.dialect = dialect, .replicas = true});
-    EXPECT_EQ(online_replicas(a.state), 1u) << dialect;
+    EXPECT_EQ(count_setslot_replicas(a.state), 1u) << dialect;
     send_sync_request(a, A1);
-    EXPECT_EQ(online_replicas(a.state), models_loading ? 0u : 1u) << dialect;
+    EXPECT_EQ(count_setslot_replicas(a.state), models_loading ? 0u : 1u) << dialect;
     const auto data =
         std::dynamic_pointer_cast<const protocol::SyncData>(a.effects.outputs[0].message);
     TestNode a1(A1, {.dialect = dialect, .replicas = true});
@@ -174,7 +174,7 @@ TEST(FullSync, ReplicaIsOnlineOnlyAfterLoading) {
     run_on(a1, [&](Context& context) { find_handler(load_step).fire(context, load_step); });
     ASSERT_EQ(a1.effects.outputs.size(), 1u);
     deliver_message(a, A1, *a1.effects.outputs[0].message);
-    EXPECT_EQ(online_replicas(a.state), 1u);
+    EXPECT_EQ(count_setslot_replicas(a.state), 1u);
   }
 }
 

@@ -5,6 +5,7 @@
 #include "models/analysis/fuzz/server/script_runner.h"
 #include "models/analysis/fuzz/server/server_checks.h"
 #include "models/operator/operator.h"
+#include "models/scenario/server_options.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -145,7 +146,8 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
 
 Runner::Runner(const scenario::Scenario& scenario, const backend::ServerBinaries& binaries,
                std::uint64_t group, const std::atomic<bool>* interrupt)
-    : compiled_(scenario::build(remove_script_and_faults(scenario))),
+    : compiled_(scenario::build(
+          scenario::replace_dialects_with_binaries(remove_script_and_faults(scenario)))),
       cluster_(remove_script_and_faults(scenario),
                {.binaries = binaries, .simulation = {.seed = group, .interrupt = interrupt}}) {
   // Vary the age of the heartbeats, unless gossip would change the initial state.

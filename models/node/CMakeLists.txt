@@ -6,7 +6,8 @@ slotlab_library(slotlab_node
     replication.cc
     replication_history.cc
     blocked_clients.cc
-    failover/replica_validity.cc
+    replica_validity.cc
+    propagation.cc
     replies.cc
     ownership/epochs.cc
     ownership/setslot.cc

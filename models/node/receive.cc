@@ -8,6 +8,7 @@
 #include "models/node/failover/membership.h"
 #include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
+#include "models/node/migration/reconcile.h"
 #include "models/node/ownership/epochs.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/ownership/update_slots.h"
@@ -233,7 +234,8 @@ void apply_slots(const IncomingPacket& in, bool was_replica) {
     defend_recent_imports(context, in.sender, in.header().config_epoch, in.header().slots);
   }
   if (!replica && (dirty || promoted)) {
-    update_slots_config_with(context, in.sender, in.header().config_epoch, in.header().slots);
+    update_slots_config_with(context, in.sender, in.header().config_epoch, in.header().slots,
+                             cancel_overlapping_tasks);
   }
   if (replica ? dirty && context.rule(Rule::update_to_replicas) : dirty || promoted) {
     update_stale_sender(in);
@@ -306,7 +308,7 @@ void apply_update(const IncomingPacket& in) {
   defend_recent_imports(context, in.packet.subject, in.packet.subject_epoch,
                         in.packet.subject_slots);
   update_slots_config_with(context, in.packet.subject, in.packet.subject_epoch,
-                           in.packet.subject_slots);
+                           in.packet.subject_slots, cancel_overlapping_tasks);
 }
 
 void apply_other(const IncomingPacket& in) {

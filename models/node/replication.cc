@@ -1,5 +1,5 @@
-// The replication stream, modelled as whole snapshots and whole commands.
-// SOURCE: Redis 7.0.15, replicationFeedSlaves and syncCommand in src/replication.c.
+// Replication links, syncs and the replica's side of the stream. propagation.cc produces the
+// stream. SOURCE: Redis 7.0.15, syncCommand and readSyncBulkPayload in src/replication.c.
 #include "models/node/replication.h"
 
 #include <fmt/format.h>
@@ -9,13 +9,11 @@
 #include <utility>
 
 #include "models/node/blocked_clients.h"
-#include "models/node/modules.h"
 #include "models/node/replication_history.h"
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/rules.h"
-#include "models/protocol/slot_migration.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::node {
@@ -24,62 +22,10 @@ namespace {
 using protocol::ReplicatedCommand;
 using protocol::Rule;
 
-// Forwards a write to the target of each export that covers its slot.
-void feed_exports(Context& context, const protocol::KeyWrite& write) {
-  for (const Job& job : context.state.jobs.list) {
-    const bool streaming = job.phase == JobPhase::handshake || job.phase == JobPhase::streaming;
-    if (job.is_import || !streaming || !job.slots.has(write.slot)) continue;
-    auto message = std::make_shared<protocol::JobMessage>();
-    message->kind = protocol::JobMessage::Kind::write;
-    message->job = job.id;
-    message->attempt = job.attempt;
-    message->writes = {write};
-    context.effects.send(context.actor_of(job.target), protocol::kMigration, std::move(message));
-  }
-}
-
-// A master that has had a replica keeps feeding its backlog.
-bool produces_stream(Context& context) {
-  return !context.memory().attached.empty() ||
-         (context.settings.partial_resync && context.memory().history.id.is_set() &&
-          !context.my_record().replica);
-}
-
 // True if SETSLOT or WAIT may depend on the attached replicas.
 bool counts_replicas(const NodeSettings& settings) {
   return settings.uses_wait || settings.mixed_versions ||
          settings.dialect.has(Rule::setslot_replicated_first);
-}
-
-template <class Message>  // ReplicatedCommand or ReplicatedJob
-void propagate(Context& context, Message command) {
-  VolatileState& memory = context.memory();
-  command.master = context.me();
-  command.offset = ++memory.offset;
-  const auto message = std::make_shared<const Message>(std::move(command));
-  append_to_backlog(context, message);
-  for (const NodeId replica : memory.attached) {
-    context.effects.send(context.actor_of(replica), protocol::kReplication, message);
-  }
-}
-
-// Keeps an import that is retried indefinitely from making the backlog, and a search, infinite.
-bool repeats_last_entry(const History& history, const protocol::ReplicatedJob& update) {
-  if (history.backlog.empty()) return false;
-  const auto* last =
-      dynamic_cast<const protocol::ReplicatedJob*>(history.backlog.back().message.get());
-  return last != nullptr && last->job == update.job && last->phase == update.phase;
-}
-
-// The backlog of a promoted replica also has messages of its former master.
-template <class Message>
-void receive_from_master(Context& context, NodeId master, const sim::Message& stored) {
-  const auto* original = dynamic_cast<const Message*>(&stored);
-  if (original == nullptr) return;
-  Message message = *original;
-  message.master = master;
-  find_handler(message).receive(context, {context.actor_of(master), protocol::kReplication},
-                                message);
 }
 
 void detach_from_master(Context& context) {
@@ -235,13 +181,6 @@ bool try_partial_resync(Context& context, Sender from, const protocol::SyncReque
   return true;
 }
 
-// SOURCE: Valkey 9.1.0, replicaRdbVersion in src/replication.c.
-std::uint8_t select_snapshot_version(const Context& context, const protocol::SyncRequest& request) {
-  const std::uint8_t own = context.settings.dialect.rdb_version;
-  const bool adapts = context.rule(Rule::snapshot_matches_replica) && request.rdb_version < own;
-  return adapts ? std::min(own, protocol::kLastCommonRdbVersion) : own;
-}
-
 // Replies if this node is the requested master and is not blocked.
 void on_sync_request(Context& context, Sender from, const protocol::SyncRequest& request) {
   if (context.memory().migration) {
@@ -259,7 +198,7 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
   data->history = context.memory().history.id;
   data->master = context.me();
   data->offset = context.memory().offset;
-  data->rdb_version = select_snapshot_version(context, request);
+  data->rdb_version = select_snapshot_version(context.settings, request.rdb_version);
   data->keys = context.state.keys;
   for (const auto& [key, expiry] : context.state.expires) data->ttl_ms[key] = get_ttl(context, key);
   if (context.rule(Rule::setslot_replicated_first)) {
@@ -314,15 +253,6 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   }
 }
 
-// Unlike a snapshot, the backlog lacks any SETSLOT that ran while no replica was online.
-void on_sync_continue(Context& context, Sender, const protocol::SyncContinue& reply) {
-  context.memory().replicating_from = reply.master;
-  context.memory().data_too_old = false;
-  adopt_history(context.state, reply.history);
-  if (context.settings.uses_wait) acknowledge(context, reply.master, context.memory().offset);
-  apply_stream(context, reply.commands);
-}
-
 void on_detached(Context& context, Sender, const protocol::ReplicaDetach& message) {
   const auto& connections = context.memory().replica_connections;
   const auto entry = connections.find(message.replica);
@@ -331,6 +261,19 @@ void on_detached(Context& context, Sender, const protocol::ReplicaDetach& messag
 }
 
 }  // namespace
+
+std::uint8_t select_snapshot_version(const NodeSettings& master, std::uint8_t replica_version) {
+  const std::uint8_t own = master.dialect.rdb_version;
+  const bool adapts = master.dialect.has(Rule::snapshot_matches_replica) && replica_version < own;
+  return adapts ? std::min(own, protocol::kLastCommonRdbVersion) : own;
+}
+
+void resume_replication(Context& context, const protocol::SyncContinue& reply) {
+  context.memory().replicating_from = reply.master;
+  context.memory().data_too_old = false;
+  adopt_history(context.state, reply.history);
+  if (context.settings.uses_wait) acknowledge(context, reply.master, context.memory().offset);
+}
 
 void close_master_link(Context& context) {
   // A replica finishes loading its snapshot before it is promoted.
@@ -371,57 +314,6 @@ void reset_replication_links(Context& context, sim::ActorId peer) {
   }
 }
 
-void propagate_set(Context& context, SlotClass slot, const std::string& key,
-                   const StoredValue& stored, std::uint8_t rdb_version) {
-  feed_exports(context, {.slot = slot, .key = key, .value = stored.value, .ttl_ms = stored.ttl_ms});
-  if (!produces_stream(context)) return;
-  ReplicatedCommand command;
-  command.slot = slot;
-  command.key = key;
-  command.value = stored.value;
-  command.ttl_ms = stored.ttl_ms;
-  command.rdb_version = rdb_version;
-  propagate(context, std::move(command));
-}
-
-void propagate_delete(Context& context, SlotClass slot, const std::string& key) {
-  feed_exports(context, {.slot = slot, .removed = true, .key = key});
-  replicate_delete(context, slot, key);
-}
-
-void replicate_delete(Context& context, SlotClass slot, const std::string& key) {
-  if (!produces_stream(context)) return;
-  ReplicatedCommand command;
-  command.kind = ReplicatedCommand::Kind::remove;
-  command.slot = slot;
-  command.key = key;
-  propagate(context, std::move(command));
-}
-
-void propagate_job(Context& context, const Job& job) {
-  if (!produces_stream(context)) return;
-  protocol::ReplicatedJob message;
-  message.job = job.id;
-  message.slots = job.slots;
-  message.imports = job.is_import;
-  message.phase =
-      static_cast<std::uint8_t>(is_finished(job.phase) ? job.phase : JobPhase::replicated);
-  message.reason = job.last_error;
-  const VolatileState& memory = context.memory();
-  if (memory.attached.empty() && repeats_last_entry(memory.history, message)) return;
-  propagate(context, std::move(message));
-}
-
-std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& args) {
-  if (!context.memory().attached.empty()) {
-    ReplicatedCommand command;
-    command.kind = ReplicatedCommand::Kind::setslot;
-    command.args = args;
-    propagate(context, std::move(command));
-  }
-  return context.memory().offset;
-}
-
 bool needs_full_sync(const NodeState& state) {
   const NodeRecord& mine = state.config.nodes.at(state.config.me);
   return mine.replica && mine.master != kNoNode && state.memory.replicating_from != mine.master;
@@ -453,7 +345,6 @@ std::span<const TimerHandler> replication_steps() {
 std::vector<MessageHandler> replication_messages() {
   return {make_message_handler<protocol::SyncRequest, on_sync_request>(),
           make_message_handler<protocol::SyncData, on_sync_data>(),
-          make_message_handler<protocol::SyncContinue, on_sync_continue>(),
           make_message_handler<protocol::ReplicaDetach, on_detached>()};
 }
 
@@ -507,14 +398,6 @@ ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand
       break;
   }
   return ApplyResult::run_setslot;
-}
-
-void apply_stream(Context& context, const std::vector<protocol::StreamEntry>& entries) {
-  const NodeId master = context.memory().replicating_from;
-  for (const protocol::StreamEntry& entry : entries) {
-    receive_from_master<ReplicatedCommand>(context, master, *entry.message);
-    receive_from_master<protocol::ReplicatedJob>(context, master, *entry.message);
-  }
 }
 
 // Supersedes any earlier acknowledgement of the same event.

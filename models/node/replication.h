@@ -35,6 +35,12 @@ std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>
 // Replicates the status of a migration job.
 void propagate_job(Context& context, const Job& job);
 
+// Returns the RDB version of the snapshot for a replica with RDB version `replica_version`.
+// SOURCE: Valkey 9.1.0, replicaRdbVersion in src/replication.c.
+std::uint8_t select_snapshot_version(const NodeSettings& master, std::uint8_t replica_version);
+// Accepts a partial resync. The caller then applies the missed commands.
+void resume_replication(Context& context, const protocol::SyncContinue& reply);
+
 // Closes the link to the master. A snapshot that is still loading is discarded, unless this node
 // has been promoted.
 void close_master_link(Context& context);
@@ -59,8 +65,6 @@ enum class ApplyResult : std::uint8_t { ignored, applied, run_setslot };
 // next offset, and clients are not paused. If the run uses WAIT, acknowledges each such message.
 bool advance_replication_offset(Context& context, NodeId master, std::uint64_t offset,
                                 sim::MessagePtr message);
-// Applies stored stream messages as if the current master had just sent them.
-void apply_stream(Context& context, const std::vector<protocol::StreamEntry>& entries);
 ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand& command);
 void acknowledge(Context& context, NodeId master, std::uint64_t offset);
 

@@ -35,6 +35,7 @@ slotlab_library(slotlab_scenario COLD
     write.cc
     builtin.cc
     server_options.cc
+    node_versions.cc
     ${CMAKE_CURRENT_BINARY_DIR}/builtin_files.cc
   LINKS slotlab_properties slotlab_node slotlab_operator slotlab_client
         slotlab_protocol slotlab_sim fmt::fmt

@@ -127,21 +127,6 @@ protocol::Directory make_directory(const Scenario& scenario, const LiveOptions* 
   return directory;
 }
 
-protocol::Dialect make_dialect(const Scenario& scenario, const std::string& name) {
-  const auto found = protocol::find_dialect(name);
-  if (!found) {
-    throw InputError(scenario.file, {},
-                     fmt::format("unknown dialect {}; expected {}", quote_input(name),
-                                 format_alternatives(protocol::dialect_names())));
-  }
-  protocol::Dialect dialect = *found;
-  for (const RuleSetting& rule : scenario.rules) {
-    if (dialect.has(rule.rule.value) != rule.enabled)
-      dialect = dialect.with(rule.rule.value, rule.enabled);
-  }
-  return dialect;
-}
-
 NodeId node_id(const SystemLayout& layout, const std::string& name) {
   return name.empty() ? protocol::kNoNode : layout.directory.by_name(name);
 }
@@ -239,53 +224,6 @@ std::string format_modelled_slots(const SystemLayout& layout) {
          format_count(anchors.size(), "anchor slot") + " (never migrated)";
 }
 
-node::AtomicMigration find_migration_mode(const protocol::Dialect& dialect) {
-  using protocol::Release;
-  if (dialect.descends_from(Release::valkey_9)) return node::AtomicMigration::by_source;
-  return dialect.descends_from(Release::redis_8) ? node::AtomicMigration::by_target
-                                                 : node::AtomicMigration::none;
-}
-
-bool starts_atomic_migration(const Scenario& scenario) {
-  return sends_command(scenario, {"CLUSTER", "MIGRATESLOTS"}) ||
-         sends_command(scenario, {"CLUSTER", "MIGRATION"});
-}
-
-// Atomic slot migration is enabled only if it can be used, so it does not affect other scenarios.
-node::AtomicMigration select_migration_mode(const SystemLayout& layout) {
-  const node::AtomicMigration mode = find_migration_mode(layout.dialect);
-  const bool is_common = std::ranges::all_of(layout.node_dialects, [&](const auto& entry) {
-    return find_migration_mode(entry.second) == mode;
-  });
-  const bool requested = layout.is_live || starts_atomic_migration(*layout.scenario);
-  return requested && is_common ? mode : node::AtomicMigration::none;
-}
-
-// Rejects the combinations of versions whose behaviour is not modelled.
-void check_node_dialect(const SystemLayout& layout, const NodeSpec& node) {
-  const protocol::Dialect& own = layout.node_dialects.at(node.name.value);
-  const protocol::Dialect& common = layout.dialect;
-  const auto fail = [&](std::string_view problem) {
-    throw InputError(layout.scenario->file, node.dialect.at,
-                     fmt::format("{} runs {} in a cluster of {}: {}", node.name.value, own.name,
-                                 common.name, problem));
-  };
-  constexpr auto kOldBus = protocol::Release::redis_3_0;
-  if ((own.release == kOldBus) != (common.release == kOldBus)) {
-    fail("their cluster bus protocols are incompatible");
-  }
-  if (node.upgrade && !protocol::can_load_rdb(common.rdb_version, own.rdb_version)) {
-    fail(fmt::format("after the upgrade, it could not load its data (RDB version {})",
-                     own.rdb_version));
-  }
-  if (starts_atomic_migration(*layout.scenario) &&
-      find_migration_mode(own) != find_migration_mode(common)) {
-    fail(
-        "atomic slot migration is modelled only if all nodes have the same kind; "
-        "use 'slotlab fuzz FILE --server'");
-  }
-}
-
 }  // namespace
 
 std::size_t count_commands(const Scenario& scenario, const std::vector<std::string>& args) {
@@ -360,13 +298,7 @@ SystemLayout make_layout(const Scenario& scenario, const std::string& dialect,
                          const LiveOptions* live) {
   SystemLayout layout;
   layout.scenario = &scenario;
-  layout.dialect = make_dialect(scenario, dialect);
-  for (const NodeSpec& node : scenario.nodes) {
-    if (node.dialect.value.empty()) continue;
-    layout.node_dialects[node.name.value] = make_dialect(scenario, node.dialect.value);
-    check_node_dialect(layout, node);
-  }
-  layout.version_note = protocol::describe_approximation(dialect);
+  assign_dialects(layout, dialect);
   layout.is_live = live != nullptr;
   layout.directory = make_directory(scenario, live);
   std::uint8_t next = 0;
@@ -435,20 +367,6 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
       any_fault([](const FaultSpec& fault) { return fault.kind == sim::FaultKind::crash; });
   settings.power_loss = any_fault([](const FaultSpec& fault) { return fault.power_loss; });
   return settings;
-}
-
-std::vector<node::Settings> assign_node_settings(const SystemLayout& layout,
-                                                 const node::Settings& common) {
-  std::vector<node::Settings> result;
-  for (const NodeSpec& spec : layout.scenario->nodes) {
-    result.push_back(common);
-    if (spec.dialect.value.empty()) continue;
-    auto own = std::make_shared<node::NodeSettings>(*common);
-    own->dialect = layout.node_dialects.at(spec.name.value);
-    if (spec.upgrade) own->upgrade = common;
-    result.back() = std::move(own);
-  }
-  return result;
 }
 
 std::vector<node::NodeState> make_node_states(const SystemLayout& layout,

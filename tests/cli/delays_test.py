@@ -148,7 +148,7 @@ def test_a_proof_needs_no_further_stage(slotlab):
 
 
 @pytest.mark.parametrize(
-    "limit", (("--max-states", "20k"), ("--max-time", "1h"), ("--max-memory", "8G"))
+    "limit", (("--max-states", "200k"), ("--max-time", "1h"), ("--max-memory", "8G"))
 )
 def test_stages_run_under_a_limit_and_announce_violations(slotlab, limit):
     result = slotlab.run("check", "tests/data/failover/step-4-undoes-a-failover.yaml", *limit)

@@ -19,12 +19,14 @@ NO_CASE = {
     "crossslot-first",
     "demote-only-if-all-claimed",
     "demote-within-shard",
+    "demotion-keeps-blocked-clients",
     "epoch-change-broadcast",
     "equal-offsets-ranked-by-id",
+    "export-waits-for-trim",
     "failed-masters-ranked",
+    "failover-pause-persists",
     "first-eval-counts-zero-masters",
     "gossip-adds-nodes",
-    "immediate-manual-failover",
     "promotion-always-updates",
     "replica-epoch-is-masters",
     "replica-reparents-on-demotion",
@@ -34,9 +36,14 @@ NO_CASE = {
     "setslot-takes-timeout",
     "slots-listed-in-order",
     "slots-parsed-first",
-    "stale-role-ignored",
     "sub-replica-reparents-on-update",
     "votes-rate-limited",
+}
+# Rules that only an intermediate version has.
+PATCH_RULES = {
+    "export-waits-for-trim": "redis-8.8",
+    "failover-pause-persists": "redis-6.2",
+    "pause-timeout-names-limit": "redis-8.8",
 }
 TURN_ON_IN = ("redis-3.0", "redis-7.2")  # not all dialects, to limit the run time
 TRANSCRIPTS = ROOT / "tests/data/transcripts"
@@ -91,6 +98,10 @@ def test_each_rule_has_a_case_or_is_listed(slotlab, scenario_texts, transcripts)
             (dialect, f"{dialect}{'-' if has else '+'}{row['rule']}")
             for dialect, has in row["dialects"].items()
         ]
+        if row["rule"] in PATCH_RULES:
+            dialect = PATCH_RULES[row["rule"]]
+            flips.append((dialect, f"{dialect}-{row['rule']}"))
+            row["dialects"][dialect] = True
         if not (
             any(scenario_fails(slotlab, scenario_texts, *flip) for flip in flips)
             or any(
@@ -100,4 +111,4 @@ def test_each_rule_has_a_case_or_is_listed(slotlab, scenario_texts, transcripts)
             )
         ):
             without_case.add(row["rule"])
-    assert without_case == NO_CASE
+    assert without_case == NO_CASE, sorted(without_case ^ NO_CASE)

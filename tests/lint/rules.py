@@ -11,9 +11,11 @@ LAYERS = {
     "models": ["protocol textbook", "node operator client", "properties", "scenario", "backend",
                "analysis", "repair", "slotlab"],
     "models/node": [
-        "client_state job_state state config served_settings context step_codes event_identity "
-        "handlers replies",
-        "ownership serving persistence heartbeat replication", "failover migration",
+        "client_state job_state replication_state state config served_settings context step_codes "
+        "event_identity handlers replies",
+        "ownership serving persistence heartbeat replication propagation replication_history "
+        "replica_validity blocked_clients",
+        "failover migration",
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
     "models/backend": ["cluster actor_driver reply_reader", "call_table server_inspection",
                        "simulated live process workload", "serve"],

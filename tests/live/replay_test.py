@@ -82,11 +82,7 @@ def test_events(slotlab, live_options, write_file, name):
     ]
     scenario = write_file(CLUSTER + "".join(steps))
     trace = record_trace(slotlab, scenario, live_options.dialect, events)
-    expected = 0, "confirmed"
-    if name.startswith("manual failover") and live_options.dialect.startswith("redis-6.2"):
-        # Not modelled: this version keeps its clients paused after the demotion.
-        expected = 3, "DIVERGED at event 10 of 10: node A, reply to SET"
-    slotlab.expect(*expected, "check", trace, "--server", live_options.server)
+    slotlab.expect(0, "confirmed", "check", trace, "--server", live_options.server)
 
 
 def test_a_trace_of_the_wrong_dialect_diverges(slotlab, live_options, write_file):

@@ -1,10 +1,10 @@
 // SOURCE: Redis 7.0.15, clientCommand and pauseClients in src/networking.c.
 #include "models/node/commands/client_pause.h"
 
+#include "models/node/commands/replicated_setslot.h"
 #include "models/node/commands/wait.h"
 #include "models/node/failover/manual.h"
 #include "models/node/migration/reconcile.h"
-#include "models/node/replication.h"
 #include "models/node/replies.h"
 
 namespace slotlab::node {

@@ -11,10 +11,12 @@
 
 #include "models/node/before_sleep.h"
 #include "models/node/blocked_clients.h"
+#include "models/node/modules.h"
 #include "models/node/ownership/setslot.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
 #include "models/protocol/rules.h"
+#include "models/protocol/slot_migration.h"
 
 namespace slotlab::node {
 namespace {
@@ -30,6 +32,23 @@ void on_replicated(Context& context, Sender, const protocol::ReplicatedCommand& 
                           : setslot(context, command.args);
   if (reply.is_error()) context.effects.note("replicated SETSLOT rejected: {}", reply.text);
   if (!context.settings.uses_wait) acknowledge(context, command.master, command.offset);
+}
+
+// The backlog of a promoted replica also has messages of its former master.
+template <class Message>
+void receive_from_master(Context& context, NodeId master, const sim::Message& stored) {
+  const auto* original = dynamic_cast<const Message*>(&stored);
+  if (original == nullptr) return;
+  Message message = *original;
+  message.master = master;
+  find_handler(message).receive(context, {context.actor_of(master), protocol::kReplication},
+                                message);
+}
+
+// Unlike a snapshot, the backlog lacks any SETSLOT that ran while no replica was online.
+void on_sync_continue(Context& context, Sender, const protocol::SyncContinue& reply) {
+  resume_replication(context, reply);
+  apply_stream(context, reply.commands);
 }
 
 void on_acknowledged(Context& context, Sender, const protocol::ReplicationAck& ack) {
@@ -80,6 +99,14 @@ std::string format_setslot_timeout(const NodeState&, const NodeSettings&, sim::S
 
 }  // namespace
 
+void apply_stream(Context& context, const std::vector<protocol::StreamEntry>& entries) {
+  const NodeId master = context.memory().replicating_from;
+  for (const protocol::StreamEntry& entry : entries) {
+    receive_from_master<protocol::ReplicatedCommand>(context, master, *entry.message);
+    receive_from_master<protocol::ReplicatedJob>(context, master, *entry.message);
+  }
+}
+
 std::span<const TimerHandler> replicated_setslot_steps() {
   static constexpr TimerHandler kHandlers[] = {{StepKind::setslot_timeout, enable_setslot_timeouts,
                                                 on_setslot_timeout, format_setslot_timeout}};
@@ -88,6 +115,7 @@ std::span<const TimerHandler> replicated_setslot_steps() {
 
 std::vector<MessageHandler> replicated_setslot_messages() {
   return {make_message_handler<protocol::ReplicatedCommand, on_replicated>(),
+          make_message_handler<protocol::SyncContinue, on_sync_continue>(),
           make_message_handler<protocol::ReplicationAck, on_acknowledged>()};
 }
 

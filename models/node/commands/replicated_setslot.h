@@ -8,10 +8,14 @@
 #include <vector>
 
 #include "models/node/handlers.h"
+#include "models/protocol/replication.h"
 
 namespace slotlab::node {
 
 std::span<const TimerHandler> replicated_setslot_steps();
 std::vector<MessageHandler> replicated_setslot_messages();
+
+// Applies stored stream messages as if the current master had just sent them.
+void apply_stream(Context& context, const std::vector<protocol::StreamEntry>& entries);
 
 }  // namespace slotlab::node

@@ -3,6 +3,7 @@
 
 #include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
+#include "models/node/migration/reconcile.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
@@ -13,6 +14,11 @@ namespace {
 
 using protocol::PacketType;
 using protocol::Rule;
+
+void remove_node(Context& context, NodeId node) {
+  del_node(context, node);
+  cancel_tasks(context, "node deleted", [&](const Job& job) { return job.peer() == node; });
+}
 
 NodeId initial_shard(NodeId node) { return node; }  // a new node has its own shard
 
@@ -57,7 +63,7 @@ void on_meet_from_unknown_node(Context& context, NodeId node) {
 void expire_handshake(Context& context, NodeId node) {
   const NodeRecord* record = context.find(node);
   if (record == nullptr || !record->handshake) return;
-  del_node(context, node);
+  remove_node(context, node);
   context.effects.note("handshake with {} timed out", context.settings.directory[node].name);
 }
 
@@ -92,7 +98,7 @@ void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& 
 
 void forget_node(Context& context, NodeId node) {
   context.memory().blacklist.insert(node);
-  del_node(context, node);
+  remove_node(context, node);
   context.todo.update_state = true;
   context.todo.save = true;
 }

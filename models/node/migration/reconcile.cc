@@ -102,6 +102,11 @@ void cancel_tasks(Context& context, std::string_view reason,
   }
 }
 
+void cancel_overlapping_tasks(Context& context, const SlotSet& lost) {
+  cancel_tasks(context, "slots configuration updated",
+               [&](const Job& job) { return job.slots.overlaps(lost) && job.slots != lost; });
+}
+
 void recover_jobs(Context& context) {
   if (context.settings.migrations == AtomicMigration::none) return;
   if (!context.my_record().replica) {

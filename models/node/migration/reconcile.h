@@ -17,6 +17,9 @@ void reconcile_jobs(Context& context, const Todo& todo);
 void cancel_tasks(Context& context, std::string_view reason,
                   const std::function<bool(const Job&)>& is_affected = {});
 
+// Redis: cancels a task that has some of the `lost` slots, unless it migrates exactly these.
+void cancel_overlapping_tasks(Context& context, const SlotSet& lost);
+
 // After a restart, fails a master's interrupted imports and notifies peers that their migration
 // connections are closed.
 void recover_jobs(Context& context);

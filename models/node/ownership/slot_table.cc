@@ -4,8 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "models/node/failover/replica_validity.h"
-#include "models/node/migration/reconcile.h"
+#include "models/node/replica_validity.h"
 #include "models/node/replication.h"
 #include "models/node/serving/commands.h"
 #include "models/protocol/rules.h"
@@ -168,7 +167,6 @@ void del_node(Context& context, NodeId node) {
     if (record.master == node) record.master = kNoNode;
   }
   context.config().nodes.erase(node);
-  cancel_tasks(context, "node deleted", [&](const Job& job) { return job.peer() == node; });
 }
 
 NodeId top_master(const NodeState& state, NodeId node) {

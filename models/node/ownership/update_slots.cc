@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "models/node/migration/reconcile.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/rules.h"
@@ -225,9 +224,6 @@ SlotSet find_affected_slots(Context& context, NodeId sender, const SlotSet& clai
 }
 
 void update_role_and_keys(Update& update) {
-  cancel_tasks(update.context, "slots configuration updated", [&](const Job& job) {
-    return job.slots.overlaps(update.lost) && job.slots != update.lost;
-  });
   detect_slotless_successor(update);
   if (follow_claimant(update) || follow_grand_master(update) || update.dirty.empty()) return;
   if (is_trimmed_by_migration(update)) return;
@@ -237,7 +233,8 @@ void update_role_and_keys(Update& update) {
 
 }  // namespace
 
-void update_slots_config_with(Context& context, NodeId sender, Epoch epoch, const SlotSet& slots) {
+void update_slots_config_with(Context& context, NodeId sender, Epoch epoch, const SlotSet& slots,
+                              SlotLossHandler on_loss) {
   if (sender == context.me()) {
     context.effects.note("claim ignored: refers to this node");
     return;
@@ -256,6 +253,7 @@ void update_slots_config_with(Context& context, NodeId sender, Epoch epoch, cons
     const auto slot = static_cast<SlotClass>(c);
     slots.has(slot) ? process_claimed_slot(update, slot) : process_unclaimed_slot(update, slot);
   }
+  on_loss(context, update.lost);
   update_role_and_keys(update);
 }
 

@@ -7,8 +7,12 @@
 
 namespace slotlab::node {
 
+// Receives the slots that this node has lost, before its role and keys change.
+using SlotLossHandler = void (*)(Context& context, const SlotSet& lost);
+
 // Applies the claim of `sender` on `slots` at `epoch`. REQUIRES: `sender` is known.
 // SOURCE: Redis 7.0.15, clusterUpdateSlotsConfigWith in src/cluster.c.
-void update_slots_config_with(Context& context, NodeId sender, Epoch epoch, const SlotSet& slots);
+void update_slots_config_with(Context& context, NodeId sender, Epoch epoch, const SlotSet& slots,
+                              SlotLossHandler on_loss);
 
 }  // namespace slotlab::node

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "models/node/failover/replica_validity.h"
 #include "models/node/ownership/slot_table.h"
+#include "models/node/replica_validity.h"
 #include "models/node/replication_history.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/rules.h"

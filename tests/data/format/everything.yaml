@@ -42,6 +42,9 @@ servers:
   require-full-coverage: false
   allow-replica-migration: false
   persist-keys: false
+  partial-resync: false
+  replica-validity-factor: 0
+  prefer-hostnames: true
   node-timeout-ms: 2000
   blacklist-ttl-ms: unlimited
   failure-detection: true

@@ -68,9 +68,9 @@ TEST(TranscriptDirectories, HaveExpectedCountsAndServerVersions) {
   const std::map<std::string, std::pair<std::string, std::size_t>> directories = {
       {"transcripts", {"redis 7.0.15", 130}}, {"redis-7.2.6", {"redis 7.2.6", 113}},
       {"redis-3.0.7", {"redis 3.0.7", 113}},  {"valkey-8.0.1", {"valkey 8.0.1", 112}},
-      {"redis-8.6.2", {"redis 8.6.2", 143}},  {"valkey-9.1.0", {"valkey 9.1.0", 139}},
+      {"redis-8.6.2", {"redis 8.6.2", 144}},  {"valkey-9.1.0", {"valkey 9.1.0", 141}},
       {"redis-6.2.6", {"redis 6.2.6", 10}},   {"redis-7.2.11", {"redis 7.2.11", 4}},
-      {"redis-7.4.7", {"redis 7.4.7", 5}},    {"valkey-9.0.3", {"valkey 9.0.3", 2}}};
+      {"redis-7.4.7", {"redis 7.4.7", 5}},    {"valkey-9.0.3", {"valkey 9.0.3", 3}}};
   for (const auto& [directory, expected] : directories) {
     const std::vector<std::string> files = list_transcripts(directory);
     EXPECT_EQ(files.size(), expected.second) << directory;

@@ -122,6 +122,7 @@ TEST(PausedHeader, RecordsReasonWhenIgnored) {
 TEST(ManualFailover, RequiresCompletedFullSync) {
   Harness a1(A1);
   a1.state.memory.replicating_from = kNoNode;
+  a1.state.memory.history = {};
   ASSERT_EQ(a1.run_text("CLUSTER FAILOVER"), "OK");
   protocol::Packet paused = a1.heartbeat_from(A);
   paused.header.paused = true;

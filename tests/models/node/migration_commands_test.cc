@@ -72,6 +72,7 @@ TEST(MigrationCommands, ReportsWhetherTaskStartedInRedis) {
 TEST(MigrationCommands, NewImportCancelsFailedImport) {
   MigrationHarness b(B, "redis-8");
   b.set_phase(JobPhase::retry_pending);
+  b.state.jobs.list.back().has_snapshot = true;
   EXPECT_EQ(b.run_text("CLUSTER MIGRATION IMPORT 1 1"),
             protocol::format_job_id({.initiator = B, .number = 1}));
   ASSERT_EQ(b.state.jobs.list.size(), 2u);

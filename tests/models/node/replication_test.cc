@@ -29,6 +29,7 @@ void deliver_message(TestNode& test_node, NodeId from, const sim::Message& messa
 void send_sync_request(TestNode& master, NodeId replica) {
   protocol::SyncRequest request;
   request.replica = replica;
+  request.executes_setslot = true;
   request.master = master.state.config.me;
   deliver_message(master, replica, request);
 }
@@ -45,7 +46,7 @@ ReplicatedCommand make_write(const std::string& key, std::uint64_t offset, NodeI
 
 TEST(Replication, PropagatesWriteWithNextOffset) {
   TestNode a(A, {.replicas = true});
-  run_on(a, [](Context& context) { propagate_set(context, kSlot7, "apple", {.value = "red"}); });
+  run_on(a, [](Context& context) { propagate_set(context, kSlot7, "apple", {.value = "red"}, 0); });
   ASSERT_EQ(a.effects.outputs.size(), 1u);
   EXPECT_EQ(a.effects.outputs[0].to, to_actor(A1));
   EXPECT_EQ(a.effects.outputs[0].stream, protocol::kReplication);
@@ -55,7 +56,7 @@ TEST(Replication, PropagatesWriteWithNextOffset) {
 TEST(Replication, PropagationIsNoOpWithoutReplicas) {
   TestNode a(A);
   const NodeState before = a.state;
-  run_on(a, [](Context& context) { propagate_set(context, kSlot7, "apple", {.value = "red"}); });
+  run_on(a, [](Context& context) { propagate_set(context, kSlot7, "apple", {.value = "red"}, 0); });
   EXPECT_TRUE(a.effects.outputs.empty());
   EXPECT_EQ(a.state, before);
 }
@@ -81,13 +82,12 @@ TEST(Replication, OffsetGapRequiresFullSync) {
   EXPECT_TRUE(a1.state.keys[kSlot7].empty());
 }
 
-TEST(Replication, IgnoresAndNotifiesFormerMaster) {
+TEST(Replication, IgnoresFormerMaster) {
   TestNode a1(A1, {.replicas = true});
   EXPECT_EQ(run_on(a1, [](Context& c) { return apply_replicated(c, make_write("apple", 1, B)); }),
             ApplyResult::ignored);
   EXPECT_TRUE(a1.has_note("replicated command ignored: not from this node's master"));
-  ASSERT_EQ(a1.effects.outputs.size(), 1u);
-  EXPECT_EQ(a1.effects.outputs[0].to, to_actor(B));
+  EXPECT_TRUE(a1.state.keys[kSlot7].empty());
 }
 
 TEST(Replication, NotifiesFormerMasterOnSwitch) {
@@ -154,6 +154,17 @@ TEST(FullSync, IgnoresSnapshotFromFormerMaster) {
   deliver_message(a1, B, data);
   EXPECT_TRUE(a1.has_note("snapshot ignored: no longer a replica of the sender"));
   EXPECT_EQ(a1.state.memory.replicating_from, A);
+}
+
+// SOURCE: Valkey 8.0.1, num_eligible_replicas in clusterCommandSetSlot.
+TEST(FullSync, SetslotDoesNotWaitForAnOldReplica) {
+  TestNode a(A, {.dialect = "valkey-8.0", .replicas = true});
+  protocol::SyncRequest request;
+  request.replica = A1;
+  request.master = A;
+  deliver_message(a, A1, request);
+  a.state.memory.syncing.clear();
+  EXPECT_EQ(count_setslot_replicas(a.state), 0u);
 }
 
 // Valkey's SETSLOT waits only for online replicas, and loading the snapshot takes time.

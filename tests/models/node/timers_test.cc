@@ -181,6 +181,8 @@ TEST(FailoverTimer, RunsOnlyIfItHasWork) {
   EXPECT_FALSE(is_enabled(a1));
   a1.state.memory.manual = {.running = true, .offset_known = true, .master_offset = 3};
   a1.state.memory.replicating_from = kNoNode;
+  EXPECT_TRUE(is_enabled(a1));  // the offset survives the link
+  a1.state.memory.history = {};
   EXPECT_FALSE(is_enabled(a1));  // the replica has not synchronized
   a1.state.memory.manual = {};
   a1.record(A).fail = true;
@@ -227,6 +229,9 @@ TEST(TimerBounds, ReplicationDelays) {
   Harness a1(A1);
   EXPECT_EQ(format_timers(replication_steps(), a1), Lines{});
   a1.state.memory.replicating_from = kNoNode;
+  EXPECT_EQ(format_timers(replication_steps(), a1),
+            Lines{"requests a partial resync from A: 100 to 1100 ms, A reachable"});
+  a1.state.memory.history = {};
   EXPECT_EQ(format_timers(replication_steps(), a1),
             Lines{"requests a full sync from A: 100 to 1100 ms, A reachable"});
   a1.state.memory.replicating_from = A;

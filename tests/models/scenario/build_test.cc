@@ -277,7 +277,8 @@ TEST(ScenarioBuild, DocumentedProcedureMigratesSlot) {
   }
 }
 
-// Every built-in scenario compiles to a system with at least one enabled action.
+// Every built-in scenario compiles to a system with at least one enabled action, unless its nodes
+// do not form a cluster yet.
 TEST(BuiltinScenarios, BuildInEachOfTheirDialects) {
   const auto directory = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios";
   for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
@@ -286,7 +287,9 @@ TEST(BuiltinScenarios, BuildInEachOfTheirDialects) {
     for (const auto& dialect : scenario.dialects) {
       const CompiledScenario compiled = build(scenario, {.dialect = dialect.value});
       EXPECT_EQ(compiled.properties.size(), scenario.checks.size()) << entry.path();
-      EXPECT_FALSE(sim::World(compiled.system).enabled_actions().empty()) << entry.path();
+      EXPECT_EQ(sim::World(compiled.system).enabled_actions().empty(),
+                std::ranges::none_of(scenario.nodes, &NodeSpec::joined))
+          << entry.path();
     }
   }
 }

@@ -1,4 +1,4 @@
-#include "models/node/failover/replica_validity.h"
+#include "models/node/replica_validity.h"
 
 #include <fmt/format.h>
 

@@ -1,0 +1,110 @@
+// The master's side of the replication stream, which consists of whole commands; see replication.h.
+// SOURCE: Redis 7.0.15, replicationFeedSlaves in src/replication.c.
+#include <memory>
+#include <utility>
+
+#include "models/node/replication.h"
+#include "models/node/replication_history.h"
+#include "models/protocol/packet.h"
+#include "models/protocol/slot_migration.h"
+
+namespace slotlab::node {
+namespace {
+
+using protocol::ReplicatedCommand;
+
+// Forwards a write to the target of each export that covers its slot.
+void feed_exports(Context& context, const protocol::KeyWrite& write) {
+  for (const Job& job : context.state.jobs.list) {
+    const bool streaming = job.phase == JobPhase::handshake || job.phase == JobPhase::streaming;
+    if (job.is_import || !streaming || !job.slots.has(write.slot)) continue;
+    auto message = std::make_shared<protocol::JobMessage>();
+    message->kind = protocol::JobMessage::Kind::write;
+    message->job = job.id;
+    message->attempt = job.attempt;
+    message->writes = {write};
+    context.effects.send(context.actor_of(job.target), protocol::kMigration, std::move(message));
+  }
+}
+
+// A master that has had a replica keeps feeding its backlog.
+bool produces_stream(Context& context) {
+  return !context.memory().attached.empty() ||
+         (context.settings.partial_resync && context.memory().history.id.is_set() &&
+          !context.my_record().replica);
+}
+
+template <class Message>  // ReplicatedCommand or ReplicatedJob
+void propagate(Context& context, Message command) {
+  VolatileState& memory = context.memory();
+  command.master = context.me();
+  command.offset = ++memory.offset;
+  const auto message = std::make_shared<const Message>(std::move(command));
+  append_to_backlog(context, message);
+  for (const NodeId replica : memory.attached) {
+    context.effects.send(context.actor_of(replica), protocol::kReplication, message);
+  }
+}
+
+// Keeps an import that is retried indefinitely from making the backlog, and a search, infinite.
+bool repeats_last_entry(const History& history, const protocol::ReplicatedJob& update) {
+  if (history.backlog.empty()) return false;
+  const auto* last =
+      dynamic_cast<const protocol::ReplicatedJob*>(history.backlog.back().message.get());
+  return last != nullptr && last->job == update.job && last->phase == update.phase;
+}
+
+}  // namespace
+
+void propagate_set(Context& context, SlotClass slot, const std::string& key,
+                   const StoredValue& stored, std::uint8_t rdb_version) {
+  feed_exports(context, {.slot = slot, .key = key, .value = stored.value, .ttl_ms = stored.ttl_ms});
+  if (!produces_stream(context)) return;
+  ReplicatedCommand command;
+  command.slot = slot;
+  command.key = key;
+  command.value = stored.value;
+  command.ttl_ms = stored.ttl_ms;
+  command.rdb_version = rdb_version;
+  propagate(context, std::move(command));
+}
+
+void propagate_delete(Context& context, SlotClass slot, const std::string& key) {
+  feed_exports(context, {.slot = slot, .removed = true, .key = key});
+  replicate_delete(context, slot, key);
+}
+
+void replicate_delete(Context& context, SlotClass slot, const std::string& key) {
+  if (!produces_stream(context)) return;
+  ReplicatedCommand command;
+  command.kind = ReplicatedCommand::Kind::remove;
+  command.slot = slot;
+  command.key = key;
+  propagate(context, std::move(command));
+}
+
+void propagate_job(Context& context, const Job& job) {
+  if (!produces_stream(context)) return;
+  protocol::ReplicatedJob message;
+  message.job = job.id;
+  message.slots = job.slots;
+  message.imports = job.is_import;
+  message.phase =
+      static_cast<std::uint8_t>(is_finished(job.phase) ? job.phase : JobPhase::replicated);
+  message.reason = job.last_error;
+  const VolatileState& memory = context.memory();
+  if (memory.attached.empty() && repeats_last_entry(memory.history, message)) return;
+  propagate(context, std::move(message));
+}
+
+std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& args) {
+  if (!context.memory().attached.empty()) {
+    ReplicatedCommand command;
+    command.kind = ReplicatedCommand::Kind::setslot;
+    command.args = args;
+    propagate(context, std::move(command));
+  }
+  return context.memory().offset;
+}
+
+}  // namespace slotlab::node

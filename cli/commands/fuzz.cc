@@ -33,11 +33,12 @@ struct FuzzOptions {
   std::optional<std::string> file;  // A scenario or a trace. If unset, scenarios are generated.
   std::optional<std::string> goal, property, dialect, fail_on;
   std::optional<std::uint64_t> runs, seed, steps, count;
-  std::vector<std::string> known;    // Scenario files and directories.
-  std::optional<std::string> trace;  // Output file.
-  std::optional<std::string> out;    // Output directory.
-  std::optional<std::string> junit;  // Output file.
-  std::vector<std::string> servers;  // If not empty, binaries run instead of the model.
+  std::vector<std::string> known;      // Scenario files and directories.
+  std::optional<std::string> trace;    // Output file.
+  std::optional<std::string> out;      // Output directory.
+  std::optional<std::string> junit;    // Output file.
+  std::vector<std::string> servers;    // If not empty, binaries run instead of the model.
+  std::optional<std::size_t> stop_at;  // 1-based number of an event.
   SearchOptions search;
   bool json = false;
 
@@ -158,6 +159,12 @@ std::string save_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& f
 
 std::string get_baseline_path(const std::string& directory) { return directory + "/baseline.json"; }
 
+// Keeps the counts of the larger sample, because two samples may have the same seeds.
+void merge_baseline(fuzz::server::Baseline& into, const fuzz::server::Baseline& other) {
+  into.signatures.insert(into.signatures.end(), other.signatures.begin(), other.signatures.end());
+  if (other.counts.runs > into.counts.runs) into.counts = other.counts;
+}
+
 fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) {
   fuzz::server::CampaignOptions campaign;
   if (options.file && (is_textbook(*options.file) || is_trace_file(*options.file))) {
@@ -169,15 +176,21 @@ fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) 
   }
   for (const std::string& path : options.known) {
     std::error_code ignored;
-    const auto known = read_baseline(
-        std::filesystem::is_directory(path, ignored) ? get_baseline_path(path) : path);
-    campaign.known.insert(campaign.known.end(), known.begin(), known.end());
+    const bool is_directory = std::filesystem::is_directory(path, ignored);
+    const std::string file = is_directory ? get_baseline_path(path) : path;
+    // The first of repeated commands with --known DIR --out DIR starts the baseline.
+    if (path == options.out && !std::filesystem::exists(file)) continue;
+    merge_baseline(campaign.known, read_baseline(file));
   }
   campaign.binaries = load_servers(options.servers);
   campaign.seed = options.seed.value_or(campaign.seed);
   const bool has_time_limit = options.search.budget.max_seconds > 0;
   campaign.runs = options.runs.value_or(has_time_limit ? UINT64_MAX : campaign.runs);
   if (options.fail_on) campaign.fail_on = *sim::parse_severity(*options.fail_on);
+  if (options.stop_at) {
+    if (options.runs != 1u) throw InputError("fuzz: --stop-at requires --runs 1");
+    campaign.breakpoint = {*options.stop_at, std::bind_front(wait_for_debugger, *options.stop_at)};
+  }
   campaign.threads = options.search.threads;
   campaign.budget = options.search.budget;
   return campaign;
@@ -213,13 +226,13 @@ FindingCommands save_server_finding(const FuzzOptions& options,
 ExitStatus run_server_fuzz(const FuzzOptions& options) {
   if (options.junit) require_writable("--junit", *options.junit);
   const fuzz::server::CampaignOptions campaign = make_campaign_options(options);
-  std::vector<fuzz::server::Signature> baseline;
+  fuzz::server::Baseline baseline;
   if (options.out) {
     create_output_directory(*options.out);
     const std::string path = get_baseline_path(*options.out);
     if (std::filesystem::exists(path)) baseline = read_baseline(path);
   }
-  baseline.insert(baseline.end(), campaign.known.begin(), campaign.known.end());
+  merge_baseline(baseline, campaign.known);
   const fuzz::server::CampaignResult result = [&] {
     const Interrupt interrupt;
     return fuzz::server::fuzz_servers(campaign, ProgressLine(true).make_context());
@@ -227,8 +240,9 @@ ExitStatus run_server_fuzz(const FuzzOptions& options) {
   std::vector<FindingCommands> commands;
   for (const fuzz::server::Finding& finding : result.findings) {
     commands.push_back(save_server_finding(options, finding));
-    baseline.push_back(finding.signature);
+    baseline.signatures.push_back(finding.signature);
   }
+  merge_baseline(baseline, {.counts = result.counts});
   if (options.out) write_file("--out", get_baseline_path(*options.out), format_baseline(baseline));
   if (options.junit) write_file("--junit", *options.junit, format_campaign_junit(result, commands));
   write_out(options.json ? format_json(campaign_to_json(options.file, result, commands))
@@ -317,6 +331,7 @@ void declare_server_options(CLI::App& command, FuzzOptions& options) {
       ->type_name("FILE")
       ->group("Server binaries")
       ->needs(server);
+  add_stop_at(command, options.stop_at)->group("Server binaries")->needs(server);
 }
 
 void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {

@@ -1,9 +1,54 @@
 #include "cli/commands/server_option.h"
 
+#include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "cli/commands/options.h"
 #include "cli/interrupt.h"
+#include "cli/report/output.h"
+#include "cli/report/shell_quote.h"
+#include "cli/report/table.h"
 #include "models/scenario/server_options.h"
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
 
 namespace slotlab::cli {
+namespace {
+
+// Also returns at the end of the input, and on Ctrl-C, which another thread may receive.
+void wait_for_newline() {
+  constexpr int kPollMs = 100;
+  for (char byte = 0; byte != '\n' && !Interrupt::flag();) {
+    pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+    if (::poll(&input, 1, kPollMs) > 0 && ::read(STDIN_FILENO, &byte, 1) <= 0) return;
+  }
+}
+
+}  // namespace
+
+CLI::Option* add_stop_at(CLI::App& command, std::optional<std::size_t>& event) {
+  return command
+      .add_option("--stop-at", event,
+                  "Pause the run before event N, and print the commands that attach gdb")
+      ->type_name("N")
+      ->transform(count_validator(1, UINT32_MAX));
+}
+
+void wait_for_debugger(std::size_t event, const std::string& label,
+                       const std::vector<confirm::DebugTarget>& targets) {
+  std::vector<TableRow> rows;
+  for (confirm::DebugTarget target : targets) {
+    for (std::string& arg : target.command) arg = shell_quote(arg);
+    rows.push_back({target.node, join_with_spaces(target.command)});
+  }
+  write_err(
+      fmt::format("Stopped before event {}: {}\n"
+                  "In another terminal, attach to a node, set breakpoints and 'continue':\n{}"
+                  "Press Enter to resume the run.\n",
+                  event, printable(label), format_table(rows, 2)));
+  wait_for_newline();
+}
 
 CLI::Option* add_server(CLI::App& command, std::vector<std::string>& values,
                         const std::string& purpose) {

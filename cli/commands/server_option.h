@@ -2,9 +2,11 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "models/analysis/confirm/replay.h"
 #include "models/backend/process/server_binary.h"
 
 namespace slotlab::cli {
@@ -17,5 +19,11 @@ CLI::Option* add_server(CLI::App& command, std::vector<std::string>& values,
 // contains the default binary.
 // ERRORS: throws InputError for a repeated name, a missing default or an unusable binary.
 backend::ServerBinaries load_servers(const std::vector<std::string>& values);
+
+// Adds the option --stop-at N, where N is the 1-based number of an event.
+CLI::Option* add_stop_at(CLI::App& command, std::optional<std::size_t>& event);
+// Prints the commands that attach gdb, and waits for a line of input, its end, or Ctrl-C.
+void wait_for_debugger(std::size_t event, const std::string& label,
+                       const std::vector<confirm::DebugTarget>& targets);
 
 }  // namespace slotlab::cli

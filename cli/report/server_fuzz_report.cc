@@ -40,7 +40,7 @@ std::string format_server_events(const sim::Trace& trace, std::size_t max_count)
       first == 0 ? "" : fmt::format("  ({})\n", format_count(first, "earlier event"));
   for (std::size_t i = first; i < trace.events.size(); ++i) {
     const sim::TraceEvent& event = trace.events[i];
-    text += fmt::format("{:>14}  {}\n", sim::to_text(event.at.value_or(sim::Instant{})),
+    text += fmt::format("{:>4}{:>14}  {}\n", i + 1, sim::to_text(event.at.value_or(sim::Instant{})),
                         printable(event.text()));
   }
   return text;
@@ -89,6 +89,22 @@ std::string describe_campaign_verdict(const CampaignResult& result) {
   text += " in " + format_count(result.runs, "run");
   if (!result.coverage_gap.empty()) text += ", but " + result.coverage_gap;
   return text + format_early_stop(result.stopped_by);
+}
+
+std::string format_frequency_increases(const CampaignResult& result) {
+  std::string text;
+  for (const std::string& check : result.more_frequent) {
+    const auto format_share = [&](fuzz::server::FailureCounts counts) {
+      return format_number(counts.failing_runs[check]) + " of " + format_count(counts.runs, "run");
+    };
+    text += wrap_text("Regression: ",
+                      fmt::format("{} fails in {}, and in the baseline in {}, so its known "
+                                  "violations are reported too",
+                                  check, format_share(result.counts),
+                                  format_share(result.known_counts))) +
+            "\n";
+  }
+  return text;
 }
 
 std::string format_campaign_statistics(const CampaignResult& result) {
@@ -167,6 +183,7 @@ std::string format_campaign_report(const CampaignResult& result,
                                                                 : yellow("INCONCLUSIVE");
   std::string text = fmt::format("{}, {}\n\n{}: {}\n\n", printable(result.title), result.server,
                                  verdict, describe_campaign_verdict(result));
+  text += format_frequency_increases(result);
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     text += format_server_finding(result.findings[i], commands[i]);
   }
@@ -190,6 +207,7 @@ Json campaign_to_json(const std::optional<std::string>& file, const CampaignResu
   json["statistics"] = {{"runs", result.runs},
                         {"simulated_us", result.virtual_time.us},
                         {"operations", result.operations}};
+  json["more_frequent"] = result.more_frequent;
   for (const char* key : {"unchecked", "tolerated", "known", "findings"}) json[key] = Json::array();
   for (const auto& [reason, runs] : result.unchecked) {
     json["unchecked"].push_back(occurrences_to_json({{"reason", reason}}, runs));
@@ -213,7 +231,7 @@ std::string format_campaign_junit(const CampaignResult& result,
     TestReportCase& test_case = cases.emplace_back();
     test_case.file = check;
     test_case.dialect = result.server;
-    test_case.note = format_campaign_statistics(result);
+    test_case.note = format_frequency_increases(result) + format_campaign_statistics(result);
     if (result.status == Status::inconclusive) {
       test_case.status = ExitStatus::inconclusive;
       test_case.summary = describe_campaign_verdict(result);
@@ -248,20 +266,25 @@ Json server_trace_to_json(const sim::Trace& trace) {
   return json;
 }
 
-std::string format_baseline(std::vector<fuzz::server::Signature> signatures) {
+std::string format_baseline(fuzz::server::Baseline baseline) {
+  auto& signatures = baseline.signatures;
   std::ranges::sort(signatures);
   signatures.erase(std::unique(signatures.begin(), signatures.end()), signatures.end());
-  Json json{{"format", kBaselineFormat}, {"known", Json::array()}};
+  Json json{{"format", kBaselineFormat},
+            {"runs", baseline.counts.runs},
+            {"failing_runs", baseline.counts.failing_runs},
+            {"known", Json::array()}};
   for (const auto& signature : signatures)
     json["known"].push_back(server_signature_to_json(signature));
   return format_json(json);
 }
 
-std::vector<fuzz::server::Signature> read_baseline(const std::string& path) {
+fuzz::server::Baseline read_baseline(const std::string& path) {
   const auto make_error = [&](const std::string& problem) {
     return InputError(path, {}, problem + "; expected a baseline.json from fuzz --server --out");
   };
-  std::vector<fuzz::server::Signature> signatures;
+  fuzz::server::Baseline baseline;
+  auto& [signatures, counts] = baseline;
   try {
     const auto limit_depth = [&](int depth, Json::parse_event_t, Json&) {
       if (depth > 8) throw make_error("too deeply nested");
@@ -269,6 +292,16 @@ std::vector<fuzz::server::Signature> read_baseline(const std::string& path) {
     };
     const Json json = Json::parse(scenario::read_file(path), limit_depth);
     if (json.at("format") != kBaselineFormat) throw make_error("unknown format");
+    const auto read_count = [&](const Json& value, std::uint64_t max) {
+      if (value.is_number_unsigned() && value <= max) return value.get<std::uint64_t>();
+      throw make_error("invalid number of runs");
+    };
+    if (json.contains("runs")) {
+      counts.runs = read_count(json.at("runs"), UINT32_MAX);
+      for (const auto& entry : json.at("failing_runs").items()) {
+        counts.failing_runs[entry.key()] = read_count(entry.value(), counts.runs);
+      }
+    }
     for (const Json& entry : json.at("known")) {
       const auto severity = sim::parse_severity(entry.at("severity").get<std::string>());
       if (!severity)
@@ -281,7 +314,7 @@ std::vector<fuzz::server::Signature> read_baseline(const std::string& path) {
   } catch (const Json::exception& error) {
     throw make_error(printable(error.what()));
   }
-  return signatures;
+  return baseline;
 }
 
 }  // namespace slotlab::cli

@@ -25,8 +25,8 @@ std::string format_campaign_junit(const fuzz::server::CampaignResult& result,
 std::string format_server_trace(const sim::Trace& trace);
 Json server_trace_to_json(const sim::Trace& trace);
 
-std::string format_baseline(std::vector<fuzz::server::Signature> signatures);
+std::string format_baseline(fuzz::server::Baseline baseline);
 // ERRORS: throws InputError that names `path`.
-std::vector<fuzz::server::Signature> read_baseline(const std::string& path);
+fuzz::server::Baseline read_baseline(const std::string& path);
 
 }  // namespace slotlab::cli

@@ -37,7 +37,9 @@ def script(write_file):
 def test_every_kind_of_step(fuzz, live_options):
     path = "tests/data/format/script.yaml"
     report = fuzz(path, "--server", f"next={live_options.server}", "--runs", 2)
-    assert report["unchecked"] == report["tolerated"] == []
+    (unchecked,) = report["unchecked"]
+    assert unchecked["reason"].startswith("step 6 never succeeded")  # on purpose
+    assert report["tolerated"] == []
 
 
 def test_race_is_saved_and_repeats(slotlab, fuzz, tmp_path):
@@ -103,6 +105,7 @@ def test_unknown_is_not_success(fuzz, script):
     [
         (["{to: A, send: GTE b, background: true}"], "completed step 1"),
         (["{to: A, send: CLUSTER NODSE, assert: lacks fail}"], "completed the script"),
+        (["{to: B, send: GET b, assert: is not corrupt}"], "completed the script"),
         (["{to: B, send: ACL SETUSER default -cluster|slots}"], "evaluated topology-replies-agree"),
         ([WRITES % "list", '{to: A, send: "SET {f}list1 x"}'], "evaluated workload-values"),
     ],
@@ -120,6 +123,7 @@ def test_script_that_stops_in_some_runs(fuzz, script):
     "steps, check",
     [
         (["{to: A, send: DEL b}", "{crash: C}"], "no-key-loss"),
+        (["{to: A, send: DEL b}", "{pause: C}", "{crash: C}"], "no-key-loss"),
         (
             [WRITES % "list", '{to: A, send: "LPOP {f}list1"}', "{after: 3s, crash: A}"],
             "workload-values",
@@ -129,6 +133,49 @@ def test_script_that_stops_in_some_runs(fuzz, script):
 def test_unrelated_crash_does_not_excuse_a_loss(fuzz, script, steps, check):
     path = script(*steps, extra="skip-checks: [topology-replies-agree]\n")
     assert [each["property"] for each in fuzz(path, "--runs", 1, status=1)["findings"]] == [check]
+
+
+@pytest.mark.parametrize("restarted, status", [("C", 1), ("A", 0)])
+def test_only_its_own_shard_excuses_a_lost_write(fuzz, script, restarted, status):
+    clients = """clients: {sessions: {c: {program: ["SET {b}1 x", SET foo y]}}}
+check: {always: [no-lost-writes]}
+expect: {no-lost-writes: holds}
+"""
+    steps = ['{after: 5s, to: A, send: "DEL {b}1"}', f"{{crash: {restarted}, for: 100ms}}"]
+    report = fuzz(script(*steps, extra=clients), "--runs", 1, status=status)
+    assert len(report["findings"] + report["tolerated"]) == 1
+
+
+def test_step_that_may_fail_is_listed_if_it_always_does(fuzz, script):
+    path = script("{to: A, send: GTE b, on-error: continue}")
+    (unchecked,) = fuzz(path, "--runs", 2)["unchecked"]
+    assert "step 1 never succeeded (A replied ERR unknown command" in unchecked["reason"]
+
+
+def test_known_violation_that_becomes_frequent_is_reported(fuzz, tmp_path):
+    args = ["--runs", 32, "--threads", 1]
+    known = fuzz(*args, "--out", tmp_path, status=1)["findings"]
+    assert fuzz(*args, "--known", tmp_path)["more_frequent"] == []
+    # The same failures, as if a far longer campaign had found no others.
+    path = tmp_path / "baseline.json"
+    path.write_text(json.dumps(json.loads(path.read_text()) | {"runs": 10**9}))
+    report = fuzz(*args, "--known", path, status=1)
+    assert set(report["more_frequent"]) == {each["property"] for each in known}
+
+
+def test_vacuous_checks_and_unused_binaries_are_listed(fuzz, write_file, live_options):
+    path = write_file("title: t\ncluster: {A: {slots: [0-16383]}}\nscript: [{sleep: 1ms}]\n")
+    report = fuzz(path, "--server", f"old={live_options.server}", "--runs", 1)
+    assert {"no-keys", "unused-old"} <= set(report["assumptions"])
+
+
+def test_stop_at(slotlab, live_options, script):
+    args = ["fuzz", script("{to: A, send: PING}"), "--server", live_options.server, "--stop-at"]
+    result = slotlab.run(*args, 1, "--runs", 1)
+    assert result.returncode == 0
+    assert "event 1: step 1 -> A: PING" in result.stderr and result.stderr.count("gdb -p") == 4
+    slotlab.expect_error("the run has 2 events", *args, 3, "--runs", 1)
+    slotlab.expect_error("requires --runs 1", *args, 1)
 
 
 def test_partition_does_not_excuse_a_lost_slot(fuzz, script):

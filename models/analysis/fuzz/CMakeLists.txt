@@ -23,4 +23,6 @@ slotlab_library(slotlab_server_fuzz COLD
     server/run_context.cc
     server/script_runner.cc
     server/server_checks.cc
+    server/baseline.cc
+    server/scope.cc
   LINKS slotlab_backend slotlab_check)

@@ -32,8 +32,8 @@ class ActorGroup final : private backend::ActorHost {
 
   const sim::Actor& actor(sim::ActorId id) const { return *members_.at(id).actor; }
   Member& find_member(const std::string& name);  // REQUIRES: it exists
-  // Returns the nodes that have acknowledged a write of the clients.
-  const std::set<std::string>& written_nodes() const { return written_nodes_; }
+  // Returns the nodes that have acknowledged or queued a client's write to `key`.
+  std::set<std::string> find_writers(const std::string& key) const;
 
  private:
   void schedule_step(sim::ActorId id, const sim::EnabledStep& step,
@@ -47,7 +47,7 @@ class ActorGroup final : private backend::ActorHost {
   sim::Random random_;
   sim::Duration max_pause_;
   std::function<void()> on_reply_;
-  std::set<std::string> written_nodes_;
+  std::map<std::string, std::set<std::string>> writers_;  // by key
   backend::ActorDriver driver_;
 };
 

@@ -8,6 +8,7 @@
 #include "models/analysis/fuzz/batch.h"
 #include "models/analysis/fuzz/server/generator.h"
 #include "models/analysis/fuzz/server/reduction.h"
+#include "models/analysis/fuzz/server/scope.h"
 #include "models/scenario/script.h"
 #include "models/scenario/server_options.h"
 #include "models/scenario/write.h"
@@ -28,6 +29,8 @@ constexpr std::uint64_t kViolationShrinkRuns = 80;
 constexpr std::size_t kTargetOperations = 6;
 constexpr std::size_t kMaxShrinkAttempts = 3;
 constexpr std::size_t kMaxUncheckedReasons = 20;
+// Generated migrations may fail, but not this many in a row.
+constexpr std::uint64_t kMaxFailedMigrations = 20;
 
 // Runs each task on a thread that stays on one core, as simulations require.
 struct PinnedPool {
@@ -57,14 +60,22 @@ struct FailingRun {
   auto members() { return std::tie(seed, violation, signature); }
 };
 
+struct StepError {
+  std::size_t index = 0;  // of the script step
+  std::string text;
+  auto members() { return std::tie(index, text); }
+};
+
 struct RunSummary {
   std::uint64_t seed = 0;
   sim::Duration duration;
   std::vector<FailingRun> failures;
   std::vector<std::string> operations, unchecked, covered;
+  std::vector<StepError> ignored_errors;
   bool has_verdict = false;
   auto members() {
-    return std::tie(seed, duration, failures, operations, unchecked, covered, has_verdict);
+    return std::tie(seed, duration, failures, operations, unchecked, covered, ignored_errors,
+                    has_verdict);
   }
 };
 
@@ -91,49 +102,6 @@ void require_bound_binaries(const scenario::Scenario& scenario,
   }
 }
 
-std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is_generated) {
-  std::set<std::string> checks = {kNoServerCrash, kNoServerHang, kTopologyRepliesAgree,
-                                  kFailuresDetected, kValidRedirections};
-  for (const scenario::CheckSpec& check : scenario.checks) {
-    if (check.modality != sim::Modality::sometimes) checks.insert(check.name());
-  }
-  for (const scenario::ScriptStep& step : scenario::script_steps(scenario)) {
-    const auto* send = std::get_if<scenario::SendAction>(&step.action);
-    if (send != nullptr && send->assertion) checks.insert(kScriptAssertion);
-    if (is_generated || std::holds_alternative<scenario::WorkloadAction>(step.action)) {
-      checks.insert(kWorkloadValues);
-    }
-  }
-  for (const std::string& check : scenario::skipped_checks(scenario)) checks.erase(check);
-  return {checks.begin(), checks.end()};
-}
-
-std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& options) {
-  const std::string sampled = options.fail_on == sim::Severity::transient
-                                  ? "every run"
-                                  : fmt::format("1 of {} runs", kSeedsPerGroup);
-  std::vector<scenario::Assumption> list = {
-      {"sampled-runs", "sampled runs (not exhaustive)"},
-      {"simulated-host", "simulated network and disk, no thread races, computing takes no time"},
-      {"sampled-states",
-       "properties evaluated in the final state, invariants also after each step of " + sampled}};
-  if (options.scenario) {
-    list.push_back({"model-settings-ignored",
-                    "'sometimes', 'expect' and the model's rules and bounds do not apply"});
-    for (const std::string& check : scenario::skipped_checks(*options.scenario)) {
-      list.push_back({"skipped-" + check, check + " skipped by the scenario"});
-    }
-  } else if (options.binaries.at("").cli_path.empty()) {
-    list.push_back({"no-cli", "no fix or del-node, because there is no CLI beside the server"});
-  }
-  const auto is_coarse = [](const Signature& known) { return !known.operations.empty(); };
-  if (std::ranges::any_of(options.known, is_coarse)) {
-    list.push_back({"known-by-operations",
-                    "a known violation hides new ones of its check that include its operations"});
-  }
-  return list;
-}
-
 class Campaign {
  public:
   Campaign(const CampaignOptions& options, const AnalysisContext& context)
@@ -141,9 +109,12 @@ class Campaign {
 
   CampaignResult run() {
     describe();
+    if (options_.breakpoint) run_to_breakpoint();
     search();
+    compare_frequencies();
     while (shrink_unexplained_failures()) merge_shrunk_runs();
     collect_findings();
+    report_failing_steps();
     if (result_.runs > 0) result_.coverage_gap = find_coverage_gap();
     if (!result_.findings.empty()) {
       result_.status = Status::failed;
@@ -158,6 +129,10 @@ class Campaign {
   struct FailureClass {
     std::vector<FailingRun> examples;  // the first ones
     std::uint64_t runs = 0;
+
+    void add(const FailingRun& failure) {
+      if (++runs <= kMaxShrinkAttempts) examples.push_back(failure);
+    }
   };
 
   bool is_interrupted() const { return result_.stopped_by == sim::StopCause::interrupt; }
@@ -168,9 +143,10 @@ class Campaign {
     return {.seed = seed, .samples_every_run = options_.fail_on == sim::Severity::transient};
   }
   const Signature* find_known(const Signature& signature) const {
-    const auto entry = std::ranges::find_if(
-        options_.known, [&](const Signature& known) { return known.covers(signature); });
-    return entry == options_.known.end() ? nullptr : &*entry;
+    const std::vector<Signature>& list = options_.known.signatures;
+    const auto entry =
+        std::ranges::find_if(list, [&](const Signature& known) { return known.covers(signature); });
+    return entry == list.end() ? nullptr : &*entry;
   }
   bool is_new(const FailingRun& failure) const {
     return failure.signature.severity >= options_.fail_on && !find_known(failure.signature);
@@ -181,8 +157,35 @@ class Campaign {
     for (const auto& goal : list_coverage_goals(make_scenario(options_.seed), is_generated)) {
       if (!covered_.contains(goal)) return "no run " + goal;
     }
+    for (const auto& [kind, count] : result_.operations) {
+      const std::string goal = make_operation_goal(kind);
+      if (!kind.ends_with("migration") || covered_.contains(goal)) continue;
+      if (is_generated && count >= kMaxFailedMigrations) return "no run " + goal;
+    }
     if (is_generated || runs_without_verdict_ == 0) return "";
     return format_count(runs_without_verdict_, "run") + " did not reach the final state";
+  }
+
+  void report_failing_steps() {
+    for (const auto& [index, error] : ignored_errors_) {
+      if (covered_.contains(make_step_goal(index))) continue;
+      result_.unchecked[fmt::format("step {} never succeeded ({})", index + 1, error)] = {
+          result_.runs, options_.seed};
+    }
+  }
+
+  void run_to_breakpoint() const {
+    RunRequest request = make_request(options_.seed);
+    request.records = true;
+    request.breakpoint = options_.breakpoint;
+    const scenario::Scenario scenario = make_scenario(request.seed);
+    const RunOutcome outcome = Runner(scenario, options_.binaries, request.seed / kSeedsPerGroup,
+                                      options_.budget.interrupt, /*debuggable=*/true)
+                                   .run(scenario, request);
+    if (outcome.events.size() >= request.breakpoint->event) return;
+    throw InputError(fmt::format("cannot stop at event {}: the run has {}",
+                                 request.breakpoint->event,
+                                 format_count(outcome.events.size(), "event")));
   }
 
   void describe() {
@@ -249,7 +252,12 @@ class Campaign {
       summary.operations.insert(summary.operations.end(), count, kind);
     }
     summary.has_verdict = outcome.has_final_state || !outcome.violations.empty();
-    if (options_.scenario) outcome.unchecked.merge(outcome.background_errors);
+    if (options_.scenario) {
+      outcome.unchecked.merge(outcome.background_errors);
+      for (const auto& [index, text] : outcome.ignored_errors) {
+        summary.ignored_errors.push_back({index, text});
+      }
+    }
     summary.unchecked.assign(outcome.unchecked.begin(), outcome.unchecked.end());
     summary.covered.assign(outcome.covered.begin(), outcome.covered.end());
     return summary;
@@ -280,16 +288,37 @@ class Campaign {
       count_occurrence(reasons[fits ? reason : "further checks"], run.seed);
     }
     covered_.insert(run.covered.begin(), run.covered.end());
+    for (const StepError& error : run.ignored_errors)
+      ignored_errors_.emplace(error.index, error.text);
+    std::set<std::string> failed_checks;
     for (const FailingRun& failure : run.failures) {
+      const Signature& signature = failure.signature;
+      if (signature.severity == sim::Severity::permanent) failed_checks.insert(signature.check);
       if (is_new(failure)) {
-        FailureClass& alike = failures_[failure.signature];
-        if (++alike.runs <= kMaxShrinkAttempts) alike.examples.push_back(failure);
-      } else if (const Signature* known = find_known(failure.signature)) {
+        failures_[signature].add(failure);
+      } else if (const Signature* known = find_known(signature)) {
         count_occurrence(result_.known[*known], run.seed);
+        if (!known->operations.empty()) hidden_failures_[signature].add(failure);
       } else {
-        count_occurrence(result_.tolerated[failure.signature], run.seed);
+        count_occurrence(result_.tolerated[signature], run.seed);
       }
     }
+    if (options_.scenario) return;
+    ++result_.counts.runs;
+    for (const std::string& check : failed_checks) ++result_.counts.failing_runs[check];
+  }
+
+  // Treats the known failures of a check as new if it fails more often than in the baseline.
+  void compare_frequencies() {
+    result_.known_counts = options_.known.counts;
+    std::set<std::string> checks;
+    for (auto& [signature, failures] : hidden_failures_) {
+      if (!is_more_frequent(signature.check, result_.counts, result_.known_counts)) continue;
+      checks.insert(signature.check);
+      result_.known.erase(*find_known(signature));
+      failures_[signature] = std::move(failures);
+    }
+    result_.more_frequent.assign(checks.begin(), checks.end());
   }
 
   void search() {
@@ -453,17 +482,14 @@ class Campaign {
   PinnedPool pool_;
   CampaignResult result_;
   std::set<std::string> covered_;
+  std::map<std::size_t, std::string> ignored_errors_;  // the first one of each script step
   std::uint64_t runs_without_verdict_ = 0;
   std::map<Signature, FailureClass> failures_;  // the new ones, by their signature before shrinking
+  std::map<Signature, FailureClass> hidden_failures_;  // known only by their operations
   std::vector<ShrunkRun> candidates_;
 };
 
 }  // namespace
-
-bool Signature::covers(const Signature& other) const {
-  return check == other.check && severity == other.severity && detail == other.detail &&
-         std::ranges::includes(other.operations, operations);
-}
 
 CampaignResult fuzz_servers(const CampaignOptions& options, const AnalysisContext& context) {
   return Campaign(options, context).run();

@@ -9,23 +9,11 @@
 #include <vector>
 
 #include "models/analysis/context.h"
+#include "models/analysis/fuzz/server/baseline.h"
 #include "models/analysis/fuzz/server/run.h"
 #include "models/scenario/assumptions.h"
 
 namespace slotlab::fuzz::server {
-
-// Identifies a failure across runs and builds. It does not contain the trigger.
-struct Signature {
-  std::string check;
-  sim::Severity severity = sim::Severity::permanent;
-  std::string detail;                   // Violation::detail, or else its other checks
-  std::vector<std::string> operations;  // their kinds, sorted; empty if the violation has a detail
-
-  // Returns true if `other` is the same violation, with at least these kinds of operation.
-  bool covers(const Signature& other) const;
-  auto operator<=>(const Signature&) const = default;
-  auto members() { return std::tie(check, severity, detail, operations); }
-};
 
 struct CampaignOptions {
   backend::ServerBinaries binaries;
@@ -34,7 +22,8 @@ struct CampaignOptions {
   std::uint64_t seed = 1;  // the first one
   std::uint64_t runs = 1000;
   sim::Severity fail_on = sim::Severity::permanent;  // lesser violations are only counted
-  std::vector<Signature> known = {};                 // likewise
+  Baseline known = {};                               // likewise
+  std::optional<Breakpoint> breakpoint = {};         // in the run of `seed`
   unsigned threads = 1;                              // ignored under MPI
   sim::Budget budget = {};                           // its time limit does not apply to shrinking
 };
@@ -64,6 +53,9 @@ struct CampaignResult {
   std::vector<Finding> findings;               // crashes and hangs first
   std::map<Signature, Occurrences> known;      // by the entry of CampaignOptions::known
   std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
+  FailureCounts counts;                        // empty with a scenario
+  FailureCounts known_counts;                  // those of CampaignOptions::known
+  std::vector<std::string> more_frequent;      // the checks for which is_more_frequent() holds
   std::uint64_t runs = 0;
   sim::Duration virtual_time;
   std::map<std::string, std::uint64_t> operations;  // by kind
@@ -72,8 +64,8 @@ struct CampaignResult {
   std::vector<scenario::Assumption> assumptions;
 };
 
-// ERRORS: throws InputError if the scenario names an unknown binary, or a server cannot be
-// simulated.
+// ERRORS: throws InputError if the scenario names an unknown binary, a server cannot be
+// simulated, or the run ends before the breakpoint.
 CampaignResult fuzz_servers(const CampaignOptions& options, const AnalysisContext& context = {});
 
 }  // namespace slotlab::fuzz::server

@@ -69,6 +69,17 @@ bool is_lost_master(const NodeSnapshot& node, const ClusterSnapshot& snapshot) {
   return node.view->myself().master && std::ranges::none_of(snapshot.nodes, is_running_replica);
 }
 
+// A node that did not list its keys may have had those of its shard's slots and its open slots.
+bool may_have_stored(const RunContext::Crash& crash, const std::string& key) {
+  if (crash.keys) return crash.keys->contains(key);
+  if (!crash.view) return true;
+  const protocol::Slot slot = protocol::key_slot(key);
+  const node::NodeLine& myself = crash.view->myself();
+  const node::NodeLine* owner = crash.view->find_owner(slot);
+  return (owner != nullptr && (owner == &myself || owner->id == myself.master_id)) ||
+         std::ranges::count(myself.importing, slot, &node::OpenSlot::slot) > 0;
+}
+
 // Returns the scenario's slots, without the anchor slots of permanently down nodes.
 std::vector<protocol::SlotRange> list_checked_slots(const properties::ActorRoles& roles,
                                                     const ClusterSnapshot& snapshot) {
@@ -212,26 +223,39 @@ bool PropertyChecks::holds_in(const ClusterSnapshot& snapshot) {
   });
 }
 
-PropertyChecks::Result PropertyChecks::read_client_values() {
+PropertyChecks::Result PropertyChecks::read_client_values(const ClusterSnapshot& snapshot,
+                                                          sim::Severity& severity) {
   backend::RoutingClient reader(context_.loop);
   Result result{Verdict::holds};
+  const auto note_unknown = [&](const char* reason) {
+    if (result.verdict != Verdict::violated) result = {.explanation = reason};
+  };
   for (const auto& [key, history] : collect_registers(roles_, actors_)) {
-    if (history.has_invalid_read()) return evaluate_on_actors("linearizable");
-    if (!history.is_exact()) result = {.explanation = "a key's history is too ambiguous"};
-    const auto reply = reader.read({"GET", key});
-    if (!reply) {
-      result = {.explanation = "no node serves a key"};
-      continue;
+    bool is_documented = is_write_loss_documented(snapshot, key);
+    if (history.has_invalid_read()) {
+      result = evaluate_on_actors("linearizable");
+    } else {
+      if (!history.is_exact()) note_unknown("a key's history is too ambiguous");
+      const auto reply = reader.read({"GET", key});
+      if (!reply) {
+        note_unknown("no node serves a key");
+        continue;
+      }
+      client::RegisterValue value;
+      if (reply->type != protocol::Reply::Type::nil) value = reply->text;
+      const std::set<client::RegisterValue> valid = history.possible_values();
+      if (valid.contains(value)) continue;
+      // Every replica had the initial value, so replication lag cannot remove it.
+      const auto is_key = [&name = key](const auto& initial) { return initial.second == name; };
+      if (!value && std::ranges::any_of(roles_.initial_keys, is_key)) {
+        is_documented = is_data_loss_documented(snapshot, key);
+      }
+      result = {Verdict::violated,
+                fmt::format("{}: expected {}, read {}", key, client::format_value(valid),
+                            client::format_value(value))};
     }
-    client::RegisterValue value;
-    if (reply->type != protocol::Reply::Type::nil) value = reply->text;
-    const std::set<client::RegisterValue> valid = history.possible_values();
-    if (valid.contains(value)) continue;
-    const auto is_key = [&name = key](const auto& initial) { return initial.second == name; };
-    has_lost_initial_value_ = !value && std::ranges::any_of(roles_.initial_keys, is_key);
-    return {Verdict::violated,
-            fmt::format("{}: expected {}, read {}", key, client::format_value(valid),
-                        client::format_value(value))};
+    severity = is_documented ? sim::Severity::documented : sim::Severity::permanent;
+    if (!is_documented) break;
   }
   return result;
 }
@@ -244,13 +268,20 @@ bool PropertyChecks::may_have_lost_writes(const std::string& node) const {
 }
 
 bool PropertyChecks::is_data_loss_documented(const ClusterSnapshot& snapshot,
-                                             const std::optional<std::string>& key) const {
+                                             const std::string& key) const {
   return std::ranges::any_of(context_.crashes, [&](const RunContext::Crash& crash) {
-    if (crash.keys && (key ? !crash.keys->contains(*key) : crash.keys->empty())) return false;
+    if (!may_have_stored(crash, key)) return false;
     if (!context_.scenario.servers.persist_keys) return true;
     const auto node = std::ranges::find(snapshot.nodes, crash.node, &NodeSnapshot::name);
     return node != snapshot.nodes.end() && is_lost_master(*node, snapshot);
   });
+}
+
+bool PropertyChecks::is_write_loss_documented(const ClusterSnapshot& snapshot,
+                                              const std::string& key) const {
+  return is_data_loss_documented(snapshot, key) ||
+         std::ranges::any_of(actors_.find_writers(key),
+                             [&](const std::string& node) { return may_have_lost_writes(node); });
 }
 
 sim::Severity PropertyChecks::classify(const std::string& property,
@@ -259,12 +290,10 @@ sim::Severity PropertyChecks::classify(const std::string& property,
   bool is_documented = false;
   if (property == "no-key-loss") {
     is_documented = find_lost_key(snapshot, /*skips_documented=*/true).verdict == Verdict::holds;
-  } else if (property == "no-lost-writes" || property == "linearizable") {
-    const bool has_unsafe_write =
-        std::ranges::any_of(actors_.written_nodes(),
-                            [&](const std::string& node) { return may_have_lost_writes(node); });
-    is_documented =
-        is_data_loss_documented(snapshot) || (has_unsafe_write && !has_lost_initial_value_);
+  } else if (property == "linearizable") {
+    is_documented = std::ranges::all_of(collect_registers(roles_, actors_), [&](const auto& entry) {
+      return !entry.second.has_invalid_read() || is_write_loss_documented(snapshot, entry.first);
+    });
   } else {
     const bool is_partitioned =
         std::ranges::count(context_.active_faults(), sim::FaultKind::partition, &sim::Fault::kind) >
@@ -306,15 +335,17 @@ void PropertyChecks::report_end_state(const ClusterSnapshot& snapshot) {
   for (const scenario::CheckSpec& check : context_.scenario.checks) {
     if (check.modality == sim::Modality::sometimes) continue;
     const std::string name = check.name();
+    const bool reads_values = name == "no-lost-writes";
+    sim::Severity severity = sim::Severity::permanent;
     const Result result =
-        name == "no-lost-writes" ? read_client_values() : evaluate(check, snapshot);
+        reads_values ? read_client_values(snapshot, severity) : evaluate(check, snapshot);
     if (result.verdict == Verdict::inconclusive) {
       context_.outcome.unchecked.insert(name + ": " + result.explanation);
       continue;
     }
     context_.outcome.covered.insert(make_check_goal(name));
     if (result.verdict != Verdict::violated) continue;
-    const sim::Severity severity = classify(check.then.empty() ? name : check.then, snapshot);
+    if (!reads_values) severity = classify(check.then.empty() ? name : check.then, snapshot);
     violations_.push_back({name, "", result.explanation, severity});
   }
   check_workloads(snapshot);

@@ -33,13 +33,16 @@ class PropertyChecks {
                   const properties::ClusterSnapshot& snapshot) const;
   Result evaluate_on_actors(const std::string& property) const;
   Result find_lost_key(const properties::ClusterSnapshot& snapshot, bool skips_documented) const;
-  Result read_client_values();
+  // Sets `severity` to that of the result, which is the worst over all keys.
+  Result read_client_values(const properties::ClusterSnapshot& snapshot, sim::Severity& severity);
   void check_workloads(const properties::ClusterSnapshot& snapshot);
 
   sim::Severity classify(const std::string& property, const properties::ClusterSnapshot& snapshot);
-  // Returns true if a crash has destroyed a copy of the key, or without one, of any key.
+  // Returns true if a crash has destroyed a copy of the key.
   bool is_data_loss_documented(const properties::ClusterSnapshot& snapshot,
-                               const std::optional<std::string>& key = {}) const;
+                               const std::string& key) const;
+  bool is_write_loss_documented(const properties::ClusterSnapshot& snapshot,
+                                const std::string& key) const;
   bool may_have_lost_writes(const std::string& node) const;
 
   RunContext& context_;
@@ -47,7 +50,6 @@ class PropertyChecks {
   const properties::ActorRoles& roles_;
   std::vector<protocol::Slot> key_slots_;
   std::vector<Violation> violations_;
-  bool has_lost_initial_value_ = false;
 };
 
 }  // namespace slotlab::fuzz::server

@@ -121,6 +121,9 @@ class Execution {
 }  // namespace
 
 std::string make_check_goal(const std::string& check) { return "evaluated " + check; }
+std::string make_operation_goal(const std::string& kind) {
+  return "completed a step of kind " + kind;
+}
 std::string make_step_goal(std::size_t index) {
   return "completed step " + std::to_string(index + 1);
 }
@@ -145,11 +148,12 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
 }
 
 Runner::Runner(const scenario::Scenario& scenario, const backend::ServerBinaries& binaries,
-               std::uint64_t group, const std::atomic<bool>* interrupt)
+               std::uint64_t group, const std::atomic<bool>* interrupt, bool debuggable)
     : compiled_(scenario::build(
           scenario::replace_dialects_with_binaries(remove_script_and_faults(scenario)))),
       cluster_(remove_script_and_faults(scenario),
-               {.binaries = binaries, .simulation = {.seed = group, .interrupt = interrupt}}) {
+               {.binaries = binaries,
+                .simulation = {.seed = group, .debuggable = debuggable, .interrupt = interrupt}}) {
   // Vary the age of the heartbeats, unless gossip would change the initial state.
   if (has_stable_start(scenario, cluster_)) {
     cluster_.advance({sim::Random(group).stream("age").below(sim::seconds(4).us)});
@@ -169,6 +173,7 @@ RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& req
   cluster_.simulation().reseed(request.seed, sample_latency(profile));
   // Each candidate of a shrinking pass that hangs costs this time. The result is confirmed later.
   cluster_.simulation().set_hang_cpu_time(sim::milliseconds(request.horizon ? 250 : 1000));
+  if (request.breakpoint) cluster_.simulation().set_hang_cpu_time(sim::seconds(3600));
   if (may_idle_) cluster_.advance({profile.below(sim::milliseconds(300).us)});
   RunContext context(scenario, compiled_, cluster_, request);
   context.initial_replication_ids = replication_ids_;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -10,6 +11,7 @@
 #include <tuple>
 #include <vector>
 
+#include "models/analysis/confirm/replay.h"
 #include "models/backend/process/process_cluster.h"
 #include "models/scenario/build.h"
 #include "models/scenario/script.h"
@@ -49,6 +51,13 @@ struct Violation {
   auto members() { return std::tie(check, detail, explanation, severity, other_checks); }
 };
 
+// Pauses a run once it has recorded an event, so that a debugger can attach to the servers.
+struct Breakpoint {
+  std::size_t event = 1;  // 1-based
+  // Receives the event's label. The servers wait until it returns.
+  std::function<void(const std::string&, const std::vector<confirm::DebugTarget>&)> on_stop = {};
+};
+
 struct RunRequest {
   std::uint64_t seed = 1;
   // Evaluate invariants after each step of every run. Otherwise only one seed per group does.
@@ -57,6 +66,7 @@ struct RunRequest {
   std::optional<sim::Duration> horizon = {};  // abandon the run after this time
   // Wait only briefly for a violation to disappear. Such a result needs confirmation.
   bool is_provisional = false;
+  std::optional<Breakpoint> breakpoint = {};  // REQUIRES: `records`
 };
 
 struct RunOutcome {
@@ -66,9 +76,10 @@ struct RunOutcome {
   std::map<std::string, std::uint64_t> operations;  // the number started, by kind
   sim::Duration duration;                           // virtual time
   std::vector<sim::TraceEvent> events;
-  std::map<std::string, std::string> logs;  // by node
-  std::set<std::string> background_errors;  // of script steps
-  bool has_final_state = false;             // it was reached and checked
+  std::map<std::string, std::string> logs;            // by node
+  std::set<std::string> background_errors;            // of script steps
+  std::map<std::size_t, std::string> ignored_errors;  // by the index of the script step
+  bool has_final_state = false;                       // it was reached and checked
 };
 
 // Returns what some run must achieve for a search to pass, such as "completed the script".
@@ -76,12 +87,13 @@ struct RunOutcome {
 std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario, bool is_generated);
 std::string make_check_goal(const std::string& check);
 std::string make_step_goal(std::size_t index);
+std::string make_operation_goal(const std::string& kind);
 
 // The servers of one group of seeds. The threading rules and errors of ProcessCluster apply.
 class Runner {
  public:
   Runner(const scenario::Scenario& scenario, const backend::ServerBinaries& binaries,
-         std::uint64_t group, const std::atomic<bool>* interrupt);
+         std::uint64_t group, const std::atomic<bool>* interrupt, bool debuggable = false);
 
   // REQUIRES: the seed is in the group, and `scenario` differs from the constructor's at most in
   // its script and faults.

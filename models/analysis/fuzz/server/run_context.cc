@@ -91,6 +91,11 @@ void RunContext::mark_replicated_writes() {
   for (backend::Workload& workload : workloads) workload.mark_replicated();
 }
 
+void RunContext::record_crash(Crash crash) {
+  if (!crash.keys && is_node(crash.node)) crash.view = cluster.snapshot_node(crash.node).view;
+  crashes.push_back(std::move(crash));
+}
+
 sim::Random RunContext::make_random(std::string_view purpose) const {
   return sim::Random(request.seed).stream(purpose);
 }
@@ -129,7 +134,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
 void RunContext::observe_command(const std::string& node, const protocol::Args& args) {
   if (equals_ignore_case(args[0], "SHUTDOWN")) {
     was_disrupted = true;
-    crashes.push_back({node});
+    record_crash({node});
   }
   if (args.size() > 3 && to_upper(args[0] + " " + args[1]) == "CONFIG SET") {
     for (std::size_t i = 3; i < args.size(); i += 2) observe_option(to_lower(args[i - 1]), args[i]);
@@ -174,7 +179,7 @@ bool RunContext::inject(const sim::Fault& fault) {
   }
   if (!applied) return false;
   was_disrupted = true;
-  if (is_crash) crashes.push_back(std::move(crash));
+  if (is_crash) record_crash(std::move(crash));
   record({.kind = sim::EventKind::control,
           .args = {scenario::script_fault_key(fault), fault.actor, fault.peer}},
          describe_injection(fault));
@@ -196,7 +201,15 @@ bool RunContext::is_partitioned(const std::string& a, const std::string& b) cons
 }
 
 void RunContext::record(sim::EventId id, const std::string& label) {
-  if (request.records) outcome.events.push_back({cluster.now(), std::move(id), printable(label)});
+  if (!request.records) return;
+  outcome.events.push_back({cluster.now(), std::move(id), printable(label)});
+  if (!request.breakpoint || request.breakpoint->event != outcome.events.size()) return;
+  std::vector<confirm::DebugTarget> targets;
+  for (const std::string& node : scenario.node_names()) {
+    if (cluster.status(node) >= sim::Status::down) continue;
+    targets.push_back({node, cluster.simulation().debugger_command(cluster.host(node))});
+  }
+  request.breakpoint->on_stop(printable(label), targets);
 }
 
 bool RunContext::is_skipped(const std::string& check) const {

@@ -64,6 +64,7 @@ class RunContext {
   struct Crash {
     std::string node;
     std::optional<std::set<std::string>> keys = {};  // that it stored; nullopt if unknown
+    std::optional<properties::LocalView> view = {};  // its last one, if `keys` is unknown
   };
   std::vector<Crash> crashes;
   std::map<std::string, std::string> initial_replication_ids;  // by node
@@ -72,6 +73,7 @@ class RunContext {
   void observe_command(const std::string& node, const protocol::Args& args);
   void observe_option(const std::string& name, const std::string& value);
   void mark_replicated_writes();
+  void record_crash(Crash crash);
   bool apply(const sim::Fault& fault);
 
   sim::Instant start_;

@@ -67,14 +67,36 @@ void ScriptRunner::finish_part(Task& task, const std::string& error) {
   --active_steps_;
   context_.on_step();
   const scenario::ScriptStep& step = steps_[task.index];
-  if (task.error.empty()) {
+  const auto* migrate = std::get_if<scenario::MigrateAction>(&step.action);
+  if (task.error.empty() && migrate != nullptr && migrate->atomic) {
+    watch_migration(task, *migrate);
+  } else if (task.error.empty()) {
     context_.outcome.covered.insert(make_step_goal(task.index));
-  } else if (step.background && !step.ignores_errors) {
+    if (migrate != nullptr) context_.outcome.covered.insert(make_operation_goal("migration"));
+  } else if (step.ignores_errors) {
+    context_.outcome.ignored_errors[task.index] = context_.summarize(task.error);
+  } else if (step.background) {
     context_.outcome.background_errors.insert(task.name + ": " + context_.summarize(task.error));
   }
   if (step.background) return;
   if (task.error.empty() || step.ignores_errors) return schedule_step(task.index + 1);
   error_ = fmt::format("the script stopped at {}: {}", task.name, context_.summarize(task.error));
+}
+
+void ScriptRunner::watch_migration(const Task& task, const scenario::MigrateAction& migrate) {
+  const auto view =
+      context_.is_up(migrate.to) ? context_.cluster.snapshot_node(migrate.to).view : std::nullopt;
+  const node::NodeLine* owner = view ? view->find_owner(migrate.slots.first) : nullptr;
+  if (owner != nullptr && (owner->myself || owner->id == view->myself().master_id)) {
+    context_.outcome.covered.insert(make_step_goal(task.index));
+    context_.outcome.covered.insert(make_operation_goal("atomic-migration"));
+    return;
+  }
+  context_.outcome.ignored_errors[task.index] = migrate.to + " did not take over the slot";
+  const sim::Duration age = context_.cluster.now() - task.start;
+  if (age > kToolTimeout) return;
+  context_.loop.schedule(std::clamp(age, kToolPollInterval, sim::seconds(1)),
+                         [this, &task, &migrate] { watch_migration(task, migrate); });
 }
 
 void ScriptRunner::skip(Task& task, const std::string& reason) {
@@ -119,18 +141,18 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
   if (!send.assertion) return finish_part(task, result.status == Status::ok ? "" : outcome);
   oper::Condition condition = *send.assertion;
   condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
-  if (oper::matches(result, condition, epochs_)) {
-    // A misspelled or unsupported command would satisfy any negative condition.
-    using Test = oper::Condition::Test;
-    const bool is_negative = condition.test == Test::lacks || condition.test == Test::is_not;
-    const bool is_rejected = result.status == Status::error && result.text.starts_with("ERR ");
-    return finish_part(task, is_negative && is_rejected ? outcome : "");
-  }
+  const bool matches = oper::matches(result, condition, epochs_);
+  // A redirection or a rejected command would satisfy any negative condition.
+  using Test = oper::Condition::Test;
+  const bool is_vacuous = result.status == Status::error &&
+                          (condition.test == Test::lacks || condition.test == Test::is_not);
+  if (matches && !is_vacuous) return finish_part(task);
   if (context_.cluster.now() < task.start + send.within) {
     context_.loop.schedule(kAssertionInterval,
                            [this, &task, &send, node] { send_to(task, send, node); });
     return;
   }
+  if (matches) return finish_part(task, outcome);
   const std::string assertion = fmt::format("{}: {}", send.command.command_text.value,
                                             oper::format_condition(*send.assertion));
   context_.report(

@@ -49,6 +49,8 @@ class ScriptRunner {
                 const std::optional<protocol::Reply>& reply);
   void run_plan(Task& task, oper::Plan plan, const std::string& purpose);
   void wait_for_tool(Task& task);
+  // Counts an atomic migration as completed once the destination's shard claims the slot.
+  void watch_migration(const Task& task, const scenario::MigrateAction& migrate);
   std::string expand_placeholders(std::string text) const;
 
   RunContext& context_;

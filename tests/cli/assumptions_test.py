@@ -46,8 +46,9 @@ def test_only_applicable_assumptions_are_listed(slotlab):
     for args, text in [
         ([DATA / "holds-for-one-order-of-epochs.yaml"], "initial epochs B < A"),
         ([DATA / "pruning-keeps-the-stale-observer.yaml"], "heartbeats suppressed (A->C)"),
-        ([DATA / "restarted-replica.yaml"], "replica validity factor"),
-        ([DATA / "suppression-hides-a-lost-slot.yaml"], "partial resync"),
+        ([DATA / "restarted-replica.yaml"], "replica validity timeout"),
+        ([DATA / "suppression-hides-a-lost-slot.yaml"], "no backlog overflow"),
+        (["upgrade/rolling-upgrade"], "A1 on redis-7.2.11 until it restarts"),
         ([RIGHT_WITH_FAULTS, "--dialect", "redis-6.2"], "redis-6.2"),
     ]:
         assert text in run_unwrapped(slotlab, "check", "--quiet", "--max-states", 100, *args)
@@ -240,3 +241,24 @@ def test_interrupted_suite_reports_the_cases_that_it_did_not_run(slotlab, tmp_pa
     assert process.returncode == 3
     suite = xml.etree.ElementTree.parse(report).find("testsuite")
     assert (suite.get("tests"), suite.get("errors")) == ("3", "2")
+
+
+@pytest.mark.parametrize(
+    "node, steps, message",
+    [
+        ("upgrade: true", "", "'upgrade' needs the 'dialect' or 'binary'"),
+        ("dialect: redis-1", "", "unknown dialect 'redis-1'"),
+        ("dialect: redis-3.0", "", "bus protocols are incompatible"),
+        ("dialect: redis-7.4, upgrade: true", "", "could not load its data (RDB version 12)"),
+        (
+            "dialect: redis-7.2",
+            "operator: {steps: [{step: 1, to: B, send: CLUSTER MIGRATION IMPORT 7 7}]}",
+            "only if all nodes have the same kind",
+        ),
+    ],
+)
+def test_versions_that_are_not_modelled_are_rejected(slotlab, write_file, node, steps, message):
+    cluster = TWO_MASTERS.replace("[anchor]}", f"[anchor], {node}}}")
+    path = write_file(f"{cluster}dialect: valkey-9\n{CHECK_OWNER}{steps}\n")
+    slotlab.expect_error(message, "check", path)
+    assert f"{path}:4:" in slotlab.run("check", path).stderr

@@ -49,6 +49,8 @@ foreach(server IN LISTS servers)
 
   if(SLOTLAB_SIMULATES_PROCESSES AND release MATCHES "^(redis-8.8.0|valkey-9.1.0)$")
     live_test(serve ../cli/serve_server_test.py)
+    slotlab_pytest(live_upgrade_${release} FILE upgrade_test.py ARGS --server=${server}
+      LABELS slow live)
   endif()
   live_test(reshard reshard_test.py)
   if(release MATCHES "^(redis-6.2.6|redis-8.8.0|valkey-9.1.0)$")

@@ -47,9 +47,14 @@ def assert_harmless(slotlab, path, servers, runs):
     assert report["statistics"]["runs"] == runs
 
 
-def is_violated_in_model(slotlab, finding, servers):
+def is_violated_in_model(slotlab, write_file, finding, release):
     """Also requires that the binary confirms the model's counterexample."""
-    report = run_to_verdict(slotlab, "check", finding.scenario, *servers)
+    text = (ROOT / finding.scenario).read_text(encoding="utf-8")
+    if finding.is_mixed:
+        old = f"dialect: {catalog.OLDER[release]}, binary: old}}"
+        text = re.sub(r"dialect: [\w.-]+}", old, text)
+    servers = make_server_options(finding, release)
+    report = run_to_verdict(slotlab, "check", write_file(text), *servers)
     (result,) = [each for each in report["properties"] if each["name"] == finding.model_property]
     if result["verdict"] in ("holds", "bounded"):
         return False
@@ -60,7 +65,7 @@ def is_violated_in_model(slotlab, finding, servers):
 
 
 @parametrize((finding, release) for finding in catalog.FINDINGS for release in finding.releases)
-def test_affected(slotlab, pytestconfig, finding, release):
+def test_affected(slotlab, pytestconfig, write_file, finding, release):
     is_exhaustive = pytestconfig.getoption("exhaustive")
     servers = make_server_options(finding, release)
     repetitions, failures = 20 if is_exhaustive else 2, 0
@@ -71,7 +76,7 @@ def test_affected(slotlab, pytestconfig, finding, release):
         assert_harmless(slotlab, finding.script("control"), servers, control_runs)
     is_possible = failures > 0
     if finding.model_property:
-        is_possible = is_violated_in_model(slotlab, finding, servers)
+        is_possible = is_violated_in_model(slotlab, write_file, finding, release)
         assert is_possible or failures == 0, "the model misses the failure"
     result = "yes" if failures == repetitions else "possible" if is_possible else "no"
     if pytestconfig.getoption("accept"):

@@ -275,6 +275,21 @@ void DataProxy::load_snapshot(ActorId replica, ActorId master) {
   awaiting_remainder_.erase(replica);
 }
 
+void DataProxy::reject_snapshot(ActorId replica, ActorId master) {
+  request_snapshot(replica, master);
+  Connection* link = find_replication(replica, master);
+  servers_.send(link->initiator, std::exchange(link->snapshot, {}));
+  const auto has_failed = [&] {
+    servers_.receive(link->initiator);
+    return !servers_.is_open(link->initiator);
+  };
+  if (!servers_.tick_until(replica, has_failed)) {
+    throw Divergence{replica, "snapshot from " + model_.name(master), "rejected", "loaded"};
+  }
+  servers_.close(link->acceptor);
+  awaiting_remainder_.erase(replica);
+}
+
 void DataProxy::acknowledge_snapshot(ActorId replica, ActorId master) {
   servers_.advance(master);  // reaps its child
   if (Connection* link = find_replication(replica, master))

@@ -37,6 +37,8 @@ class DataProxy {
   void request_snapshot(ActorId replica, ActorId master);
   // The replica loads the snapshot, unless it has done so already.
   void load_snapshot(ActorId replica, ActorId master);
+  // The replica receives a snapshot whose RDB version it cannot load, and closes the link.
+  void reject_snapshot(ActorId replica, ActorId master);
   // The master learns that the replica has loaded it.
   void acknowledge_snapshot(ActorId replica, ActorId master);
   // A partial resync. The servers fall back to a full sync if their streams differ in commands that

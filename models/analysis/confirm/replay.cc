@@ -4,6 +4,7 @@
 
 #include "models/analysis/confirm/client_proxy.h"
 #include "models/analysis/confirm/timer_driver.h"
+#include "models/node/replication.h"
 #include "models/protocol/replication.h"
 #include "sim/os/clock.h"
 
@@ -54,6 +55,12 @@ class Replayer {
     const protocol::NodeSet& replicas = model_.state(master).memory.attached;
     if (replicas.empty()) return;
     for (const protocol::NodeId replica : replicas) {
+      const std::uint8_t own = model_.settings(model_.actor_of(replica)).dialect.rdb_version;
+      if (!protocol::can_load_rdb(own,
+                                  node::select_snapshot_version(model_.settings(master), own))) {
+        throw UnsupportedEvent{model_.name(model_.actor_of(replica)) +
+                               " cannot load the initial snapshot of its newer master"};
+      }
       synchronize(model_.actor_of(replica), master, std::nullopt);
     }
     // Servers treat a replica at offset 0 as new. Depending on the version, one of these commands
@@ -124,7 +131,11 @@ class Replayer {
       data_.deliver(activation);
     } else if (const auto* command = message_as<protocol::Command>(message)) {
       clients_.enqueue(activation, *command);
-    } else if (message_as<protocol::SyncData>(message) != nullptr) {
+    } else if (const auto* snapshot = message_as<protocol::SyncData>(message)) {
+      const std::uint8_t own = model_.settings(activation.node).dialect.rdb_version;
+      if (!protocol::can_load_rdb(own, snapshot->rdb_version)) {
+        return data_.reject_snapshot(activation.node, activation.from);
+      }
       synchronize(activation.node, activation.from, after.loading);
     } else if (message_as<protocol::SyncContinue>(message) != nullptr) {
       data_.resume_replication(activation.node, activation.from);

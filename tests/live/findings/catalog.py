@@ -58,7 +58,7 @@ FINDINGS = [
     ),
     Finding(
         "reshard-with-old-replica", "A reshard during an upgrade loses keys",
-        "is 3', but B replied 0", None, None, tuple(OLDER), is_mixed=True,
+        "is 3', but B replied 0", "no-lost-writes", None, tuple(OLDER), is_mixed=True,
     ),
     Finding(
         "atomic-import-to-old-master", "An atomic migration to an older node loses keys",
@@ -91,7 +91,7 @@ FINDINGS = [
     ),
     Finding(
         "partial-resync-misses-importing", "A replica restart and a failover delete moved keys",
-        "db0:keys=1,", None, GUARDED,
+        "db0:keys=1,", "no-key-loss", GUARDED,
     ),
     Finding(
         "reshard-during-atomic-migration", "A reshard during an atomic migration loses writes",

@@ -1,0 +1,70 @@
+"""Compares the model of mixed versions with Redis 7.2.11 beside the server under test."""
+
+import json
+
+import pytest
+
+from harness import ROOT, install_server, record_trace
+
+SCENARIOS = sorted(ROOT.glob("scenarios/upgrade/*.yaml"))
+SCENARIOS.append(ROOT / "scenarios/findings/reshard-with-old-replica.yaml")
+# These start with an old replica of a new master, which only Valkey 9.1 can synchronize.
+OLD_REPLICA = ("old-to-new", "old-replica-misses-setslot")
+
+
+@pytest.fixture
+def servers(live_options):
+    old = install_server("redis-7.2.11")
+    return ["--server", live_options.server, "--server", f"redis-7.2.11={old}"]
+
+
+@pytest.mark.parametrize("path", SCENARIOS, ids=lambda path: path.stem)
+def test_counterexamples_and_witnesses_replay(slotlab, live_options, servers, tmp_path, path):
+    """If the binaries agree with the model in every event, they also reach the same outcome."""
+    dialect = ["--dialect", live_options.dialect]
+    report = json.loads(slotlab.run("check", path, *dialect, "--json").stdout)
+    names = [each["name"] for each in report["properties"] if each.get("trace")]
+    assert names or live_options.dialect.startswith("valkey-9.1")
+    for name in names:
+        trace = tmp_path / f"{name}.trace"
+        slotlab.run("check", path, *dialect, "--property", name, "--trace", trace)
+        result = slotlab.run("check", trace, *servers)
+        can_start = live_options.dialect.startswith("valkey-9.1") or path.stem not in OLD_REPLICA
+        expected = " confirmed " if can_start else "B1 cannot load the initial snapshot"
+        assert expected in result.stdout, result.stdout + result.stderr
+
+
+def test_upgrade_at_a_restart(slotlab, live_options, servers, write_file):
+    """Only the upgraded node can load the payload."""
+    text = (ROOT / "scenarios/upgrade/new-to-old.yaml").read_text(encoding="utf-8")
+    text = text.replace("redis-7.2.11}", "redis-7.2.11, upgrade: true}") + "faults: [{crash: B}]\n"
+    path = write_file(text)
+    migrate = "step 1; step 2; step 3; operator; connects; RESTORE-ASKING;"
+    for events in (migrate + "-ERR", "B crashes; B restarts;" + migrate + "+OK"):
+        trace = record_trace(slotlab, path, live_options.dialect, events)
+        slotlab.expect(0, "confirmed", "check", trace, *servers)
+
+
+def test_fuzz_runs_each_node_on_its_binary(slotlab, servers):
+    report = slotlab.json("fuzz", SCENARIOS[-1], *servers, "--runs", 4, status=1)
+    assert [each["property"] for each in report["findings"]] == ["no-lost-writes"]
+
+
+def test_binary_must_match_the_dialect(slotlab, live_options):
+    args = ["fuzz", SCENARIOS[-1], "--server", live_options.server]
+    slotlab.expect_error("add --server redis-7.2.11=PATH", *args)
+    wrong = f"redis-7.2.11={live_options.server}"
+    slotlab.expect_error("but the binary with that name is", *args, "--server", wrong)
+
+
+def test_atomic_migration_that_never_completes(slotlab, servers, write_file):
+    """The servers accept the command, but the old node cannot take part."""
+    path = write_file("""title: t
+cluster:
+  A: {slots: [0-8000], dialect: redis-7.2.11}
+  B: {slots: [8001-16383]}
+script:
+  - {migrate: %s, atomic: true}
+""" % ("9000, to: A" if "valkey" in servers[1] else "7, to: B"))
+    report = slotlab.json("fuzz", path, *servers, "--runs", 1, status=3)
+    assert report["coverage_gap"] == "no run completed step 1"

@@ -23,6 +23,7 @@ operator:
     - {step: 4, to: B1, send: CLUSTER SETSLOT 7 NODE B1}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B1}
     - {step: await-B, to: B, send: CLUSTER NODES, until: owner 7 B1, retries: unlimited}
+    - {step: synced, to: B, send: INFO replication, until: "contains status:up", retries: unlimited}
     - {step: promote-back, to: B, send: CLUSTER FAILOVER}
 
 max-delays: 0

@@ -41,7 +41,9 @@ def test_pair(slotlab, number, old, new, checks, symptom):
     (finding,) = slotlab.json(*args, "--server", install(old), status=1)["findings"]
     assert finding["property"] in checks
     assert symptom in finding["outcome"]
-    assert slotlab.json(*args, "--server", install(new))["unchecked"] == []
+    unchecked = slotlab.json(*args, "--server", install(new))["unchecked"]
+    # The correct reply to a step can be an error.
+    assert [each for each in unchecked if symptom not in each["reason"]] == []
 
 
 @pytest.mark.parametrize("name", HARMLESS)

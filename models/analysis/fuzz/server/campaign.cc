@@ -23,7 +23,7 @@ namespace {
 constexpr std::uint64_t kMaxGroupsPerWorker = 4;  // per batch
 // Shrinking budgets in runs. Server failures are rarer than other violations, and cheaper to
 // repeat.
-constexpr std::uint64_t kServerFailureShrinkRuns = 160;
+constexpr std::uint64_t kServerFailureShrinkRuns = 400;
 constexpr std::uint64_t kViolationShrinkRuns = 80;
 // If a server failure remains larger than this, other runs with the same signature are shrunk too.
 constexpr std::size_t kTargetOperations = 6;
@@ -114,7 +114,7 @@ class Campaign {
     compare_frequencies();
     while (shrink_unexplained_failures()) merge_shrunk_runs();
     collect_findings();
-    report_failing_steps();
+    if (result_.findings.empty()) report_failing_steps();
     if (result_.runs > 0) result_.coverage_gap = find_coverage_gap();
     if (!result_.findings.empty()) {
       result_.status = Status::failed;

@@ -43,6 +43,9 @@ servers:
   require full coverage: off
   allow replica migration: off
   persist keys: off
+  partial-resync: false
+  replica-validity-factor: 0
+  prefer-hostnames: true
   node timeout ms: 2000
   blacklist ttl ms: for ever
   failure detection: on

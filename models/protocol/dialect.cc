@@ -96,7 +96,9 @@ constexpr std::array<ReleaseRow, 6> kReleases = {{
           Rule::short_election_delay, Rule::best_replica_skips_delay, Rule::promotion_checks_keys,
           Rule::meet_without_inbound_link, Rule::setslot_not_to_self, Rule::crossslot_first,
           Rule::exec_checks_key_presence, Rule::demotion_keeps_blocked_clients,
-          Rule::granted_slot_accepts_any_claim, Rule::snapshot_matches_replica}),
+          Rule::granted_slot_accepts_any_claim, Rule::snapshot_matches_replica,
+          Rule::forced_failover_immediate, Rule::suspicion_counts_reports,
+          Rule::any_report_checks_quorum}),
      make_rule_set({Rule::votes_rate_limited})},
 }};
 
@@ -148,8 +150,8 @@ constexpr RuleSet add_rules(RuleSet set, std::initializer_list<Rule> rules) {
 // SOURCE: src/cluster.c at the Redis tags from 6.0.0 to 7.2.6.
 constexpr RuleSet kAddedAfter7_0_12 =
     make_rule_set({Rule::not_claiming_remembered, Rule::update_masks_not_claiming});
-constexpr RuleSet kAddedAfter7_0_2 =
-    add_rules(kAddedAfter7_0_12, {Rule::ask_with_missing_keys_tryagain});
+constexpr RuleSet kAddedAfter7_0_2 = add_rules(
+    kAddedAfter7_0_12, {Rule::ask_with_missing_keys_tryagain, Rule::replica_reloads_masters_epoch});
 constexpr RuleSet kAddedAfter6_2 =
     add_rules(kAddedAfter7_0_2,
               {Rule::setslot_checks_replica_target, Rule::last_slot_demotes_source,
@@ -179,9 +181,16 @@ constexpr VersionRow kVersions[] = {
      {7, 2, 0},
      "7.2.3",
      Release::redis_7_2,
-     make_rule_set({Rule::delslot_clears_not_claiming}),
+     make_rule_set({Rule::delslot_clears_not_claiming, Rule::single_master_marks_fail}),
      kUntested},
-    {"redis-7.2", {7, 2, 4}, "7.2.6", Release::redis_7_2},
+    {"redis-7.2.4",
+     {7, 2, 4},
+     "7.2.4",
+     Release::redis_7_2,
+     make_rule_set({Rule::single_master_marks_fail}),
+     {},
+     "redis-7.2"},
+    {"redis-7.2", {7, 2, 5}, "7.2.6", Release::redis_7_2},
     // It is not known which release after 7.2.6 brought these rules. They can lose a slot, so the
     // releases in between are assumed to have them.
     {"redis-7.2.11", {7, 2, 7}, "7.2.11", Release::redis_7_2, kFailoverInShard},

@@ -204,6 +204,16 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
      "WAIT waits for the last write of its connection, not for its last command."},
     {Rule::snapshot_matches_replica, "snapshot-matches-replica", kOther,
      "A full sync to a replica that does not run Valkey 9 uses the RDB version of Redis 7.2."},
+    {Rule::forced_failover_immediate, "forced-failover-immediate", kOther,
+     "CLUSTER FAILOVER FORCE requests votes immediately, without waiting for the next timer."},
+    {Rule::suspicion_counts_reports, "suspicion-counts-reports", kOther,
+     "A master with slots that suspects a node marks it FAIL immediately if it has a quorum of "
+     "reports. Without this rule, it waits for the next report."},
+    {Rule::any_report_checks_quorum, "any-report-checks-quorum", kOther,
+     "A failure report from a node that does not vote makes the receiver check its other reports "
+     "for a quorum."},
+    {Rule::replica_reloads_masters_epoch, "replica-reloads-masters-epoch", kOther,
+     "After a restart, a replica's config epoch is that of its master instead of 0."},
     {Rule::todo_read_live, "before-sleep-rereads-flags", kOther,
      "Flags set during clusterBeforeSleep take effect in the same call or are lost."},
 }};

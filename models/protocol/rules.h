@@ -91,6 +91,10 @@ enum class Rule : std::uint8_t {
   pause_timeout_names_limit,       // the error of an expired handoff includes the time limit
   wait_covers_own_writes,          // WAIT ignores the writes of other connections
   snapshot_matches_replica,        // a full sync uses RDB version 11 for an older replica
+  forced_failover_immediate,       // FAILOVER FORCE requests votes without waiting for a timer
+  suspicion_counts_reports,        // a voter that sets PFAIL checks the quorum for FAIL at once
+  any_report_checks_quorum,        // a report that does not count still checks the quorum for FAIL
+  replica_reloads_masters_epoch,   // a restarted replica takes its master's epoch from nodes.conf
   todo_read_live,                  // 3.0: flags set during clusterBeforeSleep apply immediately
 };
 // Must refer to the last enumerator.

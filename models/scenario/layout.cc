@@ -332,6 +332,7 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
       scenario.network.merged_heartbeats ? node::Heartbeats::merged : node::Heartbeats::ping_pong;
   settings.has_writers = uses_keys(scenario);
   settings.partial_membership = sends_command(scenario, {"CLUSTER", "MEET"}) ||
+                                sends_command(scenario, {"CLUSTER", "FORGET"}) ||
                                 std::ranges::any_of(scenario.views, [](const ViewSpec& view) {
                                   return !view.unknown.empty();
                                 });

@@ -13,6 +13,7 @@ from harness import ROOT
 
 # Rules without such a case. The test fails if this list is too short or too long.
 NO_CASE = {
+    "any-report-checks-quorum",
     "best-replica-skips-delay",
     "config-file-atomic",
     "before-sleep-rereads-flags",
@@ -26,6 +27,7 @@ NO_CASE = {
     "failed-masters-ranked",
     "failover-pause-persists",
     "first-eval-counts-zero-masters",
+    "forced-failover-immediate",
     "gossip-adds-nodes",
     "promotion-always-updates",
     "replica-epoch-is-masters",
@@ -37,6 +39,7 @@ NO_CASE = {
     "slots-listed-in-order",
     "slots-parsed-first",
     "sub-replica-reparents-on-update",
+    "suspicion-counts-reports",
     "votes-rate-limited",
 }
 # Rules that only an intermediate version has.

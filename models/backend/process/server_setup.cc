@@ -141,7 +141,8 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
   const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = "redis-7.2"});
   const node::NodeSettings& settings = *compiled.node_settings;
   node::NodeSettings older_settings = settings;
-  older_settings.dialect = *protocol::find_dialect("redis-7.0");
+  // Before 7.0.3, a replica would take its master's epoch, as it does after a restart.
+  older_settings.dialect = *protocol::find_dialect("redis-7.0-replica-epoch-is-masters");
 
   std::vector<ServerSetup> setups;
   for (const scenario::NodeSpec& spec : scenario.nodes) {

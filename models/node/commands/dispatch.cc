@@ -15,6 +15,7 @@
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/rules.h"
+#include "sim/base/text.h"
 
 namespace slotlab::node {
 namespace {
@@ -80,6 +81,12 @@ std::optional<Reply> check_routing(const Context& context, const CommandSpec& sp
 bool may_write(const Context& context, const CommandSpec& spec, const Connection& connection) {
   return spec.has('w') || (is_exec(spec) && connection.in_multi &&
                            make_exec_request(context, connection.queue).has_queued_writes);
+}
+
+// SOURCE: Valkey 8.0.1, the MAY_REPLICATE flag in src/commands/cluster-setslot.json.
+bool is_replicated_setslot(const Context& context, const CommandSpec& spec, const Args& args) {
+  return spec.name == "cluster" && equals_ignore_case(args[1], "SETSLOT") &&
+         context.rule(Rule::setslot_replicated_first);
 }
 
 // Rejects writes on a replica.
@@ -223,12 +230,15 @@ Reply process(Context& context, const CommandSpec* spec, const Args& args, Conne
     return reject_command(spec, connection, *std::move(rejection));
   }
   const std::optional<ClientPause>& pause = context.memory().client_pause;
-  if (pause && (!pause->writes_only || may_write(context, *spec, connection))) {
+  const auto is_write = [&] {
+    return may_write(context, *spec, connection) || is_replicated_setslot(context, *spec, args);
+  };
+  if (pause && (!pause->writes_only || is_write())) {
     postpone(context, args);
     context.effects.note_routine("clients are paused: command postponed");
     return Reply::nil();
   }
-  if (writes_are_paused(context.state) && may_write(context, *spec, connection)) {
+  if (writes_are_paused(context.state) && is_write()) {
     postpone(context, args);
     context.effects.note_routine(
         "paused for a {}: command postponed",

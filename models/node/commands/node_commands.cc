@@ -32,7 +32,9 @@ void replicate_master(Context& context, NodeId master) {
   set_my_master(context, {.master = master, .close_slots = true});
   context.todo.update_state = true;
   context.todo.save = true;
-  if (context.rule(Rule::replicate_broadcasts)) announce(context);
+  if (context.rule(Rule::replicate_broadcasts) || context.rule(Rule::epoch_change_broadcast)) {
+    announce(context);
+  }
 }
 
 void reset_cluster_state(Context& context) {
@@ -214,6 +216,7 @@ Reply failover(Context& context, const Args& args) {
       break;
     case FailoverMode::force:
       manual.can_start = true;  // the 100 ms cron timer starts the election
+      context.todo.handle_manual_failover = context.rule(Rule::forced_failover_immediate);
       break;
     case FailoverMode::coordinated:
       send_packet(context, context.my_record().master,

@@ -77,6 +77,8 @@ void process_known_node_gossip(Context& context, NodeId sender,
     context.effects.note("fail report ignored: refers to this node");
   } else if (!may_report(context, sender)) {
     context.effects.note("fail report ignored: not from a voter");
+    if (context.rule(Rule::any_report_checks_quorum))
+      mark_node_as_failing_if_needed(context, entry.node);
   } else {
     on_fail_report(context, entry.node, sender);
   }
@@ -103,7 +105,8 @@ void suspect(Context& context, NodeId node) {
   // The server updates the cluster state at the end of the same cron pass but does not save.
   context.todo.update_state = true;
   const bool only_voter = context.memory().size == 1 && may_report(context, context.me());
-  if (context.rule(Rule::single_master_marks_fail) && only_voter) {
+  if ((context.rule(Rule::single_master_marks_fail) && only_voter) ||
+      (context.rule(Rule::suspicion_counts_reports) && is_voter(context.state, context.me()))) {
     mark_node_as_failing_if_needed(context, node);
   }
 }

@@ -27,8 +27,6 @@ void on_mfstart(Context& context, NodeId sender) {
     return context.effects.note("MFSTART ignored: not from a replica of this node");
   }
   reset_manual_failover(context);
-  // Cancel tasks before pausing, so that the paused offset includes the resulting writes.
-  cancel_tasks(context, "manual failover");
   // SOURCE: Redis 6.2.6, resetManualFailover, which does not end the pause.
   if (context.rule(protocol::Rule::failover_pause_persists) && context.settings.data_links) {
     pause_clients(context, {.length_ms = 10000});
@@ -36,6 +34,8 @@ void on_mfstart(Context& context, NodeId sender) {
   ManualFailover& manual = context.memory().manual;
   manual.running = true;
   manual.replica = sender;
+  // The paused offset includes the cancellation, but the trim waits for the end of the pause.
+  cancel_tasks(context, "manual failover");
   context.effects.rearm(make_step(StepKind::manual_failover_timeout));
   context.effects.note_routine("pauses writes for a manual failover");
   // Reply on the connection that delivered the request.

@@ -23,11 +23,12 @@ std::vector<NodeId> find_replicas(const NodeState& state, NodeId master) {
   return replicas;
 }
 
-// Counts the replicas that are neither PFAIL nor FAIL, indexed by their master's NodeId.
+// Counts the replicas that are not FAIL, indexed by their master's NodeId.
+// SOURCE: Redis 7.0.15, clusterCountNonFailingSlaves.
 std::array<std::size_t, 256> count_working_replicas(const NodeState& state) {
   std::array<std::size_t, 256> working{};
   for (const auto& [node, record] : state.config.nodes) {
-    if (record.replica && !is_failing(record)) ++working[protocol::index(record.master)];
+    if (record.replica && !record.fail) ++working[protocol::index(record.master)];
   }
   return working;
 }
@@ -71,9 +72,11 @@ std::vector<NodeId> replica_migration_targets(const NodeState& state,
     }
   }
   const std::size_t my_shard_replicas = all_working[protocol::index(me.master)];
-  if (max_replicas < 2 || my_shard_replicas != max_replicas ||
-      my_shard_replicas <= kMigrationBarrier)
-    return {};
+  if (max_replicas < 2 || my_shard_replicas != max_replicas) return {};
+  // Only the barrier also excludes replicas that are PFAIL.
+  std::vector<NodeId> healthy = find_replicas(state, me.master);
+  std::erase_if(healthy, [&](NodeId node) { return is_failing(state.config.nodes.at(node)); });
+  if (healthy.size() <= kMigrationBarrier) return {};
   if (find_migration_candidate(state, settings, all_working, max_replicas) != state.config.me)
     return {};
   return orphans;

@@ -60,6 +60,8 @@ void enable_suspicions(const NodeState& state, const NodeSettings& settings, Ena
   for (const auto& [node, record] : state.config.nodes) {
     const sim::ActorId peer = settings.directory[node].actor;
     if (peer == own || record.handshake || record.no_addr || is_failing(record)) continue;
+    // SOURCE: Redis 7.0.15, clusterCron, which pings mf_slave instead of checking its timeout.
+    if (node == state.memory.manual.replica) continue;
     // A PING is sent at most half a node timeout after the last reply and expires one timeout
     // later.
     const Duration min_delay = settings.node_timeout;

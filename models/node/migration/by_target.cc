@@ -138,7 +138,7 @@ Reply status_or_cancel(Context& context, const Args& args) {
   const bool cancels = is_keyword(args[2], "CANCEL");
   std::vector<Reply> tasks;
   for (Job& job : context.state.jobs.list) {
-    if (job.phase == JobPhase::replicated) continue;
+    if (job.phase == JobPhase::replicated || job.peer() == kNoNode) continue;  // its master's
     if (!all && protocol::format_job_id(job.id) != args[4]) continue;
     if (cancels && is_finished(job.phase)) continue;
     if (cancels) cancel_job(context, job, "user request");

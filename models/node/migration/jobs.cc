@@ -46,8 +46,10 @@ void stop_job(Context& context, Job& job, JobPhase phase, bool peer_notified) {
   job.target_disconnected = false;
   context.todo.reconcile_jobs = true;
   if (!job.is_import || context.my_record().replica) return;
+  // Redis replicates the end of the import before the deletions, and Valkey after them.
+  if (!is_source_driven(context)) replicate_job(context, job);
   trim(context, job.slots);
-  replicate_job(context, job);
+  if (is_source_driven(context)) replicate_job(context, job);
 }
 
 std::shared_ptr<JobMessage> make_job_message(const Job& job, JobMessage::Kind kind) {

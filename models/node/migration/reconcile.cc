@@ -69,12 +69,27 @@ void reconcile_task(Context& context, Job& job) {
   if (replica) cancel_job(context, job, "switching to replica");
 }
 
+// Redis: whether the job is a master's cancelled import whose deletions this node has not received.
+// A promoted replica deletes the keys itself.
+bool awaits_trim(Context& context, const Job& job) {
+  if (is_source_driven(context) || !job.is_import || job.phase != JobPhase::cancelled ||
+      job.peer() != kNoNode) {
+    return false;
+  }
+  for (std::size_t c = job.slots.next(0); c != SlotSet::kNone; c = job.slots.next(c + 1)) {
+    if (!context.state.keys[c].empty()) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 void reconcile_jobs(Context& context, const Todo& todo) {
   std::vector<Job>& list = context.state.jobs.list;
   const bool valkey = is_source_driven(context);
+  const bool replica = context.my_record().replica;
   for (Job& job : list) {
+    if (!replica && awaits_trim(context, job)) trim(context, job.slots);
     if (is_finished(job.phase)) continue;
     if (!todo.cancel_jobs_reason.empty() && job.phase != JobPhase::replicated) {
       valkey ? fail_job(context, job, "Data was flushed")
@@ -89,7 +104,7 @@ void reconcile_jobs(Context& context, const Todo& todo) {
   }
   std::erase_if(list, [&](const Job& job) {
     const bool listed = context.settings.keep_finished_jobs && (valkey || job.peer() != kNoNode);
-    return is_finished(job.phase) && !listed;
+    return is_finished(job.phase) && !listed && !(replica && awaits_trim(context, job));
   });
 }
 

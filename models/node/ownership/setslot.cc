@@ -247,6 +247,9 @@ bool replicate_first(Context& context, const std::vector<std::string>& args,
       count_setslot_replicas(context.state) == 0 || context.in_exec) {
     return false;
   }
+  // An attached replica counts only while the node table lists some replica of this master.
+  const auto is_mine = [&](const auto& entry) { return entry.second.master == context.me(); };
+  if (std::ranges::none_of(context.config().nodes, is_mine)) return false;
   PendingSetslot pending{.args = args,
                          .caller = context.caller.actor,
                          .connection = context.caller.connection,

@@ -23,9 +23,12 @@ Epoch greatest_config_epoch(const DurableState& config) {
 }
 
 // A replica's own epoch is neither saved (7.0 and later write its master's) nor loaded.
-void clear_replica_epochs(DurableState& config) {
+void reset_replica_epochs(DurableState& config, const NodeSettings& settings) {
+  const bool reloads = settings.dialect.has(Rule::replica_reloads_masters_epoch);
   for (auto& [id, record] : config.nodes) {
-    if (record.replica && config.nodes.contains(record.master)) record.config_epoch = 0;
+    const auto master = config.nodes.find(record.master);
+    if (!record.replica || master == config.nodes.end()) continue;
+    record.config_epoch = reloads ? master->second.config_epoch : 0;
   }
 }
 
@@ -87,7 +90,7 @@ void strip_unsaved_state(DurableState& file, const NodeSettings& settings) {
       if (file.migrating_to[i] != kNoNode) file.importing_from[i] = kNoNode;
     }
   }
-  if (settings.dialect.has(Rule::replica_epoch_is_masters)) clear_replica_epochs(file);
+  if (settings.dialect.has(Rule::replica_epoch_is_masters)) reset_replica_epochs(file, settings);
   if (file.current_epoch <= greatest_config_epoch(file)) file.current_epoch = 0;
 }
 

@@ -182,6 +182,8 @@ TEST(ReplicaMigration, TargetsOnlyOrphanedMasters) {
   Harness a1(A1);
   a1.config().nodes[D] = {.replica = true, .master = A};  // A has two replicas, B has one
   EXPECT_TRUE(replica_migration_targets(a1.state, *a1.settings).empty());
+  a1.record(B1).pfail = true;
+  EXPECT_TRUE(replica_migration_targets(a1.state, *a1.settings).empty());
   a1.record(B1).fail = true;
   EXPECT_EQ(replica_migration_targets(a1.state, *a1.settings), std::vector<NodeId>{B});
   a1.record(B).fail = true;

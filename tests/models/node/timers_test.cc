@@ -24,7 +24,7 @@ void change(Harness& harness, const std::function<void(NodeSettings&)>& edit) {
   harness.settings = changed;
 }
 
-// B is FAIL, C is PFAIL, A1 has requested a manual failover, and B1 has not replied to a MEET.
+// B is FAIL, C is PFAIL, C has requested a manual failover, and B1 has not replied to a MEET.
 void enable_many_timers(Harness& a) {
   a.record(B).fail = true;
   a.record(C).pfail = true;
@@ -33,8 +33,16 @@ void enable_many_timers(Harness& a) {
   a.state.memory.peers[B].voted_recently = true;
   a.state.memory.peers[D].no_link = true;
   a.state.memory.blacklist = {D};
-  a.state.memory.manual = {.running = true, .replica = A1};
+  a.state.memory.manual = {.running = true, .replica = C};
   a.state.memory.state_ok = false;
+}
+
+TEST(TimerBounds, MasterDoesNotSuspectReplicaOfManualFailover) {
+  Harness a(A);
+  const sim::StepCode suspicion = make_step(StepKind::suspect, A1, kUnreachable);
+  EXPECT_NE(a.find_step(suspicion), nullptr);
+  a.state.memory.manual = {.running = true, .replica = A1};
+  EXPECT_EQ(a.find_step(suspicion), nullptr);
 }
 
 TEST(TimerBounds, MasterWithTimedGuards) {
@@ -76,7 +84,7 @@ TEST(TimerBounds, MasterWithoutTimedGuards) {
                    "expires the failure report from B about C: 30000 to 30100 ms, B unreachable",
                    "reaches the FAIL undo time for B: 30000 to 30100 ms, B reachable",
                    "ends its vote cooldown for replicas of B: 30000 to 30100 ms",
-                   "times out during a manual failover: 5000 to 5100 ms, A1 unreachable",
+                   "times out during a manual failover: 5000 to 5100 ms, C unreachable",
                    "expires the blacklist entry for D: 60000 to 60100 ms",
                    "times out in the handshake with B1: 15000 to 15100 ms, B1 unreachable",
                    "receives MEET from D: 15000 to 15100 ms, D reachable"}));

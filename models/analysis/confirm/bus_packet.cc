@@ -41,9 +41,9 @@ constexpr WireField kGossipFlags{98, 2};
 constexpr std::uint64_t kPausedFlag = 1, kForceAckFlag = 2, kExtensionsFlag = 4;
 constexpr std::uint64_t kPfailOrFailFlags = 4 | 8;
 constexpr std::uint64_t kCapabilityFlags = 0x1c00;
-constexpr std::uint64_t kPingCode = 0, kPublishCode = 4;
+constexpr std::uint64_t kPingCode = 0, kPongCode = 1, kPublishCode = 4;
 constexpr std::pair<std::uint64_t, PacketType> kTypeCodes[] = {
-    {kPingCode, PacketType::ping}, {1, PacketType::pong},         {2, PacketType::meet},
+    {kPingCode, PacketType::ping}, {kPongCode, PacketType::pong}, {2, PacketType::meet},
     {3, PacketType::fail},         {5, PacketType::auth_request}, {6, PacketType::auth_ack},
     {7, PacketType::update},       {8, PacketType::mfstart}};
 
@@ -182,6 +182,11 @@ std::string format_bus_packet(const BusPacket& packet, const protocol::Directory
 
 std::string make_probe_packet() {
   return make_packet(kPingCode, "5107ab5107ab5107ab5107ab5107ab5107ab5107", 0);
+}
+
+std::string convert_to_pong(std::string ping) {
+  write_integer(ping, kType, kPongCode);
+  return ping;
 }
 
 std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,

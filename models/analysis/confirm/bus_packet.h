@@ -45,6 +45,9 @@ std::string format_bus_packet(const BusPacket& packet, const protocol::Directory
 // Returns a PING from an unknown node. A server replies with a PONG and otherwise ignores it.
 std::string make_probe_packet();
 
+// Returns a PING with only its type changed.
+std::string convert_to_pong(std::string ping);
+
 // Returns an empty PUBLISH from `sender_id`. It counts as traffic from that node, and raises its
 // recorded config epoch to `config_epoch`, but carries no slots, role or gossip.
 std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,

@@ -24,12 +24,15 @@ bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
 // replay has to request it. It must send all other packets by itself.
 bool is_sent_by_timer(const Activation& activation, ActorId peer, const ModelRun& model) {
   using node::StepKind;
-  const bool in_handshake = std::ranges::any_of(activation.after.config.nodes, [&](auto& entry) {
-    return entry.second.handshake && model.actor_of(entry.first) == peer;
+  // The server opens its link to a new peer at the next tick.
+  const bool is_new = std::ranges::any_of(activation.after.config.nodes, [&](auto& entry) {
+    return model.actor_of(entry.first) == peer &&
+           (entry.second.handshake || !activation.before.config.nodes.contains(entry.first));
   });
-  return in_handshake || activation.kind == Activation::Kind::restart ||
+  return is_new || activation.kind == Activation::Kind::restart ||
          activation.is_step(StepKind::heartbeat) || activation.is_step(StepKind::ping) ||
-         activation.is_step(StepKind::election_scheduled) ||
+         (activation.is_step(StepKind::election_scheduled) &&
+          !activation.after.memory.election.sent) ||
          activation.is_step(StepKind::manual_failover_timeout);
 }
 
@@ -85,9 +88,13 @@ void BusProxy::open_links(ActorId node, const node::NodeState& state) {
   }
 }
 
-void BusProxy::reconnect(ActorId node, ActorId peer) {
+void BusProxy::close_outbound(ActorId node, ActorId peer) {
   poll(node);
   servers_.close(links_[{node, peer}].outbound);
+}
+
+void BusProxy::reconnect(ActorId node, ActorId peer) {
+  close_outbound(node, peer);
   servers_.advance(node);
   poll(node);
 }
@@ -106,6 +113,10 @@ void BusProxy::forward_meet(protocol::NodeId sender, ActorId to) {
   poll(from);
   if (meet.empty()) throw Divergence{from, "packet to " + model_.name(to), "MEET", "none"};
   send_inbound(to, sender, meet);
+}
+
+void BusProxy::repeat_mfstart(ActorId node, protocol::NodeId replica) {
+  send_inbound(node, replica, links_[{model_.actor_of(replica), node}].last_mfstart);
 }
 
 void BusProxy::send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes) {
@@ -253,13 +264,20 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
   if (packet.header.type == PacketType::meet && !is_repeated && !meet.empty()) {
     return send_inbound(activation.node, sender, meet);
   }
-  // Only a PONG on the receiver's own link completes a handshake or clears a failure flag.
   const BusPacket& sent = in_flight_.at({activation.message, activation.node});
-  const bool is_reply = sent.type == PacketType::pong &&
+  if (sent.type == PacketType::mfstart)
+    links_[{activation.from, activation.node}].last_mfstart = sent.bytes;
+  // A merged heartbeat has the effects of a PONG, but the server may have sent it as a PING.
+  const bool is_merged_ping = packet.header.type == PacketType::heartbeat &&
+                              sent.type == PacketType::ping &&
+                              activation.before.config.nodes.contains(sender);
+  const std::string bytes = is_merged_ping ? convert_to_pong(sent.bytes) : sent.bytes;
+  // Only a PONG on the receiver's own link completes a handshake or clears a failure flag.
+  const bool is_reply = (sent.type == PacketType::pong || is_merged_ping) &&
                         (settings.streams == 1 || activation.stream == protocol::kReplies);
   const Socket& outbound = links_[{activation.node, activation.from}].outbound;
-  if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, sent.bytes);
-  send_inbound(activation.node, sender, sent.bytes);
+  if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, bytes);
+  send_inbound(activation.node, sender, bytes);
 }
 
 }  // namespace slotlab::confirm

@@ -24,12 +24,16 @@ class BusProxy {
 
   // Lets the server connect to each node in `state` to which it has no link.
   void open_links(ActorId node, const node::NodeState& state);
+  // Closes the server's link to `peer` until its next tick.
+  void close_outbound(ActorId node, ActorId peer);
   // Resets the server's link to `peer`. It reconnects and sends a PING.
   void reconnect(ActorId node, ActorId peer);
   // Closes the server's inbound link from `peer`, and restarts its node timeout for that peer.
   void close_inbound(ActorId node, protocol::NodeId peer);
   // Delivers the MEET that a server has sent since its last activation. ERRORS: throws Divergence.
   void forward_meet(protocol::NodeId sender, ActorId to);
+  // Restarts a master's timeout for the manual failover that `replica` has requested.
+  void repeat_mfstart(ActorId node, protocol::NodeId replica);
   // Restarts the server's node timeout for each peer in `state` other than `except`.
   void send_keepalives(ActorId node, const node::NodeState& state,
                        protocol::NodeId except = protocol::kNoNode);
@@ -42,7 +46,7 @@ class BusProxy {
     Socket outbound;                             // opened by the server
     std::map<protocol::NodeId, Socket> inbound;  // opened by the proxy, per identity of the peer
     std::vector<BusPacket> unpaired;             // sent by the server, oldest first
-    std::string last_meet;
+    std::string last_meet, last_mfstart;
     std::set<std::string> reported;  // the nodes that the server has ever gossiped as failing
   };
 

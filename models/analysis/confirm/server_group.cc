@@ -82,6 +82,7 @@ void ServerGroup::start(ActorId node) {
   query(node, {"CONFIG", "SET", "dual-channel-replication-enabled", "no"});
   if (!is_first_start) return;
   for (const Args& command : server.setup.commands) execute(node, command);
+  execute(node, {"CLUSTER", "SAVECONFIG"});  // a restart must find a file that the server wrote
 }
 
 void ServerGroup::remove_data_files(ActorId node) {

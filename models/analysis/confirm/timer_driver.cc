@@ -41,16 +41,30 @@ bool awaits_election(const node::NodeState& state) {
   return master != state.config.nodes.end() && master->second.fail && !state.memory.election.sent;
 }
 
+bool is_packet(const Activation& activation, protocol::PacketType type) {
+  const auto* packet = message_as<protocol::Packet>(activation.message);
+  return packet != nullptr && packet->header.type == type;
+}
+
+// The model's master ends a manual failover when it learns that its replica has timed out.
+bool ends_manual_failover(const Activation& activation) {
+  return activation.before.memory.manual.replica != protocol::kNoNode &&
+         !activation.after.memory.manual.running && activation.kind == Activation::Kind::receive &&
+         !find_own_record(activation.after).replica;
+}
+
 // Returns the node timeout under which a server handles a packet as the model does: with the
 // model's view of whether the vote cooldown has ended, and of whether the sender's FAIL flag may be
 // cleared.
-std::optional<sim::Duration> find_packet_timeout(const Activation& activation) {
+std::optional<sim::Duration> find_packet_timeout(const Activation& activation,
+                                                 const protocol::Dialect& dialect) {
   const auto* packet = message_as<protocol::Packet>(activation.message);
   if (packet == nullptr) return std::nullopt;
   const node::DurableState& config = activation.before.config;
   const auto sender = config.nodes.find(packet->header.sender);
   if (sender == config.nodes.end()) return std::nullopt;
-  if (packet->header.type == protocol::PacketType::auth_request && config.last_vote_epoch > 0) {
+  if (packet->header.type == protocol::PacketType::auth_request && config.last_vote_epoch > 0 &&
+      dialect.has(protocol::Rule::votes_rate_limited)) {
     const bool is_recent =
         node::peer_state(activation.before, sender->second.master).voted_recently;
     return is_recent ? kLongestTimeout : kShortestTimeout;
@@ -103,7 +117,19 @@ void TimerDriver::warm_up(ActorId node, const node::NodeState& state) {
 void TimerDriver::prepare(const Activation& activation) {
   if (is_blocked(activation.before)) return;
   const ActorId node = activation.node;
-  if (const auto timeout = find_packet_timeout(activation)) {
+  // The reply to a PING shows whether the master is still paused.
+  if (ends_manual_failover(activation) && is_packet(activation, protocol::PacketType::ping)) {
+    let_elapse(activation, kManualFailoverTimeout);
+  }
+  // In the model, PFAIL also represents the missing link for which FAILOVER is refused.
+  const node::DurableState& config = activation.before.config;
+  const auto master = config.nodes.find(find_own_record(activation.before).master);
+  const auto* command = message_as<protocol::Command>(activation.message);
+  if (master != config.nodes.end() && master->second.pfail && command != nullptr &&
+      format_command_name(command->args) == "CLUSTER FAILOVER" && command->args.size() == 2) {
+    bus_.close_outbound(node, model_.actor_of(master->first));
+  }
+  if (const auto timeout = find_packet_timeout(activation, model_.settings(node).dialect)) {
     servers_.advance(node, sim::milliseconds(5));
     set_node_timeout(node, *timeout);
     overrides_[node].has_packet_timeout = true;
@@ -123,9 +149,7 @@ void TimerDriver::finish(const Activation& activation) {
   // Work that a server defers to its next event loop iterations belongs to this event.
   for (int i = 0; i < 2; ++i) servers_.query(node, {"PING"});
   hold_election(node, activation.after, awaits_election(activation.after));
-  // The model's master ends a manual failover when it learns that its replica has timed out.
-  if (before.manual.replica != protocol::kNoNode && !after.manual.running &&
-      activation.kind == Activation::Kind::receive && !find_own_record(activation.after).replica) {
+  if (ends_manual_failover(activation) && !is_packet(activation, protocol::PacketType::ping)) {
     let_elapse(activation, kManualFailoverTimeout);
   }
   // A server redirects a blocked client at its next tick.
@@ -140,14 +164,25 @@ void TimerDriver::finish(const Activation& activation) {
   bus_.open_links(node, activation.after);
 }
 
-// Advances the clock by a little more than `time`, without letting the server suspect a peer.
-void TimerDriver::let_elapse(const Activation& activation, sim::Duration time) {
-  constexpr std::uint64_t kMaxStep = kNodeTimeout.us / 3;
-  if (time > kLongestTimeout) throw UnsupportedEvent{"the timeout is longer than a day"};
-  for (std::uint64_t elapsed = 0; elapsed < time.us; elapsed += kMaxStep) {
-    bus_.send_keepalives(activation.node, activation.before);
-    servers_.advance(activation.node, sim::microseconds(std::min(kMaxStep, time.us - elapsed)));
+// Advances the clock in steps that let neither the node timeout nor, if the model's master stays
+// paused, its manual failover expire. `silent` gets no keepalive.
+void TimerDriver::advance_safely(const Activation& activation, sim::Duration time,
+                                 protocol::NodeId silent) {
+  const protocol::NodeId replica = activation.after.memory.manual.replica;
+  const bool stays_paused =
+      replica != protocol::kNoNode && replica == activation.before.memory.manual.replica;
+  const std::uint64_t max_step = stays_paused ? kManualFailoverTimeout.us / 2 : kNodeTimeout.us / 3;
+  for (std::uint64_t elapsed = 0; elapsed < time.us; elapsed += max_step) {
+    if (stays_paused) bus_.repeat_mfstart(activation.node, replica);
+    bus_.send_keepalives(activation.node, activation.before, silent);
+    servers_.advance(activation.node, sim::microseconds(std::min(max_step, time.us - elapsed)));
   }
+}
+
+// Advances the clock by a little more than `time`, so that a timer has expired at the first tick.
+void TimerDriver::let_elapse(const Activation& activation, sim::Duration time) {
+  if (time > kLongestTimeout) throw UnsupportedEvent{"the timeout is longer than a day"};
+  advance_safely(activation, time + sim::milliseconds(1));
   bus_.send_keepalives(activation.node, activation.before);
   servers_.advance(activation.node);
 }
@@ -159,6 +194,11 @@ void TimerDriver::await_view(const Activation& activation) {
 }
 
 void TimerDriver::start_election(const Activation& activation) {
+  // The timeout of the previous election has also ended the server's manual failover.
+  const node::ManualFailover& manual = activation.before.memory.manual;
+  if (std::exchange(overrides_[activation.node].has_retried_election, false) && manual.can_start) {
+    servers_.execute(activation.node, {"CLUSTER", "FAILOVER", "FORCE"});
+  }
   // A replica that would skip the election delay is held until the model's delay has ended.
   if (!activation.before.memory.election.scheduled &&
       !model_.settings(activation.node).dialect.has(protocol::Rule::best_replica_skips_delay)) {
@@ -168,9 +208,10 @@ void TimerDriver::start_election(const Activation& activation) {
   await_view(activation);
 }
 
-void TimerDriver::tick_with_short_timeout(ActorId node, const node::NodeState& state) {
+void TimerDriver::tick_with_short_timeout(ActorId node, const node::NodeState& state,
+                                          sim::Duration timeout) {
   if (state.memory.election.sent) hold_election(node, state, true);  // it must not restart
-  set_node_timeout(node, kSuspicionTimeout);
+  set_node_timeout(node, timeout);
   servers_.advance(node);
   set_node_timeout(node, kNodeTimeout);
 }
@@ -178,11 +219,18 @@ void TimerDriver::tick_with_short_timeout(ActorId node, const node::NodeState& s
 void TimerDriver::suspect(const Activation& activation) {
   const ActorId node = activation.node;
   const protocol::NodeId peer = node::step_node(activation.step);
+  sim::Duration timeout = kSuspicionTimeout;
+  if (activation.after.config.nodes.at(peer).fail) {
+    // The server counts reports, which are valid for twice the node timeout. They may be older than
+    // the previous such suspicion.
+    timeout = overrides_[node].quorum_timeout;
+    overrides_[node].quorum_timeout = timeout + timeout;
+  }
   bus_.reconnect(node, model_.actor_of(peer));  // its PING gets no reply
-  servers_.advance(node, kSuspicionTimeout);
+  advance_safely(activation, timeout, peer);
   bus_.reconnect(node, model_.actor_of(peer));  // the server would close an old link
   bus_.send_keepalives(node, activation.before, peer);
-  tick_with_short_timeout(node, activation.before);
+  tick_with_short_timeout(node, activation.before, timeout);
   servers_.advance(node);  // gossip includes a suspect from the next tick on
 }
 
@@ -224,7 +272,7 @@ void TimerDriver::repeat_meet(const Activation& activation) {
   servers_.advance(sender, kMinHandshakeTimeout);
   bus_.close_inbound(sender, receiver_id);
   bus_.send_keepalives(sender, state, receiver_id);
-  tick_with_short_timeout(sender, state);
+  tick_with_short_timeout(sender, state, kSuspicionTimeout);
   bus_.forward_meet(sender_id, activation.node);
   bus_.send_keepalives(sender, state);
 }
@@ -275,6 +323,7 @@ void TimerDriver::fire(const Activation& activation) {
     case StepKind::election_due:
       return await_view(activation);
     case StepKind::election_timeout:
+      overrides_[activation.node].has_retried_election = true;
       return let_elapse(activation, kElectionRetryTime);
     case StepKind::manual_failover_timeout:
       return let_elapse(activation, kManualFailoverTimeout);

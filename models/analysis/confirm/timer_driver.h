@@ -30,16 +30,20 @@ class TimerDriver {
   struct Overrides {
     bool holds_election = false;
     bool has_packet_timeout = false;
+    bool has_retried_election = false;  // an election has timed out, and no other has started
+    sim::Duration quorum_timeout = sim::seconds(4);  // see suspect()
     std::optional<bool> requires_coverage;
   };
 
   void set_node_timeout(ActorId node, sim::Duration timeout);
   void hold_election(ActorId node, const node::NodeState& state, bool hold);
   void apply_coverage(ActorId node, const node::NodeState& state);
+  void advance_safely(const Activation& activation, sim::Duration time,
+                      protocol::NodeId silent = protocol::kNoNode);
   void let_elapse(const Activation& activation, sim::Duration time);
   void await_view(const Activation& activation);
   void start_election(const Activation& activation);
-  void tick_with_short_timeout(ActorId node, const node::NodeState& state);
+  void tick_with_short_timeout(ActorId node, const node::NodeState& state, sim::Duration timeout);
   void repeat_meet(const Activation& activation);
   void suspect(const Activation& activation);
   void expire_report(const Activation& activation);

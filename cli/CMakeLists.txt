@@ -101,11 +101,12 @@ slotlab_library(slotlab_cli COLD
     commands/crash_points.cc
     commands/test.cc
     report/server_fuzz_report.cc
+    report/walk_report.cc
     ${page_sources}
   LINKS
     slotlab_confirm
     slotlab_conformance slotlab_crash_points slotlab_explain slotlab_fuzz slotlab_repair
-    slotlab_server_fuzz slotlab_show slotlab_tool_test
+    slotlab_server_conformance slotlab_server_fuzz slotlab_show slotlab_tool_test
     CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
 
 # Only this file depends on MPI, so builds with and without it share all other cached objects.

@@ -355,6 +355,8 @@ ExitStatus run_check(const CheckOptions& given) {
                          !is_scenario_directory(options.paths.front());
   if (!options.server_options.servers.empty()) {
     validate_server_options(options, is_single);
+    options.server_options.measures_dialect =
+        !options.dialect && !std::ranges::all_of(options.paths, is_trace_file);
     options.server = make_server_check(options.server_options);
     if (!options.dialect) options.dialect = options.server->dialect();
   }

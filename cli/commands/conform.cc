@@ -1,5 +1,5 @@
-// `slotlab conform`: compares simulated nodes with transcripts or live servers. This file reports
-// progress and selects the exit status; the comparison is in models/analysis/conformance/.
+// `slotlab conform`: compares the model with transcripts or with server binaries. This file reports
+// progress and selects the exit status; the comparisons are in models/analysis/conformance/.
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -12,6 +12,7 @@
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
+#include "cli/report/walk_report.h"
 #include "models/analysis/conformance/conform.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
@@ -20,64 +21,29 @@ namespace slotlab::cli {
 namespace {
 
 struct ConformOptions {
-  std::vector<std::string> paths;             // transcript files and directories
-  std::optional<std::string> dialect;         // overrides the dialect of the transcript's server
-  std::optional<std::string> live;            // path of a server binary
-  std::uint64_t seed = 1;                     // simulation seed, or the first seed for --random
-  std::uint64_t random = 0;                   // number of random transcripts; requires `live`
-  std::uint64_t steps = 30;                   // per random transcript
-  std::optional<unsigned> jobs;               // parallel transcripts; default 1, or 4 with `live`
-  std::optional<std::string> save_directory;  // receives random transcripts that differ
+  std::vector<std::string> paths;      // transcript files and directories
+  std::vector<std::string> servers;    // binaries to simulate; excludes `paths`
+  std::optional<std::string> dialect;  // overrides the dialect of the server
+  std::optional<std::string> live;     // a binary to run in real time
+  std::uint64_t seed = 1;              // simulation seed, or that of the first walk
+  std::optional<unsigned> jobs;        // default: 1, or 4 with `live`
+  conformance::WalkOptions walks;      // only the counts
+  std::optional<std::string> save_directory;
   bool json = false;
 };
 
-conformance::ConformOptions make_conform_options(const ConformOptions& args,
-                                                 const Interrupt& interrupt) {
-  conformance::ConformOptions options{.paths = args.paths,
-                                      .random = {},
-                                      .dialect = args.dialect,
-                                      .live = args.live,
-                                      .seed = args.seed,
-                                      .jobs = args.jobs.value_or(args.live ? 4 : 1),
-                                      .interrupt = &interrupt.flag()};
-  if (args.random > 0) {
-    options.random = conformance::RandomScripts{
-        .first_seed = args.seed, .count = args.random, .steps = args.steps};
-    options.seed = 1;
-  }
-  return options;
-}
-
-// Saves a random transcript with the live servers' replies if the model disagrees with them. The
-// file reproduces the difference and serves as a regression test after the fix.
-void save_differing_transcript(const ConformOptions& options, const conformance::Outcome& outcome) {
-  if (!options.save_directory || outcome.verdict != conformance::Verdict::differs) return;
-  if (outcome.live_transcript.empty() || !outcome.is_random) return;
-  const std::filesystem::path path =
-      std::filesystem::path(*options.save_directory) / (outcome.name + ".json");
-  write_file("--save", path.string(), outcome.live_transcript);
-  write_err(fmt::format("slotlab: saved {}\n", path.string()));
-}
-
-void require_save_directory(const std::string& path) {
-  std::error_code error;
-  if (!std::filesystem::is_directory(path, error)) {
-    throw InputError(fmt::format("--save: '{}' is not a directory; create it first", path));
-  }
-}
-
-ExitStatus conform(const ConformOptions& args) {
-  if (args.random == 0 && args.paths.empty()) {
-    throw InputError("conform: expected a transcript file, a directory or --random N");
-  }
-  if (args.save_directory) require_save_directory(*args.save_directory);
-  const Interrupt interrupt;
+ExitStatus compare_transcripts(const ConformOptions& args) {
   std::optional<ProgressLine> progress(!args.json);
   std::size_t completed = 0;
-  const conformance::ConformReport report = conformance::conform(
-      make_conform_options(args, interrupt), [&](const conformance::Outcome& outcome) {
+  const conformance::ConformOptions options{.paths = args.paths,
+                                            .dialect = args.dialect,
+                                            .live = args.live,
+                                            .seed = args.seed,
+                                            .jobs = args.jobs.value_or(args.live ? 4 : 1),
+                                            .interrupt = &Interrupt::flag()};
+  const conformance::ConformReport report =
+      conformance::conform(options, [&](const conformance::Outcome& outcome) {
         ++completed;
-        save_differing_transcript(args, outcome);
         if (args.json) return;
         progress->show_text(
             fmt::format("{}: {}", format_count(completed, "transcript"), outcome.file));
@@ -91,40 +57,121 @@ ExitStatus conform(const ConformOptions& args) {
   return to_exit_status(report.status());
 }
 
+void require_save_directory(const std::string& path) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(path, error)) {
+    throw InputError(fmt::format("--save: '{}' is not a directory; create it first", path));
+  }
+  require_writable("--save", (std::filesystem::path(path) / "walk.trace").string());
+}
+
+// `number` distinguishes the files of several binaries, which may have the same version.
+void save_mismatches(const std::string& directory, std::size_t number, ServerConformance& server) {
+  for (const conformance::Mismatch& mismatch : server.walks.mismatches) {
+    const std::string name = fmt::format("server{}-seed{}.trace", number, mismatch.seed);
+    server.traces.push_back((std::filesystem::path(directory) / name).string());
+    write_file("--save", server.traces.back(), sim::format_trace(mismatch.trace));
+  }
+}
+
+void test_server(const ConformOptions& args, ServerConformance& server) {
+  ProgressLine progress(!args.json);
+  const std::string prefix = server.binary.description() + ": ";
+  if (!args.dialect) {
+    progress.show_text(prefix + "measuring its rules");
+    server.measured = conformance::measure_dialect(server.binary, &Interrupt::flag());
+  }
+  server.options = args.walks;
+  server.options.dialect = args.dialect ? *args.dialect : server.measured->name;
+  server.options.first_seed = args.seed;
+  server.options.jobs = args.jobs.value_or(1);
+  server.options.interrupt = &Interrupt::flag();
+  server.walks =
+      conformance::replay_walks(server.binary, server.options, progress.make_context(prefix));
+}
+
+ExitStatus compare_servers(const ConformOptions& args) {
+  if (args.dialect) require_dialect(*args.dialect);
+  if (args.dialect && args.walks.count == 0) {
+    throw InputError("--walks 0 with --dialect compares nothing; omit one of them");
+  }
+  if (args.save_directory) require_save_directory(*args.save_directory);
+  std::vector<ServerConformance> servers;
+  for (const std::string& program : args.servers) {
+    servers.push_back({program, backend::validate_server(program, &Interrupt::flag())});
+  }
+  Status status = Status::passed;
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    ServerConformance& server = servers[i];
+    test_server(args, server);
+    if (args.save_directory) save_mismatches(*args.save_directory, i + 1, server);
+    if (status == Status::failed) continue;
+    if (server.measured && server.measured->count(conformance::RuleEvidence::undecided) > 0) {
+      status = Status::inconclusive;
+    }
+    if (server.walks.status() != Status::passed) status = server.walks.status();
+  }
+  write_out(args.json ? format_json(server_conformance_to_json(servers))
+                      : format_server_conformance(servers));
+  return to_exit_status(status);
+}
+
+ExitStatus conform(const ConformOptions& args) {
+  if (args.servers.empty() && args.paths.empty()) {
+    throw InputError("conform: expected a transcript file, a directory or --server PATH");
+  }
+  const Interrupt interrupt;
+  return args.servers.empty() ? compare_transcripts(args) : compare_servers(args);
+}
+
+void declare_walks(CLI::App& command, ConformOptions& options, CLI::Option* server) {
+  const auto add_count = [&](const char* flag, std::size_t& value, std::uint64_t low,
+                             std::uint64_t high, const char* help) {
+    command.add_option(flag, value, fmt::format("{} (default: {})", help, value))
+        ->type_name("N")
+        ->transform(count_validator(low, high))
+        ->needs(server);
+  };
+  add_count("--walks", options.walks.count, 0, 1'000'000, "Random walks per binary");
+  add_count("--events", options.walks.events, 1, 10'000, "Events per walk");
+  add_count("--shrink", options.walks.shrink_replays, 0, 1'000'000,
+            "Replays to spend on shrinking each mismatch");
+  command.add_option("--save", options.save_directory, "Save a trace of each mismatch in DIR")
+      ->type_name("DIR")
+      ->needs(server);
+}
+
 void declare(CLI::App& command, ConformOptions& options) {
-  command.add_option("TRANSCRIPT", options.paths, "Transcript files or directories");
-  CLI::Option* const live =
+  CLI::Option* const paths =
+      command.add_option("TRANSCRIPT", options.paths, "Transcript files or directories");
+  CLI::Option* const server =
       command
-          .add_option("--live", options.live,
-                      "Run this server binary on loopback ports and compare with its replies "
-                      "instead of the recorded ones")
-          ->type_name("BINARY");
-  CLI::Option* const random =
-      command.add_option("--random", options.random, "Also run N random transcripts")
-          ->type_name("N")
-          ->transform(count_validator(1, 1'000'000))
-          ->needs(live);
-  command.add_option("--steps", options.steps, "Steps per random transcript (default: 30)")
-      ->type_name("N")
-      ->transform(count_validator(1, 10'000));
+          .add_option("--server", options.servers,
+                      "Measure the rules of this binary and replay random walks of the model on "
+                      "it; repeat to show which rules differ between binaries")
+          ->type_name("PATH")
+          ->allow_extra_args(false)
+          ->excludes(paths);
+  declare_walks(command, options, server);
+  command
+      .add_option("--live", options.live,
+                  "Run the transcripts on this binary in real time, and compare with its replies "
+                  "instead of the recorded ones")
+      ->type_name("BINARY")
+      ->excludes(server);
   command
       .add_option("--seed", options.seed,
-                  "Seed for latencies and timers, or the first seed for --random (default: 1)")
+                  "Seed of the first walk, or of a transcript's latencies and timers (default: 1)")
       ->type_name("N")
       ->transform(count_validator(0));
   command
       .add_option("--jobs", options.jobs,
-                  "Transcripts to run in parallel, 1 to 64 (default: 1, or 4 with --live)")
+                  "Walks or transcripts to run in parallel, 1 to 64 (default: 1, or 4 with --live)")
       ->type_name("N")
       ->transform(count_validator(1, 64));
-  command
-      .add_option("--save", options.save_directory,
-                  "Save random transcripts that differ, with the servers' replies, in DIR")
-      ->type_name("DIR")
-      ->needs(random);
   add_dialect(command, options.dialect);
   command.get_option("--dialect")
-      ->description("Server version to model (default: the version that recorded the transcript)");
+      ->description("Server version to model (default: as measured, or from the transcript)");
   add_json(command, options.json);
 }
 
@@ -133,9 +180,9 @@ void declare(CLI::App& command, ConformOptions& options) {
 void add_conform(Program& program) {
   program.add({.name = "conform",
                .group = kDevelopmentGroup,
-               .description = "Compare the model with transcripts or live servers",
+               .description = "Compare the model with transcripts or server binaries",
                .examples = "  slotlab conform tests/data/transcripts\n"
-                           "  slotlab conform --live redis-server --random 8"},
+                           "  slotlab conform --server redis-server --walks 20"},
               declare, conform);
 }
 

@@ -6,6 +6,7 @@
 
 #include "cli/commands/server_option.h"
 #include "cli/interrupt.h"
+#include "cli/report/walk_report.h"
 #include "models/analysis/check/trace_replay.h"
 #include "sim/base/quantities.h"
 
@@ -22,9 +23,14 @@ class BinaryCheck final : public ServerCheck {
     replay_.on_stop = [event = options.stop_at](const sim::EventLabel& label, const auto& targets) {
       wait_for_debugger(*event, label.text(), targets);
     };
+    if (options.measures_dialect) {
+      measured_ = conformance::measure_dialect(binary_, &Interrupt::flag());
+    }
   }
 
-  const std::string& dialect() const override { return binary_.dialect; }
+  const std::string& dialect() const override {
+    return measured_ ? measured_->name : binary_.dialect;
+  }
 
   ServerReport replay_counterexamples(const CheckTarget& target,
                                       const CheckResult& result) const override {
@@ -35,7 +41,11 @@ class BinaryCheck final : public ServerCheck {
         model_only.push_back(property.name);
       }
     }
-    return make_server_report(binary_, target, confirmations, model_only);
+    ServerReport report = make_server_report(binary_, target, confirmations, model_only);
+    if (!measured_) return report;
+    report.method += format_measured_dialect(*measured_);
+    report.json["rules"] = measured_rules_to_json(*measured_);
+    return report;
   }
 
   CaseReport replay_trace(const std::string& path) const override {
@@ -58,6 +68,7 @@ class BinaryCheck final : public ServerCheck {
  private:
   backend::ServerBinary binary_;
   confirm::ReplayOptions replay_;
+  std::optional<conformance::MeasuredDialect> measured_;
 };
 
 }  // namespace
@@ -65,7 +76,7 @@ class BinaryCheck final : public ServerCheck {
 void add_server_check(CLI::App& command, ServerCheckOptions& options) {
   auto* server = add_server(
       command, options.servers,
-      "Replay each counterexample on this server binary, which selects the default dialect");
+      "Replay each counterexample on this server binary, whose measured rules are the dialect");
   add_stop_at(command, options.stop_at)->needs(server);
 }
 

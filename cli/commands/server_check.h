@@ -15,13 +15,14 @@ namespace slotlab::cli {
 struct ServerCheckOptions {
   std::vector<std::string> servers;    // [NAME=]PATH
   std::optional<std::size_t> stop_at;  // 1-based number of an event.
+  bool measures_dialect = false;       // Runs the probes, which takes a few CPU seconds.
 };
 
 // ERRORS: the functions throw InputError for an input that cannot run on the binary.
 class ServerCheck {
  public:
   virtual ~ServerCheck() = default;
-  // Returns the dialect for the binary's version.
+  // Returns the measured dialect, or else that of the binary's version.
   virtual const std::string& dialect() const = 0;
   virtual ServerReport replay_counterexamples(const CheckTarget& target,
                                               const CheckResult& result) const = 0;

@@ -33,8 +33,7 @@ std::string format_replay_position(const ReplayResult& replay) {
   return fmt::format("at event {} of {}", replay.event, replay.run_length);
 }
 
-std::string format_replay_outcome(const Confirmation& confirmation) {
-  const ReplayResult& replay = confirmation.replay;
+std::string format_replay_outcome(const ReplayResult& replay) {
   if (replay.status == ReplayStatus::confirmed) {
     return fmt::format("{}; {}, {} {} and {} agree", format_count(replay.run_length, "event"),
                        format_count(replay.states, "node state"), replay.replies,
@@ -63,12 +62,11 @@ std::vector<std::string_view> select_log_lines(std::string_view log) {
   return {first, first + kMaxLines};
 }
 
-void append_replay_rows(std::vector<TableRow>& rows, const Confirmation& confirmation) {
-  const ReplayResult& replay = confirmation.replay;
+void append_replay_rows(std::vector<TableRow>& rows, const std::string& name,
+                        const ReplayResult& replay) {
   const bool confirmed = replay.status == ReplayStatus::confirmed;
   const std::string status = replay_status_name(replay.status);
-  rows.push_back({format_replay_name(confirmation), confirmed ? status : red(to_upper(status)),
-                  format_replay_outcome(confirmation)});
+  rows.push_back({name, confirmed ? status : red(to_upper(status)), format_replay_outcome(replay)});
   const auto add_detail = [&](const char* label, std::string_view text) {
     rows.push_back({fmt::format("  {:<8}{}", label, printable(text))});
   };
@@ -84,27 +82,9 @@ void append_replay_rows(std::vector<TableRow>& rows, const Confirmation& confirm
 }
 
 Json confirmation_to_json(const Confirmation& confirmation) {
-  const ReplayResult& replay = confirmation.replay;
-  Json json = {
-      {"property", confirmation.property.empty() ? Json() : Json(confirmation.property)},
-      {"counterexample", confirmation.is_counterexample},
-      {"status", replay_status_name(replay.status)},
-      {"events", replay.run_length},
-      {"compared",
-       {{"states", replay.states}, {"replies", replay.replies}, {"packets", replay.packets}}},
-      {"uncompared_replies", replay.uncompared_replies}};
-  if (replay.status == ReplayStatus::confirmed) return json;
-  json["event"] = replay.event;
-  json["event_text"] = replay.label.text();
-  if (replay.status == ReplayStatus::inconclusive) {
-    json["reason"] = replay.reason;
-    return json;
-  }
-  json["node"] = replay.difference.node;
-  json["field"] = replay.difference.field;
-  json["model"] = replay.difference.model;
-  json["server"] = replay.difference.server;
-  json["log"] = replay.log;
+  Json json = {{"property", confirmation.property.empty() ? Json() : Json(confirmation.property)},
+               {"counterexample", confirmation.is_counterexample}};
+  json.update(replay_to_json(confirmation.replay));
   return json;
 }
 
@@ -132,6 +112,34 @@ std::string describe_replay_method(const ServerReport& report, const CheckTarget
 
 }  // namespace
 
+std::string format_replay(const std::string& name, const ReplayResult& replay) {
+  std::vector<TableRow> rows;
+  append_replay_rows(rows, name, replay);
+  return format_table(rows, 2);
+}
+
+Json replay_to_json(const ReplayResult& replay) {
+  Json json = {
+      {"status", replay_status_name(replay.status)},
+      {"events", replay.run_length},
+      {"compared",
+       {{"states", replay.states}, {"replies", replay.replies}, {"packets", replay.packets}}},
+      {"uncompared_replies", replay.uncompared_replies}};
+  if (replay.status == ReplayStatus::confirmed) return json;
+  json["event"] = replay.event;
+  json["event_text"] = replay.label.text();
+  if (replay.status == ReplayStatus::inconclusive) {
+    json["reason"] = replay.reason;
+    return json;
+  }
+  json["node"] = replay.difference.node;
+  json["field"] = replay.difference.field;
+  json["model"] = replay.difference.model;
+  json["server"] = replay.difference.server;
+  json["log"] = replay.log;
+  return json;
+}
+
 ServerReport make_server_report(const backend::ServerBinary& binary, const CheckTarget& target,
                                 const std::vector<Confirmation>& confirmations,
                                 const std::vector<std::string>& model_only) {
@@ -147,10 +155,10 @@ ServerReport make_server_report(const backend::ServerBinary& binary, const Check
     if (status != ReplayStatus::confirmed && report.problem.empty()) {
       report.problem =
           fmt::format("{} on {}: {} {}", format_replay_name(confirmation), binary.description(),
-                      replay_status_name(status), format_replay_outcome(confirmation));
+                      replay_status_name(status), format_replay_outcome(confirmation.replay));
     }
     has_cycle = has_cycle || confirmation.has_cycle;
-    append_replay_rows(rows, confirmation);
+    append_replay_rows(rows, format_replay_name(confirmation), confirmation.replay);
     replays.push_back(confirmation_to_json(confirmation));
   }
   if (rows.empty()) {

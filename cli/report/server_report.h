@@ -22,4 +22,8 @@ ServerReport make_server_report(const backend::ServerBinary& binary, const Check
                                 const std::vector<confirm::Confirmation>& confirmations,
                                 const std::vector<std::string>& model_only);
 
+// Formats the outcome of one replay, with its difference and the server's log, as indented lines.
+std::string format_replay(const std::string& name, const confirm::ReplayResult& replay);
+Json replay_to_json(const confirm::ReplayResult& replay);
+
 }  // namespace slotlab::cli

@@ -46,12 +46,6 @@ set_tests_properties(hard_scenarios_test PROPERTIES LABELS sanitize)
 
 slotlab_test(cli_units_test SOURCES options_test.cc playground_test.cc LINKS slotlab_cli)
 
-# Sends the same random commands to real servers and to the model; takes about 90 s. Runs serially,
-# because servers that are starved of CPU time flag each other as failing.
-add_test(NAME differential_test
-  COMMAND slotlab conform --live redis-server --random 8 --seed 1 --jobs 8)
-set_tests_properties(differential_test PROPERTIES RUN_SERIAL ON LABELS "slow;live")
-
 # Compares this build's output with that of the release build, which must exist.
 if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
   slotlab_pytest(same_bytes_test LABELS slow sanitize)

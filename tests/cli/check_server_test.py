@@ -13,6 +13,7 @@ from harness import RIGHT_ORDER, ROOT, SMALL_MODEL, WRONG_ORDER, record_trace
 SERVER = ("--server", "redis-server")
 FINDING = "scenarios/findings/two-reshards-at-once.yaml"
 REDIS_8_FINDING = "scenarios/findings/new-masters-epoch-goes-back.yaml"
+REDIS_7 = ("--dialect", "redis-7.0")  # skips the probes
 REDIS_8 = ("--dialect", "redis-8")
 
 ONE_COMMAND = """title: t
@@ -29,7 +30,7 @@ expect: {crashed: reached}
 
 
 def test_confirms_every_counterexample_and_nothing_else(slotlab):
-    server = slotlab.json("check", FINDING, *SERVER)["server"]
+    server = slotlab.json("check", FINDING, *SERVER, *REDIS_7)["server"]
     assert [(replay["property"], replay["status"]) for replay in server["replays"]] == [
         ("no-key-loss", "confirmed"),
         ("slot-has-owner", "confirmed"),
@@ -39,9 +40,9 @@ def test_confirms_every_counterexample_and_nothing_else(slotlab):
 
 
 def test_holds_says_nothing_about_the_binary(slotlab, tmp_path):
-    output = slotlab.expect(0, "was NOT TESTED", "check", RIGHT_ORDER, *SERVER, "--quiet")
+    output = slotlab.expect(0, "was NOT TESTED", "check", RIGHT_ORDER, *SERVER, *REDIS_7, "--quiet")
     assert "confirmed" not in output
-    slotlab.output("check", RIGHT_ORDER, *SERVER, "--junit", tmp_path / "r.xml")
+    slotlab.output("check", RIGHT_ORDER, *SERVER, *REDIS_7, "--junit", tmp_path / "r.xml")
     assert "was NOT TESTED" in ElementTree.parse(tmp_path / "r.xml").find(".//system-out").text
 
 
@@ -119,7 +120,7 @@ def test_a_saved_counterexample_has_the_status_of_its_check(slotlab, tmp_path):
     [("resume", 0, "confirmed"), ("interrupt", 3, "interrupted"), ("crash", 3, "node B, process")],
 )
 def test_stop_at(slotlab, action, status, message):
-    command = [slotlab.path, "check", WRONG_ORDER, *SERVER, "--quiet", "--stop-at", "1"]
+    command = [slotlab.path, "check", WRONG_ORDER, *SERVER, *REDIS_7, "--quiet", "--stop-at", "1"]
     pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
     with subprocess.Popen(command, cwd=ROOT, text=True, **pipes) as process:
         prompt = "".join(process.stderr.readline() for _ in range(6))
@@ -140,8 +141,8 @@ def test_stop_at(slotlab, action, status, message):
     "message, args",
     [
         ("requires --server", (WRONG_ORDER, "--stop-at", "1")),
-        ("cannot stop at event 999", (WRONG_ORDER, *SERVER, "--stop-at", "999")),
-        ("there is no counterexample", (RIGHT_ORDER, *SERVER, "--stop-at", "1")),
+        ("cannot stop at event 999", (WRONG_ORDER, *SERVER, *REDIS_7, "--stop-at", "999")),
+        ("there is no counterexample", (RIGHT_ORDER, *SERVER, *REDIS_7, "--stop-at", "1")),
         ("requires a single file", (WRONG_ORDER, FINDING, *SERVER, "--stop-at", "1")),
         ("--all-orders", (WRONG_ORDER, *SERVER, "--all-orders")),
         ("textbook model", (SMALL_MODEL, *SERVER)),

@@ -10,7 +10,7 @@ from harness import THREE_NODES, Connection, make_workspace
 OPTIONS = {"fuzz": "--max-time 200ms", "test": "--faults 0"}
 # Smaller inputs, and no fixed port.
 SUBSTITUTIONS = {
-    "--random 8": "--random 1 --steps 1",
+    "--walks 20": "--walks 1 --dialect redis-7.0",
     " --port 7000": "",
     "tests/data/transcripts": "tests/data/transcripts/bumpepoch-alone.json",
 }

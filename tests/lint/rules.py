@@ -20,7 +20,7 @@ LAYERS = {
     "models/backend": ["cluster actor_driver reply_reader", "call_table server_inspection",
                        "simulated live process workload", "serve"],
     "models/analysis": ["context", "check", "explain", "confirm crash_points show",
-                        "fuzz tool_test conformance"],
+                        "fuzz tool_test", "conformance"],
     "models/repair": ["evidence", "pasted findings", "plan routing", "execute"],
     "cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
             "main wasm"],

@@ -75,7 +75,19 @@ foreach(server IN LISTS servers)
     slotlab_pytest(live_replay_all_${release} ${replay} all_scenarios LABELS slow live nightly)
     set_tests_properties(live_replay_all_${release} PROPERTIES TIMEOUT 7200)
   endif()
+  if(SLOTLAB_SIMULATES_PROCESSES)
+    set(conform FILE conform_server_test.py ARGS --server=${server} -k)
+    slotlab_pytest(live_conform_${release} ${conform} "table or sample" LABELS slow live)
+    slotlab_pytest(live_walks_${release} ${conform} thousand LABELS slow live nightly)
+    set_tests_properties(live_walks_${release} PROPERTIES TIMEOUT 7200)
+  endif()
 endforeach()
+
+if(SLOTLAB_SIMULATES_PROCESSES)
+  slotlab_pytest(conform_server_test ARGS -k command LABELS slow)
+  slotlab_pytest(live_backport FILE conform_server_test.py ARGS -k backport
+    LABELS slow live nightly)
+endif()
 
 slotlab_pytest(live_runtimes FILE runtimes_test.py ARGS -k "not all_faults" LABELS slow live)
 slotlab_pytest(live_runtime_faults FILE runtimes_test.py ARGS -k all_faults

@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "models/analysis/conformance/random_script.h"
 #include "models/backend/live/live_cluster.h"
 #include "models/backend/simulated/simulated_cluster.h"
 #include "sim/base/text.h"
@@ -73,45 +72,6 @@ std::size_t count_comparisons(const Transcript& transcript, const RunOutput& out
   return count;
 }
 
-// Formats the transcript with the replies and views of `output`. Returns "" for an incomplete run.
-std::string format_live_transcript(const Transcript& transcript, const std::string& server,
-                                   const RunOutput& output) {
-  if (output.wait_error || output.steps.size() != transcript.steps.size()) return {};
-  Json script = transcript.json;
-  script["server"] = server;
-  for (std::size_t i = 0; i < transcript.steps.size(); ++i) {
-    Json& step = script["steps"][i];
-    if (step.contains("reply")) step["reply"] = output.steps[i];
-    if (step.contains("saw")) step["saw"] = output.steps[i];
-  }
-  script["final"] = output.final_views;
-  return format_script(script);
-}
-
-// A transcript that is loaded or generated on demand.
-struct TranscriptSource {
-  std::string file;
-  std::optional<ScriptOptions> random;
-
-  Transcript transcript() const {
-    return random ? parse_transcript(format_script(generate_script(*random)), file)
-                  : load_transcript(file);
-  }
-};
-
-std::vector<TranscriptSource> collect_sources(const ConformOptions& options) {
-  std::vector<TranscriptSource> sources;
-  for (const std::string& file : find_transcript_files(options.paths))
-    sources.push_back({file, {}});
-  if (!options.random) return sources;
-  for (std::size_t i = 0; i < options.random->count; ++i) {
-    const std::uint64_t seed = options.random->first_seed + i;
-    sources.push_back({fmt::format("seed {}", seed),
-                       ScriptOptions{.seed = seed, .steps = options.random->steps}});
-  }
-  return sources;
-}
-
 }  // namespace
 
 std::size_t ConformReport::count(Verdict verdict) const {
@@ -135,8 +95,7 @@ Outcome check_transcript(const Transcript& transcript, const ConformOptions& opt
                   .dialect = dialect.name,
                   .steps = transcript.steps.size(),
                   .differences = {},
-                  .unknown_commands = {},
-                  .live_transcript = {}};
+                  .unknown_commands = {}};
   for (outcome.attempts = 1;; ++outcome.attempts) {
     const bool is_last_attempt = !options.live || outcome.attempts >= options.max_attempts;
     try {
@@ -150,8 +109,6 @@ Outcome check_transcript(const Transcript& transcript, const ConformOptions& opt
       outcome.compared =
           std::min(count_comparisons(transcript, expected), count_comparisons(transcript, got));
       outcome.wait_error = expected.wait_error;
-      if (options.live)
-        outcome.live_transcript = format_live_transcript(transcript, server, expected);
       if (outcome.differences.empty() || is_last_attempt) break;
     } catch (const backend::ServersStalled&) {
       if (is_last_attempt) throw;
@@ -194,8 +151,8 @@ std::vector<std::string> find_transcript_files(const std::vector<std::string>& p
 
 ConformReport conform(const ConformOptions& options,
                       const std::function<void(const Outcome&)>& on_outcome) {
-  const std::vector<TranscriptSource> sources = collect_sources(options);
-  std::vector<std::optional<Outcome>> outcomes(sources.size());
+  const std::vector<std::string> files = find_transcript_files(options.paths);
+  std::vector<std::optional<Outcome>> outcomes(files.size());
   std::mutex mutex;          // guards outcomes, reported and report
   std::size_t reported = 0;  // number of outcomes passed to on_outcome
   ConformReport report;
@@ -203,8 +160,7 @@ ConformReport conform(const ConformOptions& options,
     std::optional<Outcome> outcome;
     try {
       if (!options.interrupt || !*options.interrupt) {
-        outcome = check_transcript(sources[i].transcript(), options);
-        outcome->is_random = sources[i].random.has_value();
+        outcome = check_transcript(load_transcript(files[i]), options);
       }
     } catch (const os::Interrupted&) {
       outcome.reset();
@@ -216,7 +172,7 @@ ConformReport conform(const ConformOptions& options,
       if (on_outcome) on_outcome(*outcomes[reported]);
     }
   };
-  sim::WorkerPool(options.jobs).run(sources.size(), run);
+  sim::WorkerPool(options.jobs).run(files.size(), run);
   for (std::optional<Outcome>& outcome : outcomes) {
     if (outcome) report.outcomes.push_back(std::move(*outcome));
   }

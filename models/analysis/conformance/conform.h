@@ -19,18 +19,10 @@
 
 namespace slotlab::conformance {
 
-// Randomly generated transcripts. They require live servers to supply the expected replies.
-struct RandomScripts {
-  std::uint64_t first_seed = 1;
-  std::size_t count = 1;   // uses consecutive seeds starting at first_seed
-  std::size_t steps = 30;  // commands and faults per transcript
-};
-
 struct ConformOptions {
-  std::vector<std::string> paths;       // files, or directories to search recursively
-  std::optional<RandomScripts> random;  // run in addition to `paths`
-  std::optional<std::string> dialect;   // overrides the dialect of the transcript's server
-  std::optional<std::string> live;      // server binary whose replies replace the recorded ones
+  std::vector<std::string> paths;      // files, or directories to search recursively
+  std::optional<std::string> dialect;  // overrides the dialect of the transcript's server
+  std::optional<std::string> live;     // server binary whose replies replace the recorded ones
   std::uint64_t seed = 1;  // for latencies and timers; the outcome must not depend on it
   // Attempts per transcript against live servers. Differences are retried because a machine that
   // stalls for longer than the node timeout causes spurious ones.
@@ -53,13 +45,11 @@ struct Outcome {
   unsigned attempts = 1;                       // greater than 1 only with live servers
   std::vector<Difference> differences;         // empty if the transcript passed
   std::vector<std::string> unknown_commands;   // commands that the model lacks, sorted
-  std::string live_transcript;                 // JSON text with the live servers' replies
   std::optional<std::string> wait_error = {};  // set if a wait timed out on live servers
-  bool is_random = false;                      // generated from a seed
 };
 
 struct ConformReport {
-  std::vector<Outcome> outcomes;  // files in path order, then random transcripts by seed
+  std::vector<Outcome> outcomes;  // in path order
   bool interrupted = false;       // the remaining transcripts were not run
   std::size_t count(Verdict verdict) const;
   Status status() const;  // a difference takes precedence over an incomplete run

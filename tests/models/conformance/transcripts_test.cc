@@ -60,7 +60,7 @@ INSTANTIATE_TEST_SUITE_P(Redis7_4_7, Transcripts,
                          testing::ValuesIn(list_transcripts("redis-7.4.7")), test_name);
 INSTANTIATE_TEST_SUITE_P(Valkey9_0_3, Transcripts,
                          testing::ValuesIn(list_transcripts("valkey-9.0.3")), test_name);
-// Regression tests for differences found by `slotlab conform --random`.
+// Regression tests for differences that randomly generated transcripts have found.
 INSTANTIATE_TEST_SUITE_P(Random, Transcripts, testing::ValuesIn(list_transcripts("random")),
                          test_name);
 

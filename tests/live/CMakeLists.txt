@@ -31,6 +31,8 @@ endfunction()
 # The sample also runs in the main suite, with the server on PATH.
 if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_test(repair_faults_test SOURCES repair_faults_test.cc LINKS slotlab_repair LABELS slow)
+  # The linker would prefer the test's unoptimized template instances to those of the libraries.
+  target_compile_options(repair_faults_test PRIVATE $<$<CONFIG:Release>:-O1>)
   set_tests_properties(repair_faults_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-AllFaults.*")
 endif()
 

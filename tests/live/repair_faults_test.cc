@@ -41,10 +41,11 @@ cluster:
 check: {always: [slot-has-owner]}
 expect: {slot-has-owner: holds}
 )";
-constexpr const char* kSlot = "3300";  // of the hash tag {b}
+// Of the hash tag {bl}. A search for hidden keys finds it in its first transaction.
+constexpr const char* kSlot = "98";
 constexpr int kInitialKeys = 5;
 
-std::string make_key(int number) { return fmt::format("{{b}}{}", number); }
+std::string make_key(int number) { return fmt::format("{{bl}}{}", number); }
 
 enum class Breakage { half_moved, stranded, released_early };
 

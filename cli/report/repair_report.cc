@@ -137,8 +137,8 @@ std::string format_repair_result(const RepairResult& result, const RepairJournal
   if (result.duplicates > 0) {
     text += format_section(
         "Duplicates:",
-        fmt::format("{} existed on two nodes. The losing copies are in {}",
-                    format_count(result.duplicates, "key"), printable(journal.duplicates_path())));
+        fmt::format("some keys existed on several nodes. The losing copies ({}) are in {}",
+                    format_number(result.duplicates), printable(journal.duplicates_path())));
   }
   return text + format_section("Journal:", printable(journal.path())) +
          format_section("Next step:", next_step);

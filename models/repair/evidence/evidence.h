@@ -69,6 +69,7 @@ struct MemoryUse {
 struct NodeFacts {
   std::string failure = {};  // the query that failed, and why
   std::string version = {};  // "redis-7.0.15"
+  std::string run_id = {};   // changes with each restart; not safe to print
   bool cluster_down = false;
   bool loading = false;
   // The ids of the nodes in its shard. Read only from a master that lists a failing master, on
@@ -77,11 +78,14 @@ struct NodeFacts {
   std::string refuses_writes = {};  // the reason, if it does: "is above maxmemory"
   bool cannot_persist = false;      // a failed save or AOF write makes it reply MISCONF
   bool paused = false;              // by CLIENT PAUSE, a failover or a slot handover
-  bool has_former_replid = false;   // it was promoted, or has restarted from a snapshot
+  bool has_received_votes = false;  // since its start, as a replica in an election
   // The CLUSTER subcommands that it has executed since its start, in lower case. Read only if it
   // lists an unassigned slot. Servers before 7.0 do not report them.
   std::set<std::string> subcommands = {};
+  bool prefers_hostnames = false;  // in redirections; false if CONFIG is denied
+  bool reports_replica = false;    // in INFO replication
   bool master_link_down = false;
+  std::optional<std::uint64_t> link_down_seconds = {};   // unset if it never had a link
   std::optional<std::uint64_t> replication_offset = {};  // replicas only
   std::optional<MemoryUse> memory = {};
   // From INFO keyspace: the key count of each database that has keys.

@@ -56,12 +56,14 @@ bool read_info_line(std::string_view line, NodeFacts& facts) {
       facts.version = std::max(facts.version, version);  // prefers valkey_version
     }
   }
+  if (name == "run_id") facts.run_id = value;
   if (name == "loading") facts.loading = value == "1";
+  if (name == "role") facts.reports_replica = value == "slave" || value == "replica";
   if (name == "master_link_status") facts.master_link_down = value == "down";
+  if (name == "master_link_down_since_seconds") facts.link_down_seconds = number;
   if (name == "slave_repl_offset") facts.replication_offset = number;
   if (name == "used_memory" && number) facts.memory = MemoryUse{.used = *number};
   if (facts.memory) read_memory_limit(name, value, facts);
-  if (name == "second_repl_offset") facts.has_former_replid = value != "-1";
   if (name == "paused_actions") facts.paused = value != "none";
   if (line == "rdb_last_bgsave_status:err" || line == "aof_last_write_status:err")
     facts.cannot_persist = true;

@@ -236,7 +236,10 @@ View query_view(Session& session, const Address& address) {
 }
 
 void query_status(Session& session, View& view, NodeFacts& facts) {
-  auto fields = parse_cluster_fields(query(session, {"CLUSTER", "INFO"}, Reply::Type::bulk).text);
+  const std::string status = query(session, {"CLUSTER", "INFO"}, Reply::Type::bulk).text;
+  // The server omits the counters that are 0.
+  facts.has_received_votes = status.find("_messages_auth-ack_received:") != status.npos;
+  auto fields = parse_cluster_fields(status);
   const auto epoch = read_number<std::uint32_t>(fields["current_epoch"]);
   facts.cluster_down = fields["state"] == "fail";
   if (!epoch || (!facts.cluster_down && fields["state"] != "ok")) {
@@ -278,6 +281,10 @@ void query_write_pause(Session& session, const node::NodeLine& self, NodeFacts& 
   } catch (const ConnectionError&) {
     facts.paused = true;
   }
+}
+
+bool query_prefers_hostnames(Session& session) {
+  return query_parameter(session, "cluster-preferred-endpoint-type") == "hostname";
 }
 
 std::uint16_t query_peer_port(Session& session, const node::NodeLine& self, bool session_uses_tls) {

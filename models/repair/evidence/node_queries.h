@@ -20,6 +20,8 @@ void query_status(Session& session, View& view, NodeFacts& facts);
 // is set. Error replies are ignored.
 // SOURCE: Redis 7.0.15, migrateGetSocket and deriveAnnouncedPorts in src/cluster.c.
 std::uint16_t query_peer_port(Session& session, const node::NodeLine& self, bool session_uses_tls);
+// Whether the node redirects clients to host names. False if CONFIG is denied or renamed.
+bool query_prefers_hostnames(Session& session);
 
 // Counts the keys of each slot in all databases, and leaves any of them selected.
 // REQUIRES: query_status() has succeeded, and database 0 is selected.

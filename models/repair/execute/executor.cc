@@ -11,6 +11,7 @@
 #include "models/repair/plan/steps.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
+#include "sim/base/quantities.h"
 
 namespace slotlab::repair {
 namespace {
@@ -217,10 +218,28 @@ class Executor {
                                    "seconds for CLUSTER FORGET to expire, then add --from {0}",
                                    name)};
     }
+    require_no_restart();
     const SlotSet opened = find_open_slots(topology()) & ~known_slots_;
     if (opened.none()) return;
     throw RepairStop{RepairOutcome::drift, "another tool or a restart has opened slot " +
                                                format_slot_list(list_slots(opened))};
+  }
+
+  // Keys that have moved are only as durable as the target's persistence and replication.
+  void require_no_restart() const {
+    for (const auto& [id, run_id] : run_ids_) {
+      const Member* member = topology().find_by_id(id);
+      if (member == nullptr) continue;
+      const bool restarted = !member->facts.run_id.empty() && member->facts.run_id != run_id;
+      if (!restarted && !member->is_down()) continue;
+      std::string reason = fmt::format("{} has {} during the repair and may have lost keys",
+                                       member->name, restarted ? "restarted" : "failed");
+      if (const auto keys = count_keys(topology(), result_.slots)) {
+        reason += fmt::format(": the slots had {} and now have {}",
+                              format_count(result_.keys_before, "key"), format_number(*keys));
+      }
+      throw RepairStop{RepairOutcome::drift, std::move(reason)};
+    }
   }
 
   // Names by node id.
@@ -332,6 +351,10 @@ class Executor {
       const SlotSet added = to_slot_set(finding.slots) & ~result_.slots;
       result_.keys_before += count_keys(topology(), added).value_or(0);
       result_.slots |= added;
+      for (const std::string& name : list_plan_nodes(plan)) {
+        const Member& member = topology().at(name);
+        if (!member.facts.run_id.empty()) run_ids_.emplace(member.line.id, member.facts.run_id);
+      }
       done = run_for_slots(runner, plan, finding.slots);
     } else {
       runner.run(plan, repair.chosen.summary);
@@ -382,6 +405,7 @@ class Executor {
   VerificationCache cache_;
   PlanSet confirmed_, completed_;
   std::map<std::pair<std::string, std::string>, SlotSet> returns_;  // by target and source
+  std::map<std::string, std::string> run_ids_;  // of the nodes in plans for slots, by node id
   bool retried_ = false;
   SlotSet known_slots_;  // open at the start, or opened by a plan
 };

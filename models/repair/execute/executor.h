@@ -20,13 +20,14 @@ struct Assessment {
   RepairPlans plans = {};
 };
 
-// The copy of a duplicate key that is about to be deleted.
+// The copy of a duplicate key that is about to be deleted, or a key that MIGRATE has sent to a
+// server outside the cluster.
 struct LosingCopy {
   std::string node;
   std::uint32_t database = 0;
   std::string key;
   std::uint64_t ttl_ms = 0;  // 0: no expiry
-  std::string payload;       // the reply to DUMP
+  std::string payload = {};  // the reply to DUMP
 };
 
 // No argument contains a password. A function that throws InputError stops the repair before its

@@ -58,6 +58,21 @@ void require_database(Sessions& sessions, const std::string& target, std::uint32
                                    database, reply.is_error() ? reply.text : "unexpected reply")};
 }
 
+// Adds the value and the TTL. Uses a connection of its own, which an oversized reply closes.
+std::optional<LosingCopy> read_copy(Transport& transport, const Topology& topology,
+                                    LosingCopy copy) try {
+  std::vector<Args> commands = {{"ASKING"}, {"PTTL", copy.key}, {"ASKING"}, {"DUMP", copy.key}};
+  if (copy.database != 0)
+    commands.insert(commands.begin(), Args{"SELECT", std::to_string(copy.database)});
+  std::vector<Reply> replies = Sessions(transport, topology).call_all(copy.node, commands);
+  if (replies.back().type != Reply::Type::bulk) return std::nullopt;
+  copy.ttl_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(replies.rbegin()[2].number, 0));
+  copy.payload = std::move(replies.back().text);
+  return copy;
+} catch (const RepairStop&) {
+  return std::nullopt;
+}
+
 // Returns the node's key count of each slot. A slot that the server refuses to open counts as 0.
 std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment,
                                             Sessions& sessions, const std::string& node,
@@ -221,7 +236,47 @@ Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
   const oper::Step& step = current_step(op);
   const oper::Request request = op.next_request();
   const bool migrates = request.purpose == Purpose::migrate;
+  const bool routed = routed_.contains(request.node);
   if (migrates) require_database(sessions_, step.move->to.value, op.state().cursor.database());
+  Reply reply =
+      migrates && !routed ? migrate_first_key(op, request, args) : execute(op, request, args);
+  if (request.purpose == Purpose::list_keys && !routed && reply.items.size() > 1)
+    reply.items.resize(1);
+  inspect_reply(op, request, reply);
+  if (migrates) environment_.wait(environment_.options.batch_pause);
+  return reply;
+}
+
+// The source connects to the target's announced address, at which another server may listen. The
+// checks cannot show that if they reach the target at another address, or from another network.
+Reply PlanRunner::migrate_first_key(const oper::Operator& op, const oper::Request& request,
+                                    const Args& args) {
+  const Member& target = topology_.at(current_step(op).move->to.value);
+  const auto key =
+      std::ranges::find(request.args, oper::CommandArg::Kind::key, &oper::CommandArg::kind);
+  const std::optional<LosingCopy> copy = read_copy(
+      environment_.transport, topology_, {request.node, op.state().cursor.database(), key->text});
+  const std::optional<std::uint64_t> before = sessions_.count_restores(target.name);
+  Reply reply = execute(op, request, args);
+  if (!before || sessions_.count_restores(target.name) != before) {
+    routed_.insert(request.node);
+  } else if (reply == Reply::ok()) {
+    if (copy) environment_.observer.save(*copy);
+    throw RepairStop{
+        .reason = fmt::format(
+            "the target announces the address {}, but {} reaches another server there. That server "
+            "now has one key of the slot{}. Correct cluster-announce-ip or cluster-announce-port, "
+            "and restore the key",
+            target.peer_address.text(), request.node,
+            copy ? ", and so has the journal's duplicates file" : "")};
+  }
+  return reply;
+}
+
+Reply PlanRunner::execute(const oper::Operator& op, const oper::Request& request,
+                          const Args& args) {
+  const oper::Step& step = current_step(op);
+  const bool migrates = request.purpose == Purpose::migrate;
   const bool changes = migrates || request.purpose == Purpose::delete_copy ||
                        (request.purpose == Purpose::command && !is_check(step));
   if (changes) {
@@ -239,8 +294,6 @@ Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
   }
   if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
     synced_.erase(request.node);
-  inspect_reply(op, request, reply);
-  if (migrates) environment_.wait(environment_.options.batch_pause);
   return reply;
 }
 

@@ -1,6 +1,6 @@
 // Drives oper::Operator over real connections. The operator decides every command of a plan; the
-// runner only adds pauses, queries, CLUSTER SAVECONFIG and reasons to stop. Internal to
-// models/repair/execute.
+// runner only adds pauses, queries, CLUSTER SAVECONFIG and reasons to stop, and shortens the first
+// batch of keys. Internal to models/repair/execute.
 #pragma once
 
 #include "models/operator/operator.h"
@@ -49,6 +49,10 @@ class PlanRunner {
   void sync_slot_states(const oper::Plan& plan);
   void before_batch(const oper::Operator& op);
   protocol::Reply send(const oper::Operator& op, const protocol::Args& args);
+  protocol::Reply execute(const oper::Operator& op, const oper::Request& request,
+                          const protocol::Args& args);
+  protocol::Reply migrate_first_key(const oper::Operator& op, const oper::Request& request,
+                                    const protocol::Args& args);
   void inspect_reply(const oper::Operator& op, const oper::Request& request,
                      const protocol::Reply& reply);
 
@@ -58,6 +62,7 @@ class PlanRunner {
   oper::OperatorConfig config_;
   oper::ReportedEpochs epochs_;  // by node id
   Names synced_;                 // nodes whose open slots are on disk
+  Names routed_;                 // nodes from which a MIGRATE has reached the target
   std::string title_;
   std::uint64_t commands_ = 0, batches_ = 0, keys_ = 0;
   bool polled_ = false;            // the last command was a poll

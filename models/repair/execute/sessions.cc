@@ -124,6 +124,12 @@ void Sessions::require_masters_unchanged() {
   }
 }
 
+std::optional<std::uint64_t> Sessions::count_restores(const std::string& node) {
+  const std::string stats = query(node, {"INFO", "commandstats"});
+  if (stats.find("cmdstat_") == stats.npos) return std::nullopt;
+  return read_calls(stats, "restore-asking");
+}
+
 void Sessions::require_no_other_tool() {
   for (const auto& [name, member] : topology_.members) {
     if (!is_queried_master(member)) continue;

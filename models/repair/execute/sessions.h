@@ -36,6 +36,9 @@ class Sessions {
   // Throws RepairStop if, since the first call, a master has executed more MIGRATE or SETSLOT
   // commands than were sent here. Servers before 7.0 count only MIGRATE separately.
   void require_no_other_tool();
+  // Returns the number of keys that MIGRATE has sent to the node, or nullopt if it has no
+  // statistics.
+  std::optional<std::uint64_t> count_restores(const std::string& node);
 
  private:
   struct Peer {

@@ -40,7 +40,7 @@ Names list_failed_peers(const SlotContext& context) {
 }
 
 // Returns the promoted replica of a failed master, or null. It has a greater epoch and is in the
-// same shard. If shards are unknown, it must have keys of the slot and a former replication id.
+// same shard. If shards are unknown, it must have keys of the slot and have been elected.
 const Member* find_successor(const SlotContext& context, const Member& failed) {
   const SlotStatus& status = context.status;
   for (const std::string& node : context.list_voters()) {
@@ -49,7 +49,7 @@ const Member* find_successor(const SlotContext& context, const Member& failed) {
         status.migrating.contains(node))
       continue;
     if (master.facts.shard ? master.facts.shard->contains(failed.line.id)
-                           : master.facts.has_former_replid && status.holders.contains(node))
+                           : master.facts.has_received_votes && status.holders.contains(node))
       return &master;
   }
   return nullptr;
@@ -203,27 +203,36 @@ bool has_unexplained_epoch(const Topology& topology) {
   });
 }
 
+bool has_executed(const Member& member, std::string_view subcommand) {
+  return std::ranges::any_of(member.facts.subcommands,
+                             [&](const std::string& name) { return name.starts_with(subcommand); });
+}
+
 // After CLUSTER FORGET, a master's slots look like slots that were never assigned or were deleted.
-// Command statistics that reach back to an assignment or a deletion show the difference. Without
-// them, only small gaps within the slots of one master are taken for deleted.
+// The command statistics show the difference if every master has deleted slots, or if no node has
+// restarted since it got its role: since Redis 7.2, a FORGET on one node suffices. Without
+// statistics, only small gaps within the slots of one master are taken for deleted.
 bool may_belong_to_forgotten_master(const SlotContext& context, const Finding& finding) {
   const auto is_unassigned = [](const auto& view) { return view.second.empty(); };
   if (!context.status.claimants.empty() ||
       !std::ranges::all_of(context.status.views, is_unassigned))
     return false;
-  Names executed;
-  for (const auto& [id, facts] : context.evidence.nodes)
-    executed.insert(facts.subcommands.begin(), facts.subcommands.end());
-  if (executed.contains("forget")) return true;
+  bool recorded = false, deleted = true, uninterrupted = true;
+  for (const auto& [name, member] : context.topology.members) {
+    if (member.facts.subcommands.empty()) continue;
+    if (has_executed(member, "forget")) return true;
+    recorded = true;
+    deleted = deleted && (member.line.replica || has_executed(member, "delslots"));
+    uninterrupted =
+        uninterrupted && (has_executed(member, "addslots") || has_executed(member, "replicate"));
+  }
+  if (!deleted && !uninterrupted) return true;
   if (!context.status.holders.empty()) return false;
   // At least a quarter of an average master's share.
   if (4 * finding.slots.size() * (context.list_voters().size() + 1) >= protocol::kSlots)
     return true;
-  if (executed.empty())
-    return !are_gaps_enclosed(context.topology) || has_unexplained_epoch(context.topology);
-  return std::ranges::none_of(executed, [](const std::string& name) {
-    return name.starts_with("addslots") || name.starts_with("delslots");
-  });
+  return !recorded &&
+         (!are_gaps_enclosed(context.topology) || has_unexplained_epoch(context.topology));
 }
 
 // Whether a node may have copies that a client's DEL on another node did not remove.

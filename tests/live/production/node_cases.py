@@ -9,7 +9,8 @@ from .nodes import SLOTS, TAG, Connection, Node, find_port, raw, slot_of, until
 
 
 def wait_for_sync(master, replica):
-    until(lambda: replica("ROLE")[4] == master("ROLE")[1] > 0)
+    # Just after its start, a replica reports the role master, which has fewer fields.
+    until(lambda: replica("ROLE")[4:] == [master("ROLE")[1]] != [0])
 
 
 @case("with-replicas", core=True)
@@ -120,7 +121,15 @@ def dead_target(lab):
 @case("dead-target-and-orphans")
 def dead_target_and_orphans(lab):
     """Keys on an unrelated master do not make it the target's successor."""
-    a, b, _, target = lab.cluster(masters=4, owner=lambda slot: slot * 3 // SLOTS)
+    a, b, _, target, replica = lab.cluster(
+        masters=4, replicas=(1,), owner=lambda slot: slot * 3 // SLOTS
+    )
+    # Since Redis 7.0, a restart gives it a former replication ID, as a promotion does.
+    wait_for_sync(b, replica)
+    b("SAVE")
+    b.kill()
+    b.start()
+    until(lambda: not lab.find_topology_problem())
     keys = lab.half(target=target)
     b.setslot(100, "IMPORTING", a)
     lab.migrate(a, b, keys[-2:])
@@ -164,6 +173,21 @@ def small_master_forgotten(lab, own):
     assert "forgotten" in lab.expect_no_change()["diagnosis"]["findings"][0]["discards"]
     lab.data = {name: entry for name, entry in lab.data.items() if slot_of(name[1]) != own}
     lab.repair("--allow-data-loss")
+
+
+@case("forgotten-by-a-restarted-node", redis=(7, 2))
+def forgotten_by_a_restarted_node(lab):
+    """Gossip has spread the FORGET, and no node's statistics show it."""
+    a, _, _, small = lab.cluster(masters=4, owner=lambda s: 3 if s == 100 else s * 3 // SLOTS)
+    lab.fill(100)
+    small.kill()
+    a("CLUSTER", "FORGET", small.id)
+    lab.until_all_list(lambda text: small.id not in text)
+    a("CLUSTER", "SAVECONFIG")
+    a.kill()
+    a.start()
+    lab.until_all_list(lambda text: "disconnected" not in text)
+    assert "forgotten" in lab.expect_no_change()["diagnosis"]["findings"][0]["discards"]
 
 
 @case("forgotten-master")

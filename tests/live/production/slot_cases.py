@@ -457,6 +457,18 @@ def disturbed(lab, outcome):
     lab.repair()
 
 
+@case("target-restarts-empty")
+def target_restarts_empty(lab):
+    _, b, _ = lab.cluster()
+    lab.half(count=1000)
+    child = lab.start_on_cluster("repair", "--yes", "--batch", 1, "--pause", "20ms")
+    until(lambda: b.count_keys() > 15)
+    b.kill()
+    b.start()
+    report = lab.finish(child)
+    assert report["outcome"] == "drift" and "has restarted" in report["reason"]
+
+
 def start_atomic_migration(lab, save_delay_us, behind_bgsave=False):
     a, b, _ = lab.cluster("repl-timeout 3600", password=PASSWORD)
     for i in range(600):

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <iostream>
 
 #include "cli/commands/options.h"
@@ -33,6 +34,9 @@ std::string read_standard_input() {
 std::vector<scenario::NodesDump> read_files(const std::vector<std::string>& paths) {
   std::vector<scenario::NodesDump> files;
   for (const std::string& path : paths) {
+    std::error_code ignored;
+    if (repair::parse_address(path) && !std::filesystem::exists(path, ignored))
+      throw InputError(fmt::format("there is no file {0}; to query a node, use --from {0}", path));
     files.push_back({printable(path), path == "-" ? read_standard_input()
                                                   : scenario::read_file(path, kMaxPastedBytes)});
   }

@@ -44,9 +44,13 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
   for (const std::string& arg : options.keys) apply_key_count(arg, evidence);
   repair::Diagnosis diagnosis = repair::diagnose(evidence);
   if (options.scenario) {
+    // One unowned slot stands for all. The scenario would otherwise omit them and look healthy.
+    std::vector<protocol::SlotRange> slots;
+    if (const auto unowned = repair::list_slots(diagnosis.topology.unowned); !unowned.empty())
+      slots.push_back({unowned.front(), unowned.front()});
     write_file("--scenario", *options.scenario,
                scenario::format_import(repair::import_topology(diagnosis.topology, evidence.dialect,
-                                                               {}, /*letter_names=*/true)));
+                                                               slots, /*letter_names=*/true)));
   }
   const repair::RepairPlans plans =
       repair::plan_repairs(evidence, diagnosis, {.unsafe_actions = true, .budget = budget},

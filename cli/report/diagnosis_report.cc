@@ -121,7 +121,10 @@ std::string format_finding(const PlanReport& report) {
   std::string text = format_section(finding.warning ? "Warning:" : "Cause:", cause);
   if (finding.status) text += format_section("Keys:", format_key_counts(report.evidence, finding));
   text += format_section("At risk:", finding.data_at_risk);
-  return text + format_repair(report) + format_section("Next step:", finding.next_step) +
+  // A plan that discards data is the last resort.
+  const std::string plan = format_repair(report);
+  const std::string next_step = format_section("Next step:", finding.next_step);
+  return text + (finding.discards_data ? next_step + plan : plan + next_step) +
          format_unsafe_actions(report);
 }
 

@@ -391,7 +391,8 @@ class DumpImporter {
     }
     for (const SlotRange& range : ranges) {
       const int owner = dump.owner[range.first];
-      if (owner == owner_[range.first]) continue;
+      // Only a view can mention a slot that no node owns.
+      if (owner == owner_[range.first] && (owner >= 0 || !requested_[range.first])) continue;
       view.owners.push_back({{.value = range, .at = {}}, owner < 0 ? "" : name_at(owner)});
     }
     if (viewer == dump.me->id) {  // open slots and votes are not taken from a substitute

@@ -56,7 +56,6 @@ def test_no_success_without_complete_evidence(slotlab):
     for text, status, expected in [
         (format_views((A, B)), 3, "missing from 10.0.0.3"),
         (one_view(A, "master", "master,fail?"), 1, "flagged as failing"),
-        (one_view(A, "master", "master,noaddr"), 1, "flagged as failing"),
         (one_view(A, "connected", "disconnected"), 3, "not a connected master"),
         (one_view(A, "0-5460", "1-5460"), 3, "slot maps"),
         (format_views().replace("10.0.0.2", "10.0.0.1"), 3, "two masters have the address"),

@@ -198,6 +198,7 @@ def with_versions(master, replica):
 
 ISOLATED = re.sub(r" (master|slave) ", r" \1,fail? ", format_view(A))
 CYCLE = {**LINES, A: f"10.0.0.1:6379@16379 slave {R} 0 0 1 connected"}
+NO_ADDRESS = edit_line(A, "master", "master,noaddr")
 NO_WRITES = "10.0.0.1:6379> info replication\nmin_slaves_good_slaves:0\n"
 CHECK_WARNING = f"M: {A} 10.0.0.1:6379\nNode 10.0.0.1:6379 has slots in migrating state 7.\n"
 SUMMARY = "10.0.0.1:6379 (aaaaaaaa...) -> 1 keys | {} slots | 0 slaves.\n"
@@ -234,6 +235,11 @@ S: {R} 10.0.0.4:6379
         (format_views() + "cluster_state:ok\ncluster_known_nodes:5\n", "inconclusive", ""),
         (format_views() + NO_WRITES, "inconclusive", "cluster-state"),
         (format_views() + CHECK_WARNING, "problem", "log-message"),
+        (format_views() + format_view(R, NO_ADDRESS), "problem", "changed-addresses"),
+        (format_views() + "aof_last_write_status:err\n", "inconclusive", ""),
+        (format_views() + "10.0.0.1:6379> info\nrole:slave\n", "inconclusive", ""),
+        (ISOLATED.replace(" connected", " disconnected") + format_view(R), "problem", "partition"),
+        ("Error: Too many Cluster redirections.", "problem", "log-message"),
         (CHECK, "problem", "failed-master slot-state"),
         (SUMMARY.format(16384), "inconclusive", ""),
         (SUMMARY.format(5461), "problem", "log-message"),
@@ -249,6 +255,33 @@ S: {R} 10.0.0.4:6379
 def test_kinds_of_findings(slotlab, text, status, kinds):
     report = diagnose(slotlab, text)
     assert (report["status"], report["kinds"]) == (status, kinds)
+
+
+def test_running_node_without_an_address_is_met(slotlab):
+    lost = edit_line(B, "10.0.0.2:6379@16379 master", ":0@0 master,noaddr")
+    report = diagnose(slotlab, format_view(A, lost) + format_view(C))
+    assert report["kinds"] == "changed-addresses"
+    assert report["commands"] == ["On 10.0.0.1:6379: CLUSTER MEET 10.0.0.2 6379"]
+
+
+def test_empty_master_at_a_failed_master_s_address(slotlab):
+    """Its data files may have the keys, so it must not become a replica."""
+    lines = {id: DEAD_A[id] for id in (A, B, C)}
+    lines[X] = "10.0.0.1:6379@16379 master - 0 0 0 connected"
+    report = diagnose(slotlab, format_view(B, lines))
+    assert report["kinds"] == "failed-master" and "another id" in report["findings"][0]["problem"]
+
+
+def test_lone_node_with_some_slots(slotlab):
+    (finding,) = diagnose(slotlab, format_view(A, {A: LINES[A]}))["findings"]
+    assert "knows no other node" in finding["problem"] and "MEET" in finding["next_step"]
+    assert finding["data_at_risk"].startswith("unknown")
+
+
+def test_scenario_has_an_unowned_slot(slotlab, tmp_path):
+    gap = format_views(lines=edit_line(A, "0-5460", "0-5459"))
+    slotlab.run("diagnose", "-", "--scenario", tmp_path / "gap.yaml", input=gap)
+    assert re.search("slot-has-owner +VIOLATED", slotlab.run("check", tmp_path / "gap.yaml").stdout)
 
 
 def test_text_that_resembles_a_model_name_is_kept(slotlab):

@@ -9,6 +9,7 @@
 #include "models/repair/evidence/node_queries.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
+#include "sim/base/text.h"
 
 namespace slotlab::repair {
 namespace {
@@ -37,6 +38,20 @@ std::string catch_query_error(const std::function<void()>& queries) {
   }
 }
 
+std::string omit_address(std::string error, const Address& address) {
+  const std::string prefix = address.text() + ": ";
+  if (error.starts_with(prefix)) error.erase(0, prefix.size());
+  if (error.ends_with('.')) error.pop_back();
+  return error;
+}
+
+// Whether the reply to CLUSTER NODES comes from the node with this id.
+bool is_table_of(const protocol::Reply& reply, const std::string& id) {
+  return std::ranges::any_of(split(reply.text, '\n'), [&](std::string_view line) {
+    return line.starts_with(id) && line.find(" myself,") != line.npos;
+  });
+}
+
 const char* suggest_for_seed(const std::string& failure) {
   const auto has = [&](const char* code) { return failure.find(code) != failure.npos; };
   if (has("NOAUTH")) return "set REDISCLI_AUTH, or use --askpass";
@@ -58,6 +73,7 @@ class ClusterProbe {
       query_round(round);
       for (NodeProbe& probe : round) merge(probe);
     }
+    if (options_.scope != ProbeScope::topology) check_announced_addresses();
     read_key_names();
     out_.dialect_guessed = out_.versions.empty();
     if (out_.dialect.empty()) {
@@ -111,7 +127,8 @@ class ClusterProbe {
     transport_.run_tasks(round.size(), [&](std::size_t i) {
       std::string& failure = round[i].facts.failure;
       if (!round[i].id.empty() && budget_.exhausted()) failure = "interrupted";
-      if (failure.empty()) failure = catch_query_error([&] { query_node(round[i]); });
+      if (!failure.empty()) return;
+      failure = omit_address(catch_query_error([&] { query_node(round[i]); }), round[i].address);
     });
   }
 
@@ -128,6 +145,7 @@ class ClusterProbe {
     query_status(*session, probe.view.emplace(std::move(view)), probe.facts);
     if (options_.scope == ProbeScope::topology) return;
     probe.facts.peer_port = query_peer_port(*session, self, transport_.uses_tls());
+    probe.facts.prefers_hostnames = query_prefers_hostnames(*session);
     if (self.replica) return;
     query_key_counts(*session, probe.facts);
     probe.jobs = query_jobs(*session, probe.facts.version);
@@ -154,6 +172,45 @@ class ClusterProbe {
     out_.other_databases = out_.other_databases || facts.uses_other_databases();
     out_.jobs.insert(out_.jobs.end(), probe.jobs.begin(), probe.jobs.end());
     out_.views.push_back(*std::move(probe.view));
+  }
+
+  // Returns the address of a slot owner to which the other nodes redirect clients, if the owner was
+  // reached at another one.
+  std::optional<Address> find_untried_address(const View& own) const {
+    const node::NodeLine& self = *own.self();
+    if (self.slots.empty() || flagged_.contains(self.id)) return std::nullopt;
+    for (const View& view : out_.views) {
+      const auto line = std::ranges::find(view.table.nodes, self.id, &node::NodeLine::id);
+      if (line == view.table.nodes.end() || line->myself || !line->connected) continue;
+      const Address address = get_address(*line);
+      if (address.is_known() && address.text() != own.reached_at.text()) return address;
+    }
+    return std::nullopt;
+  }
+
+  // The cluster bus has a port of its own, so a wrong client port causes no failure flag.
+  void check_announced_addresses() {
+    std::vector<std::string> errors(out_.views.size());
+    transport_.run_tasks(out_.views.size(), [&](std::size_t i) {
+      const View& view = out_.views[i];
+      const std::optional<Address> address = find_untried_address(view);
+      NodeFacts& facts = out_.nodes.at(view.self()->id);
+      if (!address || !facts.failure.empty() || budget_.exhausted()) return;
+      const std::string error = catch_query_error([&] {
+        const protocol::Reply reply = transport_.connect(*address)->call({"CLUSTER", "NODES"});
+        if (is_table_of(reply, view.self()->id)) return;
+        facts.failure =
+            "another server replies at this address, which the node announces to clients (check "
+            "cluster-announce-ip and cluster-announce-port)";
+      });
+      if (error.empty()) return;
+      errors[i] = fmt::format(
+          "the node at {} announces {} to clients, but was not reached there (for a port-forward, "
+          "use --map): {}",
+          view.reached_at.text(), address->text(), omit_address(error, *address));
+    });
+    std::erase(errors, "");
+    out_.unknown.insert(out_.unknown.end(), errors.begin(), errors.end());
   }
 
   // Names only serve to rule out keys that exist on two masters. Without them, such keys are

@@ -50,6 +50,8 @@ void check_master_lines(const Member& master, Diagnosis& out) {
     add_blocking_anomaly(
         out, fmt::format("slot owner {} is not a connected master in every view", master.name));
   }
+  if (master.facts.reports_replica)
+    add_blocking_anomaly(out, fmt::format("master {} is a replica according to INFO", master.name));
   const std::string ambiguous = "the views give no single address for " + master.name;
   if (!master.peer_address.is_known() || addresses.contains(":0")) {
     add_blocking_anomaly(out, ambiguous);

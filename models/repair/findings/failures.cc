@@ -21,6 +21,9 @@ std::string describe_candidate(const Member& replica) {
   if (const auto offset = replica.facts.replication_offset)
     facts.push_back("offset " + format_number(*offset));
   if (const auto keys = replica.facts.count_keys()) facts.push_back(format_count(*keys, "key"));
+  // A time longer than that since the master's failure means that the replica is stale.
+  if (const auto seconds = replica.facts.link_down_seconds)
+    facts.push_back(fmt::format("disconnected for {} s", format_number(*seconds)));
   return facts.empty() ? replica.name
                        : fmt::format("{} ({})", replica.name, fmt::join(facts, ", "));
 }
@@ -46,9 +49,11 @@ class FailureCheck {
   void run() {
     for (const std::string& name : down_) out_.impact.unserved |= topology_.at(name).slots;
     if (!moved_.empty()) report_changed_addresses();
+    report_lost_addresses();
     report_partition();
     report_outdated_own_addresses();
     report_loopback_addresses();
+    report_missing_hostnames();
     // If one node has moved, so may those that it cannot reach.
     if (!has_quorum() && !moved_.empty()) return;
     if (!has_quorum()) report_lost_quorum();
@@ -96,6 +101,37 @@ class FailureCheck {
       finding.next_step +=
           fmt::format(" Also find the current addresses of {}.", format_names(down_));
     }
+    add_reconnection(std::move(finding));
+  }
+
+  // A node does not connect to one that it flags noaddr, so on Redis a mutual flag never clears.
+  void report_lost_addresses() {
+    Finding finding{.kind = FindingKind::changed_addresses, .warning = true};
+    Names viewers;
+    for (const auto& [name, member] : topology_.members) {
+      if (member.is_down() || member.moved) continue;
+      for (const auto& [viewer, line] : member.seen_by) {
+        if (!line.no_addr) continue;
+        finding.nodes.insert(name);
+        viewers.insert(viewer);
+        finding.warning = finding.warning && !member.is_owner();
+        out_.impact.misrouted |= member.slots;
+        if (topology_.members.contains(viewer))
+          add_meet(finding.commands, topology_.at(viewer), member);
+      }
+    }
+    if (finding.nodes.empty()) return;
+    finding.problem =
+        fmt::format("Running nodes are listed without an address: {} (flagged noaddr by {})",
+                    format_names(finding.nodes), format_names(viewers));
+    finding.data_at_risk = "none: these nodes keep their ids and their data";
+    finding.next_step =
+        "Send CLUSTER MEET with each node's address to the nodes that flag it. Do not reset or "
+        "forget any node.";
+    add_reconnection(std::move(finding));
+  }
+
+  void add_reconnection(Finding finding) {
     if (has_disputed_slots(topology_)) {
       finding.data_at_risk =
           "two masters claim the same slots, and one deletes its keys when they connect; back up "
@@ -109,16 +145,16 @@ class FailureCheck {
     Finding finding{.kind = FindingKind::partition, .warning = true};
     Names viewers;
     for (const auto& [name, member] : topology_.members) {
-      if (!member.replied || member.flags.empty() || member.moved) continue;
+      if (member.is_down() || member.flags.empty() || member.moved) continue;
+      if (member.flags.contains("noaddr")) continue;
       finding.nodes.insert(name);
       viewers.insert(member.flagged_by.begin(), member.flagged_by.end());
       if (member.is_owner()) finding.warning = false;
       out_.impact.misrouted |= member.slots;
     }
     if (finding.nodes.empty()) return;
-    finding.problem =
-        fmt::format("Nodes that returned their view are flagged as failing: {} (flagged by {})",
-                    format_names(finding.nodes), format_names(viewers));
+    finding.problem = fmt::format("Running nodes are flagged as failing: {} (flagged by {})",
+                                  format_names(finding.nodes), format_names(viewers));
     if (!finding.warning)
       finding.data_at_risk = "writes to a master that the majority replaces in the meantime";
     finding.next_step =
@@ -166,6 +202,29 @@ class FailureCheck {
              "Set their cluster-announce-ip, and put the external address first in bind."});
   }
 
+  // SOURCE: Redis 7.0.15, getPreferredEndpoint in src/cluster.c.
+  void report_missing_hostnames() {
+    Finding finding{.kind = FindingKind::changed_addresses, .data_at_risk = "none"};
+    Names viewers;
+    for (const Member* owner : owners_) {
+      for (const auto& [viewer, line] : owner->seen_by) {
+        if (!evidence_.live || !line.hostname.empty() || owner->is_down()) continue;
+        if (!topology_.at(viewer).facts.prefers_hostnames) continue;
+        finding.nodes.insert(owner->name);
+        viewers.insert(viewer);
+        out_.impact.misrouted |= owner->slots;
+      }
+    }
+    if (viewers.empty()) return;
+    finding.problem = fmt::format(
+        "Slot owners announce no host name, so clients are redirected to the host '?': {} (by {})",
+        format_names(finding.nodes), format_names(viewers));
+    finding.next_step =
+        "Set cluster-announce-hostname on these owners, or cluster-preferred-endpoint-type ip on "
+        "all nodes. A new host name takes up to one node timeout to spread.";
+    out_.findings.push_back(std::move(finding));
+  }
+
   void report_lost_quorum() {
     out_.findings.push_back(
         {.kind = FindingKind::lost_quorum,
@@ -191,7 +250,8 @@ class FailureCheck {
     finding.problem = fmt::format("Master {} owns {} ({}) and {}. ", master.name,
                                   format_count(finding.slots.size(), "slot"),
                                   format_slot_list(finding.slots), describe_flags(master));
-    if (master.flags.contains("noaddr")) {
+    if (master.flags.contains("noaddr") ||
+        (master.has_lost_address() && master.peer_address.is_known())) {
       finding.problem +=
           "A node with another id has replied at its address, so it has moved or lost its "
           "nodes.conf. ";

@@ -164,7 +164,9 @@ class ReplicationCheck {
       }
     }
     const Names owners = list_unreplicated_owners(topology_);
-    if (empty.empty() || owners.empty() || topology_.unowned.any()) return;
+    // REPLICATE would overwrite data files that may have the keys of the slots that are not served.
+    if (topology_.unowned.any() || out_.impact.unserved.any()) return;
+    if (empty.empty() || owners.empty()) return;
     out_.findings.push_back(
         {.kind = FindingKind::wrong_role,
          .warning = true,

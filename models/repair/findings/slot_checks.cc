@@ -10,15 +10,21 @@
 namespace slotlab::repair {
 namespace {
 
-constexpr const char* kRunRepair =
-    "Run slotlab repair --from HOST:PORT, which shows its plan and asks before it changes "
-    "anything.";
+std::string suggest_repair(const Evidence& evidence) {
+  return fmt::format(
+      "Run slotlab repair {}, which shows its plan and asks before it changes anything.",
+      evidence.live ? "with the same options" : "--from HOST:PORT");
+}
 
-std::string describe_slot_risk(const SlotStatus& status) {
+std::string describe_slot_risk(const SlotStatus& status, bool counted, bool keys_are_hidden) {
   if (status.claimants.size() > 1)
     return "the keys on the claimant with the lower epoch, which deletes them when it loses the "
            "slot";
   if (status.claimants.empty() && status.holders.empty() && status.possible_holders.empty()) {
+    if (keys_are_hidden) return "unknown: the slot's keys may be among the orphaned keys below";
+    if (!counted)
+      return "unknown: a removed master or its replica may have the keys, or they are "
+             "already lost. Compare with the replicas or a backup";
     return "possibly lost already: a master deletes the keys of a slot that it loses, and no key "
            "was found. Compare with the replicas or a backup";
   }
@@ -113,7 +119,7 @@ class SlotCheck {
          .data_at_risk = "clients cannot read these keys, and a restart can delete them",
          .next_step = fmt::format("Do not restart the node. If an atomic slot migration has just "
                                   "ended, wait for its cleanup. {}",
-                                  kRunRepair)});
+                                  suggest_repair(evidence_))});
   }
 
   void check_epochs() {
@@ -144,14 +150,15 @@ class SlotCheck {
     }
     if (evidence_.live || out_.missing.empty()) {
       return out_.blockers.empty()
-                 ? kRunRepair
+                 ? suggest_repair(evidence_)
                  : fmt::format("Resolve this first: {}. Then run slotlab diagnose again.",
                                out_.blockers.front());
     }
     return fmt::format(
         "A plan needs the CLUSTER NODES output of every master{}. Add it, or run slotlab diagnose "
-        "--from HOST:PORT.",
-        missing.empty() ? "" : ", above all of " + format_names(missing));
+        "--from HOST:PORT.{}",
+        missing.empty() ? "" : ", above all of " + format_names(missing),
+        status.is_open() ? " Do not run redis-cli --cluster fix: it can delete keys." : "");
   }
 
   void report_slots(const SlotStatus& status, const SlotGroup& group) {
@@ -160,7 +167,8 @@ class SlotCheck {
                     .nodes = status.claimants,
                     .problem = describe(status, !unowned),
                     .keys = group.keys,
-                    .data_at_risk = describe_slot_risk(status),
+                    .data_at_risk = describe_slot_risk(status, evidence_.live,
+                                                       has_finding(out_, FindingKind::hidden_keys)),
                     .status = status};
     finding.nodes.insert(status.holders.begin(), status.holders.end());
     for (const auto* states : {&status.migrating, &status.importing}) {
@@ -168,16 +176,33 @@ class SlotCheck {
     }
     finding.nodes.erase("");
     finding.next_step = suggest_next_step(status, finding.nodes);
+    for (const std::string& name : finding.nodes) {
+      if (topology_.at(name).is_down()) finding.problem += "; " + name + " is down";
+    }
+    if (unowned && topology_.members.size() == 1 && !topology_.views.empty()) {
+      const std::string alone = topology_.members.begin()->first + " knows no other node";
+      finding.problem += "; " + alone;
+      if (!evidence_.live) out_.blockers.insert(out_.blockers.begin(), alone);
+      finding.next_step =
+          "If the creation of the cluster did not finish or the other nodes were forgotten, check "
+          "that their cluster bus ports are reachable, and send CLUSTER MEET with their addresses. "
+          "Assign the slots to this node only if it is meant to be the only master.";
+    }
     if (unowned && !evidence_.unreachable.empty()) {
       finding.problem +=
           "; the owner may be a node that was unreachable: " + format_names(evidence_.unreachable);
       finding.data_at_risk = "all keys of these slots, if they are assigned to another node";
       finding.next_step = "Restart the unreachable nodes. " + finding.next_step;
     }
+    // A target whose view is missing is presumably importing the slot.
+    SlotStatus presumed = status;
+    for (const auto& [source, target] : status.migrating) {
+      if (out_.missing.contains(target)) presumed.importing.emplace(target, source);
+    }
     Impact& impact = out_.impact;
-    SlotSet& effect = unowned                 ? impact.unserved
-                      : status.is_reachable() ? impact.redirected
-                                              : impact.misrouted;
+    SlotSet& effect = unowned                   ? impact.unserved
+                      : presumed.is_reachable() ? impact.redirected
+                                                : impact.misrouted;
     for (const protocol::Slot slot : group.slots) effect.set(slot);
     out_.findings.push_back(std::move(finding));
   }

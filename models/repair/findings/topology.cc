@@ -144,25 +144,33 @@ class ViewMerger {
     });
     if ((self && self->outside) || view.table.nodes.empty()) return;
     SlotSet served;
+    int majority = 0;
     for (const NodeLine& line : view.table.nodes) {
+      if (!line.slots.empty()) majority += line.fail || line.pfail ? -1 : 1;
       if (!line.fail && !line.slots.empty()) served |= make_slot_set(line);
       if (line.myself || view.format == View::Format::check) continue;
       out_.members.at(out_.names.at(line.id)).seen_by[viewer] = line;
     }
     if (self) out_.members.at(viewer).unserved = (~served).count();
     if (self && !view.partial) complete_viewers_.insert(viewer);
+    if (self && !view.partial && majority <= 0) minority_viewers_.insert(viewer);
     out_.views[viewer] = std::move(view);
   }
 
   void link_member(Member& member) const {
     const Member* master = out_.find_by_id(member.line.master_id);
     if (member.line.replica && master != nullptr) member.master = master->name;
+    bool linked = false, suspected = false;
     for (const auto& [viewer, line] : member.seen_by) {
+      linked = linked || (line.connected && !has_failure_flag(line) &&
+                          out_.views.at(viewer).format == View::Format::nodes);
+      suspected = suspected || line.fail || (line.pfail && !minority_viewers_.contains(viewer));
       if (line.fail) member.flags.insert("fail");
       if (line.pfail) member.flags.insert("fail?");
       if (line.no_addr) member.flags.insert("noaddr");
       if (has_failure_flag(line)) member.flagged_by.insert(viewer);
     }
+    member.reached = !evidence_.live && linked && !suspected;
     for (const std::string& viewer : complete_viewers_) {
       if (viewer != member.name && !member.seen_by.contains(viewer))
         member.unknown_to.insert(viewer);
@@ -194,13 +202,14 @@ class ViewMerger {
   const Evidence& evidence_;
   std::map<std::string, NodeLines> lines_;  // by id
   Names complete_viewers_;
+  Names minority_viewers_;  // they flag at least half of the slot owners
   Topology out_;
 };
 
 }  // namespace
 
 bool Member::is_retired() const {
-  return !replied && (flags.contains("fail") || flags.contains("noaddr")) && !is_owner();
+  return is_down() && (flags.contains("fail") || flags.contains("noaddr")) && !is_owner();
 }
 
 const Member* Topology::find_by_id(const std::string& id) const {

@@ -33,8 +33,10 @@ struct Member {
   Names unknown_to;                               // nodes whose view lacks it
   bool outside = false;  // it knows no other node, owns no slot, and no other view lists it
   bool moved = false;    // other nodes flag it at an address other than peer_address
+  // In pasted views: a node reaches it, and those that flag it lack its address or a majority.
+  bool reached = false;
 
-  bool is_down() const { return !replied && !flags.empty(); }
+  bool is_down() const { return !replied && !reached && !flags.empty(); }
   // Whether it is down, flagged fail or noaddr, and without slots.
   bool is_retired() const;
   // Whether it has no address, or another node has the same.

@@ -202,7 +202,9 @@ class CommandReplyParser {
   // reply.
   void read_cluster_info(std::string_view line) {
     std::vector<ClusterInfo>& infos = text_.evidence.infos;
-    if (has_substring(line, "CLUSTERDOWN") && !std::exchange(has_down_error_, true)) {
+    // A node also replies "Hash slot not served" in the state ok.
+    if (has_substring(line, "CLUSTERDOWN") && !has_substring(line, "Hash slot not served") &&
+        !std::exchange(has_down_error_, true)) {
       infos.insert(infos.begin(), {.source = location(line_), .down = true});
     }
     for (const auto& [name, value] : parse_cluster_fields(line)) {

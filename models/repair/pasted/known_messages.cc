@@ -1,5 +1,5 @@
 // Messages of servers and of redis-cli that indicate a specific problem.
-// SOURCE: Redis 7.0.15, src/cluster.c, src/rdb.c and src/redis-cli.c.
+// SOURCE: Redis 7.0.15, src/cluster.c, src/rdb.c and src/redis-cli.c; Jedis, ioredis and redis-py.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -21,6 +21,9 @@ struct MessagePattern {
 
 constexpr const char* kCollectViews =
     "Add the CLUSTER NODES output of every node, or run slotlab diagnose --from HOST:PORT.";
+constexpr const char* kRedirectionLoop =
+    "A client gave up after too many redirections: nodes disagree about a slot's owner, or it "
+    "cannot reach that owner";
 
 constexpr MessagePattern kMessagePatterns[] = {
     {"Nodes don't agree about configuration", "The nodes have different slot maps", kCollectViews},
@@ -69,6 +72,8 @@ constexpr MessagePattern kMessagePatterns[] = {
      Topic::open_slots},
     {"Hash slot not served", "A node knows no owner for a slot", kCollectViews,
      Topic::unserved_slots},
+    {"Too many Cluster redirections", kRedirectionLoop, kCollectViews, Topic::open_slots},
+    {"TTL exhausted", kRedirectionLoop, kCollectViews, Topic::open_slots},
     {"[WARNING] Slot ", "Several masters own a slot or have keys of it",
      "Do not run redis-cli --cluster fix. Run slotlab diagnose --from HOST:PORT, which counts the "
      "keys."},

@@ -99,7 +99,14 @@ void add_replies(const CommandReplies& replies, Evidence& evidence) {
   for (const auto& [address, facts] : replies.facts) {
     evidence.other_databases = evidence.other_databases || facts.uses_other_databases();
     if (!facts.version.empty()) evidence.versions.insert(facts.version);
-    if (const auto id = find_node_id(evidence, address)) evidence.nodes[*id] = facts;
+    if (const auto id = find_node_id(evidence, address)) {
+      evidence.nodes[*id] = facts;
+    } else if (!facts.describe_write_errors().empty() || facts.paused || facts.loading ||
+               facts.master_link_down) {
+      evidence.anomalies.emplace_back(
+          "a reply to INFO shows an unhealthy node, but not which one; put its command, with an "
+          "address from CLUSTER NODES, before it");
+    }
   }
   if (!evidence.views.empty()) add_key_replies(replies.keys, evidence);
   for (const ClusterInfo& info : evidence.infos) add_cluster_info(info, evidence);

@@ -6,7 +6,7 @@ import ssl
 import subprocess
 
 from .lab import NEVER, PASSWORD, case
-from .nodes import SLOTS, Node, Proxy, raw
+from .nodes import SLOTS, Node, Proxy, find_port, raw
 
 MONITOR = "+info +ping +cluster|nodes +cluster|info"
 REFERENCE = pathlib.Path(__file__).parents[3] / "docs/reference/repair.md"
@@ -247,6 +247,48 @@ def address_reused(lab):
     lab.repair()
     assert foreign.id not in a.text() and "handshake" not in a.text()
     assert len(foreign.text().splitlines()) == 1
+
+
+def announce_port(lab, node, port):
+    node("CONFIG", "SET", "cluster-announce-port", port)
+    lab.until_all_list(lambda text: f":{port}@" in text)
+
+
+@case("announced-port-is-closed", redis=(7, 0))
+def announced_port_is_closed(lab):
+    """The cluster bus works, but clients cannot follow redirections to the entry node."""
+    a, _, _ = lab.cluster(own_bus=True)
+    announce_port(lab, a, find_port())
+    report = lab.diagnose()
+    assert report["exit"] == 3 and "announces" in report["unknown"][0]
+
+
+@case("hostname-preferred-but-not-announced", redis=(7, 0))
+def hostname_not_announced(lab):
+    _, b, _ = lab.cluster("cluster-preferred-endpoint-type hostname")
+    assert b.link.many([("GET", "{b}")])[0].startswith("MOVED 3300 ?:")
+    assert [each["kind"] for each in lab.diagnose()["findings"]] == ["changed-addresses"]
+
+
+@case("announced-port-is-foreign", core=True, redis=(7, 0))
+def announced_port_is_foreign(lab):
+    """MIGRATE would send the keys to an unrelated server, which accepts them."""
+    _, b, _ = lab.cluster(own_bus=True)
+    lab.half(count=100)
+    foreign = Node(lab)
+    foreign.kill()
+    foreign.start("--cluster-enabled", "no")
+    announce_port(lab, b, foreign.port)
+    lab.expect_no_change("--from", b.address)
+    assert "another server" in lab.output
+    # With this option, only the source can find out.
+    report = lab.attempt("--map", f"{foreign.address}={b.address}")
+    assert (report["outcome"], foreign.count_keys()) == ("failed", 1)
+    announce_port(lab, b, b.port)
+    saved = (lab.dir / report["duplicates_file"]).read_bytes()
+    restore = [lab.options.tool, "-c", "-p", str(lab.nodes[0].port)]
+    subprocess.run(restore, input=saved, check=True, capture_output=True)
+    lab.repair()
 
 
 @case("hostile-dump-escape", "\x1b]0;x\x07127.0.0.1")

@@ -6,7 +6,7 @@ import ssl
 import subprocess
 
 from .connection_cases import REFERENCE, make_certificate
-from .lab import PASSWORD, case
+from .lab import NEVER, PASSWORD, case
 from .node_cases import wait_for_sync
 from .nodes import Proxy, find_port, until
 
@@ -133,6 +133,24 @@ def all_addresses_changed(lab):
     lab.until_all_list(lambda text: text.count("fail?") == 2)
     assert list_kinds(lab.diagnose()) == ["changed-addresses"]
     lab.repair()
+
+
+@case("mutual-noaddr", valkey=NEVER)
+def mutual_noaddr(lab):
+    """Two running masters have lost each other's address, which only Valkey's gossip restores."""
+    a, _, c = lab.cluster()
+    for node in a, c:
+        node("SAVE")
+        node("CLUSTER", "SAVECONFIG")
+        node.kill()
+    for node, peer in (a, c), (c, a):
+        path = lab.dir / node.dir / "nodes.conf"
+        line = rf"({peer.id}) [\d.:@]+(\S* master)"
+        path.write_text(re.sub(line, r"\1 :0@0\2,noaddr", path.read_text()))
+        node.start()
+    assert "changed-addresses" in list_kinds(lab.diagnose())
+    lab.repair()
+    assert not any("noaddr" in node.text() for node in lab.nodes)
 
 
 @case("node-with-new-id")

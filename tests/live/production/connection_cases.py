@@ -23,7 +23,7 @@ def with_password(lab, rules):
 
 
 @case("password-with-quotes", "default", " it's \"$(id)\" \\ ")
-@case("password-is-a-keyword", "ops", "KEYS")
+@case("password-is-a-keyword", "ops", "KEYS", redis=(7, 0))  # 6.2 misparses such a MIGRATE
 @case("user-with-quotes", "o'p\"s$;", PASSWORD)
 def unusual_login(lab, user, password):
     lab.cluster(password=PASSWORD)

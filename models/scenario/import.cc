@@ -392,7 +392,8 @@ class DumpImporter {
     for (const SlotRange& range : ranges) {
       const int owner = dump.owner[range.first];
       // Only a view can mention a slot that no node owns.
-      if (owner == owner_[range.first] && (owner >= 0 || !requested_[range.first])) continue;
+      const bool kept = owner < 0 && options_.keep_unassigned && requested_[range.first];
+      if (owner == owner_[range.first] && !kept) continue;
       view.owners.push_back({{.value = range, .at = {}}, owner < 0 ? "" : name_at(owner)});
     }
     if (viewer == dump.me->id) {  // open slots and votes are not taken from a substitute

@@ -31,6 +31,7 @@ struct ImportOptions {
   std::vector<protocol::SlotRange> slots = {};
   // Node names by id, for all nodes or for none. Default: A, A1, B and so on.
   std::map<std::string, std::string> names = {};
+  bool keep_unassigned = false;  // also model those of `slots` that no dump assigns
 };
 
 struct ImportResult {

@@ -235,7 +235,8 @@ scenario::ImportResult import_topology(const Topology& topology, const std::stri
   }
   if (tables.empty())
     throw InputError("the input has no complete CLUSTER NODES output of a cluster member");
-  scenario::ImportOptions options{.dialect = dialect, .slots = std::move(slots)};
+  scenario::ImportOptions options{
+      .dialect = dialect, .slots = std::move(slots), .keep_unassigned = true};
   if (!letter_names) options.names = topology.names;
   for (const auto& [name, member] : topology.members) {
     for (const auto& [slot, keys] : member.facts.keys.slots) {

@@ -17,6 +17,7 @@
 #include "models/analysis/show/state_graph.h"
 #include "models/backend/serve/session.h"
 #include "sim/base/input_error.h"
+#include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/export/annotated_run.h"
 #include "sim/time/time_text.h"
@@ -161,7 +162,7 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
   std::string text = fmt::format("serve session with {}; the replay produced the same replies\n\n",
                                  format_count(trace.events.size(), "event"));
   for (const sim::TraceEvent& event : trace.events) {
-    text += fmt::format("{:>14}  {}\n", sim::to_text(*event.at), event.label);
+    text += fmt::format("{:>14}  {}\n", sim::to_text(*event.at), printable(event.text()));
   }
   write_result(options.out, text);
   return ExitStatus::success;

@@ -38,18 +38,22 @@ void detach_from_master(Context& context) {
   context.effects.send(context.actor_of(master), protocol::kReplication, std::move(message));
 }
 
+bool can_resume(const NodeState& state, const NodeSettings& settings) {
+  return settings.partial_resync && state.memory.history.id.is_set();
+}
+
 void enable_sync(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!needs_full_sync(state)) return;
   const NodeId master = state.config.nodes.at(state.config.me).master;
+  // A replica connects at once, and a partial resync needs no snapshot. Real programs can act
+  // within the second that the other drivers allow. SOURCE: Redis 6.2.6, replicationSetMaster.
+  const bool is_prompt = settings.served && can_resume(state, settings) &&
+                         settings.dialect.descends_from(protocol::Release::redis_7_0);
   out.push_back({.code = make_step(StepKind::full_sync, master),
                  .guard = sim::Guard::reachable,
                  .peer = settings.directory[master].actor,
-                 .delay_min = sim::milliseconds(100),
-                 .delay_max = sim::milliseconds(1100)});
-}
-
-bool can_resume(const NodeState& state, const NodeSettings& settings) {
-  return settings.partial_resync && state.memory.history.id.is_set();
+                 .delay_min = sim::milliseconds(is_prompt ? 2 : 100),
+                 .delay_max = sim::milliseconds(is_prompt ? 20 : 1100)});
 }
 
 void request_sync(Context& context, sim::StepCode) {

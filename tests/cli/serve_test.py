@@ -223,6 +223,18 @@ def test_failover_takes_no_real_time(cluster, connect):
     assert connect("C").call("GET", "{b}1") == format_moved(cluster, "A1")
 
 
+def test_old_master_can_take_over_soon_after_a_manual_failover(cluster, connect):
+    cluster.clock("manual")
+    connect("A").call("SET", "{b}1", "v")
+    connect("A1").call("CLUSTER", "FAILOVER")
+    while connect("A1").call("ROLE")[0] != "master":
+        cluster.advance("10ms")
+    cluster.advance("60ms")
+    cluster.crash("A1")
+    cluster.settle()
+    assert connect("A").call("GET", "{b}1") == "v"
+
+
 def test_paused_node_replies_after_resume(cluster, connect):
     connection = connect("A", 0.2)
     cluster.pause("A")
@@ -366,6 +378,7 @@ def test_session_is_a_trace_that_replays(slotlab, tmp_path):
     result = slotlab.run("show", path)
     assert (result.returncode, result.stderr) == (0, "")
     assert "the same replies" in result.stdout
+    assert "command 1 -> A: GET {b}1\n" in result.stdout
     changed = tmp_path / "changed.trace"
     changed.write_text(re.sub(r"fingerprint: .*\n", "", text).replace("-ASK 3300", "-ASK 7"))
     result = slotlab.run("show", changed)

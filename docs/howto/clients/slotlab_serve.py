@@ -8,7 +8,8 @@
         assert [entry["command"] for entry in slotlab.log("B")][-2:] == ["ASKING", "GET"]
 
 Each control command is a method that returns once the command has taken effect. Set SLOTLAB if the
-program is not on PATH, and SLOTLAB_SCENARIO to select the scenario of the pytest fixture.
+program is not on PATH. For the pytest fixture, SLOTLAB_SCENARIO selects the scenario and
+SLOTLAB_SERVER a server binary instead of model nodes.
 """
 import json
 import os
@@ -65,7 +66,8 @@ else:
     @pytest.fixture(scope="session")
     def slotlab_process():
         scenario = os.environ.get("SLOTLAB_SCENARIO", "scenarios/serve/six-nodes.yaml")
-        with Cluster(scenario) as process:
+        server = os.environ.get("SLOTLAB_SERVER")
+        with Cluster(scenario, *(["--server", server] if server else [])) as process:
             yield process
 
     @pytest.fixture

@@ -163,6 +163,10 @@ std::optional<SleepInterceptor::Sleep> SleepInterceptor::next() const {
 
 void SleepInterceptor::complete(const Sleep& sleep) const { respond(sleep.id, 0); }
 
+void SleepInterceptor::release(const Sleep& sleep) const {
+  respond(sleep.id, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
+}
+
 void SleepInterceptor::respond(std::uint64_t id, std::uint32_t flags) const {
   seccomp_notif_resp response = {};
   response.id = id;

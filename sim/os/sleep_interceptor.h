@@ -32,6 +32,8 @@ class SleepInterceptor {
   // Returns the pending sleep, or nullopt if there is none or it was left to the kernel.
   std::optional<Sleep> next() const;
   void complete(const Sleep& sleep) const;
+  // Lets the sleep take real time.
+  void release(const Sleep& sleep) const;
 
  private:
   int poll_events() const;  // the listener's revents; does not block

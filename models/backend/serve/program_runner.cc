@@ -11,6 +11,7 @@ namespace {
 constexpr auto kReadable = boost::asio::posix::stream_descriptor::wait_read;
 constexpr sim::Duration kSampleInterval = sim::milliseconds(4);
 constexpr sim::Duration kWaitingSampleInterval = sim::milliseconds(25);
+constexpr sim::Duration kMaxCpuDuringSleep = sim::milliseconds(50);
 constexpr unsigned kIdleSamples = 2;  // one sample can miss threads that wake each other
 
 }  // namespace
@@ -43,13 +44,40 @@ void ProgramRunner::handle_sleeps() {
   sleep_event_.async_wait(kReadable, [this](auto error) {
     if (error || killed_ || interceptor_.has_child_exited()) return;
     if (const auto sleep = interceptor_.next()) {
-      end_wait();
-      options_.on_wait(sleep->time, /*is_real=*/false);
-      flush_();
-      interceptor_.complete(*sleep);
+      if (sleep_) release_sleeps();
+      if (skips_sleeps_) {
+        sleep_ = sleep;
+      } else {
+        interceptor_.release(*sleep);
+      }
     }
     handle_sleeps();
   });
+}
+
+void ProgramRunner::release_sleeps() {
+  skips_sleeps_ = false;
+  sleep_cpu_time_.reset();
+  interceptor_.release(*std::exchange(sleep_, std::nullopt));
+}
+
+// Completes the pending sleep if the rest of the program is idle. A shell, for example, may still
+// be about to wait for it.
+void ProgramRunner::skip_sleep() {
+  if (!sleep_cpu_time_) io_.poll();
+  const os::ChildProcess::Activity activity = process_.read_activity();
+  if (!sleep_ || killed_ || exited_) return;
+  if (!sleep_cpu_time_) sleep_cpu_time_ = activity.cpu_time;
+  if (activity.cpu_time.us > sleep_cpu_time_->us + kMaxCpuDuringSleep.us) return release_sleeps();
+  if (activity.is_runnable) return;
+  io_.poll();
+  if (!sleep_ || killed_ || exited_) return;
+  const os::SleepInterceptor::Sleep sleep = *std::exchange(sleep_, std::nullopt);
+  sleep_cpu_time_.reset();
+  end_wait();
+  options_.on_wait(sleep.time, /*is_real=*/false);
+  flush_();
+  interceptor_.complete(sleep);
 }
 
 void ProgramRunner::report_real_wait() {
@@ -58,6 +86,7 @@ void ProgramRunner::report_real_wait() {
 }
 
 void ProgramRunner::end_wait() {
+  if (sleep_cpu_time_) release_sleeps();
   if (std::exchange(is_waiting_, false) && !killed_) report_real_wait();
   idle_samples_ = 0;
   accounted_us_ = os::monotonic_us();
@@ -67,6 +96,12 @@ void ProgramRunner::end_wait() {
 // timeout, which excludes time in which the program or Slotlab is starved of CPU.
 sim::Duration ProgramRunner::poll() {
   const std::uint64_t start = os::monotonic_us();
+  if (sleep_) {
+    skip_sleep();
+    if (!sleep_) return std::min(sim::microseconds(os::monotonic_us() - start), kSampleInterval);
+    io_.run_one_for(boost::asio::chrono::milliseconds(1));
+    return {};
+  }
   const sim::Duration interval = is_waiting_ ? kWaitingSampleInterval : kSampleInterval;
   // Output does not postpone a sample, because a program may log while it waits.
   const std::uint64_t due = std::max(accounted_us_, sampled_us_) + interval.us;
@@ -115,7 +150,8 @@ ProgramResult ProgramRunner::finish() {
   while (io_.poll() > 0) {  // process its last commands and disconnects
   }
   if (result.status == os::ChildProcess::kExecFailed && result.output.empty()) {
-    throw InputError(options_.args.front() + ": cannot be started");
+    throw InputError(options_.args.front() +
+                     ": cannot be started; check that it exists and is executable");
   }
   return result;
 }

@@ -4,11 +4,15 @@
 // A sleep is intercepted and takes no real time. Runtimes such as those of Go, Java and Node.js
 // implement timers with epoll or a futex and compare the real clock afterwards, so their waits
 // cannot be shortened. They are recognized by the fact that no thread is runnable.
+//
+// Once a program has acted during one of its sleeps, all its sleeps take real time. Otherwise a
+// watchdog or a progress thread would overtake the thread that does the work.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <functional>
+#include <optional>
 
 #include "models/backend/serve/program_output.h"
 #include "models/backend/serve/socket_frontend.h"
@@ -32,6 +36,8 @@ class ProgramRunner {
 
  private:
   void handle_sleeps();
+  void skip_sleep();
+  void release_sleeps();
   sim::Duration poll();
   void report_real_wait();
   ProgramResult finish();
@@ -43,6 +49,9 @@ class ProgramRunner {
   ProgramOutput output_;
   os::ChildProcess process_;
   boost::asio::posix::stream_descriptor exit_event_, sleep_event_;
+  std::optional<os::SleepInterceptor::Sleep> sleep_;  // intercepted and not yet completed
+  std::optional<sim::Duration> sleep_cpu_time_;  // set once the input from before it is handled
+  bool skips_sleeps_ = true;
   bool exited_ = false, killed_ = false;
   bool is_waiting_ = false;       // in real time
   unsigned idle_samples_ = 0;     // consecutive ones

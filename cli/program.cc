@@ -59,7 +59,8 @@ std::vector<std::string> list_long_options(const CLI::App& app) {
 std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error) {
   const auto commands = app.get_subcommands();
   const std::string prefix = commands.empty() ? "" : commands.front()->get_name() + ": ";
-  const std::vector<std::string> unknown_args = app.remaining(true);
+  std::vector<std::string> unknown_args = app.remaining(true);
+  std::erase(unknown_args, "--");  // the separator before a program
   if (unknown_args.empty() && commands.empty()) return "missing command; see 'slotlab --help'";
   if (unknown_args.empty()) return prefix + error.what();
   const std::string& arg = unknown_args.front();

@@ -163,6 +163,12 @@ void declare(CLI::App& command, TestOptions& options) {
                   "Write the program's commands to FILE as a scenario for 'slotlab check'")
       ->type_name("FILE");
   add_threads(command, options.campaign.threads);
+  options.campaign.adds_threads = true;
+  command.get_option("--threads")
+      ->description(
+          "Number of parallel runs, 1 to 64 (default: one per CPU, or more for a program that "
+          "mostly waits)")
+      ->each([&options](const std::string&) { options.campaign.adds_threads = false; });
   command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
       ->type_name("FILE");
   command.add_option("--sarif", options.sarif, "Write the violations to FILE as SARIF")

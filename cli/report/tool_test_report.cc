@@ -12,7 +12,9 @@
 #include "cli/report/colour.h"
 #include "cli/report/shell_quote.h"
 #include "cli/report/wrap.h"
+#include "models/analysis/tool_test/command_log.h"
 #include "models/backend/serve/control_syntax.h"
+#include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
@@ -149,8 +151,10 @@ std::string format_causes(const RunGroup& group) {
   std::ranges::stable_sort(counts, std::greater(), &std::pair<std::string, std::size_t>::second);
   if (group.size() > 1 && counts.size() > kMaxCausesShown) counts.resize(kMaxCausesShown);
   std::string text;
-  for (const auto& [cause, count] : counts)
-    text += wrap_text(text.empty() ? "Cause:  " : "        ", cause);
+  for (const auto& [cause, count] : counts) {
+    const std::string share = count < group.size() ? " (" + format_count(count, "run") + ")" : "";
+    text += wrap_text(text.empty() ? "Cause:  " : "        ", cause + share);
+  }
   return text;
 }
 
@@ -284,7 +288,7 @@ std::size_t count_shortened_runs(const CampaignResult& result) {
 }
 
 std::size_t count_real_time_runs(const CampaignResult& result) {
-  return count_runs(result, [](const TestOutcome& each) { return each.used_real_time; });
+  return count_runs(result, [](const TestOutcome& each) { return each.used_real_time(); });
 }
 
 std::string format_test_coverage(const ToolTestOptions& options, const CampaignResult& result) {
@@ -310,6 +314,32 @@ std::string format_test_coverage(const ToolTestOptions& options, const CampaignR
   return text;
 }
 
+// Returns the names of the commands that model nodes rejected in the fault-free runs.
+std::set<std::string> list_unmodelled_commands(const CampaignResult& result) {
+  std::set<std::string> names;
+  for (const TestRun& run : result.baselines) {
+    for (const tool_test::ToolCommand& command : run.commands) {
+      if (tool_test::is_unmodelled(command)) names.insert(printable(to_upper(command.args[0])));
+    }
+  }
+  return names;
+}
+
+// Qualifies a passing verdict.
+std::string format_pass_limits(const ToolTestOptions& options, const CampaignResult& result) {
+  std::string text;
+  if (result.coverage.groups_run < result.coverage.groups) {
+    text += fmt::format("Only a sample: --budget covers {} of {} of fault points.\n",
+                        format_number(result.coverage.groups_run),
+                        format_count(result.coverage.groups, "group"));
+  }
+  if (count_runs(result, [](const TestOutcome& each) { return !each.violations.empty(); }) > 0) {
+    text += fmt::format("Violations milder than {} do not fail the test; see --fail-on.\n",
+                        sim::severity_name(options.fail_on));
+  }
+  return text;
+}
+
 std::vector<std::string> list_unchecked(const ToolTestOptions& options,
                                         const CampaignResult& result) {
   std::vector<std::string> out;
@@ -320,6 +350,10 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options,
   }
   if (std::ranges::none_of(baseline.commands, &tool_test::ToolCommand::is_migrate)) {
     out.emplace_back("key transfer by MIGRATE (none was sent)");
+  }
+  if (const std::set<std::string> names = list_unmodelled_commands(result); !names.empty()) {
+    out.push_back(
+        fmt::format("the effect of {} (not modelled; use --server)", fmt::join(names, " and ")));
   }
   if (!options.goal) out.emplace_back("the intended result (--goal)");
   if (result.runs.empty()) {
@@ -333,7 +367,8 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options,
   }
   if (const std::size_t count =
           count_runs(result, [](const TestOutcome& each) { return each.search_skipped; })) {
-    out.push_back("other gossip interleavings after " + format_count(count, "run"));
+    out.push_back("other orders of gossip after the program ends (" + format_count(count, "run") +
+                  ")");
   }
   return out;
 }
@@ -373,6 +408,7 @@ std::string format_campaign(const ToolTestOptions& options, const CampaignResult
                                  fmt::join(options.program, " "));
   if (const std::string reason = describe_missing_runs(result); !reason.empty())
     text += reason + "\n";
+  if (result.status == Status::passed) text += format_pass_limits(options, result);
   const TestRun& baseline = select_baseline(options, result);
   text += "\n" + format_test_run(options, baseline);
   if (baseline.request.seed != options.seed)

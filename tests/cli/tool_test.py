@@ -192,6 +192,21 @@ def test_sleep_advances_virtual_time(slotlab):
 
 
 @pytest.mark.no_sanitize
+def test_watchdog_does_not_overtake_the_program(slotlab):
+    script = f"(sleep 300; kill $$) & {CLI} ping; sleep 0.1; {RESHARD}"
+    expect_script(slotlab, 0, "not deterministic", script)
+
+
+@pytest.mark.no_sanitize
+def test_long_commands_count_as_progress(slotlab):
+    # The commands differ only after the logged arguments, and each round takes real time.
+    command = f"{CLI} cluster addslots $(seq 20) $n; timeout 0.1 tail -f /dev/null"
+    script = f"for n in $(seq 21 35); do {command}; done; {RESHARD}"
+    options = ["--faults=0", "--seeds=1", "--timeout=1s"]
+    slotlab.expect(0, "PASSED", "test", THREE_NODES, *options, "--", "sh", "-c", script)
+
+
+@pytest.mark.no_sanitize
 def test_output_is_deterministic(slotlab, pytestconfig):
     outputs = {
         slotlab.run("test", THREE_NODES, "--inject", "10 drop-reply", *CONTROLLER).stdout
@@ -256,6 +271,10 @@ def test_replay_command_repeats_the_options(slotlab):
     options = ["--faults", "0", "--timeout", "90s"]
     result = slotlab.run("test", THREE_NODES, "--json", *options, "--", "true")
     assert " ".join(options) in json.loads(result.stdout)["baselines"][0]["replay"]
+
+
+def test_invalid_option_is_named(slotlab):
+    slotlab.expect(2, "--faults", "test", THREE_NODES, "--faults", 7, "--", "true")
 
 
 def test_no_command(slotlab, tmp_path):
@@ -464,7 +483,65 @@ def test_success_after_an_ignored_failure(slotlab):
     script = f"{OPEN_SLOT} && {MOVE_KEYS} && {CLOSE_SLOT}"
     options = ["--goal", "owner(0) = B", "--inject", "1 close"]
     expect_script(slotlab, 0, "PASSED", script, *options)
-    expect_script(slotlab, 1, "status 0, but the goal is not met", script + "; true", *options)
+    expect_script(slotlab, 1, "no reply, but the goal is not met", script + "; true", *options)
+
+
+@pytest.mark.parametrize("goal", [[], ["--goal", "owner(0) = B"]])
+@pytest.mark.parametrize(
+    "fault, reason", [("1 close", "got no reply"), ("1 crash A", "never sent cluster setslot 0")]
+)
+def test_success_after_giving_up(slotlab, goal, fault, reason):
+    script = f"{OPEN_SLOT} && {MOVE_KEYS} && {CLOSE_SLOT}; true"
+    expect_script(slotlab, 1, reason, script, *goal, "--inject", fault)
+
+
+@pytest.mark.parametrize("traffic", [[], ["--traffic"]])
+def test_failover_does_not_excuse_a_deleted_key(slotlab, write_file, traffic):
+    text = (ROOT / THREE_NODES).read_text(encoding="utf-8")
+    scenario = write_file(text.replace("\n\noperator:", "\n  A1: {replica-of: A}\n\noperator:"))
+    # If A does not reply, the script takes the slot without its keys.
+    script = f"{OPEN_SLOT}; {MOVE_KEYS} || sleep 10; {CLOSE_SLOT}"
+    options = ["--inject", "3 crash A", "--json", *traffic]
+    (run,) = json.loads(expect_script(slotlab, 1, "", script, *options, scenario=scenario))["runs"]
+    assert [each["text"] for each in run["violations"] if each["severity"] == "permanent"] == [
+        "{06S}2 is lost" if traffic else "{06S}1 is lost"
+    ]
+
+
+def test_omitted_command_is_harmless_if_the_goal_was_reached(slotlab):
+    # The script cannot reset A1, which rejoins when it restarts.
+    names = ("A", "B", "C", "B1", "C1")
+    forget = [f"redis-cli -u redis://{{{name}}} cluster forget {{A1.id}}" for name in names]
+    script = "; ".join([*forget, "redis-cli -u redis://{A1} cluster reset", "true"])
+    options = ["--goal", "left(A1)", "--inject", "1 crash A1", "--dialect", "valkey-9"]
+    expect_script(slotlab, 0, "DOCUMENTED the program exited", script, *options, scenario=SIX_NODES)
+
+
+def test_missed_goal_shows_the_final_state(slotlab):
+    state = "final state: A 1-5461; B 0 5462-10922; C 10923-16383"
+    expect_script(slotlab, 1, state, RESHARD, "--goal", "owner(1) = B")
+
+
+def test_key_that_gains_a_ttl(slotlab):
+    expect_script(slotlab, 1, "given a TTL", f"{CLI} expire {{06S}}1 86400; {RESHARD}")
+
+
+def test_unmodelled_command_is_reported(slotlab):
+    message = "the effect of HSET (not modelled; use --server)"
+    expect_script(slotlab, 0, message, f"{CLI} hset {{b}}3 f v; {RESHARD}")
+
+
+def test_followed_redirection_is_not_a_cause(slotlab):
+    assert "MOVED" not in expect_script(slotlab, 1, "changed no slot", CLI + " -c set foo 1")
+
+
+@pytest.mark.no_sanitize
+def test_small_budget_starts_at_a_transient_violation(slotlab):
+    reads = f"for name in info nodes slots myid; do {CLI} cluster $name; done"
+    script = " && ".join([reads, OPEN_SLOT, MOVE_KEYS, *reversed(CLOSE_SLOT.split(" && "))])
+    report = json.loads(expect_script(slotlab, 1, "", script, "--json", "--budget", 2000))
+    assert {run["faults"][0]["command"] for run in report["runs"]} == {8, 9}
+    expect_script(slotlab, 0, "Only a sample: --budget covers 2 of", RESHARD, "--budget", 200)
 
 
 def test_tool_that_fails_at_the_first_key(slotlab):

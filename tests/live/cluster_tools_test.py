@@ -94,10 +94,15 @@ def test_rebalance_that_drains_a_master(expect, live_options, write_file):
 
 
 def test_all_faults_in_a_reshard(expect, live_options):
-    """redis-cli 6.2.6 sends SETSLOT NODE in the order of CLUSTER NODES."""
+    """redis-cli 6.2.6 sends SETSLOT NODE in the order of CLUSTER NODES.
+
+    valkey-cli 9.1.0 exits with status 0 after a failed step, also on an ordinary cluster.
+    """
     command = "reshard {C} --cluster-from {B.id} --cluster-to {A.id} --cluster-slots 1"
     if get_major_version(live_options) < 7:
         expect(1, "node A was executed, but A: CLUSTER SETSLOT", THREE_NODES, command)
+    elif live_options.dialect.startswith("valkey"):
+        expect(1, "exited with status 0 although", THREE_NODES, command)
     else:
         expect(0, " 0 permanent", THREE_NODES, command)
 
@@ -111,5 +116,8 @@ def test_all_faults_in_a_reshard(expect, live_options):
         (SIX_NODES, "del-node {A} {A1.id}", "left(A1)"),
     ],
 )
-def test_all_faults_in_a_membership_change(expect, scenario, command, goal):
-    expect(0, " 0 permanent", scenario, command, "--goal", goal, "--seeds", 1)
+def test_all_faults_in_a_membership_change(expect, backend, scenario, command, goal):
+    # A limit of the model; see "Results for redis-cli" in docs/reference/test.md.
+    is_inconclusive = command.startswith("del-node") and backend[1].startswith("valkey")
+    status = 3 if is_inconclusive else 0
+    expect(status, " 0 permanent", scenario, command, "--goal", goal, "--seeds", 1)

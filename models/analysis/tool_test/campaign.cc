@@ -14,6 +14,7 @@ namespace slotlab::tool_test {
 namespace {
 
 constexpr std::size_t kRunsPerWorker = 64;  // between two progress reports
+constexpr double kMaxWorkersPerThread = 16, kMaxWorkers = 64;
 
 // One entry per run. It is empty if the run was interrupted, and otherwise has one element.
 using RunResults = std::vector<std::vector<TestRun>>;
@@ -58,6 +59,19 @@ std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& option
   return list;
 }
 
+// A run that waits leaves its core idle. Aims at a load of one half, so that the program's own
+// timeouts do not expire.
+unsigned count_workers(const ToolTestOptions& options, std::span<const TestRun> baselines,
+                       double cpu_seconds) {
+  if (!options.adds_threads) return options.threads;
+  double waited = 0;
+  for (const TestRun& run : baselines)
+    waited += static_cast<double>(run.outcome.real_wait_us) / 1e6;
+  const double factor = std::min(waited / (2 * std::max(cpu_seconds, 0.01)), kMaxWorkersPerThread);
+  return std::max(options.threads,
+                  static_cast<unsigned>(std::min(factor * options.threads, kMaxWorkers)));
+}
+
 class Campaign {
  public:
   Campaign(const ToolTestOptions& options, const AnalysisContext& context)
@@ -78,6 +92,7 @@ class Campaign {
   const AnalysisContext& context_;
   GossipSearch search_;
   CampaignResult result_;
+  unsigned workers_ = 1;  // runs with faults that execute in parallel
 };
 
 std::vector<TestRun> Campaign::run_one(TestRunner& runner, const RunRequest& request) const {
@@ -131,7 +146,7 @@ RunResults Campaign::run_batch(std::span<const PlannedRun> batch) {
   sim::Communicator* const communicator = context_.communicator;
   RunResults results(batch.size());
   std::atomic<std::size_t> next = 0;
-  os::run_pinned_workers(options_.threads, [&](unsigned) {
+  os::run_pinned_workers(workers_, [&](unsigned) {
     TestRunner runner(options_, search_);
     for (std::size_t i = next++; i < batch.size() && !options_.is_interrupted(); i = next++) {
       if (communicator != nullptr && i % communicator->size() != communicator->rank()) continue;
@@ -196,7 +211,12 @@ Status Campaign::compute_status() const {
 
 CampaignResult Campaign::run_all() {
   result_.assumptions = list_assumptions(options_);
-  if (run_baselines()) run_faults();
+  const double cpu_before = os::cpu_seconds_with_children();
+  if (run_baselines()) {
+    workers_ =
+        count_workers(options_, result_.baselines, os::cpu_seconds_with_children() - cpu_before);
+    run_faults();
+  }
   result_.status = compute_status();
   return std::move(result_);
 }

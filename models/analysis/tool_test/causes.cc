@@ -84,22 +84,61 @@ std::optional<std::string> find_ignored_failure(const TestRun& run) {
   return std::nullopt;
 }
 
+std::set<std::string> list_errors(const TestRun& run) {
+  std::set<std::string> errors;
+  for (const ToolCommand& command : run.first_commands()) {
+    if (!command.error.empty()) errors.insert(command.describe() + command.error);
+  }
+  return errors;
+}
+
+// Returns whether the program sent this command again after a redirection.
+bool is_redirected(const ToolCommand& command, std::span<const ToolCommand> later) {
+  return (command.error.starts_with("MOVED ") || command.error.starts_with("ASK ")) &&
+         std::ranges::find(later, command.args, &ToolCommand::args) != later.end();
+}
+
 // Returns the last command with an error reply, or null. In a run with faults, skips errors that
 // also occur without them.
 const ToolCommand* find_last_error(const TestRun& run, const TestRun& baseline) {
-  std::set<std::string> usual;
-  for (const ToolCommand& command : baseline.first_commands()) {
-    if (&run != &baseline && !command.error.empty())
-      usual.insert(command.describe() + command.error);
-  }
+  const std::set<std::string> usual =
+      &run == &baseline ? std::set<std::string>() : list_errors(baseline);
+  const ToolCommand* const end = run.commands.data() + run.commands.size();
   const auto last =
       std::find_if(run.commands.rbegin(), run.commands.rend(), [&](const ToolCommand& command) {
-        return !command.error.empty() && !usual.contains(command.describe() + command.error);
+        return !command.error.empty() && !usual.contains(command.describe() + command.error) &&
+               !is_redirected(command, {&command + 1, end});
       });
   return last == run.commands.rend() ? nullptr : &*last;
 }
 
 }  // namespace
+
+std::optional<std::string> find_failed_change(std::span<const ToolCommand> commands,
+                                              const TestRun& baseline) {
+  const std::set<std::string> usual = list_errors(baseline);
+  for (const ToolCommand& command : commands) {
+    if (!command.is_mutating) continue;
+    if (!command.executed) return command.describe() + " got no reply";
+    if (!command.error.empty() && !usual.contains(command.describe() + command.error))
+      return command.describe() + " failed";
+  }
+  return std::nullopt;
+}
+
+// Any node counts, because a program may skip one that is down. MIGRATE depends on the traffic.
+std::optional<std::string> find_omitted_change(std::span<const ToolCommand> commands,
+                                               const TestRun& baseline) {
+  std::set<protocol::Args> sent;
+  for (const ToolCommand& command : commands) sent.insert(command.args);
+  for (const ToolCommand& command : baseline.first_commands()) {
+    if (command.is_mutating && equals_ignore_case(command.args[0], "CLUSTER") &&
+        !sent.contains(command.args)) {
+      return "it never sent " + command.text();
+    }
+  }
+  return std::nullopt;
+}
 
 std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline) {
   std::vector<std::string> out;

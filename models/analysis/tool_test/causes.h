@@ -2,6 +2,8 @@
 // that would have resolved it, and the last error reply to the program.
 #pragma once
 
+#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -12,5 +14,12 @@ namespace slotlab::tool_test {
 // Returns one message per distinct cause, or none if the run has no violation. `baseline` is the
 // fault-free run.
 std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline);
+
+// Describes a change among `commands` that failed, unlike in the fault-free run.
+std::optional<std::string> find_failed_change(std::span<const ToolCommand> commands,
+                                              const TestRun& baseline);
+// Describes a mutating CLUSTER command of the fault-free run that was sent to no node.
+std::optional<std::string> find_omitted_change(std::span<const ToolCommand> commands,
+                                               const TestRun& baseline);
 
 }  // namespace slotlab::tool_test

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "models/node/replies.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/printable.h"
 
@@ -43,10 +44,17 @@ bool may_mutate(const protocol::Args& args) {
                                                      "slaves",
                                                      "slot-stats",
                                                      "slots"};
+  if (equals_ignore_case(args[0], "FUNCTION") && args.size() > 1)
+    return !equals_ignore_case(args[1], "DUMP") && !equals_ignore_case(args[1], "LIST");
   if (!equals_ignore_case(args[0], "CLUSTER")) return !kCommands.contains(to_lower(args[0]));
   if (is_subcommand(args, "MIGRATION") && args.size() > 2)
     return !equals_ignore_case(args[2], "STATUS");
   return args.size() > 1 && !kSubcommands.contains(to_lower(args[1]));
+}
+
+bool is_unmodelled(const ToolCommand& command) {
+  static const std::string kSuffix = node::not_modelled("").text.substr(sizeof "ERR");
+  return command.error.ends_with(kSuffix);
 }
 
 std::vector<std::string> list_migrated_keys(const protocol::Args& args) {

@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <map>
 
+#include "models/analysis/tool_test/invariant_monitor.h"
 #include "sim/random/random.h"
 
 namespace slotlab::tool_test {
@@ -73,6 +75,22 @@ struct FaultPoint {
   auto operator<=>(const FaultPoint&) const = default;
 };
 
+// The order in which points are selected. All but the last apply to the first point of a group.
+enum Priority : std::uint8_t { kDuringViolation, kAtMutation, kAtRead, kRepeated, kPriorityCount };
+
+Priority prioritize_command(const TestRun& run, std::uint32_t number) {
+  // A fault here can make a transient violation permanent.
+  const bool is_violated = std::ranges::any_of(run.resolved, [&](const Violation& violation) {
+    const bool is_invariant = violation.property != kViewsAgree &&
+                              violation.property != kNoOpenSlots &&
+                              violation.property != kNoOrphanedKeys;
+    return is_invariant && violation.origin == Violation::Origin::command &&
+           violation.since <= number && number <= std::max(violation.since + 1, violation.until);
+  });
+  if (is_violated) return kDuringViolation;
+  return run.commands[number - 1].is_mutating ? kAtMutation : kAtRead;
+}
+
 class FaultPlanner {
  public:
   FaultPlanner(const ToolTestOptions& options, std::span<const TestRun> parents)
@@ -83,17 +101,17 @@ class FaultPlanner {
   FaultPlan select(std::uint64_t budget) {
     sim::Random random(options_.seed);
     std::vector<FaultPoint> selected;
-    for (std::vector<FaultPoint>* points : {&first_points_, &other_points_}) {
-      for (std::size_t i = 0; i < points->size() && budget > 0; ++i) {
-        std::swap((*points)[i], (*points)[i + random.below(points->size() - i)]);
-        selected.push_back((*points)[i]);
+    for (std::vector<FaultPoint>& points : points_) {
+      for (std::size_t i = 0; i < points.size() && budget > 0; ++i) {
+        std::swap(points[i], points[i + random.below(points.size() - i)]);
+        selected.push_back(points[i]);
         budget -= std::min(budget, estimate_cost(selected.back()));
       }
     }
     std::ranges::sort(selected);
     FaultPlan plan{.runs = {},
-                   .point_count = first_points_.size() + other_points_.size(),
-                   .group_count = first_points_.size()};
+                   .point_count = group_count_ + points_[kRepeated].size(),
+                   .group_count = group_count_};
     for (const FaultPoint& point : selected)
       plan.runs.push_back({make_request(point), point.group});
     return plan;
@@ -131,9 +149,10 @@ class FaultPlanner {
     CommandGroups& groups = entry->second;
     if (is_new) groups = make_groups(parents_[parent], number);
     if (groups.seed != parents_[parent].request.seed) return;
+    if (is_new) group_count_ += groups.fault_count;
+    const Priority priority = is_new ? prioritize_command(parents_[parent], number) : kRepeated;
     for (std::uint32_t i = 0; i < groups.fault_count; ++i) {
-      (is_new ? first_points_ : other_points_)
-          .push_back({parent, number, groups.first_fault + i, groups.first_group + i});
+      points_[priority].push_back({parent, number, groups.first_fault + i, groups.first_group + i});
     }
   }
 
@@ -146,7 +165,7 @@ class FaultPlanner {
       if (first != faults.end()) ++first;
     }
     return {.seed = run.request.seed,
-            .first_group = static_cast<std::uint32_t>(first_points_.size()),
+            .first_group = group_count_,
             .first_fault = static_cast<std::uint32_t>(first - faults.begin()),
             .fault_count = static_cast<std::uint32_t>(faults.end() - first)};
   }
@@ -176,7 +195,8 @@ class FaultPlanner {
   const ToolTestOptions& options_;
   std::span<const TestRun> parents_;
   std::map<std::string, CommandGroups> groups_;
-  std::vector<FaultPoint> first_points_, other_points_;  // the first of each group, and the rest
+  std::array<std::vector<FaultPoint>, kPriorityCount> points_;
+  std::uint32_t group_count_ = 0;
 };
 
 }  // namespace

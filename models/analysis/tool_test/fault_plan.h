@@ -26,7 +26,8 @@ struct FaultPlan {
 
 // Extends the faults of each parent by one later fault. Seeds after the first contribute only the
 // groups that are new. Until the estimated number of commands reaches `budget`, selects the first
-// point of each group, and then points at random.
+// point of each group, and then points at random. Among the groups, it prefers commands around
+// which the parent violates an invariant, and then mutating commands.
 FaultPlan plan_faults(const ToolTestOptions& options, std::span<const TestRun> parents,
                       std::uint64_t budget);
 

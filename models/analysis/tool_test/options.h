@@ -38,6 +38,7 @@ struct ToolTestOptions {
   double timeout_seconds = 10;        // wall-clock time without progress
   std::uint64_t max_states = 50'000;  // for each search from the state at the program's exit
   unsigned threads = 1;               // runs that execute in parallel
+  bool adds_threads = false;          // use more of them if the program mostly waits in real time
   const std::atomic<bool>* interrupt = nullptr;  // cancels the test; may be null
 
   bool is_interrupted() const { return interrupt != nullptr && *interrupt; }

@@ -1,5 +1,7 @@
 #include "models/analysis/tool_test/run_checks.h"
 
+#include <fmt/format.h>
+
 #include "models/properties/goal.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/aliases.h"
@@ -89,6 +91,10 @@ void RunChecks::record_fault(const std::string& node, sim::FaultKind kind) {
   NodeFault fault;
   fault.time = server_.cluster().now();
   fault.open_slots = list_open_slots(target);
+  if (target.view) {
+    for (const node::OpenSlot& open : target.view->myself().importing)
+      fault.importing_slots.insert(open.slot);
+  }
   const std::vector<std::string> masters = list_masters(snapshot);
   for (std::size_t i = 0; i < masters.size(); ++i) {
     if (masters[i] == node) fault.replicas.insert(snapshot.nodes[i].name);
@@ -119,7 +125,9 @@ bool RunChecks::sample() {
   --remaining_samples_;
   const std::vector<protocol::Slot>& slots = traffic_.key_slots();
   const bool affects_keys = !last_slot_ || std::ranges::binary_search(slots, *last_slot_);
-  observe(affects_keys && slots.size() <= kMaxMonitoredKeySlots);
+  const bool lists_keys = affects_keys && slots.size() <= kMaxMonitoredKeySlots;
+  const ClusterSnapshot members = observe(lists_keys);
+  if (lists_keys && !faults_.empty()) traffic_.locate_keys(members);
   if (affects_keys) traffic_.run_round(last_slot_);
   return true;
 }
@@ -158,16 +166,13 @@ properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) co
   return properties::evaluate_goal(*options_.goal, snapshot, scenario::resolve_goal_word);
 }
 
-properties::SnapshotResult RunChecks::evaluate_goal() {
-  return evaluate_goal(take_snapshot(/*with_keys=*/true));
-}
-
 std::optional<std::string> RunChecks::observe_goal() {
   const ClusterSnapshot members = observe(/*with_keys=*/false);
   for (const char* property : {kSlotHasOwner, kOneOwner, kViewsAgree, kNoOpenSlots}) {
     if (is_violated(property)) return std::nullopt;
   }
-  if (evaluate_goal().verdict != Verdict::holds) return std::nullopt;
+  if (evaluate_goal(take_snapshot(/*with_keys=*/true)).verdict != Verdict::holds)
+    return std::nullopt;
   return encode_topology(members);
 }
 
@@ -201,12 +206,17 @@ bool RunChecks::is_loss_documented(const WrongRead& read) {
 }
 
 // A promoted replica may not know that the slot is open, and then answers for keys that have moved.
-// No program can prevent that.
+// If it was importing, it may also delete the keys that it has received. No program can prevent
+// either.
 bool RunChecks::has_lost_open_state(const WrongRead& read) const {
   return std::ranges::any_of(faults_, [&](const auto& entry) {
     const NodeFault& fault = entry.second;
+    const protocol::Slot slot = protocol::key_slot(read.key);
+    const bool was_imported = fault.importing_slots.contains(slot) &&
+                              std::ranges::count(read.writes, entry.first, &KeyWrite::node) > 0;
     return fault.caused_failover && read.time >= fault.time &&
-           std::ranges::count(fault.open_slots, protocol::key_slot(read.key)) > 0;
+           std::ranges::count(fault.open_slots, slot) > 0 &&
+           (!read.is_missing || read.is_stored || was_imported);
   });
 }
 
@@ -273,29 +283,40 @@ void RunChecks::check_views(const ClusterSnapshot& members, bool must_be_complet
   if (!monitor_.undecided().empty()) run_.outcome.add_inconclusive(printable(monitor_.undecided()));
 }
 
-void RunChecks::check_task(const ClusterSnapshot& snapshot) {
-  TestOutcome& outcome = run_.outcome;
+std::optional<Violation> RunChecks::find_unmet_goal() {
+  const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
   if (options_.goal) {
     const properties::SnapshotResult goal = evaluate_goal(snapshot);
-    if (goal.verdict == Verdict::violated)
-      outcome.add({"goal", "the goal is not met: " + *options_.goal});
     if (goal.verdict == Verdict::inconclusive)
-      outcome.add_inconclusive(printable(goal.explanation));
-  } else if (encode_topology(snapshot) == initial_topology_) {
-    outcome.add({"goal",
-                 "the program changed no slot, role or membership (if that is intended, state the "
-                 "goal 'unchanged')"});
-  } else if (options_.scenario.servers.require_full_coverage) {
-    const auto coverage = properties::evaluate_property(kSlotHasOwner, snapshot);
-    if (coverage.verdict == Verdict::violated) outcome.add({kSlotHasOwner, coverage.explanation});
+      run_.outcome.add_inconclusive(printable(goal.explanation));
+    if (goal.verdict != Verdict::violated) return std::nullopt;
+    return Violation{"goal", fmt::format("the goal is not met: {} (final state: {})",
+                                         *options_.goal, describe_roles(snapshot))};
   }
+  if (encode_topology(snapshot) == initial_topology_) {
+    return Violation{"goal",
+                     "the program changed no slot, role or membership (if that is intended, state "
+                     "the goal 'unchanged')"};
+  }
+  if (!options_.scenario.servers.require_full_coverage) return std::nullopt;
+  const auto coverage = properties::evaluate_property(kSlotHasOwner, snapshot);
+  if (coverage.verdict != Verdict::violated) return std::nullopt;
+  return Violation{kSlotHasOwner, coverage.explanation};
+}
+
+std::optional<Violation> RunChecks::find_open_slot() {
+  observe(/*with_keys=*/false);
+  if (!is_violated(kNoOpenSlots)) return std::nullopt;
+  Violation violation = monitor_.active().at(kNoOpenSlots);
+  violation.text = printable(log_.substitute_names(violation.text));
+  return violation;
 }
 
 void RunChecks::check_end_state(bool must_be_complete) {
   const ClusterSnapshot members = observe(/*with_keys=*/true);
   const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
   check_views(members, must_be_complete);
-  if (must_be_complete) check_task(snapshot);
+  if (auto unmet = must_be_complete ? find_unmet_goal() : std::nullopt) run_.outcome.add(*unmet);
   check_values(members, must_be_complete);
   run_.resolved = monitor_.resolved();
   run_.final_masters = list_masters(snapshot);

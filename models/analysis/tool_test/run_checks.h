@@ -32,14 +32,15 @@ class RunChecks {
   bool is_violated(const char* property) const { return monitor_.active().contains(property); }
   // Returns the encoded topology if the goal holds and no property of the views is violated.
   std::optional<std::string> observe_goal();
-  // REQUIRES: there is a goal.
-  properties::SnapshotResult evaluate_goal();
 
   // The following require a quiescent cluster.
   // Reports slots that a crashed master took with it although it has been replaced.
   void check_failovers();
   // Reports slots without an owner.
   void check_owners();
+  // Describes how the cluster misses the stated or the default goal.
+  std::optional<Violation> find_unmet_goal();
+  std::optional<Violation> find_open_slot();
   // Reports all damage. Unless `must_be_complete`, an unfinished task is only `documented`.
   void check_end_state(bool must_be_complete);
 
@@ -47,6 +48,7 @@ class RunChecks {
   struct NodeFault {
     sim::Instant time;
     std::vector<protocol::Slot> open_slots;
+    std::set<protocol::Slot> importing_slots;
     std::set<std::string> replicas;
     std::set<std::string> erased_keys;  // by a crash without persistence
     bool erases_keys = false;
@@ -63,7 +65,6 @@ class RunChecks {
   bool is_unfinished_migration(const WrongRead& read, const ClusterSnapshot& members) const;
   void check_views(const ClusterSnapshot& members, bool must_be_complete);
   void check_values(const ClusterSnapshot& members, bool must_be_complete);
-  void check_task(const ClusterSnapshot& snapshot);
 
   const ToolTestOptions& options_;
   serve::ClusterServer& server_;

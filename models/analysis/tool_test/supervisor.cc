@@ -1,5 +1,6 @@
 #include "models/analysis/tool_test/supervisor.h"
 
+#include <functional>
 #include <utility>
 
 #include "sim/base/printable.h"
@@ -103,9 +104,13 @@ bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
   stop_if_done();
   if (ending_) return false;
   current_ = &log_.append(node, args);
-  if (current_->is_migrate() || equals_ignore_case(args[0], "CLUSTER")) {
+  if (current_->is_migrate() || equals_ignore_case(args[0], "CLUSTER") ||
+      to_upper(args[0]).starts_with("RESTORE")) {
+    // The log truncates long commands, so that they look alike.
+    const std::uint64_t request =
+        std::hash<std::string>()(current_->node + protocol::format_quoted(args));
     if (recent_requests_.size() >= kMaxRecentRequests) recent_requests_.clear();
-    if (recent_requests_.insert(current_->describe()).second) record_progress();
+    if (recent_requests_.insert(request).second) record_progress();
   }
   record_faults(server_.command_count() + 1);
   return true;
@@ -152,7 +157,7 @@ void Supervisor::wait(sim::Duration time, bool is_real) {
   if (is_real) {
     // Runtimes also wait while they start. Ignoring that keeps short programs deterministic.
     if (server_.command_count() == 0) return;
-    run_.outcome.used_real_time = true;
+    run_.outcome.real_wait_us += time.us;
     real_wait_ = real_wait_ + time;
     // A controller that waits for a node must get it back before the timeout.
     const bool is_late = static_cast<double>(real_wait_.us) >= options_.timeout_seconds * 1e6 / 2;
@@ -216,7 +221,7 @@ std::optional<Ending> Supervisor::find_ending() const {
   }
   // A program with real timers may be waiting for one, however much cluster time has passed.
   const bool can_stall =
-      (options_.controller || last_fault_command_ > 0) && !run_.outcome.used_real_time;
+      (options_.controller || last_fault_command_ > 0) && !run_.outcome.used_real_time();
   if (can_stall && !keeps_goal() &&
       has_elapsed(last_progress_, kStallPeriod + options_.node_timeouts(10))) {
     return Ending::stalled;

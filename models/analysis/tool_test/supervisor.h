@@ -75,8 +75,8 @@ class Supervisor {
   RunChecks& checks_;
   TestRun& run_;
   const ToolCommand* current_ = nullptr;
-  std::optional<Ending> ending_;  // set once this class has stopped the program
-  std::set<std::string> recent_requests_;
+  std::optional<Ending> ending_;             // set once this class has stopped the program
+  std::set<std::uint64_t> recent_requests_;  // hashes
   std::uint64_t progress_ = 0;
   std::uint64_t last_fault_command_ = 0;
   std::vector<sim::Fault> recoveries_;

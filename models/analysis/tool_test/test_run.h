@@ -65,11 +65,13 @@ struct TestOutcome {
   std::vector<std::string> inapplicable;  // generated faults that were impossible in their state
   bool timed_out = false;
   bool search_skipped = false;      // see gossip_search.h
-  bool used_real_time = false;      // so the run may not be reproducible
+  std::uint64_t real_wait_us = 0;   // for which the cluster followed the real clock
   std::uint64_t stopped_at = 0;     // the command at which a shortened run ended, or 0
   std::uint64_t client_writes = 0;  // acknowledged ones
   std::string output;               // of the program; truncated and escaped
 
+  // If so, the run may not be reproducible.
+  bool used_real_time() const { return real_wait_us > 0; }
   // Keeps the first of the most severe violations of each property.
   void add(Violation violation) {
     const auto known = std::ranges::find(violations, violation.property, &Violation::property);
@@ -93,7 +95,7 @@ struct TestOutcome {
   }
   auto members() {
     return std::tie(violations, causes, termination, inconclusive, inapplicable, timed_out,
-                    search_skipped, used_real_time, stopped_at, client_writes, output);
+                    search_skipped, real_wait_us, stopped_at, client_writes, output);
   }
 };
 

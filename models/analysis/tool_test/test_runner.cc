@@ -79,19 +79,28 @@ void TestRunner::check_success(const Invocation& invocation) {
   }
 }
 
-// A fault may prevent the task. The program must not report success if it saw a change fail.
-void TestRunner::check_reported_success() {
-  if (!options_.goal || checks_->evaluate_goal().verdict != sim::Verdict::violated) return;
-  const bool has_failed_change =
-      std::ranges::any_of(log_->commands(), [](const ToolCommand& command) {
-        return command.is_mutating && (!command.executed || !command.error.empty());
-      });
-  run_.outcome.add({"goal",
-                    "the program exited with status 0, but the goal is not met: " + *options_.goal,
-                    has_failed_change ? sim::Severity::permanent : sim::Severity::documented});
+// Describes the part of its task that the program did not carry out. Call before nodes recover.
+std::optional<std::string> TestRunner::find_incomplete_work(const TestRun& baseline) {
+  if (auto failure = find_failed_change(log_->commands(), baseline)) return failure;
+  // A command is not always needed: a node that is down can be removed without resetting it.
+  auto omission = find_omitted_change(log_->commands(), baseline);
+  if (omission && !checks_->find_open_slot() && !checks_->find_unmet_goal()) omission.reset();
+  return omission;
 }
 
-void TestRunner::run_tool() {
+// A fault may undo the task. The program must not report success if it did not carry it out.
+void TestRunner::check_reported_success(const std::optional<std::string>& reason) {
+  if (!reason && !options_.goal) return;
+  std::optional<Violation> unmet = checks_->find_unmet_goal();
+  if (!unmet && reason) unmet = checks_->find_open_slot();
+  if (!unmet) return;
+  run_.outcome.add({"goal",
+                    fmt::format("the program exited with status 0{}, but {}",
+                                reason ? " although " + *reason : "", unmet->text),
+                    reason ? sim::Severity::permanent : sim::Severity::documented});
+}
+
+void TestRunner::run_tool(const TestRun* baseline) {
   Invocation invocation = invoke();
   run_.first_command_count = server().command_count();
   settle();
@@ -101,14 +110,16 @@ void TestRunner::run_tool() {
     if (!options_.rerun || run_.outcome.compute_status(options_.fail_on) != Status::passed) return;
   }
   if (!options_.rerun) checks_->check_failovers();
+  const bool reports_success = !options_.rerun && has_succeeded(invocation);
+  const auto incomplete_work = reports_success ? find_incomplete_work(*baseline) : std::nullopt;
   if (supervisor_->recover_nodes()) settle();
   if (options_.rerun) {
     checks_->check_owners();
     invocation = invoke();
     supervisor_->recover_nodes();
     settle();
-  } else if (has_succeeded(invocation)) {
-    check_reported_success();
+  } else if (reports_success) {
+    check_reported_success(incomplete_work);
   }
   if (invocation.ending == Ending::stalled) {
     run_.outcome.add({kProgramSucceeds, "the program keeps waiting without progress",
@@ -154,7 +165,7 @@ void TestRunner::check_servers() {
 void TestRunner::check_faults_fired() {
   for (const serve::UnfiredFault& fault : server().unfired_faults()) {
     // In real time, the number of commands for which a program polls varies between runs.
-    if (options_.requested.empty() && (fault.reached || run_.outcome.used_real_time)) {
+    if (options_.requested.empty() && (fault.reached || run_.outcome.used_real_time())) {
       run_.outcome.inapplicable.push_back(fault.text);
     } else {
       run_.outcome.add_inconclusive("fault never fired: " + printable(fault.text));
@@ -172,7 +183,7 @@ TestRun TestRunner::run(const RunRequest& request, const TestRun* baseline) {
   if (options_.controller) {
     run_controller();
   } else {
-    run_tool();
+    run_tool(baseline);
   }
   check_servers();
   check_faults_fired();

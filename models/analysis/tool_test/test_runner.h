@@ -28,10 +28,11 @@ class TestRunner {
   void prepare_cluster(std::uint64_t seed);
   void settle();
   Invocation invoke();
-  void run_tool();
+  void run_tool(const TestRun* baseline);
   void run_controller();
   void check_success(const Invocation& invocation);
-  void check_reported_success();
+  std::optional<std::string> find_incomplete_work(const TestRun& baseline);
+  void check_reported_success(const std::optional<std::string>& reason);
   void check_servers();
   void check_faults_fired();
 

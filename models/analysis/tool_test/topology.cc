@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 
 #include "models/protocol/key_slot.h"
 
@@ -87,6 +88,31 @@ std::vector<std::string> list_masters(const ClusterSnapshot& snapshot) {
     masters.push_back(master == snapshot.nodes.end() ? "" : master->name);
   }
   return masters;
+}
+
+std::string describe_roles(const ClusterSnapshot& snapshot) {
+  constexpr std::size_t kMaxRangesShown = 4;
+  const std::vector<std::string> masters = list_masters(snapshot);
+  std::string text;
+  for (std::size_t i = 0; i < snapshot.nodes.size(); ++i) {
+    const NodeSnapshot& node = snapshot.nodes[i];
+    text += (i == 0 ? "" : "; ") + node.name;
+    if (!node.view || node.status == sim::Status::down) {
+      text += " unavailable";
+    } else if (!masters[i].empty()) {
+      text += " replica of " + masters[i];
+    } else if (node.view->myself().slots.empty()) {
+      text += node.view->nodes.size() == 1 ? " alone" : " without slots";
+    } else {
+      const std::vector<protocol::SlotRange> ranges = merge_ranges(node.view->myself().slots);
+      for (const auto [first, last] :
+           std::span(ranges).first(std::min(ranges.size(), kMaxRangesShown))) {
+        text += first == last ? fmt::format(" {}", first) : fmt::format(" {}-{}", first, last);
+      }
+      if (ranges.size() > kMaxRangesShown) text += " ...";
+    }
+  }
+  return text;
 }
 
 std::vector<protocol::Slot> list_open_slots(const NodeSnapshot& node) {

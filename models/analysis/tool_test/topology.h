@@ -26,6 +26,9 @@ std::vector<protocol::SlotRange> add_assigned_slots(std::vector<protocol::SlotRa
 // Returns the name of each node's master, or "" for a node that is not known to be a replica.
 std::vector<std::string> list_masters(const ClusterSnapshot& snapshot);
 
+// Describes each node as it sees itself: "A 1-5461; B 0 5462-10922; A1 replica of A".
+std::string describe_roles(const ClusterSnapshot& snapshot);
+
 // Returns the slots that are migrating or importing on the node.
 std::vector<protocol::Slot> list_open_slots(const NodeSnapshot& node);
 

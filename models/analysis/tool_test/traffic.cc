@@ -119,11 +119,16 @@ void Traffic::record_write(const backend::Exchange& exchange) {
     if (args[0] != "DEL") value = args[i + 1];
     if (exchange.succeeded()) {
       key.value = value;
+      key.is_stored = true;
       key.writes = {{exchange.node, loop_.cluster().now()}};
     } else if (!exchange.reply) {
       key.unconfirmed.insert(value);
     }
   }
+}
+
+void Traffic::locate_keys(const ClusterSnapshot& members) {
+  for (auto& [key, state] : keys_) state.is_stored = is_stored(key, members);
 }
 
 void Traffic::record_transfer(const std::string& key, KeyWrite write) {
@@ -142,16 +147,30 @@ void Traffic::check_read(const std::string& key, const protocol::Reply& reply) {
                           .violation = position_.make_violation(kNoLostWrites, text),
                           .time = loop_.cluster().now(),
                           .is_missing = !value,
+                          .is_stored = state.is_stored,
                           .writes = state.writes});
+}
+
+// Neither the scenario nor its clients set a TTL.
+void Traffic::check_expiry(const std::string& key) {
+  const std::optional<protocol::Reply> ttl = client_.read({"PTTL", key});
+  if (!ttl || ttl->number == -1) return;
+  const std::string text = printable(key) + " will be lost, because it has been given a TTL";
+  wrong_reads_.push_back({.key = key,
+                          .violation = position_.make_violation(kNoKeyLoss, text),
+                          .time = loop_.cluster().now(),
+                          .writes = {}});
 }
 
 std::optional<std::string> Traffic::read_all_keys(const ClusterSnapshot& members) {
   await_reply(kFinalReplyWait);
+  locate_keys(members);
   std::optional<std::string> unserved;
   for (const auto& [key, state] : keys_) {
     if (const auto reply = client_.read({"GET", key})) {
       check_read(key, *reply);
-    } else if (are_all_running(members) && !is_stored(key, members)) {
+      if (reply->type != protocol::Reply::Type::nil) check_expiry(key);
+    } else if (are_all_running(members) && !state.is_stored) {
       check_read(key, protocol::Reply::nil());
     } else if (!unserved && state.value) {
       unserved = key;

@@ -30,6 +30,7 @@ struct WrongRead {
   Violation violation;
   sim::Instant time;
   bool is_missing = false;       // the reply was nil
+  bool is_stored = true;         // see Traffic::locate_keys()
   std::vector<KeyWrite> writes;  // the key's last client write and the transfers since
 };
 
@@ -41,9 +42,12 @@ class Traffic {
   // Sends each client command once, or only those for `slot`. If a node blocks a command, returns
   // without its reply; a later call continues from there.
   void run_round(std::optional<protocol::Slot> slot);
+  // Records which keys the masters list, for the reads that follow.
+  void locate_keys(const ClusterSnapshot& members);
   void record_transfer(const std::string& key, KeyWrite write);
-  // Completes the pending command, and reads all keys. Returns one that no node serves, if any.
-  // Such a key counts as missing if all `members` run and none of the masters lists it.
+  // Completes the pending command, and reads all keys and their TTLs. Returns one that no node
+  // serves, if any. Such a key counts as missing if all `members` run and none of the masters lists
+  // it.
   std::optional<std::string> read_all_keys(const ClusterSnapshot& members);
 
   const std::vector<protocol::Slot>& key_slots() const { return key_slots_; }  // ascending
@@ -57,6 +61,7 @@ class Traffic {
     client::RegisterValue value;                  // the last acknowledged write
     std::set<client::RegisterValue> unconfirmed;  // writes without a reply
     std::vector<KeyWrite> writes;
+    bool is_stored = true;
   };
 
   void add_command(const protocol::Args& args);
@@ -64,6 +69,7 @@ class Traffic {
   bool await_reply(sim::Duration limit);
   void send(protocol::Args args);
   void record_write(const backend::Exchange& exchange);
+  void check_expiry(const std::string& key);
   void check_read(const std::string& key, const protocol::Reply& reply);
 
   backend::EventLoop loop_;

@@ -145,7 +145,11 @@ func reconcile(addresses []string, slot, targetID string, followsFailover bool) 
         return migrate(owners[0], target, slot)
     }
     for _, each := range nodes {
-        if each.isOpen && each.masterID == "-" {
+        if each.isOpen {
+            // A Valkey replica that restarts can keep the slot open. Its master replicates SETSLOT.
+            if each.masterID != "-" {
+                each = byID[each.masterID]
+            }
             return setSlot(each, slot, "STABLE")
         }
     }

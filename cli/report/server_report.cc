@@ -89,7 +89,7 @@ Json confirmation_to_json(const Confirmation& confirmation) {
 }
 
 std::string describe_replay_method(const ServerReport& report, const CheckTarget& target,
-                                   bool has_cycle) {
+                                   const backend::ServerBinary& binary, bool has_cycle) {
   std::string text;
   if (report.confirmed > 0) {
     text += format_server_paragraph(
@@ -106,6 +106,12 @@ std::string describe_replay_method(const ServerReport& report, const CheckTarget
         fmt::format("the binary does not behave like the model of {}{}, so it may or may not have "
                     "the violation. To attach a debugger before event N, add --stop-at N.",
                     target.dialect, switches_rules ? " with the scenario's rule switches" : ""));
+    if (!protocol::is_same_dialect(target.dialect, binary.dialect)) {
+      text += format_server_paragraph(
+          "", fmt::format("The binary reports version {}. For a run of its own dialect, use "
+                          "'slotlab check SCENARIO --server PATH'.",
+                          binary.version()));
+    }
   }
   return text;
 }
@@ -170,9 +176,14 @@ ServerReport make_server_report(const backend::ServerBinary& binary, const Check
     for (const std::string& name : model_only) {
       rows.push_back({name, "not tested", "the verdict applies to the model only"});
     }
-    report.verdicts = "Replayed on " + binary.description() + ":\n" + format_table(rows, 2);
+    std::string servers = binary.description();
+    for (const scenario::NodeSpec& node : target.scenario->nodes) {
+      if (node.dialect.value.empty()) continue;
+      servers += fmt::format(", {} on {}", node.name.value, node.dialect.value);
+    }
+    report.verdicts = "Replayed on " + servers + ":\n" + format_table(rows, 2);
   }
-  report.method = describe_replay_method(report, target, has_cycle);
+  report.method = describe_replay_method(report, target, binary, has_cycle);
   report.json = {{"path", binary.path},
                  {"product", binary.product},
                  {"version", binary.version()},

@@ -24,12 +24,14 @@ def test_counterexamples_and_witnesses_replay(slotlab, live_options, servers, tm
     dialect = ["--dialect", live_options.dialect]
     report = json.loads(slotlab.run("check", path, *dialect, "--json").stdout)
     names = [each["name"] for each in report["properties"] if each.get("trace")]
-    assert names or live_options.dialect.startswith("valkey-9.1")
+    # Valkey 9.1 can synchronize an old replica, so one scenario has no run to replay.
+    can_sync = live_options.dialect.startswith("valkey-9.1")
+    assert bool(names) != (can_sync and path.stem == "old-replica-needs-full-sync")
     for name in names:
         trace = tmp_path / f"{name}.trace"
         slotlab.run("check", path, *dialect, "--property", name, "--trace", trace)
         result = slotlab.run("check", trace, *servers)
-        can_start = live_options.dialect.startswith("valkey-9.1") or path.stem not in OLD_REPLICA
+        can_start = can_sync or path.stem not in OLD_REPLICA
         expected = " confirmed " if can_start else "B1 cannot load the initial snapshot"
         assert expected in result.stdout, result.stdout + result.stderr
 

@@ -9,6 +9,7 @@
 #include "models/node/heartbeat.h"
 #include "models/node/migration/reconcile.h"
 #include "models/node/persistence/persistence.h"
+#include "models/node/replication.h"
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 
@@ -45,6 +46,13 @@ void before_sleep(Context& context) {
   if (context.rule(Rule::todo_read_live)) {
     before_sleep_single_pass(context);
     return;
+  }
+  // A replica that is behind its paused master checks again in each iteration of the event loop.
+  // SOURCE: Redis 7.0.15, the end of clusterHandleManualFailover.
+  const ManualFailover& manual = context.memory().manual;
+  if (manual.offset_known && !manual.can_start && context.rule(Rule::immediate_manual_failover) &&
+      has_reached_offset(context.state, manual.master_offset)) {
+    context.todo.handle_manual_failover = true;
   }
   // Flags set during a pass are handled by the next pass. Each election action and each job
   // transition happens only once, so a few passes suffice.

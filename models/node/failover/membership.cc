@@ -88,11 +88,11 @@ void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& 
   record.fail = entry.fail;
   record.shard = initial_shard(entry.node);
   context.config().nodes[entry.node] = record;
-  if (entry.fail) {
+  update_peer_state(context, entry.node, [&](PeerState& memory) {
+    memory.no_link = true;  // a broadcast misses the node until clusterCron has connected
     // The server leaves the failure time at zero, so the FAIL undo time has already elapsed.
-    update_peer_state(context, entry.node,
-                      [](PeerState& memory) { memory.fail_undo_elapsed = true; });
-  }
+    memory.fail_undo_elapsed = entry.fail;
+  });
   context.effects.note("learns of {} by gossip", context.settings.directory[entry.node].name);
 }
 

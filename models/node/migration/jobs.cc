@@ -200,7 +200,9 @@ void trim(Context& context, const SlotSet& slots) {
       !is_source_driven(context) && (prevented || writes_are_paused(context.state));
   if (!deferred) return drop_keys(context, slots);
   for_each_slot(context, slots, [&](SlotClass slot) {
-    if (context.config().owner[slot] == context.me() || !has_keys(context.state, slot)) return;
+    // A pause defers the trim even if there are no keys. SOURCE: Redis 8.6.2, asmTrimJobSchedule.
+    const bool is_needed = has_keys(context.state, slot) || !prevented;
+    if (context.config().owner[slot] == context.me() || !is_needed) return;
     jobs.pending_trims.add(slot);
     if (!prevented) return;
     for (const auto& [key, value] : context.state.keys[slot]) propagate_delete(context, slot, key);

@@ -51,8 +51,9 @@ struct DirectoryEntry {
 };
 
 struct Machine {
-  std::int64_t clock_offset = 0;  // microseconds
-  std::uint64_t changes = 0;      // incremented whenever a blocked call might be able to continue
+  std::int64_t clock_offset = 0;       // microseconds
+  std::int64_t wall_clock_offset = 0;  // of CLOCK_REALTIME from the other clocks, in microseconds
+  std::uint64_t changes = 0;  // incremented whenever a blocked call might be able to continue
   Ref<DirectoryEntry> entries;
   std::uint32_t ip = kLoopbackIp;
 };

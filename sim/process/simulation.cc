@@ -114,6 +114,10 @@ void Simulation::advance_clock(HostId host, Duration time) {
   scheduler_->machine(host).clock_offset += static_cast<std::int64_t>(time.us);
 }
 
+void Simulation::step_wall_clock(HostId host, std::int64_t step_us) {
+  scheduler_->machine(host).wall_clock_offset += step_us;
+}
+
 Instant Simulation::clock(HostId host) const {
   return now() + microseconds(static_cast<std::uint64_t>(scheduler_->machine(host).clock_offset));
 }

@@ -86,6 +86,8 @@ class Simulation {
   void settle() { advance({}); }
   // Moves one host's clock forward. Its timers fire in the next settle() or advance().
   void advance_clock(HostId host, Duration time);
+  // Moves only its CLOCK_REALTIME, in either direction. Waits in progress keep their length.
+  void step_wall_clock(HostId host, std::int64_t step_us);
   Instant clock(HostId host) const;
   // Replaces the source of future latencies and entropy, typically after restore().
   void reseed(std::uint64_t seed, const LatencyProfile& latency = {});

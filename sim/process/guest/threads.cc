@@ -105,8 +105,14 @@ void block(std::int64_t deadline, bool until_change = false) {
   raise_pending(task->pending_signals);
 }
 
-std::int64_t to_deadline(const timespec& time, bool absolute) {
-  return to_microseconds(time) + (absolute ? -kernel().start_unix_seconds * kSecond : local_time());
+// Returns what the clock shows at local time 0.
+std::int64_t clock_origin(int clock) {
+  const bool is_wall_clock = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
+  return kernel().start_unix_seconds * kSecond + (is_wall_clock ? machine().wall_clock_offset : 0);
+}
+
+std::int64_t to_deadline(const timespec& time, int clock, bool absolute) {
+  return to_microseconds(time) + (absolute ? -clock_origin(clock) : local_time());
 }
 
 long wake_futex(const int* word, int limit) {
@@ -189,13 +195,14 @@ long sys_clock_gettime(int clock, timespec* time) {
   if (++clock_reads > kMaxClockReads) ++machine().clock_offset;
   *time = {};
   if (clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID) return 0;
-  time->tv_sec = kernel().start_unix_seconds + local_time() / kSecond;
-  time->tv_nsec = local_time() % kSecond * 1000;
+  const std::int64_t now = clock_origin(clock) + local_time();
+  time->tv_sec = now / kSecond;
+  time->tv_nsec = now % kSecond * 1000;
   return 0;
 }
 
-long sys_clock_nanosleep(int, int flags, const timespec* time) {
-  const std::int64_t deadline = to_deadline(*time, (flags & TIMER_ABSTIME) != 0);
+long sys_clock_nanosleep(int clock, int flags, const timespec* time) {
+  const std::int64_t deadline = to_deadline(*time, clock, (flags & TIMER_ABSTIME) != 0);
   if (deadline <= local_time()) return sys_sched_yield();
   while (local_time() < deadline) block(deadline);
   return 0;
@@ -208,13 +215,15 @@ long sys_sched_yield() {
 }
 
 long sys_futex(int* word, int operation, int value, const timespec* timeout) {
+  const int clock = (operation & FUTEX_CLOCK_REALTIME) != 0 ? CLOCK_REALTIME : CLOCK_MONOTONIC;
   operation &= FUTEX_CMD_MASK;
   if (operation == FUTEX_WAKE) return wake_futex(word, value);
   if (operation != FUTEX_WAIT && operation != FUTEX_WAIT_BITSET)
     terminate(GuestOutcome::escaped, SYS_futex);
   if (*word != value) return -EAGAIN;
-  const std::int64_t deadline =
-      timeout == nullptr ? kNoDeadline : to_deadline(*timeout, operation == FUTEX_WAIT_BITSET);
+  const std::int64_t deadline = timeout == nullptr
+                                    ? kNoDeadline
+                                    : to_deadline(*timeout, clock, operation == FUTEX_WAIT_BITSET);
   current->awaited_futex = word;
   block(deadline);
   const bool woken = current->awaited_futex == nullptr;

@@ -78,6 +78,17 @@ TEST_F(Guests, HaveTheirOwnClocks) {
   EXPECT_EQ(std::ranges::count(sim_.output(slow), '\n'), 1);
 }
 
+TEST_F(Guests, SeeStepsOfTheWallClockWithoutWaking) {
+  const HostId host = start("entropy");
+  sim_.step_wall_clock(host, 7200'000'000);
+  sim_.settle();
+  EXPECT_EQ(std::ranges::count(sim_.output(host), '\n'), 1);
+  sim_.step_wall_clock(host, -14400'000'000);
+  sim_.advance_clock(host, seconds(3600));
+  sim_.settle();
+  EXPECT_PRED_FORMAT2(IsSubstring, "\n1699996400 ", sim_.output(host));
+}
+
 TEST_F(Guests, ReceiveOnlyWhatIsDeliveredInDirectedMode) {
   sim_.set_directed(true);
   const HostId server = start("serve"), client = start("send");

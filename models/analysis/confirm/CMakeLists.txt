@@ -11,6 +11,7 @@ slotlab_library(slotlab_confirm COLD
     replay.cc
     server_group.cc
     timer_driver.cc
+    clock_plan.cc
   LINKS slotlab_backend slotlab_check)
 find_package(OpenSSL REQUIRED)
 target_link_libraries(slotlab_confirm PRIVATE OpenSSL::Crypto)

@@ -37,9 +37,14 @@ constexpr WireField kUpdateSlots{kHeaderSize + 48, 2048};
 constexpr std::size_t kGossipSize = 104;
 constexpr WireField kGossipNode{0, 40};
 constexpr WireField kGossipFlags{98, 2};
+// Within an extension.
+constexpr WireField kExtensionLength{0, 4};
+constexpr WireField kExtensionType{4, 2};
+constexpr WireField kForgottenTtl{48, 8};
+constexpr std::uint64_t kForgottenNodeExtension = 2, kBlacklistTtlSeconds = 60;
 
 constexpr std::uint64_t kPausedFlag = 1, kForceAckFlag = 2, kExtensionsFlag = 4;
-constexpr std::uint64_t kPfailOrFailFlags = 4 | 8;
+constexpr std::uint64_t kPfailOrFailFlags = 4 | 8, kNoFailoverFlag = 512;
 constexpr std::uint64_t kCapabilityFlags = 0x1c00;
 constexpr std::uint64_t kPingCode = 0, kPongCode = 1, kPublishCode = 4;
 constexpr std::pair<std::uint64_t, PacketType> kTypeCodes[] = {
@@ -187,6 +192,23 @@ std::string make_probe_packet() {
 std::string convert_to_pong(std::string ping) {
   write_integer(ping, kType, kPongCode);
   return ping;
+}
+
+void clear_no_failover(std::string& packet) {
+  write_integer(packet, kNodeFlags, read_integer(packet, kNodeFlags) & ~kNoFailoverFlag);
+}
+
+void reset_blacklist_ttls(std::string& heartbeat) {
+  std::size_t at = kHeaderSize + read_integer(heartbeat, kGossipCount) * kGossipSize;
+  for (std::size_t left = read_integer(heartbeat, kExtensionCount); left > 0; --left) {
+    const WireField ttl{at + kForgottenTtl.offset, kForgottenTtl.size};
+    if (ttl.offset + ttl.size > heartbeat.size()) return;
+    const std::string_view extension = std::string_view(heartbeat).substr(at);
+    if (read_integer(extension, kExtensionType) == kForgottenNodeExtension) {
+      write_integer(heartbeat, ttl, kBlacklistTtlSeconds);
+    }
+    at += read_integer(extension, kExtensionLength);
+  }
 }
 
 std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,

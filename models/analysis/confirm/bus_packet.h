@@ -47,6 +47,10 @@ std::string make_probe_packet();
 
 // Returns a PING with only its type changed.
 std::string convert_to_pong(std::string ping);
+// Removes the sender's NOFAILOVER flag from the header.
+void clear_no_failover(std::string& packet);
+// Gives each forgotten node the full blacklist time, as in the model, instead of the remaining one.
+void reset_blacklist_ttls(std::string& heartbeat);
 
 // Returns an empty PUBLISH from `sender_id`. It counts as traffic from that node, and raises its
 // recorded config epoch to `config_epoch`, but carries no slots, role or gossip.

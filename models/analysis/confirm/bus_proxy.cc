@@ -4,6 +4,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "models/node/heartbeat.h"
+
 namespace slotlab::confirm {
 namespace {
 
@@ -115,10 +117,6 @@ void BusProxy::forward_meet(protocol::NodeId sender, ActorId to) {
   send_inbound(to, sender, meet);
 }
 
-void BusProxy::repeat_mfstart(ActorId node, protocol::NodeId replica) {
-  send_inbound(node, replica, links_[{model_.actor_of(replica), node}].last_mfstart);
-}
-
 void BusProxy::send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes) {
   Socket& socket = links_[{node, model_.actor_of(sender)}].inbound[sender];
   if (!servers_.is_open(socket)) {
@@ -189,11 +187,10 @@ BusPacket BusProxy::request_heartbeat(ActorId from, ActorId to, const BusPacket&
 // Returns 0 if the two gossip sections have the same effect on the receiver, and otherwise a number
 // that grows with the difference.
 std::size_t BusProxy::measure_gossip_distance(ActorId from, ActorId to, const BusPacket& wanted,
-                                              const BusPacket& sent) {
+                                              const BusPacket& sent,
+                                              const protocol::NodeSet& learnable) {
   const protocol::Directory& directory = model_.settings().directory;
-  const auto& known = model_.state(to).config.nodes;
   const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
-  const std::size_t essential = directory.count();  // outweighs all other differences
   std::set<std::string>& reported = links_[{from, to}].reported;
   std::size_t distance = 0;
   for (const protocol::Identity& identity : directory.identities) {
@@ -201,14 +198,11 @@ std::size_t BusProxy::measure_gossip_distance(ActorId from, ActorId to, const Bu
     const bool is_wanted = wanted.gossip.contains(identity.id);
     const bool is_sent = sent.gossip.contains(identity.id);
     if (is_wanted && wanted.gossip.at(identity.id)) reported.insert(identity.id);
-    const auto record = known.find(directory.by_id(identity.id));
-    if (record == known.end() || record->second.handshake) {
-      if (is_sent != is_wanted) distance += essential;
+    if (learnable.contains(directory.by_id(identity.id))) {
+      if (is_sent != is_wanted) ++distance;
     } else if (reported.contains(identity.id)) {
       // A merged heartbeat withdraws a failure report by omitting the node.
-      if (is_sent != (is_wanted || is_merged)) distance += essential;
-    } else if (is_merged && is_wanted && !is_sent) {
-      ++distance;  // matters if the receiver forgets the node before the delivery
+      if (is_sent != (is_wanted || is_merged)) ++distance;
     }
   }
   return distance;
@@ -216,38 +210,66 @@ std::size_t BusProxy::measure_gossip_distance(ActorId from, ActorId to, const Bu
 
 // A server gossips about a random sample of nodes, so this requests heartbeats with the same header
 // until the sample is equivalent to the model's.
-BusPacket BusProxy::pair_packet(const Activation& activation, ActorId to, const BusPacket& wanted) {
-  const ActorId from = activation.node;
+BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output,
+                                const BusPacket& wanted) {
+  const ActorId from = activation.node, to = activation.outputs[output].to;
   if (!is_heartbeat(wanted.type) || is_blocked(activation.after))
     return take_sent(from, to, wanted);
   BusPacket best = is_sent_by_timer(activation, to, model_) ? request_heartbeat(from, to, wanted)
                                                             : take_sent(from, to, wanted);
   if (best.fields != wanted.fields) throw make_divergence(from, to, &wanted, &best);
-  std::size_t best_distance = measure_gossip_distance(from, to, wanted, best);
+  const auto learnable = learnable_.find({activation.number, output});
+  if (learnable == learnable_.end()) return best;  // it is never delivered
+  std::size_t best_distance = measure_gossip_distance(from, to, wanted, best, learnable->second);
   constexpr int kMaxSamples = 200;
   for (int samples = 0; best_distance > 0 && samples < kMaxSamples; ++samples) {
     BusPacket other = request_heartbeat(from, to, wanted);
     if (other.fields != wanted.fields) break;
-    const std::size_t distance = measure_gossip_distance(from, to, wanted, other);
+    const std::size_t distance =
+        measure_gossip_distance(from, to, wanted, other, learnable->second);
     if (distance < best_distance) best = std::move(other);
     best_distance = std::min(best_distance, distance);
   }
   return best;
 }
 
+void BusProxy::anticipate(const Activation& activation) {
+  for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
+    const sim::Output& output = activation.outputs[i];
+    anticipated_[{output.message, output.to}] = {activation.number, i};
+  }
+  if (message_as<protocol::Packet>(activation.message) == nullptr) return;
+  protocol::NodeSet& learnable = learnable_[anticipated_.at({activation.message, activation.node})];
+  const protocol::Directory& directory = model_.settings().directory;
+  const node::NodeState& state = activation.before;
+  for (const protocol::Identity& identity : directory.identities) {
+    const protocol::NodeId id = directory.by_id(identity.id);
+    const auto record = state.config.nodes.find(id);
+    const bool is_known = record != state.config.nodes.end() && !record->second.handshake;
+    if (!is_known && !state.memory.blacklist.contains(id)) learnable.insert(id);
+  }
+}
+
 std::size_t BusProxy::collect(const Activation& activation) {
   poll(activation.node);
   std::size_t count = 0;
-  for (const sim::Output& output : activation.outputs) {
+  for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
+    const sim::Output& output = activation.outputs[i];
     const auto* packet = message_as<protocol::Packet>(output.message);
     if (packet == nullptr || output.to == activation.node) continue;
     in_flight_[{output.message, output.to}] =
-        pair_packet(activation, output.to, to_bus_packet(*packet, model_.settings()));
+        pair_packet(activation, i, to_bus_packet(*packet, model_.settings()));
     ++count;
+  }
+  // The proxy opens a link at once, but the model only with its next heartbeat.
+  std::set<ActorId> unlinked;
+  for (const auto& [id, record] : activation.after.config.nodes) {
+    if (!node::has_link(activation.after, id)) unlinked.insert(model_.actor_of(id));
   }
   for (const ActorId peer : model_.nodes()) {
     for (const BusPacket& sent : std::exchange(links_[{activation.node, peer}].unpaired, {})) {
-      if (!is_heartbeat(sent.type)) throw make_divergence(activation.node, peer, nullptr, &sent);
+      if (!is_heartbeat(sent.type) && !unlinked.contains(peer))
+        throw make_divergence(activation.node, peer, nullptr, &sent);
     }
   }
   return count;
@@ -265,13 +287,13 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
     return send_inbound(activation.node, sender, meet);
   }
   const BusPacket& sent = in_flight_.at({activation.message, activation.node});
-  if (sent.type == PacketType::mfstart)
-    links_[{activation.from, activation.node}].last_mfstart = sent.bytes;
   // A merged heartbeat has the effects of a PONG, but the server may have sent it as a PING.
   const bool is_merged_ping = packet.header.type == PacketType::heartbeat &&
                               sent.type == PacketType::ping &&
                               activation.before.config.nodes.contains(sender);
-  const std::string bytes = is_merged_ping ? convert_to_pong(sent.bytes) : sent.bytes;
+  std::string bytes = is_merged_ping ? convert_to_pong(sent.bytes) : sent.bytes;
+  if (!packet.header.no_failover) clear_no_failover(bytes);  // see TimerDriver::hold_election()
+  if (is_heartbeat(sent.type)) reset_blacklist_ttls(bytes);
   // Only a PONG on the receiver's own link completes a handshake or clears a failure flag.
   const bool is_reply = (sent.type == PacketType::pong || is_merged_ping) &&
                         (settings.streams == 1 || activation.stream == protocol::kReplies);

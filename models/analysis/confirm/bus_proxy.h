@@ -1,5 +1,5 @@
 // Carries cluster bus packets between the servers. Each packet that a model node sends is paired
-// with an equal one from its server, which is delivered unchanged when the model delivers its own.
+// with an equal one from its server, which is delivered when the model delivers its own.
 // The servers' other PINGs and PONGs are dropped; any other unpaired packet is a divergence.
 #pragma once
 
@@ -16,6 +16,8 @@ class BusProxy {
  public:
   BusProxy(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
 
+  // Call this for each activation of the run before the replay starts.
+  void anticipate(const Activation& activation);
   // Pairs the packets of an activation that the server has executed, and returns their number.
   // ERRORS: throws Divergence.
   std::size_t collect(const Activation& activation);
@@ -32,8 +34,6 @@ class BusProxy {
   void close_inbound(ActorId node, protocol::NodeId peer);
   // Delivers the MEET that a server has sent since its last activation. ERRORS: throws Divergence.
   void forward_meet(protocol::NodeId sender, ActorId to);
-  // Restarts a master's timeout for the manual failover that `replica` has requested.
-  void repeat_mfstart(ActorId node, protocol::NodeId replica);
   // Restarts the server's node timeout for each peer in `state` other than `except`.
   void send_keepalives(ActorId node, const node::NodeState& state,
                        protocol::NodeId except = protocol::kNoNode);
@@ -46,18 +46,18 @@ class BusProxy {
     Socket outbound;                             // opened by the server
     std::map<protocol::NodeId, Socket> inbound;  // opened by the proxy, per identity of the peer
     std::vector<BusPacket> unpaired;             // sent by the server, oldest first
-    std::string last_meet, last_mfstart;
+    std::string last_meet;
     std::set<std::string> reported;  // the nodes that the server has ever gossiped as failing
   };
 
   void poll(ActorId node);
   std::vector<BusPacket> read_packets(Socket& socket);
   void send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes);
-  BusPacket pair_packet(const Activation& activation, ActorId to, const BusPacket& wanted);
+  BusPacket pair_packet(const Activation& activation, std::size_t output, const BusPacket& wanted);
   BusPacket take_sent(ActorId from, ActorId to, const BusPacket& wanted);
   BusPacket request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted);
   std::size_t measure_gossip_distance(ActorId from, ActorId to, const BusPacket& wanted,
-                                      const BusPacket& sent);
+                                      const BusPacket& sent, const protocol::NodeSet& learnable);
   Divergence make_divergence(ActorId from, ActorId to, const BusPacket* wanted,
                              const BusPacket* sent) const;
 
@@ -66,6 +66,11 @@ class BusProxy {
   std::map<std::pair<ActorId, ActorId>, Link> links_;  // by server and peer
   std::map<ActorId, Socket> probes_;
   std::map<MessageKey, BusPacket> in_flight_;
+  // A packet's sender's Activation::number, and its index in the outputs.
+  using Origin = std::pair<std::size_t, std::size_t>;
+  std::map<MessageKey, Origin> anticipated_;
+  // For each packet that will be delivered, the nodes that its gossip would add to the receiver.
+  std::map<Origin, protocol::NodeSet> learnable_;
   std::uint64_t capabilities_ = 0;  // of the binary, as seen in its packets
 };
 

@@ -1,8 +1,13 @@
 #include "models/analysis/confirm/client_proxy.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace slotlab::confirm {
+
+void ClientProxy::connect(Session& session, ActorId node) {
+  if (!session.socket.stream) session.socket = servers_.connect(node, Port::client);
+}
 
 void ClientProxy::enqueue(const Activation& activation, const protocol::Command& command) {
   if (format_command_name(command.args).starts_with("RESTORE")) {
@@ -10,9 +15,31 @@ void ClientProxy::enqueue(const Activation& activation, const protocol::Command&
   }
   NodeClients& clients = clients_[activation.node];
   Session& session = clients.sessions[{activation.from, command.connection}];
-  if (!session.socket.stream) session.socket = servers_.connect(activation.node, Port::client);
+  connect(session, activation.node);
   session.pending.push_back(command.args);
   clients.queue.emplace_back(&session, command.args);
+}
+
+bool ClientProxy::withdraw_migrate(const Activation& activation) {
+  const node::VolatileState& after = activation.after.memory;
+  if (is_blocked(activation.before) || !after.migration ||
+      std::ranges::count(activation.before.memory.waiting, after.migration->caller,
+                         &node::WaitingCommand::caller) == 0) {
+    return false;
+  }
+  NodeClients& clients = clients_[activation.node];
+  std::vector<node::Caller> callers = {after.migration->caller};
+  for (const node::WaitingCommand& waiting : after.waiting) {
+    const bool is_new = std::ranges::count(callers, waiting.caller) == 0;
+    if (is_new && !waiting.caller.is_node) callers.push_back(waiting.caller);
+  }
+  for (const node::Caller& caller : callers) {
+    Session& session = clients.sessions.at({caller.actor, caller.connection});
+    servers_.close(session.socket);
+    connect(session, activation.node);
+    for (const Args& args : session.pending) clients.queue.emplace_back(&session, args);
+  }
+  return true;
 }
 
 void ClientProxy::flush(const Activation& activation) {

@@ -17,6 +17,10 @@ class ClientProxy {
 
   // Queues the command that the model node receives.
   void enqueue(const Activation& activation, const protocol::Command& command);
+  // If the activation starts a MIGRATE that a pause has postponed, takes it and the commands behind
+  // it back into the queue, and returns true. The server would otherwise block before it has
+  // written the output of the commands that precede it.
+  bool withdraw_migrate(const Activation& activation);
   // Sends the queued commands, except those that wait for a MIGRATE to end. A server would read
   // these in the order of its sockets, not in the order of their arrival.
   void flush(const Activation& activation);
@@ -36,6 +40,7 @@ class ClientProxy {
     std::deque<std::pair<Session*, Args>> queue;
   };
 
+  void connect(Session& session, ActorId node);
   void compare_next_reply(Session& session, const protocol::ReplyMessage* expected);
 
   const ModelRun& model_;

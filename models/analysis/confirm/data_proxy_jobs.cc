@@ -148,6 +148,12 @@ void DataProxy::collect_jobs(const Activation& activation) {
 void DataProxy::deliver_job(const Activation& activation, const JobMessage& message) {
   const ActorId node = activation.node;
   const JobKind opening = is_source_driven(model_) ? JobKind::snapshot : JobKind::start;
+  if (message.job.initiator == protocol::kNoNode) {
+    // In the model, the notice of a restart also ends a connection that was opened since.
+    for (Connection* each : find_job_connections(message, activation.from, node)) {
+      servers_.close(each->end_at(node));
+    }
+  }
   for (const auto& [connection, bytes] : in_flight_[{activation.message, node}].chunks) {
     Socket& socket = connection->end_at(node);
     if (message.kind == JobKind::close || message.kind == JobKind::reject) servers_.close(socket);

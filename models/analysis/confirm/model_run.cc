@@ -58,11 +58,14 @@ class ModelRun::RecordingNode final : public sim::Process {
 
   void record(Activation activation, const sim::Effects& effects,
               const std::function<void()>& handler) {
+    activation.number = run_.activation_count_++;
     activation.node = id_;
     activation.before = node_.state();
     handler();
     activation.after = node_.state();
     activation.outputs = effects.outputs;
+    activation.rearmed = effects.rearmed;
+    activation.settings = &node_.settings();
     for (const sim::Output& output : effects.outputs) {
       run_.sent_[output.message.get()] = output.message;
     }

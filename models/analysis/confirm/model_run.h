@@ -17,6 +17,7 @@ using sim::ActorId;
 struct Activation {
   enum class Kind : std::uint8_t { step, receive, crash, restart };
   Kind kind = Kind::step;
+  std::size_t number = 0;  // position among all activations of the run, from 0
   ActorId node = sim::kNoActor;
   sim::StepCode step = 0;                               // step
   ActorId from = sim::kNoActor;                         // receive
@@ -25,6 +26,8 @@ struct Activation {
   sim::CrashKind crash = sim::CrashKind::process_kill;  // crash
   node::NodeState before = {}, after = {};
   std::vector<sim::Output> outputs = {};
+  std::vector<sim::StepCode> rearmed = {};       // timers that start again
+  const node::NodeSettings* settings = nullptr;  // valid until the next event
 
   bool is_step(node::StepKind wanted) const {
     return kind == Kind::step && node::step_kind(step) == wanted;
@@ -73,6 +76,7 @@ class ModelRun {
   std::vector<const node::Node*> nodes_;  // owned by `world_`
   std::unique_ptr<sim::World> world_;
   std::vector<Activation> activations_;
+  std::size_t activation_count_ = 0;
   std::map<const sim::Message*, sim::MessagePtr> sent_;  // all messages that nodes have sent
 };
 

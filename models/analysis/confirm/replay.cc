@@ -16,11 +16,15 @@ class Replayer {
  public:
   Replayer(const scenario::Scenario& scenario, const sim::System& system,
            const backend::ServerBinary& binary, const ReplayOptions& options)
-      : options_(options), model_(system), servers_(scenario, model_, binary, options) {}
+      : options_(options),
+        system_(system),
+        model_(system),
+        servers_(scenario, model_, binary, options) {}
 
   ReplayResult run(std::span<const sim::Action> actions) {
     result_.run_length = actions.size();
     try {
+      look_ahead(actions);
       start_cluster();
       for (const sim::Action action : actions) take(action);
       complete_comparisons();
@@ -41,10 +45,21 @@ class Replayer {
   }
 
  private:
+  // Executes the run on the model alone, for the decisions that depend on later events.
+  void look_ahead(std::span<const sim::Action> actions) {
+    ModelRun model(system_);
+    for (const sim::Action action : actions) {
+      for (const Activation& activation : model.take(action)) {
+        plan_.append(activation);
+        bus_.anticipate(activation);
+      }
+    }
+  }
+
   void start_cluster() {
     for (const ActorId node : model_.nodes()) {
       servers_.start(node);
-      timers_.warm_up(node, model_.state(node));
+      timers_.warm_up(node, model_.state(node), kWritableDelay);
       bus_.set_initial_epochs(node);
     }
     for (const ActorId node : model_.nodes()) attach_replicas(node);
@@ -95,6 +110,7 @@ class Replayer {
 
   void execute(const Activation& activation) {
     const ActorId node = activation.node;
+    if (activation.number == plan_.size()) plan_.append(activation);  // in complete_comparisons()
     if (activation.kind == Activation::Kind::crash) {
       servers_.crash(node, activation.crash);
       clients_.disconnect(node);
@@ -102,16 +118,21 @@ class Replayer {
     }
     if (activation.kind == Activation::Kind::restart) {
       servers_.start(node);
-      timers_.warm_up(node, activation.after);
+      timers_.warm_up(node, activation.after, plan_[activation].now);
     }
     if (activation.before.memory.loading && !activation.after.memory.loading) {
       data_.load_snapshot(node, model_.actor_of(activation.before.memory.replicating_from));
     }
-    timers_.prepare(activation);
+    const bool resumes_migrate = clients_.withdraw_migrate(activation);
+    if (!is_blocked(activation.before)) timers_.prepare(activation);
     if (activation.kind == Activation::Kind::step) timers_.fire(activation);
     if (activation.kind == Activation::Kind::receive) deliver(activation);
+    if (resumes_migrate) timers_.finish(activation);
+    if (is_blocked(activation.before) && !is_blocked(activation.after)) {
+      timers_.prepare_commands(activation);
+    }
     clients_.flush(activation);
-    timers_.finish(activation);
+    if (!is_blocked(activation.after)) timers_.finish(activation);
     if (activation.before.config.me != activation.after.config.me) {
       servers_.bind_id(model_.settings().directory[activation.after.config.me].id,
                        servers_.execute(node, {"CLUSTER", "MYID"}).text);
@@ -199,13 +220,15 @@ class Replayer {
   }
 
   const ReplayOptions& options_;
+  const sim::System& system_;
   ModelRun model_;
+  ClockPlan plan_;
   ServerGroup servers_;
   Comparator comparator_{model_, servers_};
   BusProxy bus_{model_, servers_};
   DataProxy data_{model_, servers_};
   ClientProxy clients_{model_, servers_, comparator_};
-  TimerDriver timers_{model_, servers_, bus_, data_, comparator_};
+  TimerDriver timers_{model_, plan_, servers_, bus_, data_, comparator_};
   ReplayResult result_;
 };
 

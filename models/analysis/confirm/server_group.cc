@@ -119,7 +119,13 @@ void ServerGroup::settle() {
 
 void ServerGroup::advance(ActorId node, sim::Duration time) {
   simulation_.advance_clock(at(node).host, time);
+  simulation_.step_wall_clock(at(node).host, -static_cast<std::int64_t>(time.us));
   settle();
+}
+
+void ServerGroup::set_wall_clock(ActorId node, WallTime time) {
+  const std::chrono::microseconds step = time - std::exchange(at(node).wall_clock, time);
+  simulation_.step_wall_clock(at(node).host, step.count());
 }
 
 bool ServerGroup::tick_until(ActorId node, const std::function<bool()>& done) {

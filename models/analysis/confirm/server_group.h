@@ -2,6 +2,7 @@
 // ends at the caller. Their clocks are stopped unless the caller advances them.
 #pragma once
 
+#include <chrono>
 #include <map>
 #include <optional>
 #include <string>
@@ -16,6 +17,9 @@ namespace slotlab::confirm {
 
 using protocol::Args;
 using protocol::Reply;
+
+// A reading of a server's wall clock, relative to the start of the simulation. May be negative.
+using WallTime = std::chrono::milliseconds;
 
 inline constexpr sim::Duration kCronPeriod = sim::milliseconds(100);
 // Long enough that no timer that derives from it fires unless the replay makes it fire.
@@ -55,8 +59,12 @@ class ServerGroup {
   const std::string& log(ActorId node) const { return simulation_.output(at(node).host); }
   std::vector<DebugTarget> list_debug_targets() const;
 
-  // Moves one clock forward. serverCron runs once if `time` is at least its period.
+  // Moves the monotonic clock forward, but not the wall clock, from which all deadlines derive.
+  // serverCron runs once if `time` is at least its period.
   void advance(ActorId node, sim::Duration time = kCronPeriod);
+  // The server does not run. It sees the new time with its next input or tick.
+  void set_wall_clock(ActorId node, WallTime time);
+  WallTime wall_clock(ActorId node) const { return at(node).wall_clock; }
   // Runs serverCron until `done` holds, which is tested first. Returns false after five seconds.
   bool tick_until(ActorId node, const std::function<bool()>& done);
 
@@ -89,6 +97,7 @@ class ServerGroup {
     sim::process::HostId host = 0;
     Socket control = {};
     bool has_started = false;
+    WallTime wall_clock{};
   };
   Server& at(ActorId node) { return servers_[index(node)]; }
   const Server& at(ActorId node) const { return servers_[index(node)]; }

@@ -1,11 +1,12 @@
-// Makes a server's timers fire when the model's do. In the model each timer may fire at any point;
-// on a server they all follow one clock. The driver keeps the node timeout long, and shortens it or
-// advances the clock just enough for one timer. Each effect is still the server's own decision.
+// Makes a server's timers fire when the model's do. The driver keeps the node timeout long, sets
+// the wall clock as planned, and shortens the node timeout for a single tick or packet. Each effect
+// is still the server's own decision.
 #pragma once
 
 #include <map>
 
 #include "models/analysis/confirm/bus_proxy.h"
+#include "models/analysis/confirm/clock_plan.h"
 #include "models/analysis/confirm/comparison.h"
 #include "models/analysis/confirm/data_proxy.h"
 
@@ -13,14 +14,21 @@ namespace slotlab::confirm {
 
 class TimerDriver {
  public:
-  TimerDriver(const ModelRun& model, ServerGroup& servers, BusProxy& bus, DataProxy& data,
-              Comparator& comparator)
-      : model_(model), servers_(servers), bus_(bus), data_(data), comparator_(comparator) {}
+  TimerDriver(const ModelRun& model, const ClockPlan& plan, ServerGroup& servers, BusProxy& bus,
+              DataProxy& data, Comparator& comparator)
+      : model_(model),
+        plan_(plan),
+        servers_(servers),
+        bus_(bus),
+        data_(data),
+        comparator_(comparator) {}
 
-  // Lets a server that has just started open its links and pass its start-up delay.
-  void warm_up(ActorId node, const node::NodeState& state);
-  // Call these before and after the server receives the input of an activation.
+  // Lets a server that has just started open its links and pass its start-up delay by time `end`.
+  void warm_up(ActorId node, const node::NodeState& state, WallTime end);
+  // Call these before the server receives the input of an activation, before it receives the
+  // commands that waited for its MIGRATE, and at the end. REQUIRES: it is not blocked.
   void prepare(const Activation& activation);
+  void prepare_commands(const Activation& activation);
   void finish(const Activation& activation);
   // Fires the timer that corresponds to a step. ERRORS: throws UnsupportedEvent.
   void fire(const Activation& activation);
@@ -29,29 +37,37 @@ class TimerDriver {
   // What the driver has changed on a server since it started.
   struct Overrides {
     bool holds_election = false;
+    bool holds_replica_migration = false;
     bool has_packet_timeout = false;
-    bool has_retried_election = false;  // an election has timed out, and no other has started
-    sim::Duration quorum_timeout = sim::seconds(4);  // see suspect()
+    bool awaits_retry = false;              // only the model's election has been scheduled again
+    bool suspends_manual_failover = false;  // it runs only in the model
+    WallTime manual_failover_start{};
+    WallTime last_keepalives{};
     std::optional<bool> requires_coverage;
   };
 
-  void set_node_timeout(ActorId node, sim::Duration timeout);
+  void set_node_timeout(ActorId node, WallTime timeout);
+  void set_packet_timeout(ActorId node, WallTime timeout);
   void hold_election(ActorId node, const node::NodeState& state, bool hold);
+  void hold_replica_migration(ActorId node, bool hold);
   void apply_coverage(ActorId node, const node::NodeState& state);
-  void advance_safely(const Activation& activation, sim::Duration time,
-                      protocol::NodeId silent = protocol::kNoNode);
-  void let_elapse(const Activation& activation, sim::Duration time);
+  void force_failover(ActorId node, WallTime time);
+  void prepare_election(const Activation& activation);
+  void schedule_election(const Activation& activation);
+  void end_election_delay(const Activation& activation);
   void await_view(const Activation& activation);
-  void start_election(const Activation& activation);
-  void tick_with_short_timeout(ActorId node, const node::NodeState& state, sim::Duration timeout);
+  void tick_with_timeout(ActorId node, const node::NodeState& state, WallTime timeout,
+                         protocol::NodeId silent = protocol::kNoNode);
   void repeat_meet(const Activation& activation);
   void suspect(const Activation& activation);
   void expire_report(const Activation& activation);
   void expire_key(const Activation& activation);
+  void migrate_replica(const Activation& activation);
   void fire_membership_timer(const Activation& activation);
   void fail_migrate(const Activation& activation);
 
   const ModelRun& model_;
+  const ClockPlan& plan_;
   ServerGroup& servers_;
   BusProxy& bus_;
   DataProxy& data_;

@@ -1,0 +1,203 @@
+// SOURCE: Redis 7.0.15, clusterCron, clusterHandleSlaveFailover and clusterUpdateState in
+// src/cluster.c.
+#include "models/analysis/confirm/clock_plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "models/node/failover/cluster_state.h"
+#include "models/node/failover/peer_state.h"
+#include "models/node/modules.h"
+#include "models/protocol/rules.h"
+
+namespace slotlab::confirm {
+namespace {
+
+using namespace std::chrono_literals;
+using node::StepKind;
+
+// Constants of the servers, under kShortTimeout.
+constexpr WallTime kHandshakeTimeout = 1s;
+constexpr WallTime kRejoinDelay = 500ms;
+constexpr WallTime kElectionRetryTime = 4s;
+constexpr WallTime kElectionDelayPerRank = 1s;
+constexpr WallTime kPauseAfterGrant = 2s;  // Valkey pauses at least this long for a handoff
+
+constexpr WallTime kMargin = 1ms;
+
+bool is_replica(const node::NodeState& state) {
+  return state.config.nodes.at(state.config.me).replica;
+}
+
+bool is_membership_timer(sim::StepCode code, std::uint32_t which) {
+  return node::step_kind(code) == StepKind::membership_timeout && node::step_b(code) == which;
+}
+
+// Returns the server's duration for a timer whose start the plan can move.
+std::optional<WallTime> find_duration(const sim::EnabledStep& step) {
+  switch (node::step_kind(step.code)) {
+    case StepKind::membership_timeout:
+      if (node::step_b(step.code) == node::kUnknownNode) return std::nullopt;
+      if (node::step_b(step.code) == node::kHandshake) return kHandshakeTimeout;
+      [[fallthrough]];
+    case StepKind::manual_failover_timeout:
+    case StepKind::setslot_timeout:
+    case StepKind::wait_timeout:
+    case StepKind::unpause:
+    case StepKind::job_pause_timeout:
+      return WallTime(step.delay_min.us / 1000);
+    case StepKind::report_timeout:
+      return 0ms;
+    default:
+      return std::nullopt;
+  }
+}
+
+// Returns the time that must pass for an activation, apart from the timers of find_duration().
+WallTime find_delay(const Activation& activation) {
+  const node::NodeState& state = activation.before;
+  if (activation.kind == Activation::Kind::restart) return kWritableDelay;
+  if (has_packet_timer_elapsed(activation).value_or(false)) return 2 * kShortTimeout + kMargin;
+  if (activation.kind != Activation::Kind::step) return 0ms;
+  switch (node::step_kind(activation.step)) {
+    case StepKind::suspect:
+      return kShortTimeout + kMargin;
+    case StepKind::election_due: {
+      // The rank counts the other replicas of the master, and on Valkey the other failed masters.
+      const node::NodeId master = state.config.nodes.at(state.config.me).master;
+      return kElectionDelayPerRank * std::ranges::count_if(state.config.nodes, [&](auto& entry) {
+               return entry.second.master == master || entry.second.fail;
+             });
+    }
+    case StepKind::election_timeout:
+      return kElectionRetryTime + kMargin;
+    case StepKind::job_pause_timeout:
+      return kPauseAfterGrant;
+    case StepKind::key_expiry: {
+      if (node::step_b(activation.step) != node::kKeyExpires) return 0ms;
+      const auto position = static_cast<std::ptrdiff_t>(node::step_node(activation.step));
+      return WallTime(std::next(state.expires.begin(), position)->second.ttl_ms) + kMargin;
+    }
+    case StepKind::migrate_connect_timeout:
+    case StepKind::migrate_read_timeout:
+    case StepKind::migrate_slow_target:
+      return WallTime(state.memory.migration->timeout_ms);
+    default:
+      return 0ms;
+  }
+}
+
+// Whether a master's cluster state becomes ok, which a server delays after it was in a minority.
+bool rejoins_cluster(const Activation& activation) {
+  return !activation.before.memory.state_ok && activation.after.memory.state_ok &&
+         activation.kind != Activation::Kind::restart && !is_replica(activation.after);
+}
+
+// Whether the server may count failure reports under kShortTimeout in this activation.
+bool uses_short_timeout(const Activation& activation) {
+  return activation.is_step(StepKind::suspect) || activation.is_step(StepKind::report_timeout) ||
+         has_packet_timer_elapsed(activation).value_or(false) ||
+         (schedules_election(activation) && activation.kind == Activation::Kind::receive);
+}
+
+}  // namespace
+
+bool ends_manual_failover(const Activation& activation) {
+  return activation.before.memory.manual.replica != protocol::kNoNode &&
+         !activation.after.memory.manual.running && activation.kind == Activation::Kind::receive &&
+         !is_replica(activation.after);
+}
+
+bool schedules_election(const Activation& activation) {
+  return !activation.before.memory.election.scheduled && activation.after.memory.election.scheduled;
+}
+
+std::optional<bool> has_packet_timer_elapsed(const Activation& activation) {
+  const auto* packet = message_as<protocol::Packet>(activation.message);
+  if (packet == nullptr) return std::nullopt;
+  const node::DurableState& config = activation.before.config;
+  const auto sender = config.nodes.find(packet->header.sender);
+  if (sender == config.nodes.end()) return std::nullopt;
+  if (packet->header.type == protocol::PacketType::auth_request && config.last_vote_epoch > 0 &&
+      activation.settings->dialect.has(protocol::Rule::votes_rate_limited)) {
+    return !node::peer_state(activation.before, sender->second.master).voted_recently;
+  }
+  if (!sender->second.fail) return std::nullopt;
+  return node::peer_state(activation.before, sender->first).fail_undo_elapsed;
+}
+
+// Moves the clock past the timer's deadline, and the timer's start so that this is a short step.
+void ClockPlan::expire(Clock& clock, sim::StepCode code) {
+  if (!clock.timers.contains(code)) return;
+  const Timer timer = clock.timers.extract(code).mapped();
+  Entry& entry = entries_[timer.started_in];
+  if (!std::exchange(entry.is_fixed, true) && timer.has_deadline) {
+    entry.timing.start = std::max(entry.earliest_start, clock.now + kMargin - timer.duration);
+  }
+  // The blacklist, and Valkey's failure reports, have a resolution of one second.
+  const bool is_coarse = !timer.has_deadline || is_membership_timer(code, node::kBlacklist);
+  clock.now = std::max(clock.now, entry.timing.start + timer.duration) +
+              (is_coarse ? 1s + 2 * kShortTimeout + kMargin : kMargin);
+}
+
+// Postpones the timer's start, unless that is fixed.
+void ClockPlan::keep_running(const Timer& timer, WallTime until) {
+  Entry& entry = entries_[timer.started_in];
+  if (entry.is_fixed) return;
+  const WallTime earliest = until - timer.duration + (timer.has_deadline ? kMargin : 0ms);
+  entry.earliest_start = std::max(entry.earliest_start, earliest);
+  entry.timing.start = std::max(entry.timing.start, earliest);
+}
+
+void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
+  node::EnabledSteps enabled;
+  if (activation.kind != Activation::Kind::crash) {
+    // A blocked node enables none of these timers, but they keep running.
+    node::NodeState unblocked = activation.after;
+    unblocked.memory.migration.reset();
+    node::append_enabled_steps(unblocked, *activation.settings, enabled);
+  }
+  for (const sim::StepCode code : activation.rearmed) clock.timers.erase(code);
+  // See TimerDriver::prepare_election().
+  if (entries_.back().timing.retries_election && activation.before.memory.manual.can_start) {
+    clock.timers.erase(kManualFailoverTimer);
+  }
+  std::map<sim::StepCode, Timer> running;
+  for (const sim::EnabledStep& step : enabled) {
+    const std::optional<WallTime> duration = find_duration(step);
+    if (!duration) continue;
+    running.insert(clock.timers.extract(step.code));
+    const bool is_report = node::step_kind(step.code) == StepKind::report_timeout;
+    running.emplace(step.code, Timer{activation.number, *duration, !is_report});
+  }
+  clock.timers = std::move(running);
+}
+
+void ClockPlan::append(const Activation& activation) {
+  Clock& clock = clocks_.try_emplace(activation.node, Clock{kWritableDelay}).first->second;
+  Entry entry{.timing = {.before = clock.now}};
+  clock.now += find_delay(activation);
+  if (activation.kind == Activation::Kind::step) expire(clock, activation.step);
+  if (ends_manual_failover(activation)) expire(clock, kManualFailoverTimer);
+  entry.timing.now = entry.timing.start = clock.now;
+  if (clock.now > entry.timing.before) entry.earliest_start = clock.now;
+  if (rejoins_cluster(activation)) clock.now += kRejoinDelay + kMargin;
+  entry.timing.end = clock.now;
+  if (activation.is_step(StepKind::election_timeout)) clock.has_expired_election = true;
+  if (activation.kind == Activation::Kind::crash) clock.has_expired_election = false;
+  entry.timing.retries_election =
+      schedules_election(activation) && std::exchange(clock.has_expired_election, false);
+  entries_.push_back(entry);
+
+  const auto& nodes = activation.before.config.nodes;
+  for (const auto& [code, timer] : clock.timers) {
+    if (timer.has_deadline) {
+      keep_running(timer, clock.now);
+    } else if (uses_short_timeout(activation) && !nodes.at(node::step_node(code)).fail) {
+      keep_running(timer, entry.timing.now);
+    }
+  }
+  update_timers(clock, activation);
+}
+
+}  // namespace slotlab::confirm

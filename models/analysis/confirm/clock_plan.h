@@ -1,0 +1,77 @@
+// Decides what each server's wall clock shows in each activation of a replay.
+//
+// The model's timers fire in any order, but a server derives all its deadlines from one clock. That
+// clock therefore stands still, and moves only when a timer must fire. The activation that starts a
+// timer runs at an earlier or later time, chosen so that the deadline passes exactly when the model
+// fires it. This needs the whole run in advance.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "models/analysis/confirm/server_group.h"
+
+namespace slotlab::confirm {
+
+// How long a master that has just started stays in cluster state FAIL.
+inline constexpr WallTime kWritableDelay{2000};
+
+// The node timeout under which all peers, reports and votes from before the last move of the clock
+// have expired. The timeouts that derive from it are at their minimum.
+inline constexpr WallTime kShortTimeout{2};
+
+inline constexpr sim::StepCode kManualFailoverTimer =
+    node::make_step(node::StepKind::manual_failover_timeout);
+
+struct Timing {
+  WallTime before{};              // the clock when the activation begins
+  WallTime now{};                 // when its timer fires; equals `before` if there is none
+  WallTime start{};               // when the server receives an input that starts timers
+  WallTime end{};                 // later than `now` if the rejoin delay follows
+  bool retries_election = false;  // it schedules an election after one has timed out
+};
+
+// Whether the model's master ends a manual failover because its replica has timed out.
+bool ends_manual_failover(const Activation& activation);
+// Whether the node schedules an election. It may request votes in the same activation.
+bool schedules_election(const Activation& activation);
+// Whether the sender's FAIL flag or a vote cooldown makes the node timeout relevant to a packet. If
+// so, returns whether that time has elapsed in the model.
+std::optional<bool> has_packet_timer_elapsed(const Activation& activation);
+
+class ClockPlan {
+ public:
+  // Adds the next activation of the run. This may change the `start` of earlier ones.
+  void append(const Activation& activation);
+  std::size_t size() const { return entries_.size(); }
+  // REQUIRES: the activation has been appended.
+  const Timing& operator[](const Activation& activation) const {
+    return entries_[activation.number].timing;
+  }
+
+ private:
+  struct Entry {
+    Timing timing;
+    WallTime earliest_start = WallTime::min();  // keeps its timers from firing too soon
+    bool is_fixed = false;                      // one of its timers has fired
+  };
+  struct Timer {
+    std::size_t started_in;  // Activation::number
+    WallTime duration;
+    bool has_deadline = true;  // otherwise a failure report, which expires when it is counted
+  };
+  struct Clock {
+    WallTime now{};
+    std::map<sim::StepCode, Timer> timers = {};
+    bool has_expired_election = false;
+  };
+
+  void expire(Clock& clock, sim::StepCode code);
+  void keep_running(const Timer& timer, WallTime until);
+  void update_timers(Clock& clock, const Activation& activation);
+
+  std::vector<Entry> entries_;
+  std::map<ActorId, Clock> clocks_;
+};
+
+}  // namespace slotlab::confirm

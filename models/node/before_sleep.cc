@@ -57,6 +57,7 @@ void before_sleep(Context& context) {
   // Flags set during a pass are handled by the next pass. Each election action and each job
   // transition happens only once, so a few passes suffice.
   constexpr int kMaxPasses = 8;
+  resume_deferred_tasks(context);
   for (int pass = 0; has_work(context.todo); ++pass) {
     SIM_ASSERT(pass < kMaxPasses, "deferred work keeps requesting more work");
     const Todo todo = std::exchange(context.todo, Todo{});
@@ -65,6 +66,7 @@ void before_sleep(Context& context) {
     if (todo.update_state) update_state(context);
     if (todo.save) save_config(context, todo.fsync);
     if (todo.broadcast) broadcast_pong(context);
+    resume_deferred_tasks(context);
   }
   context.todo = {};
 }

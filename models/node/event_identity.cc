@@ -122,8 +122,6 @@ EventArgs identify_step(const NodeState& state, const NodeSettings& settings, si
       return with_job("job-timeout");
     case StepKind::job_start:
       return with_job("job-start");
-    case StepKind::trim_slots:
-      return {"trim-slots"};
   }
   SIM_ASSERT(false, std::string("invalid step kind"));
 }

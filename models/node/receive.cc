@@ -130,8 +130,8 @@ void start_following(Context& context, NodeId sender, NodeId master) {
     return;
   }
   if (record.master == master) return;
-  record.master = master;
-  if (context.rule(Rule::shard_ids)) record.shard = context.find(master)->shard;
+  record_master(context, sender, master);
+  set_shard(context, sender, context.find(master)->shard);
   context.todo.save = true;
 }
 
@@ -147,6 +147,7 @@ void follow_grand_master_on_role_change(const IncomingPacket& in) {
   set_my_master(context, {.master = grand_master,
                           .close_slots = !same_shard(context, context.me(), grand_master)});
   context.todo.save = context.todo.fsync = context.todo.update_state = true;
+  context.todo.broadcast |= context.rule(Rule::epoch_change_broadcast);
 }
 
 // True if a demoted master's header is older than the recorded epoch of it or its successor.
@@ -196,6 +197,7 @@ bool demote_sender(const IncomingPacket& in) {
   }
   in.record().replica = true;
   context.todo.save = context.todo.update_state = true;
+  context.todo.fsync |= context.settings.dialect.descends_from(protocol::Release::valkey_9);
   return true;
 }
 
@@ -248,9 +250,7 @@ void apply_collision(const IncomingPacket& in) {
 }
 
 void apply_shard(const IncomingPacket& in) {
-  if (in.context.rule(Rule::shard_ids) && in.packet.shard != kNoNode) {
-    in.record().shard = in.packet.shard;
-  }
+  if (in.packet.shard != kNoNode) set_shard(in.context, in.sender, in.packet.shard);
 }
 
 void handle_ping_or_meet(const IncomingPacket& in) {

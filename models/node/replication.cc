@@ -205,6 +205,11 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
   data->rdb_version = select_snapshot_version(context.settings, request.rdb_version);
   data->keys = context.state.keys;
   for (const auto& [key, expiry] : context.state.expires) data->ttl_ms[key] = get_ttl(context, key);
+  // A snapshot omits the slots that await a trim. SOURCE: Redis 8.6.2, rdbSaveDb.
+  const SlotSet& trimmed = context.state.jobs.pending_trims;
+  for (std::size_t c = trimmed.next(0); c != SlotSet::kNone; c = trimmed.next(c + 1)) {
+    for (const auto& [key, value] : std::exchange(data->keys[c], {})) data->ttl_ms.erase(key);
+  }
   if (context.rule(Rule::setslot_replicated_first)) {
     context.memory().syncing.insert(request.replica);
     data->awaits_ack = true;

@@ -53,10 +53,9 @@ enum class StepKind : std::uint8_t {
   job_disconnect,     // the peer crashed
   job_timeout,        // no traffic from the peer within repl-timeout
   job_start,          // Redis: starts or retries an import
-  trim_slots,         // Redis: deletes the keys of migrated slots
 };
-// trim_slots must remain the last enumerator.
-inline constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::trim_slots) + 1;
+// job_start must remain the last enumerator.
+inline constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::job_start) + 1;
 
 // Values of step argument b, by StepKind.
 inline constexpr std::uint32_t kUnreachable = 0;  // suspect

@@ -85,8 +85,10 @@ std::vector<NodeId> replica_migration_targets(const NodeState& state,
 void migrate_replica(Context& context, NodeId orphan) {
   context.effects.note("migrates to orphaned master {}", context.settings.directory[orphan].name);
   set_my_master(context, {.master = orphan, .close_slots = true});
-  // Since 7.2, changing the shard ID schedules a save.
-  if (context.rule(protocol::Rule::shard_ids)) context.todo.save = true;
+  // SOURCE: Valkey 9.0.3, clusterHandleReplicaMigration.
+  if (context.settings.dialect.descends_from(protocol::Release::valkey_9)) {
+    context.todo.save = context.todo.fsync = context.todo.broadcast = true;
+  }
 }
 
 }  // namespace slotlab::node

@@ -92,7 +92,7 @@ Reply import(Context& context, const Args& args) {
     if (job.phase != JobPhase::retry_pending) return err("another ASM task is already in progress");
     cancel_job(context, job, "new import requested");
   }
-  trim(context, slots);  // keys left by an earlier import
+  trim_leftover_keys(context, slots);
   const JobId id = allocate_job_id(context);
   list.insert(list.begin(), Job{.id = id,
                                 .is_import = true,

@@ -342,13 +342,6 @@ void enable_import_start(const NodeState& state, const NodeSettings& settings, E
       });
 }
 
-void enable_trim(const NodeState& state, const NodeSettings&, EnabledSteps& out) {
-  const Jobs& jobs = state.jobs;
-  if (jobs.pending_trims.empty() || jobs.debug_flags.prevent_trim || writes_are_paused(state))
-    return;
-  out.push_back({.code = make_step(StepKind::trim_slots), .delay_max = kCron});
-}
-
 // The target may still claim the slots, because it reads the grant before the connection closes.
 void on_pause_timeout(Context& context, sim::StepCode code) {
   Job& job = job_for_step(context, code);
@@ -440,15 +433,7 @@ std::span<const TimerHandler> job_steps() {
        [](Context& context, sim::StepCode code) {
          begin_import(context, job_for_step(context, code));
        },
-       format_job_step},
-      {StepKind::trim_slots, enable_trim,
-       [](Context& context, sim::StepCode) {
-         drop_keys(context, std::exchange(context.state.jobs.pending_trims, {}));
-       },
-       [](const NodeState& state, const NodeSettings& settings, sim::StepCode) {
-         return "deletes the keys of " +
-                protocol::format_slots(settings.slots, state.jobs.pending_trims);
-       }}};
+       format_job_step}};
   return kHandlers;
 }
 

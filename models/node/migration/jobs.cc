@@ -159,7 +159,9 @@ void take_slots(Context& context, Job& job) {
     add_slot(context, context.me(), slot);
   });
   bump_config_epoch_without_consensus(context);
-  context.todo.save = context.todo.fsync = context.todo.update_state = true;
+  context.todo.save = context.todo.fsync = true;
+  // Redis keeps the old cluster size, and thus the old quorum, until another event updates it.
+  context.todo.update_state |= is_source_driven(context);
   context.todo.broadcast = context.todo.reconcile_jobs = true;
   job.phase = JobPhase::done;
   job.last_error.clear();
@@ -200,13 +202,21 @@ void trim(Context& context, const SlotSet& slots) {
       !is_source_driven(context) && (prevented || writes_are_paused(context.state));
   if (!deferred) return drop_keys(context, slots);
   for_each_slot(context, slots, [&](SlotClass slot) {
-    // A pause defers the trim even if there are no keys. SOURCE: Redis 8.6.2, asmTrimJobSchedule.
+    // A pause defers the trim even if there are no keys.
     const bool is_needed = has_keys(context.state, slot) || !prevented;
     if (context.config().owner[slot] == context.me() || !is_needed) return;
     jobs.pending_trims.add(slot);
     if (!prevented) return;
     for (const auto& [key, value] : context.state.keys[slot]) propagate_delete(context, slot, key);
   });
+}
+
+// SOURCE: Redis 8.6.2, asmTrimSlotsIfNotOwned.
+void trim_leftover_keys(Context& context, SlotSet slots) {
+  for_each_slot(context, SlotSet(slots), [&](SlotClass slot) {
+    if (!has_keys(context.state, slot)) slots.remove(slot);
+  });
+  trim(context, slots);
 }
 
 std::string_view state_name(AtomicMigration mode, const Job& job) {

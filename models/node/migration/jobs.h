@@ -52,6 +52,8 @@ void cancel_job(Context& context, Job& job, std::string_view reason, std::string
 // Deletes the keys of those `slots` that this node does not own. Redis defers this while writes are
 // paused or a DEBUG flag prevents it.
 void trim(Context& context, const SlotSet& slots);
+// Like trim(), but only for the slots that have keys.
+void trim_leftover_keys(Context& context, SlotSet slots);
 void drop_keys(Context& context, const SlotSet& slots);
 
 // Returns the job state as reported by GETSLOTMIGRATIONS or MIGRATION STATUS.

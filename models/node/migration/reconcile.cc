@@ -5,7 +5,10 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
+#include "models/node/failover/manual.h"
+#include "models/node/migration/exchange.h"
 #include "models/node/migration/jobs.h"
 #include "models/protocol/packet.h"
 
@@ -54,7 +57,7 @@ void reconcile_task(Context& context, Job& job) {
   if (job.phase == JobPhase::replicated) {
     if (replica) return;
     job.phase = JobPhase::cancelled;  // no message is sent
-    return trim(context, job.slots);
+    return trim_leftover_keys(context, job.slots);
   }
   const bool any = owns_any(context, job.slots);
   if (!job.is_import && !any && job.phase == JobPhase::granted) {
@@ -89,7 +92,7 @@ void reconcile_jobs(Context& context, const Todo& todo) {
   const bool valkey = is_source_driven(context);
   const bool replica = context.my_record().replica;
   for (Job& job : list) {
-    if (!replica && awaits_trim(context, job)) trim(context, job.slots);
+    if (!replica && awaits_trim(context, job)) trim_leftover_keys(context, job.slots);
     if (is_finished(job.phase)) continue;
     if (!todo.cancel_jobs_reason.empty() && job.phase != JobPhase::replicated) {
       valkey ? fail_job(context, job, "Data was flushed")
@@ -106,6 +109,22 @@ void reconcile_jobs(Context& context, const Todo& todo) {
     const bool listed = context.settings.keep_finished_jobs && (valkey || job.peer() != kNoNode);
     return is_finished(job.phase) && !listed && !(replica && awaits_trim(context, job));
   });
+}
+
+// SOURCE: Redis 8.6.2, asmBeforeSleep and asmTrimJobProcessPending.
+void resume_deferred_tasks(Context& context) {
+  if (context.settings.migrations != AtomicMigration::by_target) return;
+  Jobs& jobs = context.state.jobs;
+  if (!jobs.pending_trims.empty() && !jobs.debug_flags.prevent_trim) {
+    if (context.my_record().replica) {
+      jobs.pending_trims = {};
+    } else if (!writes_are_paused(context.state)) {
+      drop_keys(context, std::exchange(jobs.pending_trims, {}));
+    }
+  }
+  for (Job& job : jobs.list) {
+    if (job.phase == JobPhase::pending && job.attempt == 0) begin_import(context, job);
+  }
 }
 
 void cancel_tasks(Context& context, std::string_view reason,

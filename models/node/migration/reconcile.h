@@ -12,6 +12,9 @@ namespace slotlab::node {
 // unless keep_finished_jobs is set.
 void reconcile_jobs(Context& context, const Todo& todo);
 
+// Redis: runs the trims and starts the import that a write pause has deferred, if it has ended.
+void resume_deferred_tasks(Context& context);
+
 // Redis: cancels the current task, even a failed one, if `is_affected` is empty or accepts it.
 // Has no effect on Valkey's jobs. SOURCE: Redis 8, clusterAsmCancel in src/cluster_asm.c.
 void cancel_tasks(Context& context, std::string_view reason,

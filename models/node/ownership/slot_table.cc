@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
+#include "models/node/failover/peer_state.h"
 #include "models/node/replica_validity.h"
 #include "models/node/replication.h"
 #include "models/node/serving/commands.h"
@@ -30,6 +32,11 @@ bool any_master_has_replicas(const NodeState& state) {
 void mark_migrate_target(Context& context, NodeId node) {
   if (!context.settings.failure_detection || node == context.me()) return;
   context.memory().peers[node].migrate_target = true;
+}
+
+void clear_migrate_target(Context& context, NodeId node) {
+  if (!peer_state(context.state, node).migrate_target) return;
+  update_peer_state(context, node, [](PeerState& memory) { memory.migrate_target = false; });
 }
 
 void retarget_open_slots(Context& context, NodeId from, NodeId to) {
@@ -119,6 +126,16 @@ void close_all_slots(Context& context) {
   config.importing_from.assign(context.slot_classes(), kNoNode);
 }
 
+// SOURCE: Redis 7.0.15, clusterNodeRemoveSlave, and the role change in clusterProcessPacket.
+void record_master(Context& context, NodeId node, NodeId master) {
+  const NodeId previous = std::exchange(context.find(node)->master, master);
+  if (master != kNoNode) clear_migrate_target(context, node);
+  const auto is_replica = [&](const auto& entry) { return entry.second.master == previous; };
+  if (previous != kNoNode && std::ranges::none_of(context.config().nodes, is_replica)) {
+    clear_migrate_target(context, previous);
+  }
+}
+
 // SOURCE: Redis 7.0.15, clusterSetNodeAsMaster.
 void set_node_as_master(Context& context, NodeId node) {
   NodeRecord* record = context.find(node);
@@ -126,8 +143,18 @@ void set_node_as_master(Context& context, NodeId node) {
   if (!record->replica) return;
   if (record->master != kNoNode) mark_migrate_target(context, node);
   record->replica = false;
-  record->master = kNoNode;
+  record_master(context, node, kNoNode);
   context.todo.save = context.todo.update_state = true;
+}
+
+// SOURCE: Redis 7.2.6, updateShardId.
+void set_shard(Context& context, NodeId node, NodeId shard) {
+  if (!context.rule(Rule::shard_ids)) return;
+  if (std::exchange(context.find(node)->shard, shard) != shard) context.todo.save = true;
+  NodeRecord& mine = context.my_record();
+  if (mine.master == node && std::exchange(mine.shard, shard) != shard) {
+    context.todo.save = context.todo.fsync = true;
+  }
 }
 
 // SOURCE: Redis 7.0.15, clusterSetMaster; Valkey 8.0.1, clusterSetPrimary.
@@ -149,8 +176,8 @@ void set_my_master(Context& context, SetMyMaster to) {
   }
   if (!mine.replica) invalidate_replica_data(context.state, context.settings);
   mine.replica = true;
-  mine.master = to.master;
-  if (context.rule(Rule::shard_ids)) mine.shard = context.find(to.master)->shard;
+  record_master(context, context.me(), to.master);
+  set_shard(context, context.me(), context.find(to.master)->shard);
   leave_replication(context);
   context.memory().manual = {};
   if (!context.rule(Rule::votes_survive_reparenting)) context.memory().election = {};
@@ -162,6 +189,7 @@ void del_node(Context& context, NodeId node) {
   SIM_ASSERT(node != context.me());
   del_node_slots(context, node);
   retarget_open_slots(context, node, kNoNode);
+  record_master(context, node, kNoNode);
   erase_peer_state(context, node);
   for (auto& [id, record] : context.config().nodes) {
     if (record.master == node) record.master = kNoNode;

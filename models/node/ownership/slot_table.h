@@ -36,6 +36,12 @@ void close_all_slots(Context& context);
 // SOURCE: Redis 7.0.15, clusterSetNodeAsMaster.
 void set_node_as_master(Context& context, NodeId node);
 
+// Records a node's master, or kNoNode. A master that loses its last replica this way is no longer a
+// target of replica migration.
+void record_master(Context& context, NodeId node, NodeId master);
+// Records a node's shard ID, if the dialect has them. A replica follows its master's ID.
+void set_shard(Context& context, NodeId node, NodeId shard);
+
 // Arguments of set_my_master(). StepKind::full_sync copies the data set later. Partial and full
 // resynchronization produce the same keys, so the model does not distinguish them.
 struct SetMyMaster {

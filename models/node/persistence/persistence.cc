@@ -25,10 +25,11 @@ Epoch greatest_config_epoch(const DurableState& config) {
 // A replica's own epoch is neither saved (7.0 and later write its master's) nor loaded.
 void reset_replica_epochs(DurableState& config, const NodeSettings& settings) {
   const bool reloads = settings.dialect.has(Rule::replica_reloads_masters_epoch);
+  // Stale records can make a replica the master of another one.
+  const auto before = reloads ? config.nodes : decltype(config.nodes){};
   for (auto& [id, record] : config.nodes) {
-    const auto master = config.nodes.find(record.master);
-    if (!record.replica || master == config.nodes.end()) continue;
-    record.config_epoch = reloads ? master->second.config_epoch : 0;
+    if (!record.replica || !config.nodes.contains(record.master)) continue;
+    record.config_epoch = reloads ? before.at(record.master).config_epoch : 0;
   }
 }
 

@@ -194,6 +194,17 @@ std::string convert_to_pong(std::string ping) {
   return ping;
 }
 
+BusPacket replace_gossip(BusPacket heartbeat, const BusPacket& sample) {
+  std::string& bytes = heartbeat.bytes;
+  const std::size_t count = read_integer(sample.bytes, kGossipCount);
+  bytes.replace(kHeaderSize, read_integer(bytes, kGossipCount) * kGossipSize, sample.bytes,
+                kHeaderSize, count * kGossipSize);
+  write_integer(bytes, kGossipCount, count);
+  write_integer(bytes, kLength, bytes.size());
+  heartbeat.gossip = sample.gossip;
+  return heartbeat;
+}
+
 void clear_no_failover(std::string& packet) {
   write_integer(packet, kNodeFlags, read_integer(packet, kNodeFlags) & ~kNoFailoverFlag);
 }

@@ -47,6 +47,8 @@ std::string make_probe_packet();
 
 // Returns a PING with only its type changed.
 std::string convert_to_pong(std::string ping);
+// Returns `heartbeat` with the gossip section of `sample`.
+BusPacket replace_gossip(BusPacket heartbeat, const BusPacket& sample);
 // Removes the sender's NOFAILOVER flag from the header.
 void clear_no_failover(std::string& packet);
 // Gives each forgotten node the full blacklist time, as in the model, instead of the remaining one.

@@ -208,8 +208,8 @@ std::size_t BusProxy::measure_gossip_distance(ActorId from, ActorId to, const Bu
   return distance;
 }
 
-// A server gossips about a random sample of nodes, so this requests heartbeats with the same header
-// until the sample is equivalent to the model's.
+// A server gossips about a random sample of nodes, so this requests further heartbeats until
+// the sample is equivalent to the model's.
 BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output,
                                 const BusPacket& wanted) {
   const ActorId from = activation.node, to = activation.outputs[output].to;
@@ -223,11 +223,10 @@ BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output
   std::size_t best_distance = measure_gossip_distance(from, to, wanted, best, learnable->second);
   constexpr int kMaxSamples = 200;
   for (int samples = 0; best_distance > 0 && samples < kMaxSamples; ++samples) {
-    BusPacket other = request_heartbeat(from, to, wanted);
-    if (other.fields != wanted.fields) break;
+    const BusPacket other = request_heartbeat(from, to, wanted);
     const std::size_t distance =
         measure_gossip_distance(from, to, wanted, other, learnable->second);
-    if (distance < best_distance) best = std::move(other);
+    if (distance < best_distance) best = replace_gossip(std::move(best), other);
     best_distance = std::min(best_distance, distance);
   }
   return best;

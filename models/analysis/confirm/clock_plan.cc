@@ -93,11 +93,22 @@ bool rejoins_cluster(const Activation& activation) {
          activation.kind != Activation::Kind::restart && !is_replica(activation.after);
 }
 
-// Whether the server may count failure reports under kShortTimeout in this activation.
-bool uses_short_timeout(const Activation& activation) {
-  return activation.is_step(StepKind::suspect) || activation.is_step(StepKind::report_timeout) ||
-         has_packet_timer_elapsed(activation).value_or(false) ||
-         (schedules_election(activation) && activation.kind == Activation::Kind::receive);
+// Whether the server may count the failure reports about `subject` under a short node timeout.
+bool counts_reports(const Activation& activation, const Timing& timing, node::NodeId subject) {
+  if (activation.before.config.nodes.at(subject).fail) return false;
+  if (activation.is_step(StepKind::suspect)) {
+    return node::step_node(activation.step) == subject &&
+           (activation.settings->dialect.has(protocol::Rule::suspicion_counts_reports) ||
+            activation.after.config.nodes.at(subject).fail);
+  }
+  if (activation.is_step(StepKind::report_timeout)) {
+    return node::step_node(activation.step) == subject;
+  }
+  const auto* packet = message_as<protocol::Packet>(activation.message);
+  return (timing.retries_election || has_packet_timer_elapsed(activation).value_or(false)) &&
+         packet != nullptr && std::ranges::any_of(packet->gossip, [&](const auto& entry) {
+           return entry.node == subject && (entry.pfail || entry.fail);
+         });
 }
 
 }  // namespace
@@ -187,13 +198,15 @@ void ClockPlan::append(const Activation& activation) {
   if (activation.kind == Activation::Kind::crash) clock.has_expired_election = false;
   entry.timing.retries_election =
       schedules_election(activation) && std::exchange(clock.has_expired_election, false);
+  // An election counts no votes before its start, so a failure report must not postpone that.
+  entry.is_fixed = schedules_election(activation) && activation.kind == Activation::Kind::receive &&
+                   message_as<protocol::Packet>(activation.message) != nullptr;
   entries_.push_back(entry);
 
-  const auto& nodes = activation.before.config.nodes;
   for (const auto& [code, timer] : clock.timers) {
     if (timer.has_deadline) {
       keep_running(timer, clock.now);
-    } else if (uses_short_timeout(activation) && !nodes.at(node::step_node(code)).fail) {
+    } else if (counts_reports(activation, entry.timing, node::step_node(code))) {
       keep_running(timer, entry.timing.now);
     }
   }

@@ -48,6 +48,25 @@ std::vector<std::string> split_effects(std::string_view bytes) {
   return parts;
 }
 
+// A server deletes the keys of a lost slot in the order of its hash table. Moves the deletion of
+// each message's key to the position of that message.
+void order_deletions(std::vector<std::string>& parts, const std::vector<MessageKey>& messages) {
+  using Command = protocol::ReplicatedCommand;
+  for (std::size_t i = 0; i < messages.size(); ++i) {
+    const auto* command = message_as<Command>(messages[i].first);
+    if (command == nullptr || command->kind != Command::Kind::remove) continue;
+    const auto deletes_key = [&](const Frame& frame) {
+      return frame.args == Args{"DEL", to_upper(command->key)} ||
+             frame.args == Args{"UNLINK", to_upper(command->key)};
+    };
+    for (std::size_t j = i; j < parts.size(); ++j) {
+      if (std::ranges::none_of(split_frames(parts[j]), deletes_key)) continue;
+      std::swap(parts[i], parts[j]);
+      break;
+    }
+  }
+}
+
 std::vector<MessageKey> select_messages(const Activation& activation, ActorId to,
                                         std::uint8_t stream) {
   std::vector<MessageKey> messages;
@@ -115,8 +134,9 @@ bool DataProxy::forward(Socket& from, const Socket& to) {
 // Distributes the sender's output over `messages`. If it has too few parts, the last message gets
 // them all. Surplus parts go to the first message.
 void DataProxy::assign(Connection& connection, ActorId sender, const Messages& messages) {
-  const std::vector<std::string> parts =
+  std::vector<std::string> parts =
       split_effects(std::exchange(servers_.receive(connection.end_at(sender)), {}));
+  if (parts.size() == messages.size()) order_deletions(parts, messages);
   const bool is_combined = parts.size() < messages.size();
   std::size_t next = 0;
   for (std::size_t i = 0; i < messages.size(); ++i) {

@@ -132,6 +132,8 @@ class Replayer {
       timers_.prepare_commands(activation);
     }
     clients_.flush(activation);
+    // A replica in a manual failover has caught up only with the last byte.
+    if (activation.after.memory.manual.offset_known) data_.flush_replication(node);
     if (!is_blocked(activation.after)) timers_.finish(activation);
     if (activation.before.config.me != activation.after.config.me) {
       servers_.bind_id(model_.settings().directory[activation.after.config.me].id,
@@ -200,8 +202,7 @@ class Replayer {
     const auto actor = static_cast<ActorId>(action.a());
     if (action.kind() != sim::ActionKind::step || !model_.is_node(actor)) return false;
     const node::StepKind step = node::step_kind(action.b());
-    return is_blocked(model_.state(actor)) || step == node::StepKind::trim_slots ||
-           step == node::StepKind::load_snapshot;
+    return is_blocked(model_.state(actor)) || step == node::StepKind::load_snapshot;
   }
 
   // Continues the run until every node that can run again has been compared in full. This ends,

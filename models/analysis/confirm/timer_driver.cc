@@ -32,9 +32,10 @@ bool awaits_election(const node::NodeState& state) {
   return master != state.config.nodes.end() && master->second.fail && !state.memory.election.sent;
 }
 
-bool is_packet(const Activation& activation, protocol::PacketType type) {
-  const auto* packet = message_as<protocol::Packet>(activation.message);
-  return packet != nullptr && packet->header.type == type;
+bool sends_packet(const Activation& activation) {
+  return std::ranges::any_of(activation.outputs, [](const sim::Output& output) {
+    return message_as<protocol::Packet>(output.message) != nullptr;
+  });
 }
 
 bool is_enabled(StepKind kind, const node::NodeState& state, const node::NodeSettings& settings) {
@@ -62,7 +63,6 @@ void TimerDriver::hold_election(ActorId node, const node::NodeState& state, bool
 }
 
 void TimerDriver::hold_replica_migration(ActorId node, bool hold) {
-  if (std::exchange(overrides_[node].holds_replica_migration, hold) == hold) return;
   servers_.configure(node, "cluster-migration-barrier", hold ? "1000" : "1");
 }
 
@@ -83,6 +83,7 @@ void TimerDriver::warm_up(ActorId node, const node::NodeState& state, WallTime e
   overrides_[node] = {};
   apply_coverage(node, state);
   hold_election(node, state, awaits_election(state));
+  hold_replica_migration(node, true);
   servers_.advance(node);
   servers_.set_wall_clock(node, end);
   servers_.advance(node);
@@ -141,8 +142,8 @@ void TimerDriver::prepare(const Activation& activation) {
     overrides.last_keepalives = timing.now;
     bus_.send_keepalives(node, activation.before);
   }
-  // The reply to a PING shows whether the master is still paused.
-  if (ends_manual_failover(activation) && is_packet(activation, protocol::PacketType::ping)) {
+  // A packet shows whether the master is still paused.
+  if (ends_manual_failover(activation) && sends_packet(activation)) {
     servers_.advance(node);
   }
   // In the model, PFAIL also represents the missing link for which FAILOVER is refused.
@@ -163,9 +164,6 @@ void TimerDriver::prepare(const Activation& activation) {
   }
   if (awaits_election(activation.after)) hold_election(node, activation.after, true);
   if (activation.after.memory.election.sent) hold_election(node, activation.after, false);
-  if (is_enabled(StepKind::migrate_replica, activation.after, *activation.settings)) {
-    hold_replica_migration(node, true);
-  }
   apply_coverage(node, activation.after);
 }
 
@@ -185,7 +183,7 @@ void TimerDriver::finish(const Activation& activation) {
   }
   servers_.set_wall_clock(node, timing.now);
   hold_election(node, activation.after, awaits_election(activation.after));
-  if (ends_manual_failover(activation) && !is_packet(activation, protocol::PacketType::ping)) {
+  if (ends_manual_failover(activation) && !sends_packet(activation)) {
     servers_.advance(node);
   }
   // A server redirects a blocked client at its next tick.
@@ -274,6 +272,7 @@ void TimerDriver::migrate_replica(const Activation& activation) {
   servers_.advance(node);  // notices the orphaned master
   servers_.set_wall_clock(node, plan_[activation].now);
   servers_.advance(node);
+  hold_replica_migration(node, true);
 }
 
 // The model's step belongs to the receiver, but the timer to the sender: Valkey sends MEET to a
@@ -330,7 +329,6 @@ void TimerDriver::fire(const Activation& activation) {
     // These need only a tick at the planned time.
     case StepKind::update_cluster_state:
     case StepKind::job_resume:
-    case StepKind::trim_slots:
     case StepKind::manual_failover_timeout:
     case StepKind::setslot_timeout:
     case StepKind::wait_timeout:

@@ -37,7 +37,6 @@ class TimerDriver {
   // What the driver has changed on a server since it started.
   struct Overrides {
     bool holds_election = false;
-    bool holds_replica_migration = false;
     bool has_packet_timeout = false;
     bool awaits_retry = false;              // only the model's election has been scheduled again
     bool suspends_manual_failover = false;  // it runs only in the model

@@ -297,7 +297,12 @@ void TimerDriver::repeat_meet(const Activation& activation) {
 void TimerDriver::fire_membership_timer(const Activation& activation) {
   const std::uint8_t timer = node::step_b(activation.step);
   if (timer == node::kUnknownNode) return repeat_meet(activation);
-  if (timer == node::kBlacklist) return servers_.advance(activation.node);
+  if (timer == node::kBlacklist) {
+    servers_.advance(activation.node);
+    // Since Redis 7.2 this removes the expired entries, which an earlier time would revive.
+    servers_.query(activation.node, {"CLUSTER", "FORGET", std::string(40, 'f')});
+    return;
+  }
   tick_with_timeout(activation.node, activation.before, kShortTimeout);
 }
 

@@ -97,8 +97,7 @@ TEST(ManualFailover, WaitsWhileReplicaLags) {
   EXPECT_TRUE(a1.has_note("manual failover: behind the master's offset"));
   EXPECT_EQ(a1.find_step(make_step(StepKind::election_scheduled)), nullptr);
   a1.state.memory.offset = 9;
-  ASSERT_NE(a1.find_step(make_step(StepKind::election_scheduled)), nullptr);
-  a1.take(make_step(StepKind::election_scheduled));
+  a1.run_handler([](Context&) {});  // the event that applies the last command; no tick is needed
   EXPECT_EQ(a1.count_packets(PacketType::auth_request), 4u);
 }
 

@@ -190,6 +190,37 @@ TEST(ReplicaMigration, TargetsOnlyOrphanedMasters) {
   EXPECT_TRUE(replica_migration_targets(a1.state, *a1.settings).empty());
 }
 
+TEST(ReplicaMigration, IgnoresMasterWhoseLastReplicaLeft) {
+  Harness a1(A1);
+  a1.state.memory.peers[B].migrate_target = true;
+  protocol::Packet moved = a1.heartbeat_from(B1);
+  moved.header.replica_of = A;
+  a1.receive(moved);
+  ASSERT_EQ(a1.record(B1).master, A);
+  EXPECT_TRUE(replica_migration_targets(a1.state, *a1.settings).empty());
+}
+
+TEST(Gossip, BroadcastMissesNewNodeUntilFirstHeartbeat) {
+  Harness a(A);
+  protocol::Packet heartbeat = a.heartbeat_from(B);
+  heartbeat.gossip = {{.node = D}};
+  a.receive(heartbeat);
+  a.run_handler(broadcast_pong);
+  EXPECT_TRUE(a.sent_to(D).empty());
+  a.take(make_step(StepKind::heartbeat, D));
+  a.run_handler(broadcast_pong);
+  EXPECT_EQ(a.sent_to(D).size(), 1u);
+}
+
+TEST(ShardId, ReplicaFollowsItsMaster) {
+  Harness a1(A1, failover_options("redis-7.2"));
+  protocol::Packet heartbeat = a1.heartbeat_from(A);
+  heartbeat.shard = D;
+  a1.receive(heartbeat);
+  EXPECT_EQ(a1.myself().shard, D);
+  EXPECT_TRUE(a1.todo.fsync);
+}
+
 TEST(ReplicaMigration, SavesConfigWhenShardChanges) {
   Harness a1(A1, failover_options("redis-7.2"));
   a1.run_handler([](Context& context) { migrate_replica(context, B); });

@@ -61,8 +61,6 @@ TEST(MigrationTimers, TargetTimersPerPhase) {
   EXPECT_EQ(b.timers(), Lines{"begins the import of 7: 900 to 1000 ms"});
   b.config().owner[kSlot7] = A;
   b.state.jobs.pending_trims.add(kAnchorC);
-  EXPECT_EQ(b.timers(), Lines{"deletes the keys of 3: 0 to 100 ms"});
-  b.state.jobs.debug_flags.prevent_trim = true;
   EXPECT_EQ(b.timers(), Lines{});
   b.state.jobs = {};
   b.set_phase(JobPhase::streaming);
@@ -328,9 +326,23 @@ TEST(Migration, TrimsKeysOfFailedImport) {
   EXPECT_FALSE(b.state.keys[kSlot7].empty());
   EXPECT_TRUE(b.state.jobs.pending_trims.has(kSlot7));
   b.state.jobs.debug_flags.prevent_trim = false;
-  b.take(make_step(StepKind::trim_slots));
+  b.run_handler([](Context&) {});
   EXPECT_TRUE(b.state.keys[kSlot7].empty());
   EXPECT_FALSE(b.state.jobs.pending_trims.has(kSlot7));
+}
+
+TEST(Migration, PauseDefersTrimOfEmptySlots) {
+  MigrationHarness b(B, "redis-8");
+  b.run_handler([](Context& context) { on_mfstart(context, B1); });
+  ASSERT_FALSE(b.run("CLUSTER MIGRATION IMPORT 7 7").is_error());
+  EXPECT_TRUE(b.state.jobs.pending_trims.empty());
+  ASSERT_FALSE(b.run("CLUSTER MIGRATION CANCEL ALL").is_error());
+  EXPECT_TRUE(b.run_text("CLUSTER SETSLOT 7 STABLE").starts_with("ERR There is a pending trim"));
+  ASSERT_FALSE(b.run("CLUSTER MIGRATION IMPORT 7 7").is_error());
+  EXPECT_EQ(b.sent_kinds(A), std::vector<Kind>{});
+  b.take(make_step(StepKind::manual_failover_timeout));
+  EXPECT_TRUE(b.state.jobs.pending_trims.empty());
+  EXPECT_EQ(b.sent_kinds(A), std::vector{Kind::start});
 }
 
 // In Redis, the replica that is promoted must not miss the writes that end a migration.

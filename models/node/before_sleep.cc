@@ -61,7 +61,11 @@ void before_sleep(Context& context) {
   for (int pass = 0; has_work(context.todo); ++pass) {
     SIM_ASSERT(pass < kMaxPasses, "deferred work keeps requesting more work");
     const Todo todo = std::exchange(context.todo, Todo{});
+    const Epoch election_epoch = context.memory().election.epoch;
     run_failover_work(context, todo);
+    // A save clears the request for another one, so the epoch of a new election can miss its fsync.
+    // SOURCE: Redis 7.0.15, clusterSaveConfig.
+    if (todo.save && context.memory().election.epoch > election_epoch) context.todo.save = false;
     if (todo.reconcile_jobs || !todo.cancel_jobs_reason.empty()) reconcile_jobs(context, todo);
     if (todo.update_state) update_state(context);
     if (todo.save) save_config(context, todo.fsync);

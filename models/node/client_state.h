@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "models/protocol/command.h"
+#include "models/protocol/replication.h"
 #include "models/protocol/slots.h"
 
 namespace slotlab::node {
@@ -126,7 +127,10 @@ struct ClientPause {
 struct WaitingCommand {
   Caller caller;
   Args args;
-  auto members() const { return std::tie(caller, args); }
+  bool is_replicated = false;  // a SETSLOT that the replicas have acknowledged
+  // Instead of `args`: a message from the source of an atomic slot migration.
+  std::optional<protocol::StreamEntry> job_message = {};
+  auto members() const { return std::tie(caller, args, is_replicated, job_message); }
   bool operator==(const WaitingCommand&) const = default;
 };
 

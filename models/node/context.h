@@ -23,6 +23,9 @@ struct Todo {
   bool handle_manual_failover = false;
   // Atomic slot migration:
   bool reconcile_jobs = false;  // slot ownership or the node's role changed
+  // A claim has taken a slot of such a job. Valkey notices few other changes of ownership.
+  bool check_imports = false;
+  bool check_exports = false;
 
   std::string cancel_jobs_reason = {};  // if not empty, all jobs are cancelled
 };

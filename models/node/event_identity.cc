@@ -95,7 +95,7 @@ EventArgs identify_step(const NodeState& state, const NodeSettings& settings, si
     case StepKind::update_cluster_state:
       return {b == kRejoinDelayElapsed ? "rejoin" : "update-state"};
     case StepKind::membership_timeout:
-      if (b == kUnknownNode) return with_node("meet-from");
+      if (b == kUnknownNode) return with_node("meet");
       return with_node(b == kHandshake ? "handshake-timeout" : "blacklist-timeout");
     case StepKind::migrate_replica:
       return with_node("migrate-replica");

@@ -105,7 +105,10 @@ std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
 
 void set_receiver_fields(const Context& context, Packet& packet, NodeId to) {
   packet.gossip = build_gossip(context, to);
-  if (context.rule(Rule::meet_without_inbound_link)) packet.subject = to;
+  if (!context.rule(Rule::meet_without_inbound_link)) return;
+  // A server sees on which connection a packet arrives. Here the subject is the receiver if the
+  // sender has a link to it, and otherwise the sender.
+  packet.subject = context.state.config.nodes.contains(to) ? to : context.me();
 }
 
 }  // namespace

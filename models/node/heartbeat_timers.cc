@@ -43,25 +43,32 @@ void enable_pings(const NodeState& state, const NodeSettings& settings, EnabledS
 
 void enable_heartbeats(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (settings.heartbeats == Heartbeats::ping_pong) return;
+  const auto enable = [&](NodeId peer, std::uint8_t stream) {
+    out.push_back({.code = make_step(StepKind::heartbeat, peer, stream),
+                   .guard = sim::Guard::can_send,
+                   .peer = settings.directory[peer].actor,
+                   .stream = stream,
+                   .delay_min = sim::milliseconds(500),
+                   .delay_max = sim::milliseconds(1500)});
+  };
   for (const auto& [peer, record] : state.config.nodes) {
     if (!is_peer(state, peer, record)) continue;
-    for (std::uint8_t stream = 0; stream < settings.streams; ++stream) {
-      out.push_back({.code = make_step(StepKind::heartbeat, peer, stream),
-                     .guard = sim::Guard::can_send,
-                     .peer = settings.directory[peer].actor,
-                     .stream = stream,
-                     .delay_min = sim::milliseconds(500),
-                     .delay_max = sim::milliseconds(1500)});
-    }
+    for (std::uint8_t stream = 0; stream < settings.streams; ++stream) enable(peer, stream);
+  }
+  for (const auto& [peer, memory] : state.memory.peers) {
+    if (!memory.awaits_reply || state.config.nodes.contains(peer)) continue;
+    enable(peer, settings.streams == 1 ? protocol::kOutbound : protocol::kReplies);
   }
 }
 
 // Sends MEET instead of the heartbeat until the peer completes the handshake.
 void send_heartbeat(Context& context, sim::StepCode code) {
   const NodeId peer = step_node(code);
-  const bool in_handshake = context.find(peer)->handshake;
-  if (!has_link(context.state, peer)) {
-    update_peer_state(context, peer, [](PeerState& memory) { memory.no_link = false; });
+  const NodeRecord* record = context.find(peer);
+  const bool in_handshake = record != nullptr && record->handshake;
+  if (!has_link(context.state, peer) || peer_state(context.state, peer).awaits_reply) {
+    update_peer_state(context, peer,
+                      [](PeerState& memory) { memory.no_link = memory.awaits_reply = false; });
   }
   const PacketType default_type =
       step_kind(code) == StepKind::ping ? PacketType::ping : PacketType::heartbeat;

@@ -158,7 +158,8 @@ void append_enabled_cache_key(const NodeState& state, const NodeSettings& settin
   bits.add(state.config.me).add(memory.replicating_from).flag(memory.data_too_old).end();
   for (const auto& [id, peer] : memory.peers) {
     bits.add(id).flag(peer.fail_undo_elapsed).flag(peer.voted_recently);
-    bits.flag(peer.migrate_target).flag(peer.no_link).end();
+    bits.flag(peer.migrate_target).flag(peer.no_link);
+    bits.flag(peer.awaits_reply).flag(peer.no_inbound_link).end();
     for (const NodeId reporter : peer.fail_reports) bits.add(reporter).end();
   }
   for (const NodeId replica : memory.attached) bits.add(replica).end();

@@ -15,6 +15,11 @@ using protocol::ReplicatedCommand;
 
 // Forwards a write to the target of each export that covers its slot.
 void feed_exports(Context& context, const protocol::KeyWrite& write) {
+  // Valkey ends the export of a slot that another node has taken before it deletes the keys.
+  if (context.todo.check_exports && context.settings.migrations == AtomicMigration::by_source &&
+      context.config().owner[write.slot] != context.me()) {
+    return;
+  }
   for (const Job& job : context.state.jobs.list) {
     const bool streaming = job.phase == JobPhase::handshake || job.phase == JobPhase::streaming;
     if (job.is_import || !streaming || !job.slots.has(write.slot)) continue;

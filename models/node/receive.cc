@@ -50,6 +50,12 @@ bool is_reply_packet(Context& context, const Packet& packet, std::uint8_t stream
   return context.settings.streams == 1 || stream == protocol::kReplies;
 }
 
+// A node in a handshake has a random ID on a server, so it is not found by its real one.
+bool is_known(Context& context, NodeId node) {
+  const NodeRecord* record = context.find(node);
+  return record != nullptr && !record->handshake;
+}
+
 // Applies the header fields common to all packet types.
 void apply_header(const IncomingPacket& in) {
   Context& context = in.context;
@@ -63,6 +69,7 @@ void apply_header(const IncomingPacket& in) {
   if (header.config_epoch > record.config_epoch && may_raise) {
     record.config_epoch = header.config_epoch;
     context.todo.save = context.todo.fsync = true;
+    on_config_epoch_raised(context, header.config_epoch);
   }
   if (context.settings.timed_guards &&
       peer_state(context.state, in.sender).offset != header.offset) {
@@ -119,13 +126,19 @@ bool apply_identity(const IncomingPacket& in) {
 void apply_liveness(const IncomingPacket& in) {
   NodeRecord& record = in.record();
   record.no_failover = in.header().no_failover;
+  const bool no_inbound_link =
+      in.packet.subject == in.sender && in.context.rule(Rule::meet_without_inbound_link);
+  if (no_inbound_link != peer_state(in.context.state, in.sender).no_inbound_link) {
+    update_peer_state(in.context, in.sender,
+                      [&](PeerState& memory) { memory.no_inbound_link = no_inbound_link; });
+  }
   if (!in.is_reply || (!record.pfail && !record.fail)) return;
   clear_failure_if_needed(in.context, in.sender);
 }
 
 void start_following(Context& context, NodeId sender, NodeId master) {
   NodeRecord& record = *context.find(sender);
-  if (context.find(master) == nullptr) {
+  if (!is_known(context, master)) {
     context.effects.note("the sender's master is not known");
     return;
   }
@@ -146,6 +159,7 @@ void follow_grand_master_on_role_change(const IncomingPacket& in) {
   const NodeId grand_master = master->master;
   set_my_master(context, {.master = grand_master,
                           .close_slots = !same_shard(context, context.me(), grand_master)});
+  close_all_slots(context);  // even if the node keeps its shard and its replication history
   context.todo.save = context.todo.fsync = context.todo.update_state = true;
   context.todo.broadcast |= context.rule(Rule::epoch_change_broadcast);
 }
@@ -184,8 +198,7 @@ bool demote_sender(const IncomingPacket& in) {
   Context& context = in.context;
   const NodeId master = in.header().replica_of;
   const bool stays_in_shard = context.rule(Rule::same_shard_keeps_slots) &&
-                              context.find(master) != nullptr &&
-                              same_shard(context, master, in.sender);
+                              is_known(context, master) && same_shard(context, master, in.sender);
   if (!stays_in_shard) {
     del_node_slots(context, in.sender);
     context.effects.note_routine("a demoted master lost its slots");
@@ -257,13 +270,18 @@ void handle_ping_or_meet(const IncomingPacket& in) {
   Context& context = in.context;
   const PacketType type = in.header().type;
   if (type == PacketType::meet && in.sender == kNoNode) {
+    const bool is_first = context.find(in.header().sender) == nullptr;
     start_handshake(context, in.header().sender, HandshakeType::ping);
     context.todo.save = true;
+    // Such a server ties the link to the new record, and therefore trusts the gossip.
+    if (is_first && context.rule(Rule::meet_without_inbound_link)) {
+      process_gossip(context, in.header().sender, in.packet);
+    }
   } else if (context.rule(Rule::meet_without_inbound_link) && in.packet.subject == context.me() &&
-             context.find(in.header().sender) == nullptr) {
-    // The sender will detect the missing inbound link and send MEET.
+             context.find(in.header().sender) == nullptr &&
+             context.settings.heartbeats == Heartbeats::merged) {
     update_peer_state(context, in.header().sender,
-                      [](PeerState& memory) { memory.no_link = true; });
+                      [](PeerState& memory) { memory.awaits_reply = true; });
   }
   const bool expects_pong = type == PacketType::ping || type == PacketType::meet;
   if (expects_pong && context.settings.heartbeats == Heartbeats::ping_pong) {
@@ -349,8 +367,7 @@ std::vector<MessageHandler> bus_messages() {
 void receive_packet(Context& context, Sender from, const Packet& packet) {
   if (context.state.jobs.debug_flags.drop_packets)
     return context.effects.note("packet dropped by the DEBUG filter");
-  const NodeRecord* record = context.find(packet.header.sender);
-  const bool known = record != nullptr && !record->handshake;
+  const bool known = is_known(context, packet.header.sender);
   if (packet.header.sender == context.me()) {
     context.effects.note("packet ignored: the sender has this node's ID");
     return;

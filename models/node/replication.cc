@@ -143,6 +143,8 @@ void erase_replica(Context& context, NodeId replica) {
   context.memory().without_setslot.erase(replica);
   context.memory().acknowledged.erase(replica);
   context.memory().replica_connections.erase(replica);
+  // SOURCE: Valkey 9.1.0, replicationCountAcksByOffset, which counts connected replicas.
+  for (PendingSetslot& pending : context.memory().pending) pending.acknowledged.erase(replica);
 }
 
 void detach(Context& context, NodeId replica) {
@@ -300,6 +302,7 @@ void leave_replication(Context& context) {
   context.memory().without_setslot.clear();
   context.memory().acknowledged.clear();
   context.memory().replica_connections.clear();
+  for (PendingSetslot& pending : context.memory().pending) pending.acknowledged.clear();
   unblock_clients(context);
 }
 
@@ -330,7 +333,7 @@ bool needs_full_sync(const NodeState& state) {
 
 bool has_reached_offset(const NodeState& state, std::uint64_t offset) {
   const History& history = state.memory.history;
-  return state.memory.offset == offset &&
+  return state.memory.offset == offset && !state.memory.loading &&
          (!needs_full_sync(state) || (history.id.is_set() && !history.from_disk));
 }
 

@@ -75,10 +75,13 @@ struct PeerState {
   bool voted_recently = false;     // this node recently voted for a replica of this peer
   bool migrate_target = false;     // eligible for replica migration (MIGRATE_TO)
   bool no_link = false;            // no outbound link, for example after the peer restarted
-  std::uint64_t offset = 0;        // last advertised replication offset
+  // Rule::meet_without_inbound_link:
+  bool awaits_reply = false;     // the peer is unknown, and has sent a merged heartbeat
+  bool no_inbound_link = false;  // the peer replies, but does not know this node
+  std::uint64_t offset = 0;      // last advertised replication offset
   auto members() const {
     return std::tie(fail_reports, fail_undo_elapsed, voted_recently, migrate_target, no_link,
-                    offset);
+                    awaits_reply, no_inbound_link, offset);
   }
   bool operator==(const PeerState&) const = default;
 };

@@ -38,7 +38,7 @@ enum class StepKind : std::uint8_t {
   election_timeout,
   manual_failover_timeout,
   update_cluster_state,  // b: end of the rejoin delay, or periodic re-evaluation
-  membership_timeout,    // a: node, b: blacklist expiry, handshake timeout or incoming MEET
+  membership_timeout,    // a: node, b: blacklist expiry, handshake timeout or repeated MEET
   migrate_replica,       // a: orphaned master
   // serving/migrate.cc
   migrate_connect,          // connects and sends all commands

@@ -25,7 +25,7 @@ struct ReplicationId {
   bool operator==(const ReplicationId&) const = default;
 };
 
-// A stored message of the replication stream: a ReplicatedCommand or a ReplicatedJob.
+// A stored message of a stream, such as a ReplicatedCommand or a ReplicatedJob.
 struct StreamEntry {
   sim::MessagePtr message;
   auto members() const { return std::tuple(sim::encode_message(*message)); }

@@ -212,6 +212,15 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
     {Rule::any_report_checks_quorum, "any-report-checks-quorum", kOther,
      "A failure report from a node that does not vote makes the receiver check its other reports "
      "for a quorum."},
+    {Rule::failed_node_ignores_reports, "failed-node-ignores-reports", kOther,
+     "A failure report about a node that is already flagged FAIL is not stored."},
+    {Rule::stale_election_restarts, "stale-election-restarts", kOther,
+     "A replica abandons its election when a master announces a config epoch at least as great as "
+     "the election's, or when a manual failover can start. It may start another one immediately."},
+    {Rule::empty_master_deletes_keys, "empty-master-deletes-keys", kOther,
+     "A master that loses its last slot while replica migration is off deletes the slot's keys."},
+    {Rule::replica_shard_is_masters, "replica-shard-is-masters", kOther,
+     "The shard ID that a replica announces is ignored unless its recorded master has it too."},
     {Rule::replica_reloads_masters_epoch, "replica-reloads-masters-epoch", kOther,
      "After a restart, a replica's config epoch is that of its master instead of 0."},
     {Rule::todo_read_live, "before-sleep-rereads-flags", kOther,

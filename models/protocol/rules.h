@@ -94,6 +94,10 @@ enum class Rule : std::uint8_t {
   forced_failover_immediate,       // FAILOVER FORCE requests votes without waiting for a timer
   suspicion_counts_reports,        // a voter that sets PFAIL checks the quorum for FAIL at once
   any_report_checks_quorum,        // a report that does not count still checks the quorum for FAIL
+  failed_node_ignores_reports,     // reports about a node that is flagged FAIL are not stored
+  stale_election_restarts,         // a newer config epoch or a manual failover resets an election
+  empty_master_deletes_keys,       // a master that loses its last slot and stays deletes the keys
+  replica_shard_is_masters,        // a replica's shard id is accepted only if its master has it
   replica_reloads_masters_epoch,   // a restarted replica takes its master's epoch from nodes.conf
   todo_read_live,                  // 3.0: flags set during clusterBeforeSleep apply immediately
 };

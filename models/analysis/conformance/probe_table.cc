@@ -104,6 +104,10 @@ std::vector<Probe> list_ownership_probes() {
        kLastSlot + kNoReplicaMigration + "views: {B: {owners: {7: B, 8: none}}}", "gossip B A"},
       {Rule::demote_only_if_all_claimed,
        kLastSlot + kNoReplicaMigration + "views: {B: {owners: {7: B}}}", "gossip B A"},
+      {Rule::empty_master_deletes_keys,
+       kOneNode + "  B: {epoch: 2, slots: [8]}\n" + kNoReplicaMigration +
+           "views: {B: {owners: {3300: B, 7365: B}}}",
+       "gossip B A"},
       {Rule::foreign_keys_mark_importing, kOrphanedKey + "faults: [{crash: A}]",
        "crash A; restart A"},
       {Rule::dirty_deletion_propagated, kTwoShards + "views: {B: {owners: {3300: B}}}",
@@ -112,7 +116,7 @@ std::vector<Probe> list_ownership_probes() {
        "A: CLUSTER FORGET C; step A: ping B; deliver A -> B:"},
       {Rule::gossip_adds_nodes, kThreeMasters + "views: {A: {unknown: [C]}}", "gossip B A"},
       {Rule::meet_without_inbound_link, kTwoMasters + "views: {B: {unknown: [A]}}",
-       "gossip A B; step B: meet-from A"},
+       "gossip A B; gossip B A; step A: meet B"},
   };
 }
 
@@ -125,6 +129,8 @@ std::vector<Probe> list_failover_probes() {
       {Rule::election_outranks_bump, kOneShard, kVoteRequest},
       {Rule::immediate_manual_failover, kOneShard,
        "A1: CLUSTER FAILOVER; deliver A1 -> A:; deliver A -> A1:"},
+      {Rule::stale_election_restarts, kTwoShards,
+       "A1: CLUSTER FAILOVER FORCE; step A1: election-start; A1: CLUSTER FAILOVER FORCE"},
       {Rule::same_shard_keeps_slots, kTwoShards, kDemotion},
       {Rule::stale_role_ignored, kTwoShards,
        kTakeover + "gossip A1 A; gossip A1 B; B: CLUSTER BUMPEPOCH; gossip B A1; "
@@ -170,6 +176,10 @@ std::vector<Probe> list_failover_probes() {
        kOneShard + "  B: {replica-of: A}\n  N: {epoch: 4}\nfaults: [{crash: N}]\n"
                    "views: {A: {suspects: [N]}, B: {suspects: [N]}}",
        "crash N; gossip A A1; step A1: suspect N; gossip B A1"},
+      {Rule::failed_node_ignores_reports,
+       kThreeMasters + "  N: {epoch: 4}\n" + kFailureDetection + "faults: [{crash: N}]",
+       "crash N; step A: suspect N; step B: suspect N; gossip A B; step C: suspect N; gossip C B; "
+       "B: CLUSTER COUNT-FAILURE-REPORTS N"},
       {Rule::single_master_marks_fail,
        kOneNode + "  B: {epoch: 2}\n" + kFailureDetection + "faults: [{crash: B}]",
        "crash B; step A: suspect B"},

@@ -9,7 +9,9 @@
 #include "models/node/before_sleep.h"
 #include "models/node/blocked_clients.h"
 #include "models/node/commands/command_table.h"
+#include "models/node/commands/replicated_setslot.h"
 #include "models/node/failover/manual.h"
+#include "models/node/modules.h"
 #include "models/node/replication.h"
 #include "models/node/served_settings.h"
 #include "models/node/serving/keyspace.h"
@@ -300,6 +302,18 @@ void run(Context& context, const Caller& caller, const Args& args) {
   if (!context.reply_later) send_reply(context, caller, std::move(reply));
 }
 
+void run_postponed(Context& context, const WaitingCommand& command) {
+  if (command.job_message) {
+    const sim::Message& message = *command.job_message->message;
+    find_handler(message).receive(context, {command.caller.actor, protocol::kMigration}, message);
+    before_sleep(context);
+  } else if (command.is_replicated) {
+    finish_setslot(context, command.caller, command.args);
+  } else {
+    run(context, command.caller, command.args);
+  }
+}
+
 // A connection that was used while there was no password stays authenticated.
 void require_authentication(const NodeSettings& settings, Connection& connection) {
   if (connection.auth == Connection::Auth::done) return;
@@ -365,7 +379,7 @@ void run_postponed_commands(Context& context) {
     std::vector<WaitingCommand> later(waiting.begin() + 1, waiting.end());
     const WaitingCommand next = waiting.front();
     waiting.clear();
-    run(context, next.caller, next.args);
+    run_postponed(context, next);
     waiting.insert(waiting.end(), later.begin(), later.end());
   }
   redirect_blocked_clients(context);

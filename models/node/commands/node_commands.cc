@@ -136,6 +136,16 @@ Reply forget(Context& context, const Args& args) {
   return Reply::ok();
 }
 
+// Valkey does not count the keys of an unfinished import. SOURCE: Valkey 9.1.0, kvstoreSize.
+bool has_counted_keys(const Context& context) {
+  const bool skips_imports = context.settings.migrations == AtomicMigration::by_source;
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    const bool is_skipped = skips_imports && hides_keys(context.state.jobs, slot);
+    if (has_keys(context.state, slot) && !is_skipped) return true;
+  }
+  return false;
+}
+
 Reply replicate(Context& context, const Args& args) {
   const NodeId node = find_known_node(context.state, context.settings, args[2]);
   if (node == kNoNode) return unknown_node(args[2]);
@@ -145,7 +155,7 @@ Reply replicate(Context& context, const Args& args) {
                            format_dialect_text(context, ServerString::replica)));
   }
   const NodeRecord& me = context.my_record();
-  if (!me.replica && (owns_slots(context.state, context.me()) || has_any_keys(context.state))) {
+  if (!me.replica && (owns_slots(context.state, context.me()) || has_counted_keys(context))) {
     return err("To set a master the node must be empty and without assigned slots.");
   }
   if (context.rule(Rule::replicate_broadcasts) && me.replica && me.master == node) {
@@ -215,7 +225,7 @@ Reply failover(Context& context, const Args& args) {
       take_over(context);
       break;
     case FailoverMode::force:
-      manual.can_start = true;  // the 100 ms cron timer starts the election
+      allow_manual_election(context);  // the 100 ms cron timer starts the election
       context.todo.handle_manual_failover = context.rule(Rule::forced_failover_immediate);
       break;
     case FailoverMode::coordinated:

@@ -7,10 +7,12 @@
 
 #include <algorithm>
 #include <bitset>
+#include <iterator>
 #include <utility>
 
 #include "models/node/before_sleep.h"
 #include "models/node/blocked_clients.h"
+#include "models/node/failover/manual.h"
 #include "models/node/modules.h"
 #include "models/node/ownership/setslot.h"
 #include "models/node/replication.h"
@@ -55,17 +57,17 @@ void on_acknowledged(Context& context, Sender, const protocol::ReplicationAck& a
   auto& pending = context.memory().pending;
   context.memory().syncing.erase(ack.replica);
   record_replica_offset(context, ack.replica, ack.offset);
+  if (!context.memory().attached.contains(ack.replica)) return;
   for (PendingSetslot& each : pending) {
     if (ack.offset >= each.offset) each.acknowledged.insert(ack.replica);
   }
-  while (!pending.empty() && pending.front().acknowledged.size() >= pending.front().needed) {
-    const PendingSetslot ready = std::move(pending.front());
-    pending.erase(pending.begin());
-    context.effects.note_routine("SETSLOT resumed: the replicas acknowledged it");
-    Reply reply = resume_setslot(context, ready.args);
-    before_sleep(context);
-    send_reply(context, make_caller(ready), std::move(reply));
-  }
+  const auto is_ready = [](const PendingSetslot& each) {
+    return each.acknowledged.size() >= each.needed;
+  };
+  std::vector<PendingSetslot> ready;
+  std::ranges::copy_if(pending, std::back_inserter(ready), is_ready);
+  std::erase_if(pending, is_ready);
+  for (const PendingSetslot& each : ready) finish_setslot(context, make_caller(each), each.args);
 }
 
 void enable_setslot_timeouts(const NodeState& state, const NodeSettings& settings,
@@ -98,6 +100,17 @@ std::string format_setslot_timeout(const NodeState&, const NodeSettings&, sim::S
 }
 
 }  // namespace
+
+void finish_setslot(Context& context, const Caller& caller, const Args& args) {
+  if (writes_are_paused(context.state)) {
+    context.memory().waiting.push_back({.caller = caller, .args = args, .is_replicated = true});
+    return context.effects.note_routine("writes are paused: SETSLOT postponed");
+  }
+  context.effects.note_routine("SETSLOT resumed: the replicas acknowledged it");
+  Reply reply = resume_setslot(context, args);
+  before_sleep(context);
+  send_reply(context, caller, std::move(reply));
+}
 
 void apply_stream(Context& context, const std::vector<protocol::StreamEntry>& entries) {
   const NodeId master = context.memory().replicating_from;

@@ -15,6 +15,10 @@ namespace slotlab::node {
 std::span<const TimerHandler> replicated_setslot_steps();
 std::vector<MessageHandler> replicated_setslot_messages();
 
+// Executes a SETSLOT that the replicas have acknowledged, and replies. While writes are paused, it
+// postpones the command instead, without a timeout.
+void finish_setslot(Context& context, const Caller& caller, const Args& args);
+
 // Applies stored stream messages as if the current master had just sent them.
 void apply_stream(Context& context, const std::vector<protocol::StreamEntry>& entries);
 

@@ -72,7 +72,9 @@ void process_known_node_gossip(Context& context, NodeId sender,
                                const protocol::GossipEntry& entry) {
   if (!entry.pfail && !entry.fail) {
     const bool reported = peer_state(context.state, entry.node).fail_reports.contains(sender);
-    if (reported && may_report(context, sender)) drop_fail_report(context, entry.node, sender);
+    const bool may_withdraw =
+        may_report(context, sender) || context.rule(Rule::any_report_checks_quorum);
+    if (reported && may_withdraw) drop_fail_report(context, entry.node, sender);
   } else if (entry.node == context.me()) {
     context.effects.note("fail report ignored: refers to this node");
   } else if (!may_report(context, sender)) {
@@ -112,6 +114,9 @@ void suspect(Context& context, NodeId node) {
 }
 
 void on_fail_report(Context& context, NodeId failing, NodeId reporter) {
+  if (context.rule(Rule::failed_node_ignores_reports) && context.find(failing)->fail) {
+    return context.effects.note("fail report ignored: already failed");
+  }
   update_peer_state(context, failing,
                     [&](PeerState& memory) { memory.fail_reports.insert(reporter); });
   context.effects.rearm(

@@ -183,7 +183,8 @@ void election_step(Context& context) {
   if (!election.scheduled) {
     if (election.due)
       return context.effects.note_routine("no election: the last attempt is too recent");
-    return schedule_election(context);
+    schedule_election(context);
+    if (!election.due || !context.rule(Rule::forced_failover_immediate)) return;
   }
   if (!election.sent && !context.memory().manual.running) recompute_rank(context);
   if (!election.due) return context.effects.note_routine("election: not yet due");
@@ -213,6 +214,17 @@ void on_election_timeout(Context& context) {
 void on_election_retry(Context& context) {
   context.memory().election = Election{};
   context.effects.note("a new election is possible");
+}
+
+void on_config_epoch_raised(Context& context, Epoch epoch) {
+  Election& election = context.memory().election;
+  if (!context.rule(Rule::stale_election_restarts) || !election.sent || epoch < election.epoch) {
+    return;
+  }
+  context.effects.note("election abandoned: a master has config epoch {}", epoch);
+  election = {.epoch = election.epoch};
+  // An automatic election is scheduled by its timer, which the election budget limits.
+  context.todo.handle_failover |= manual_has_started(context.state);
 }
 
 void on_auth_request(Context& context, const protocol::Packet& packet) {

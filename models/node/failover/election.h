@@ -35,6 +35,9 @@ void on_election_due(Context& context);
 void on_election_timeout(Context& context);
 // Ends the retry delay.
 void on_election_retry(Context& context);
+// Abandons an election that cannot outrank a master's new config epoch, if the dialect does so.
+// SOURCE: Valkey 9.1.0, clusterProcessPacket in src/cluster_legacy.c.
+void on_config_epoch_raised(Context& context, Epoch epoch);
 
 // Handles a vote request. Grants at most one vote per epoch; a denial is not reported.
 // SOURCE: Redis 7.0.15, clusterSendFailoverAuthIfNeeded.

@@ -20,6 +20,13 @@ void send_heartbeat_now(Context& context, NodeId to, std::uint8_t stream) {
 
 void reset_manual_failover(Context& context) { context.memory().manual = ManualFailover{}; }
 
+void allow_manual_election(Context& context) {
+  context.memory().manual.can_start = true;
+  if (context.rule(protocol::Rule::stale_election_restarts)) {
+    context.memory().election = {.epoch = context.memory().election.epoch};
+  }
+}
+
 void on_mfstart(Context& context, NodeId sender) {
   if (context.my_record().replica)
     return context.effects.note("MFSTART ignored: this node is a replica");
@@ -70,7 +77,7 @@ void manual_failover_step(Context& context) {
   if (!has_reached_offset(context.state, manual.master_offset)) {
     return context.effects.note_routine("manual failover: behind the master's offset");
   }
-  manual.can_start = true;
+  allow_manual_election(context);
   context.todo.handle_failover = true;
   context.effects.note_routine("manual failover: caught up with the master");
 }

@@ -11,6 +11,10 @@ namespace slotlab::node {
 // SOURCE: Redis 7.0.15, resetManualFailover in src/cluster.c.
 void reset_manual_failover(Context& context);
 
+// Lets the replica's manual failover proceed to its election.
+// SOURCE: Valkey 9.1.0, manualFailoverCanStart in src/cluster_legacy.c.
+void allow_manual_election(Context& context);
+
 // Master side: pauses writes and immediately sends a PING with the PAUSED flag and the offset.
 // SOURCE: Redis 7.0.15, clusterProcessPacket (MFSTART).
 void on_mfstart(Context& context, NodeId sender);

@@ -1,6 +1,8 @@
 // Handshakes, FORGET and node discovery by gossip.
 #include "models/node/failover/membership.h"
 
+#include <vector>
+
 #include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
 #include "models/node/migration/reconcile.h"
@@ -16,6 +18,12 @@ using protocol::PacketType;
 using protocol::Rule;
 
 void remove_node(Context& context, NodeId node) {
+  // A server frees the link before it has written the packets of this event.
+  std::erase_if(context.effects.outputs, [&](const sim::Output& output) {
+    const auto* packet = dynamic_cast<const protocol::Packet*>(output.message.get());
+    return packet != nullptr && output.to == context.actor_of(node) &&
+           packet->header.type != PacketType::pong;  // a reply may be for a new identity
+  });
   del_node(context, node);
   cancel_tasks(context, "node deleted", [&](const Job& job) { return job.peer() == node; });
 }
@@ -55,9 +63,9 @@ NodeId find_identity(const NodeState& state, const NodeSettings& settings, std::
   return node;
 }
 
-void on_meet_from_unknown_node(Context& context, NodeId node) {
-  update_peer_state(context, node, [](PeerState& memory) { memory.no_link = false; });
-  start_handshake(context, node, HandshakeType::ping);
+void repeat_meet(Context& context, NodeId node) {
+  update_peer_state(context, node, [](PeerState& memory) { memory.no_inbound_link = false; });
+  send_packet(context, node, build_packet(context, PacketType::meet, node));
 }
 
 void expire_handshake(Context& context, NodeId node) {

@@ -24,8 +24,8 @@ void start_handshake(Context& context, NodeId node, HandshakeType handshake_type
 NodeId find_identity(const NodeState& state, const NodeSettings& settings, std::string_view ip,
                      std::uint16_t port);
 
-// Handles a MEET from `node`, which knows this node but is unknown to it.
-void on_meet_from_unknown_node(Context& context, NodeId node);
+// Sends MEET to a known peer that does not know this node.
+void repeat_meet(Context& context, NodeId node);
 
 // Removes a node whose handshake timed out.
 // SOURCE: Redis 7.0.15, clusterCron (handshake timeout).

@@ -199,12 +199,13 @@ void enable_state_update(const NodeState& state, const NodeSettings& settings, E
   }
 }
 
-// A peer with a link to this node but no inbound link from it sends MEET after the handshake
-// timeout.
-void enable_unknown_node_meets(const NodeState& state, const NodeSettings& settings,
-                               EnabledSteps& out) {
+// SOURCE: Valkey 9.1.0, clusterNodeCronHandleReconnect in src/cluster_legacy.c.
+void enable_repeated_meets(const NodeState& state, const NodeSettings& settings,
+                           EnabledSteps& out) {
   for (const auto& [node, memory] : state.memory.peers) {
-    if (!memory.no_link || state.config.nodes.contains(node)) continue;
+    if (!memory.no_inbound_link || memory.no_link) continue;
+    const NodeRecord& record = state.config.nodes.at(node);
+    if (is_failing(record) || record.no_addr) continue;
     EnabledStep enabled = timer(make_step(StepKind::membership_timeout, node, kUnknownNode),
                                 handshake_timeout(settings));
     enabled.guard = Guard::reachable;
@@ -231,7 +232,7 @@ void enable_membership_timeouts(const NodeState& state, const NodeSettings& sett
     }
     out.push_back(enabled);
   }
-  enable_unknown_node_meets(state, settings, out);
+  enable_repeated_meets(state, settings, out);
 }
 
 void enable_replica_migration(const NodeState& state, const NodeSettings& settings,
@@ -326,14 +327,13 @@ std::span<const TimerHandler> failover_steps() {
       {StepKind::membership_timeout, enable_membership_timeouts,
        [](Context& context, Code code) {
          if (step_b(code) == kHandshake) return expire_handshake(context, step_node(code));
-         if (step_b(code) == kUnknownNode)
-           return on_meet_from_unknown_node(context, step_node(code));
+         if (step_b(code) == kUnknownNode) return repeat_meet(context, step_node(code));
          context.memory().blacklist.erase(step_node(code));
        },
        [](StateRef, SettingsRef settings, Code code) {
          const char* const text = step_b(code) == kHandshake ? "times out in the handshake with {}"
                                   : step_b(code) == kUnknownNode
-                                      ? "receives MEET from {}"
+                                      ? "sends MEET to {}"
                                       : "expires the blacklist entry for {}";
          return fmt::format(fmt::runtime(text), name(settings, code));
        }},

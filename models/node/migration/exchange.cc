@@ -21,7 +21,8 @@ namespace {
 using Kind = JobMessage::Kind;
 
 constexpr sim::Duration kCron = sim::milliseconds(100);
-constexpr std::uint8_t kAttemptModulus = 3;  // attempt numbers wrap around
+constexpr std::uint8_t kAttemptModulus = 3;           // attempt numbers wrap around
+constexpr std::uint32_t kJobConnection = UINT32_MAX;  // differs from every MIGRATE connection
 
 std::string format_connection_error(const Context& context, const Job& job) {
   if (!is_source_driven(context)) {
@@ -218,7 +219,38 @@ void on_restarted_peer(Context& context, Sender from) {
   }
 }
 
+// Whether `command` is a postponed message on a connection to which `message` applies.
+bool shares_connection(const WaitingCommand& command, Sender from, const JobMessage& message) {
+  if (!command.job_message || command.caller.actor != from.actor) return false;
+  return message.job.initiator == kNoNode ||
+         static_cast<const JobMessage&>(*command.job_message->message).job == message.job;
+}
+
+// A Valkey target treats its source as a client that writes. It still notices a closed connection,
+// and then discards the postponed messages. Returns true if the message is postponed.
+// SOURCE: Valkey 9.1.0, processCommand in src/server.c.
+bool postpone_if_paused(Context& context, Sender from, const JobMessage& message) {
+  if (!is_source_driven(context)) return false;
+  std::vector<WaitingCommand>& waiting = context.memory().waiting;
+  const auto is_earlier = [&](const WaitingCommand& each) {
+    return shares_connection(each, from, message);
+  };
+  if (message.kind == Kind::close) std::erase_if(waiting, is_earlier);
+  const bool is_from_source = message.kind == Kind::snapshot || message.kind == Kind::write ||
+                              message.kind == Kind::paused || message.kind == Kind::grant;
+  if (!is_from_source || !writes_are_paused(context.state)) return false;
+  // A connection resumes with all of its commands.
+  const auto last = std::find_if(waiting.rbegin(), waiting.rend(), is_earlier);
+  waiting.insert(last == waiting.rend() ? waiting.end() : last.base(),
+                 {.caller = {.actor = from.actor, .connection = kJobConnection, .is_node = true},
+                  .args = {},
+                  .job_message = protocol::StreamEntry{std::make_shared<JobMessage>(message)}});
+  context.effects.note_routine("writes are paused: message postponed");
+  return true;
+}
+
 void on_job_message(Context& context, Sender from, const JobMessage& message) {
+  if (postpone_if_paused(context, from, message)) return;
   if (message.job.initiator == kNoNode) return on_restarted_peer(context, from);
   if (message.kind == Kind::start) return on_import_request(context, from, message);
   Job* const job = find_job(context, message.job);

@@ -16,7 +16,7 @@ namespace slotlab::node {
 namespace {
 
 // Valkey only. On a replica, the replication stream determines the outcome of an import.
-void reconcile_import(Context& context, Job& job) {
+void reconcile_import(Context& context, Job& job, bool checks_owner) {
   const bool replica = context.my_record().replica;
   if (job.phase == JobPhase::replicated) {
     if (!replica) fail_job(context, job, "A failover occurred during slot import", true);
@@ -29,7 +29,7 @@ void reconcile_import(Context& context, Job& job) {
     return;
   }
   const NodeId owner = find_common_owner(context.state, job.slots);
-  if (owner == job.source) return;
+  if (!checks_owner || owner == job.source) return;
   fail_job(context, job,
            owner == context.me() ? "Slots were unexpectedly assigned to myself during import"
                                  : "Slots are no longer owned by source node");
@@ -39,6 +39,8 @@ void reconcile_export(Context& context, Job& job) {
   const NodeId owner = find_common_owner(context.state, job.slots);
   if (owner == context.me()) return;
   if (owner != job.target) return fail_job(context, job, "Slots are no longer owned by myself");
+  // Without a grant, the target has taken the slots by other means and may still be importing.
+  if (job.phase != JobPhase::granted) send_job_message(context, job, JobMessage::Kind::close);
   job.phase = JobPhase::done;
   job.target_disconnected = false;
 }
@@ -100,8 +102,8 @@ void reconcile_jobs(Context& context, const Todo& todo) {
     } else if (!valkey) {
       reconcile_task(context, job);
     } else if (job.is_import) {
-      reconcile_import(context, job);
-    } else {
+      reconcile_import(context, job, todo.check_imports);
+    } else if (todo.check_exports || replica || job.phase == JobPhase::granted) {
       reconcile_export(context, job);
     }
   }

@@ -127,11 +127,13 @@ std::optional<SlotClass> find_single_slot_class(const Context& context, protocol
 // In Valkey, any active atomic slot migration blocks SETSLOT on every slot.
 std::optional<std::string> check_no_valkey_jobs(const Context& context) {
   if (context.settings.migrations != AtomicMigration::by_source) return std::nullopt;
+  std::optional<std::string> error;
   for (const Job& job : context.state.jobs.list) {
-    if (is_finished(job.phase) || job.phase == JobPhase::replicated) continue;
-    return job.is_import ? "Slot import in progress." : "Slot export in progress.";
+    if (is_finished(job.phase)) continue;
+    if (job.is_import) return "Slot import in progress.";
+    error = "Slot export in progress.";
   }
-  return std::nullopt;
+  return error;
 }
 
 std::optional<std::string> check_no_redis_tasks(const Context& context, protocol::Slot number,

@@ -98,6 +98,9 @@ bool del_slot(Context& context, SlotClass slot) {
   SlotMap::Reference owner = context.config().owner[slot];
   if (owner == kNoNode) return false;
   owner = kNoNode;
+  // Valkey checks the owner of granted slots on every tick.
+  context.todo.reconcile_jobs |= context.settings.migrations == AtomicMigration::by_source &&
+                                 is_slot_granted(context.state.jobs, slot);
   remove_channels_in_slot(context, slot);
   if (context.rule(Rule::delslot_clears_not_claiming)) context.memory().not_claiming.remove(slot);
   return true;
@@ -150,6 +153,11 @@ void set_node_as_master(Context& context, NodeId node) {
 // SOURCE: Redis 7.2.6, updateShardId.
 void set_shard(Context& context, NodeId node, NodeId shard) {
   if (!context.rule(Rule::shard_ids)) return;
+  // SOURCE: Valkey 9.0.3, updateShardId in src/cluster_legacy.c.
+  if (context.rule(Rule::replica_shard_is_masters) && context.find(node)->replica &&
+      context.find(top_master(context.state, node))->shard != shard) {
+    return;
+  }
   if (std::exchange(context.find(node)->shard, shard) != shard) context.todo.save = true;
   NodeRecord& mine = context.my_record();
   if (mine.master == node && std::exchange(mine.shard, shard) != shard) {

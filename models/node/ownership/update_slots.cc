@@ -71,6 +71,10 @@ void take_slot(Update& update, SlotClass slot) {
     update.new_master = update.sender;
     ++update.taken_count;
   }
+  for (const Job& job : context.state.jobs.list) {
+    if (is_finished(job.phase) || !job.slots.has(slot)) continue;
+    (job.is_import ? context.todo.check_imports : context.todo.check_exports) = true;
+  }
   update_open_state_of_taken_slot(update, slot);
   del_slot(context, slot);
   add_slot(context, update.sender, slot);
@@ -169,7 +173,7 @@ bool follow_claimant(Update& update) {
   if (context.rule(Rule::demote_within_shard)) {
     if (!migrates && !update.in_my_shard) {
       context.effects.note("stays an empty master: replica migration is off");
-      return true;
+      return !context.rule(Rule::empty_master_deletes_keys);
     }
   } else if (context.rule(Rule::demote_only_if_all_claimed) && !migrates &&
              update.claimed.count() != update.taken_count) {

@@ -206,11 +206,9 @@ TEST(Handshake, StartsWithPingToUnknownNode) {
     TestOptions options = failover_options("redis-7.2");
     options.heartbeats = kind;
     Harness a(A, options);
-    a.state.memory.peers[D].no_link = true;
-    a.take(make_step(StepKind::membership_timeout, D, 2));
+    a.run_handler([](Context& context) { start_handshake(context, D, HandshakeType::ping); });
     EXPECT_TRUE(a.record(D).handshake);
     EXPECT_EQ(a.record(D).shard, D);
-    EXPECT_FALSE(a.peer(D).no_link);
     ASSERT_EQ(a.sent_to(D).size(), 1u);
     EXPECT_EQ(a.sent_to(D)[0].header.type,
               kind == Heartbeats::merged ? PacketType::heartbeat : PacketType::ping);

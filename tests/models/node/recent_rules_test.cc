@@ -138,5 +138,125 @@ TEST(RecentRules, CrossslotTakesPrecedenceOverClusterdown) {
   }
 }
 
+TEST(RecentRules, NewerConfigEpochRestartsElection) {
+  for (const bool on : {true, false}) {
+    Harness a1(A1, valkey9_options(Rule::stale_election_restarts, on));
+    a1.run("CLUSTER FAILOVER FORCE");
+    ASSERT_EQ(a1.state.memory.election.epoch, 4u);
+    protocol::Packet claim = a1.heartbeat_from(B);
+    claim.header.config_epoch = 3;
+    a1.receive(claim);
+    EXPECT_EQ(a1.state.memory.election.epoch, 4u);
+    claim.header.config_epoch = claim.header.current_epoch = 4;
+    a1.receive(claim);
+    EXPECT_EQ(a1.state.memory.election.epoch, on ? 5u : 4u);
+    a1.run("CLUSTER FAILOVER FORCE");
+    EXPECT_EQ(a1.state.memory.election.epoch, on ? 6u : 4u);
+  }
+}
+
+TEST(RecentRules, IgnoresReportsAboutFailedNode) {
+  for (const bool on : {true, false}) {
+    Harness a(A, valkey9_options(Rule::failed_node_ignores_reports, on));
+    a.record(B).fail = true;
+    a.run_handler([](Context& context) { on_fail_report(context, B, C); });
+    EXPECT_EQ(a.peer(B).fail_reports.empty(), on);
+  }
+}
+
+TEST(RecentRules, EmptyMasterDeletesKeysOfItsLastSlot) {
+  for (const bool on : {true, false}) {
+    TestOptions options = valkey9_options(Rule::empty_master_deletes_keys, on);
+    options.replica_migration = false;
+    Harness a(A, options);
+    a.put_key(kSlot7);
+    protocol::Packet claim = a.heartbeat_from(B);
+    claim.header.slots.add(kAnchorA);
+    claim.header.slots.add(kSlot7);
+    a.receive(claim);
+    EXPECT_FALSE(a.myself().replica);
+    EXPECT_EQ(a.state.keys[kSlot7].empty(), on);
+  }
+}
+
+TEST(RecentRules, IgnoresShardOfReplicaThatDiffersFromItsMasters) {
+  for (const bool on : {true, false}) {
+    Harness b(B, valkey9_options(Rule::replica_shard_is_masters, on));
+    protocol::Packet header = b.heartbeat_from(A1);
+    header.shard = C;
+    b.receive(header);
+    EXPECT_EQ(b.record(A1).shard, on ? A : C);
+  }
+}
+
+TEST(RecentRules, SaveWithoutFsyncCanLoseEpochOfNewElection) {
+  for (const bool saves : {true, false}) {
+    TestOptions options = failover_options("valkey-9");
+    options.power_loss = true;
+    Harness a1(A1, options);
+    a1.run("CLUSTER FAILOVER");
+    a1.record(A).pfail = saves;  // the header clears it, and the node saves without fsync
+    protocol::Packet paused = a1.heartbeat_from(A);
+    paused.header.paused = true;
+    a1.receive(paused);
+    EXPECT_EQ(a1.state.written.current_epoch, 4u);
+    EXPECT_EQ(a1.state.synced.current_epoch == 4, !saves);
+  }
+}
+
+TEST(RecentRules, MeetsPeerThatRepliesWithoutKnowingIt) {
+  Harness a(A, failover_options("valkey-9")), b(B, failover_options("valkey-9"));
+  b.run("CLUSTER FORGET A");
+  a.take(make_step(StepKind::heartbeat, B));
+  b.receive(a.sent_to(B).at(0));
+  ASSERT_TRUE(b.peer(A).awaits_reply);
+  b.take(make_step(StepKind::heartbeat, A));
+  EXPECT_FALSE(b.peer(A).awaits_reply);
+  const sim::StepCode meet = make_step(StepKind::membership_timeout, B, kUnknownNode);
+  EXPECT_EQ(a.find_step(meet), nullptr);
+  a.record(B).pfail = true;  // the reply clears it
+  a.receive(b.sent_to(A).at(0));
+  ASSERT_NE(a.find_step(meet), nullptr);
+  a.take(meet);
+  EXPECT_EQ(a.find_step(meet), nullptr);
+  protocol::Packet packet = a.sent_to(B).at(0);
+  packet.gossip = {{.node = D}};
+  b.receive(packet);
+  EXPECT_TRUE(b.record(A).handshake);
+  EXPECT_TRUE(b.config().nodes.contains(D));
+}
+
+TEST(RecentRules, NodeInHandshakeIsNoKnownMaster) {
+  Harness b(B, failover_options("valkey-9"));
+  const protocol::Packet header = b.heartbeat_from(A1);
+  b.run("CLUSTER FORGET A");
+  b.config().nodes[A].handshake = true;
+  b.receive(header);
+  EXPECT_EQ(b.record(A1).master, kNoNode);
+}
+
+TEST(RecentRules, DiscardsPacketForNodeForgottenInSameEvent) {
+  Harness a(A, failover_options("valkey-9"));
+  a.record(B).pfail = true;
+  protocol::Packet report = a.heartbeat_from(C);
+  report.gossip = {{.node = B, .pfail = true}};
+  report.forgotten = {B1};
+  a.receive(report);
+  EXPECT_EQ(a.sent_to(A1).size(), 1u);
+  EXPECT_TRUE(a.sent_to(B1).empty());
+}
+
+TEST(RecentRules, SubReplicaClosesItsSlotsWithinShard) {
+  Harness a1(A1, failover_options("valkey-9"));
+  a1.record(B1).master = a1.record(B1).shard = A;
+  a1.config().migrating_to[kSlot7] = C;
+  protocol::Packet demotion = a1.heartbeat_from(A);
+  demotion.header.replica = true;
+  demotion.header.replica_of = B1;
+  a1.receive(demotion);
+  EXPECT_EQ(a1.myself().master, B1);
+  EXPECT_TRUE(a1.config().migrating_to.is_all(kNoNode));
+}
+
 }  // namespace
 }  // namespace slotlab::node

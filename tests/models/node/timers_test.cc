@@ -31,7 +31,8 @@ void enable_many_timers(Harness& a) {
   a.record(B1).handshake = true;
   a.state.memory.peers[C].fail_reports = {B};
   a.state.memory.peers[B].voted_recently = true;
-  a.state.memory.peers[D].no_link = true;
+  a.state.memory.peers[A1].no_inbound_link = true;
+  a.state.memory.peers[C].no_inbound_link = true;  // no MEET to a suspect
   a.state.memory.blacklist = {D};
   a.state.memory.manual = {.running = true, .replica = C};
   a.state.memory.state_ok = false;
@@ -58,7 +59,7 @@ TEST(TimerBounds, MasterWithTimedGuards) {
                    "times out during a manual failover: 5000 to 5100 ms",
                    "expires the blacklist entry for D: 60000 to 60100 ms",
                    "times out in the handshake with B1: 15000 to 15100 ms",
-                   "receives MEET from D: 15000 to 15100 ms, D reachable"}));
+                   "sends MEET to A1: 15000 to 15100 ms, A1 reachable"}));
 }
 
 TEST(TimerBounds, BlacklistUsesConfiguredTtl) {
@@ -87,7 +88,7 @@ TEST(TimerBounds, MasterWithoutTimedGuards) {
                    "times out during a manual failover: 5000 to 5100 ms, C unreachable",
                    "expires the blacklist entry for D: 60000 to 60100 ms",
                    "times out in the handshake with B1: 15000 to 15100 ms, B1 unreachable",
-                   "receives MEET from D: 15000 to 15100 ms, D reachable"}));
+                   "sends MEET to A1: 15000 to 15100 ms, A1 reachable"}));
   change(a, [](NodeSettings& settings) { settings.has_writers = false; });  // A1 sends no abort
   a.state.memory.peers.clear();
   a.state.memory.blacklist.clear();
@@ -288,6 +289,8 @@ TEST(EnabledCacheKey, ChangesWithEveryTimerInput) {
                            [](Harness& a) { a.state.memory.peers[C].voted_recently = true; },
                            [](Harness& a) { a.state.memory.peers[C].migrate_target = true; },
                            [](Harness& a) { a.state.memory.peers[C].no_link = true; },
+                           [](Harness& a) { a.state.memory.peers[C].awaits_reply = true; },
+                           [](Harness& a) { a.state.memory.peers[C].no_inbound_link = true; },
                            [](Harness& a) { a.state.memory.peers[C].fail_reports = {B}; },
                            [](Harness& a) { a.state.memory.pending.resize(1); }};
   std::set<std::vector<std::uint64_t>> distinct_keys;

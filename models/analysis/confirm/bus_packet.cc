@@ -18,6 +18,7 @@ struct WireField {
 constexpr std::size_t kHeaderSize = 2256;
 constexpr WireField kLength{4, 4};
 constexpr WireField kVersion{8, 2};
+constexpr WireField kPort{10, 2};
 constexpr WireField kType{12, 2};
 constexpr WireField kGossipCount{14, 2};
 constexpr WireField kCurrentEpoch{16, 8};
@@ -27,6 +28,7 @@ constexpr WireField kSender{40, 40};
 constexpr WireField kClaimedSlots{80, 2048};
 constexpr WireField kMaster{2128, 40};
 constexpr WireField kExtensionCount{2214, 2};
+constexpr WireField kBusPort{2248, 2};
 constexpr WireField kNodeFlags{2250, 2};
 constexpr WireField kMessageFlags{2253, 1};
 constexpr WireField kFailedNode{kHeaderSize, 40};
@@ -229,6 +231,15 @@ std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch 
   write_integer(bytes, kConfigEpoch, config_epoch);
   write_integer(bytes, kNodeFlags, capabilities);
   write_integer(bytes, kReplicationOffset, 1);  // 0 would mean that a replica has never synced
+  return bytes;
+}
+
+std::string make_handshake_reply(const std::string& sender_id, std::uint16_t port,
+                                 std::uint16_t bus_port, std::uint64_t capabilities) {
+  std::string bytes = make_packet(kPongCode, sender_id, 0);
+  write_integer(bytes, kPort, port);
+  write_integer(bytes, kBusPort, bus_port);
+  write_integer(bytes, kNodeFlags, capabilities);
   return bytes;
 }
 

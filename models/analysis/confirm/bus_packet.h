@@ -59,6 +59,10 @@ void reset_blacklist_ttls(std::string& heartbeat);
 std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,
                                   std::uint64_t capabilities);
 
+// Returns a PONG that only identifies its sender. It ends a handshake with a node that is known.
+std::string make_handshake_reply(const std::string& sender_id, std::uint16_t port,
+                                 std::uint16_t bus_port, std::uint64_t capabilities);
+
 // Formats ascending ranges as in CLUSTER NODES, joining adjacent ones: "7 9-12".
 std::string format_slot_ranges(const std::vector<protocol::SlotRange>& ranges);
 

@@ -11,6 +11,8 @@ namespace {
 
 using protocol::PacketType;
 
+constexpr int kMaxSamples = 200;  // of the gossip section, for one packet
+
 bool is_heartbeat(PacketType type) {
   return type == PacketType::ping || type == PacketType::pong || type == PacketType::meet ||
          type == PacketType::heartbeat;
@@ -35,7 +37,8 @@ bool is_sent_by_timer(const Activation& activation, ActorId peer, const ModelRun
          activation.is_step(StepKind::heartbeat) || activation.is_step(StepKind::ping) ||
          (activation.is_step(StepKind::election_scheduled) &&
           !activation.after.memory.election.sent) ||
-         activation.is_step(StepKind::manual_failover_timeout);
+         activation.is_step(StepKind::manual_failover_timeout) ||
+         activation.is_step(StepKind::membership_timeout);
 }
 
 }  // namespace
@@ -61,7 +64,7 @@ std::vector<BusPacket> BusProxy::read_packets(Socket& socket) {
 void BusProxy::poll(ActorId node) {
   const auto read = [&](Link& link, Socket& socket) {
     for (BusPacket& packet : read_packets(socket)) {
-      if (packet.type == PacketType::meet) link.last_meet = packet.bytes;
+      if (packet.type == PacketType::meet) link.last_meet = packet;
       link.unpaired.push_back(std::move(packet));
     }
   };
@@ -90,6 +93,21 @@ void BusProxy::open_links(ActorId node, const node::NodeState& state) {
   }
 }
 
+void BusProxy::end_redundant_handshakes(const Activation& activation) {
+  for (const auto& [id, record] : activation.before.config.nodes) {
+    const ActorId peer = model_.actor_of(id);
+    const auto after = activation.after.config.nodes.find(id);
+    if (!record.handshake || peer == activation.from ||
+        after == activation.after.config.nodes.end() || after->second.handshake) {
+      continue;
+    }
+    const std::string sender = servers_.to_server_ids(model_.settings().directory[id].id);
+    servers_.send(links_[{activation.node, peer}].outbound,
+                  make_handshake_reply(sender, servers_.port_number(peer, Port::client),
+                                       servers_.port_number(peer, Port::bus), capabilities_));
+  }
+}
+
 void BusProxy::close_outbound(ActorId node, ActorId peer) {
   poll(node);
   servers_.close(links_[{node, peer}].outbound);
@@ -108,13 +126,11 @@ void BusProxy::close_inbound(ActorId node, protocol::NodeId peer) {
   servers_.send(link.outbound, make_keepalive_packet(sender, 0, capabilities_));
 }
 
-void BusProxy::forward_meet(protocol::NodeId sender, ActorId to) {
-  const ActorId from = model_.actor_of(sender);
-  std::string& meet = links_[{from, to}].last_meet;
-  meet.clear();
+void BusProxy::expect_meet(ActorId from, ActorId to) {
+  std::optional<BusPacket>& meet = links_[{from, to}].last_meet;
+  meet.reset();
   poll(from);
-  if (meet.empty()) throw Divergence{from, "packet to " + model_.name(to), "MEET", "none"};
-  send_inbound(to, sender, meet);
+  if (!meet) throw Divergence{from, "packet to " + model_.name(to), "MEET", "none"};
 }
 
 void BusProxy::send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes) {
@@ -169,7 +185,8 @@ BusPacket BusProxy::take_sent(ActorId from, ActorId to, const BusPacket& wanted)
 // Returns a heartbeat with the server's current header. A probe takes no time, but yields a PONG,
 // which some versions send without extensions.
 BusPacket BusProxy::request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted) {
-  if (wanted.type != PacketType::ping) {
+  const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
+  if (wanted.type == PacketType::pong || (is_merged && wanted.type != PacketType::ping)) {
     Socket& probe = probes_[from];
     if (!servers_.is_open(probe)) probe = servers_.connect(from, Port::bus);
     servers_.send(probe, make_probe_packet());
@@ -177,6 +194,10 @@ BusPacket BusProxy::request_heartbeat(ActorId from, ActorId to, const BusPacket&
     if (replies.empty()) throw make_divergence(from, to, &wanted, nullptr);
     if (replies.back().has_extensions || !wanted.has_extensions) return replies.back();
   }
+  return request_ping(from, to, wanted);
+}
+
+BusPacket BusProxy::request_ping(ActorId from, ActorId to, const BusPacket& wanted) {
   send_keepalives(from, model_.state(from));  // without an inbound link, Valkey reconnects slowly
   reconnect(from, to);
   const std::vector<BusPacket>& unpaired = links_[{from, to}].unpaired;
@@ -221,13 +242,18 @@ BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output
   const auto learnable = learnable_.find({activation.number, output});
   if (learnable == learnable_.end()) return best;  // it is never delivered
   std::size_t best_distance = measure_gossip_distance(from, to, wanted, best, learnable->second);
-  constexpr int kMaxSamples = 200;
-  for (int samples = 0; best_distance > 0 && samples < kMaxSamples; ++samples) {
-    const BusPacket other = request_heartbeat(from, to, wanted);
+  const auto consider = [&](const BusPacket& other) {
     const std::size_t distance =
         measure_gossip_distance(from, to, wanted, other, learnable->second);
     if (distance < best_distance) best = replace_gossip(std::move(best), other);
     best_distance = std::min(best_distance, distance);
+  };
+  std::ranges::for_each(earlier_samples_, consider);
+  for (int samples = 0; best_distance > 0 && samples < kMaxSamples; ++samples) {
+    // The samples for a probe can depend on the hash table so much that they never contain a node.
+    const bool uses_link =
+        samples >= kMaxSamples / 2 && servers_.is_open(links_[{from, to}].outbound);
+    consider(uses_link ? request_ping(from, to, wanted) : request_heartbeat(from, to, wanted));
   }
   return best;
 }
@@ -260,6 +286,7 @@ std::size_t BusProxy::collect(const Activation& activation) {
         pair_packet(activation, i, to_bus_packet(*packet, model_.settings()));
     ++count;
   }
+  earlier_samples_.clear();
   // The proxy opens a link at once, but the model only with its next heartbeat.
   std::set<ActorId> unlinked;
   for (const auto& [id, record] : activation.after.config.nodes) {
@@ -277,15 +304,22 @@ std::size_t BusProxy::collect(const Activation& activation) {
 void BusProxy::deliver(const Activation& activation, const protocol::Packet& packet) {
   const node::NodeSettings& settings = model_.settings();
   const protocol::NodeId sender = packet.header.sender;
+  // The reply to a PING can gossip about a node that the same PING makes the server forget.
+  if (packet.header.type == PacketType::ping &&
+      activation.after.memory.blacklist != activation.before.memory.blacklist) {
+    const BusPacket any_pong{.type = PacketType::pong};
+    while (earlier_samples_.size() < kMaxSamples / 4) {
+      earlier_samples_.push_back(request_heartbeat(activation.node, activation.from, any_pong));
+    }
+  }
   // The model repeats MEET during a handshake, and then treats it as a heartbeat. A server sends it
   // once.
-  const std::string& meet = links_[{activation.from, activation.node}].last_meet;
-  const bool is_repeated = settings.heartbeats == node::Heartbeats::merged &&
-                           activation.before.config.nodes.contains(sender);
-  if (packet.header.type == PacketType::meet && !is_repeated && !meet.empty()) {
-    return send_inbound(activation.node, sender, meet);
-  }
+  const std::optional<BusPacket>& meet = links_[{activation.from, activation.node}].last_meet;
+  const bool is_repeated = activation.before.config.nodes.contains(sender);
   const BusPacket& sent = in_flight_.at({activation.message, activation.node});
+  if (packet.header.type == PacketType::meet && !is_repeated && meet) {
+    return send_inbound(activation.node, sender, replace_gossip(*meet, sent).bytes);
+  }
   // A merged heartbeat has the effects of a PONG, but the server may have sent it as a PING.
   const bool is_merged_ping = packet.header.type == PacketType::heartbeat &&
                               sent.type == PacketType::ping &&

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -24,6 +25,10 @@ class BusProxy {
   // Delivers the counterpart of the packet that the model node receives.
   void deliver(const Activation& activation, const protocol::Packet& packet);
 
+  // Ends the server's handshakes with the nodes that the activation has added by gossip. The model
+  // keeps one record of such a node, and a server two until the node replies.
+  void end_redundant_handshakes(const Activation& activation);
+
   // Lets the server connect to each node in `state` to which it has no link.
   void open_links(ActorId node, const node::NodeState& state);
   // Closes the server's link to `peer` until its next tick.
@@ -32,8 +37,8 @@ class BusProxy {
   void reconnect(ActorId node, ActorId peer);
   // Closes the server's inbound link from `peer`, and restarts its node timeout for that peer.
   void close_inbound(ActorId node, protocol::NodeId peer);
-  // Delivers the MEET that a server has sent since its last activation. ERRORS: throws Divergence.
-  void forward_meet(protocol::NodeId sender, ActorId to);
+  // ERRORS: throws Divergence unless the server has sent MEET since it was last polled.
+  void expect_meet(ActorId from, ActorId to);
   // Restarts the server's node timeout for each peer in `state` other than `except`.
   void send_keepalives(ActorId node, const node::NodeState& state,
                        protocol::NodeId except = protocol::kNoNode);
@@ -46,7 +51,7 @@ class BusProxy {
     Socket outbound;                             // opened by the server
     std::map<protocol::NodeId, Socket> inbound;  // opened by the proxy, per identity of the peer
     std::vector<BusPacket> unpaired;             // sent by the server, oldest first
-    std::string last_meet;
+    std::optional<BusPacket> last_meet;
     std::set<std::string> reported;  // the nodes that the server has ever gossiped as failing
   };
 
@@ -55,6 +60,7 @@ class BusProxy {
   void send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes);
   BusPacket pair_packet(const Activation& activation, std::size_t output, const BusPacket& wanted);
   BusPacket take_sent(ActorId from, ActorId to, const BusPacket& wanted);
+  BusPacket request_ping(ActorId from, ActorId to, const BusPacket& wanted);
   BusPacket request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted);
   std::size_t measure_gossip_distance(ActorId from, ActorId to, const BusPacket& wanted,
                                       const BusPacket& sent, const protocol::NodeSet& learnable);
@@ -66,6 +72,7 @@ class BusProxy {
   std::map<std::pair<ActorId, ActorId>, Link> links_;  // by server and peer
   std::map<ActorId, Socket> probes_;
   std::map<MessageKey, BusPacket> in_flight_;
+  std::vector<BusPacket> earlier_samples_;  // heartbeats from before the current activation
   // A packet's sender's Activation::number, and its index in the outputs.
   using Origin = std::pair<std::size_t, std::size_t>;
   std::map<MessageKey, Origin> anticipated_;

@@ -29,6 +29,14 @@ bool is_replica(const node::NodeState& state) {
   return state.config.nodes.at(state.config.me).replica;
 }
 
+// Whether the replica of a manual failover reports its end in a packet that gets a reply.
+bool is_ping_without_force_ack(const Activation& activation) {
+  const auto* packet = message_as<protocol::Packet>(activation.message);
+  return packet != nullptr && packet->header.type == protocol::PacketType::ping &&
+         packet->header.sender == activation.before.memory.manual.replica &&
+         !packet->header.force_ack && activation.settings->replica_signals_failover_end();
+}
+
 bool is_membership_timer(sim::StepCode code, std::uint32_t which) {
   return node::step_kind(code) == StepKind::membership_timeout && node::step_b(code) == which;
 }
@@ -62,6 +70,9 @@ WallTime find_delay(const Activation& activation) {
   switch (node::step_kind(activation.step)) {
     case StepKind::suspect:
       return kShortTimeout + kMargin;
+    case StepKind::membership_timeout:  // MEET is sent at most once per handshake timeout
+      return node::step_b(activation.step) == node::kUnknownNode ? kHandshakeTimeout + kMargin
+                                                                 : 0ms;
     case StepKind::election_due: {
       // The rank counts the other replicas of the master, and on Valkey the other failed masters.
       const node::NodeId master = state.config.nodes.at(state.config.me).master;
@@ -116,7 +127,7 @@ bool counts_reports(const Activation& activation, const Timing& timing, node::No
 bool ends_manual_failover(const Activation& activation) {
   return activation.before.memory.manual.replica != protocol::kNoNode &&
          !activation.after.memory.manual.running && activation.kind == Activation::Kind::receive &&
-         !is_replica(activation.after);
+         (!is_replica(activation.after) || is_ping_without_force_ack(activation));
 }
 
 bool schedules_election(const Activation& activation) {
@@ -169,6 +180,11 @@ void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
     node::append_enabled_steps(unblocked, *activation.settings, enabled);
   }
   for (const sim::StepCode code : activation.rearmed) clock.timers.erase(code);
+  // Forgetting a node again restarts its blacklist time; see reset_blacklist_ttls().
+  for (const auto& [id, record] : activation.before.config.nodes) {
+    if (record.handshake || activation.after.config.nodes.contains(id)) continue;
+    clock.timers.erase(node::make_step(StepKind::membership_timeout, id, node::kBlacklist));
+  }
   // See TimerDriver::prepare_election().
   if (entries_.back().timing.retries_election && activation.before.memory.manual.can_start) {
     clock.timers.erase(kManualFailoverTimer);

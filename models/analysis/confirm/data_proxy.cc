@@ -27,20 +27,23 @@ std::size_t read_length(std::string_view line, char type) {
   return line.starts_with(type) ? read_digits<std::size_t>(line.substr(1)).value_or(0) : 0;
 }
 
-// Whether the model has no message for this command.
-bool is_bookkeeping(const Args& args) {
-  return args == Args{"SELECT", "0"} || args[0] == "PING" || args[0] == "REPLCONF" ||
-         (args.size() > 2 && args[1] == "SYNCSLOTS" &&
-          (args[2] == "ACK" || args[2] == "SNAPSHOT-EOF"));
+// Whether the model has no message for this command. The target of a Valkey migration replicates
+// all commands of its source.
+bool is_bookkeeping(const Args& args, bool is_replicated) {
+  if (args.size() > 2 && args[1] == "SYNCSLOTS") {
+    return args[2] == "ACK" || args[2] == "SNAPSHOT-EOF" ||
+           (is_replicated && (args[2] == "PAUSED" || args[2] == "FAILOVER-GRANTED"));
+  }
+  return args == Args{"SELECT", "0"} || args[0] == "PING" || args[0] == "REPLCONF";
 }
 
 // Splits a stream into parts that each take effect at once: one command, reply or transaction,
 // followed by any bookkeeping. Returns at least one part.
-std::vector<std::string> split_effects(std::string_view bytes) {
+std::vector<std::string> split_effects(std::string_view bytes, bool is_replicated) {
   std::vector<std::string> parts(1);
   bool has_effect = false, in_transaction = false;
   for (const Frame& frame : split_frames(bytes)) {
-    const bool begins_effect = !in_transaction && !is_bookkeeping(frame.args);
+    const bool begins_effect = !in_transaction && !is_bookkeeping(frame.args, is_replicated);
     if (begins_effect && std::exchange(has_effect, true)) parts.emplace_back();
     in_transaction = frame.args[0] == "MULTI" || (in_transaction && frame.args[0] != "EXEC");
     parts.back() += frame.bytes;
@@ -100,7 +103,7 @@ void DataProxy::poll() {
     connections_.push_back({std::move(accepted.socket), {.node = accepted.destination}});
   }
   for (Connection& connection : connections_) {
-    servers_.receive(connection.acceptor);
+    drop_early_replies(connection);
     const std::string& input = servers_.receive(connection.initiator);
     if (connection.purpose != Purpose::unknown || input.empty()) continue;
     const Args first = split_frames(input).front().args;
@@ -131,11 +134,35 @@ bool DataProxy::forward(Socket& from, const Socket& to) {
   return !bytes.empty();
 }
 
+bool DataProxy::awaits_remainder(ActorId node) const {
+  return std::ranges::any_of(awaiting_remainder_,
+                             [&](const auto& link) { return std::get<0>(link) == node; });
+}
+
+// A replica that has synchronized awaits nothing more from any of its masters.
+void DataProxy::forget_remainder(ActorId replica) {
+  for (const ActorId master : model_.nodes()) {
+    awaiting_remainder_.erase({replica, master, protocol::kReplication});
+  }
+}
+
+// A master counts a replica for SETSLOT from the tick after it has sent the snapshot, and the model
+// from the acknowledgement. It never counts an old version.
+void DataProxy::count_for_setslot(ActorId replica, ActorId master, bool counts) {
+  Connection* link = find_replication(replica, master);
+  if (link == nullptr) return;
+  std::string request;
+  protocol::append_request(request, {"CLIENT", "REPLY", "SKIP"});
+  protocol::append_request(request, {"REPLCONF", "VERSION", counts ? "8.0.0" : "7.2.0"});
+  servers_.send(link->acceptor, request);
+}
+
 // Distributes the sender's output over `messages`. If it has too few parts, the last message gets
 // them all. Surplus parts go to the first message.
 void DataProxy::assign(Connection& connection, ActorId sender, const Messages& messages) {
   std::vector<std::string> parts =
-      split_effects(std::exchange(servers_.receive(connection.end_at(sender)), {}));
+      split_effects(std::exchange(servers_.receive(connection.end_at(sender)), {}),
+                    connection.purpose == Purpose::replication);
   if (parts.size() == messages.size()) order_deletions(parts, messages);
   const bool is_combined = parts.size() < messages.size();
   std::size_t next = 0;
@@ -206,6 +233,14 @@ void DataProxy::collect(const Activation& activation) {
     collect_replication(activation, peer);
     collect_migrate(activation, peer);
   }
+  const node::VolatileState& after = activation.after.memory;
+  if (activation.before.memory.loading && !after.history.id.is_set()) {
+    interrupted_loads_.insert(activation.node);
+  }
+  for (const protocol::NodeId replica : activation.before.memory.syncing) {
+    if (after.syncing.contains(replica) || after.without_setslot.contains(replica)) continue;
+    count_for_setslot(model_.actor_of(replica), activation.node, true);
+  }
   for (const protocol::NodeId replica : activation.before.memory.attached) {
     if (activation.after.memory.attached.contains(replica)) continue;
     Connection* connection = find_replication(model_.actor_of(replica), activation.node);
@@ -216,10 +251,12 @@ void DataProxy::collect(const Activation& activation) {
 void DataProxy::deliver(const Activation& activation) {
   const Transfer& transfer = in_flight_[{activation.message, activation.node}];
   if (transfer.is_partial) {
-    awaiting_remainder_.insert(activation.node);
+    awaiting_remainder_.insert({activation.node, activation.from, activation.stream});
     return;
   }
-  awaiting_remainder_.erase(activation.node);
+  if (!transfer.chunks.empty()) {
+    awaiting_remainder_.erase({activation.node, activation.from, activation.stream});
+  }
   if (const auto* job = message_as<protocol::JobMessage>(activation.message)) {
     return deliver_job(activation, *job);
   }
@@ -260,7 +297,7 @@ void DataProxy::request_snapshot(ActorId replica, ActorId master) {
   };
   while (!requests_sync() && forward(link->initiator, link->acceptor))
     forward(link->acceptor, link->initiator);
-  if (!model_.settings().partial_resync) {
+  if (interrupted_loads_.erase(replica) > 0 || !model_.settings().partial_resync) {
     link->initiator.input.clear();
     protocol::append_request(link->initiator.input, {"PSYNC", "?", "-1"});
   }
@@ -275,7 +312,10 @@ void DataProxy::request_snapshot(ActorId replica, ActorId master) {
     throw Divergence{master, "reply to PSYNC", "a snapshot", link->acceptor.input};
   }
   link->snapshot = std::exchange(link->acceptor.input, {});
-  awaiting_remainder_.insert(replica);
+  if (model_.state(master).memory.syncing.contains(model_.state(replica).config.me)) {
+    count_for_setslot(replica, master, false);
+  }
+  awaiting_remainder_.insert({replica, master, protocol::kReplication});
 }
 
 void DataProxy::load_snapshot(ActorId replica, ActorId master) {
@@ -292,7 +332,7 @@ void DataProxy::load_snapshot(ActorId replica, ActorId master) {
   if (!servers_.tick_until(replica, has_loaded)) {
     throw Divergence{replica, "snapshot from " + model_.name(master), "loaded", "not loaded"};
   }
-  awaiting_remainder_.erase(replica);
+  forget_remainder(replica);
 }
 
 void DataProxy::reject_snapshot(ActorId replica, ActorId master) {
@@ -307,7 +347,7 @@ void DataProxy::reject_snapshot(ActorId replica, ActorId master) {
     throw Divergence{replica, "snapshot from " + model_.name(master), "rejected", "loaded"};
   }
   servers_.close(link->acceptor);
-  awaiting_remainder_.erase(replica);
+  forget_remainder(replica);
 }
 
 void DataProxy::acknowledge_snapshot(ActorId replica, ActorId master) {
@@ -324,7 +364,7 @@ void DataProxy::resume_replication(ActorId replica, ActorId master) {
     return acknowledge_snapshot(replica, master);
   }
   servers_.send(link->initiator, std::exchange(link->snapshot, {}));
-  awaiting_remainder_.erase(replica);
+  forget_remainder(replica);
 }
 
 bool DataProxy::flush_replication(ActorId replica) {

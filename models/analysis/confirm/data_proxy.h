@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <set>
+#include <tuple>
 #include <vector>
 
 #include "models/analysis/confirm/server_group.h"
@@ -31,7 +32,7 @@ class DataProxy {
   void deliver(const Activation& activation);
   // Whether the model node has received part of a snapshot, command or transaction that its server
   // applies at once. Their keys differ until the last part is delivered.
-  bool awaits_remainder(ActorId node) const { return awaiting_remainder_.contains(node); }
+  bool awaits_remainder(ActorId node) const;
 
   // The three phases of a sync. First, the replica connects and its master writes the snapshot.
   void request_snapshot(ActorId replica, ActorId master);
@@ -81,6 +82,9 @@ class DataProxy {
   Connection* find_replication(ActorId replica, ActorId master);
   bool forward(Socket& from, const Socket& to);
 
+  void forget_remainder(ActorId replica);
+  void count_for_setslot(ActorId replica, ActorId master, bool counts);
+
   void assign(Connection& connection, ActorId sender, const Messages& messages);
   void collect_replication(const Activation& activation, ActorId peer);
   void collect_migrate(const Activation& activation, ActorId peer);
@@ -90,6 +94,7 @@ class DataProxy {
                                                 ActorId receiver);
   void open_job(const protocol::JobMessage& message, ActorId initiator, ActorId peer);
   void acknowledge_handshake(Connection& connection);
+  void drop_early_replies(Connection& connection);
   void await_job_message(const Activation& activation, const sim::Output& output);
   void collect_jobs(const Activation& activation);
   void deliver_job(const Activation& activation, const protocol::JobMessage& message);
@@ -98,7 +103,11 @@ class DataProxy {
   ServerGroup& servers_;
   std::deque<Connection> connections_;  // oldest first; never removed
   std::map<MessageKey, Transfer> in_flight_;
-  std::set<ActorId> awaiting_remainder_;
+  // The replicas that lost their link while the model loaded a snapshot. Their servers had loaded
+  // it, and must not resume from it.
+  std::set<ActorId> interrupted_loads_;
+  // By receiver, sender and stream.
+  std::set<std::tuple<ActorId, ActorId, std::uint8_t>> awaiting_remainder_;
 };
 
 }  // namespace slotlab::confirm

@@ -83,6 +83,15 @@ void DataProxy::acknowledge_handshake(Connection& connection) {
   }
 }
 
+// Reads the acceptor's output, and removes the replies that the initiator has already received.
+void DataProxy::drop_early_replies(Connection& connection) {
+  std::string& input = servers_.receive(connection.acceptor);
+  std::string& expected = connection.early_replies;
+  const auto [in_input, in_expected] = std::ranges::mismatch(input, expected);
+  input.erase(input.begin(), in_input);
+  expected.erase(expected.begin(), in_expected);
+}
+
 void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId peer) {
   // Attempt numbers wrap around.
   for (Connection* earlier : find_job_connections(message, initiator, peer)) earlier->job = {};
@@ -154,6 +163,10 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
       servers_.close(each->end_at(node));
     }
   }
+  // A paused target postpones its rejection, and would then write the keys of a slot that it owns.
+  const node::DurableState& config = activation.before.config;
+  const bool is_rejected = message.kind == opening && is_source_driven(model_) &&
+                           config.owner.slots_of(config.me).overlaps(message.slots);
   for (const auto& [connection, bytes] : in_flight_[{activation.message, node}].chunks) {
     Socket& socket = connection->end_at(node);
     if (message.kind == JobKind::close || message.kind == JobKind::reject) servers_.close(socket);
@@ -163,15 +176,13 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
       continue;
     }
     for (const Frame& frame : split_frames(bytes)) {
-      if (socket.input.starts_with('-')) break;  // the initiator would have stopped here
+      // The initiator would have stopped at an error.
+      if (socket.input.starts_with('-')) break;
+      if (is_rejected && find_handshake_reply(frame.args).empty()) break;
       // Redis nodes agree on a secret through heartbeats, which the run need not contain.
       servers_.send(socket,
                     frame.args[0] == "AUTH" ? "DEBUG MARK-INTERNAL-CLIENT\r\n" : frame.bytes);
-      std::string& expected = connection->early_replies;
-      const auto [in_input, in_expected] =
-          std::ranges::mismatch(servers_.receive(socket), expected);
-      socket.input.erase(socket.input.begin(), in_input);
-      expected.erase(expected.begin(), in_expected);
+      drop_early_replies(*connection);
     }
   }
 }

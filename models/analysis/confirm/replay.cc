@@ -4,8 +4,10 @@
 
 #include "models/analysis/confirm/client_proxy.h"
 #include "models/analysis/confirm/timer_driver.h"
+#include "models/node/failover/manual.h"
 #include "models/node/replication.h"
 #include "models/protocol/replication.h"
+#include "models/protocol/rules.h"
 #include "sim/os/clock.h"
 
 namespace slotlab::confirm {
@@ -86,10 +88,24 @@ class Replayer {
       data_.flush_replication(model_.actor_of(replica));
   }
 
+  // Valkey 9.1 does not let a replica at offset 0 skip the election delay. A master's periodic PING
+  // soon advances its offset, but the replay disables that. Returns true if the offset was 0.
+  bool advance_zero_offset(ActorId master) {
+    if (!model_.settings(master).dialect.has(protocol::Rule::best_replica_skips_delay) ||
+        node::writes_are_paused(model_.state(master))) {
+      return false;
+    }
+    const Reply info = servers_.execute(master, {"INFO", "replication"});
+    if (find_info_field(info, "master_repl_offset") != "0") return false;
+    servers_.execute(master, {"FUNCTION", "FLUSH"});
+    return true;
+  }
+
   // With `loading`, the model applies the keys at once, but the open slots and the acknowledgement
   // in later events.
   void synchronize(ActorId replica, ActorId master, const std::optional<node::OpenSlots>& loading) {
     data_.request_snapshot(replica, master);
+    if (loading && advance_zero_offset(master)) data_.request_snapshot(replica, master);
     const bool has_open_slots = loading && !(loading->migrating_to.is_all(node::kNoNode) &&
                                              loading->importing_from.is_all(node::kNoNode));
     if (!has_open_slots) data_.load_snapshot(replica, master);
@@ -150,6 +166,7 @@ class Replayer {
     const node::VolatileState& after = activation.after.memory;
     if (const auto* packet = message_as<protocol::Packet>(message)) {
       bus_.deliver(activation, *packet);
+      bus_.end_redundant_handshakes(activation);
     } else if (activation.stream >= protocol::kReplication) {
       data_.deliver(activation);
     } else if (const auto* command = message_as<protocol::Command>(message)) {

@@ -16,6 +16,8 @@ namespace {
 backend::ServerConfig make_replay_config() {
   const std::string never = "1000000";  // seconds
   return {{"cluster-node-timeout", std::to_string(kNodeTimeout.us / 1000)},
+          // A server starts in cluster state FAIL, and so applies TimerDriver::apply_coverage().
+          {"cluster-require-full-coverage", "yes"},
           {"hz", "10"},
           {"repl-diskless-sync", "yes"},
           {"repl-diskless-sync-delay", "0"},

@@ -74,6 +74,7 @@ class ServerGroup {
   Reply execute(ActorId node, const Args& args);
   void configure(ActorId node, const std::string& name, const std::string& value);
 
+  std::uint16_t port_number(ActorId node, Port port) const;
   Socket connect(ActorId node, Port port);
   // Returns the connections that servers have opened to such ports since the last call.
   std::vector<InterceptedConnection> accept(Port port);
@@ -101,7 +102,6 @@ class ServerGroup {
   };
   Server& at(ActorId node) { return servers_[index(node)]; }
   const Server& at(ActorId node) const { return servers_[index(node)]; }
-  std::uint16_t port_number(ActorId node, Port port) const;
   void remove_data_files(ActorId node);
   void settle();
 

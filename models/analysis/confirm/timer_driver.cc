@@ -21,15 +21,21 @@ constexpr WallTime kLongTimeout = 24h;
 constexpr WallTime kRetryTimeout = 1s;
 // Longer than the server's fixed timers: manual failover, replica migration and handshake.
 constexpr WallTime kLongAgo = 10s;
+constexpr WallTime kManualFailoverTime = 5s;
 
 const node::NodeRecord& find_own_record(const node::NodeState& state) {
   return state.config.nodes.at(state.config.me);
 }
 
-// Whether a server could request votes although the model has not taken that step.
-bool awaits_election(const node::NodeState& state) {
+bool has_failed_master(const node::NodeState& state) {
   const auto master = state.config.nodes.find(find_own_record(state).master);
-  return master != state.config.nodes.end() && master->second.fail && !state.memory.election.sent;
+  return master != state.config.nodes.end() && master->second.fail;
+}
+
+// Whether a server could request votes, or win, although the model has not taken that step.
+bool awaits_election(const node::NodeState& state) {
+  const node::Election& election = state.memory.election;
+  return has_failed_master(state) && (!election.sent || election.votes >= node::quorum(state));
 }
 
 bool sends_packet(const Activation& activation) {
@@ -91,10 +97,43 @@ void TimerDriver::warm_up(ActorId node, const node::NodeState& state, WallTime e
   bus_.send_keepalives(node, state);
 }
 
-// Starts a manual failover that may hold an election at once, and that times out 5 s after `time`.
-void TimerDriver::force_failover(ActorId node, WallTime time) {
-  servers_.set_wall_clock(node, time);
-  servers_.execute(node, {"CLUSTER", "FAILOVER", "FORCE"});
+// Makes the next CLUSTER FAILOVER time out 5 s after `start`. A server that requests votes at once
+// gets a different timeout instead of a different time, which would also apply to its election.
+void TimerDriver::date_manual_failover(const Activation& activation, WallTime start) {
+  const ActorId node = activation.node;
+  if (!activation.settings->dialect.has(protocol::Rule::forced_failover_immediate)) {
+    return servers_.set_wall_clock(node, start);
+  }
+  const WallTime now = plan_[activation].now;
+  servers_.set_wall_clock(node, now);
+  set_manual_failover_timeout(node, std::max(start + kManualFailoverTime - now, WallTime(1)));
+}
+
+void TimerDriver::set_manual_failover_timeout(ActorId node, WallTime timeout) {
+  overrides_[node].has_manual_failover_timeout = timeout != kManualFailoverTime;
+  servers_.configure(node, "cluster-manual-failover-timeout", std::to_string(timeout.count()));
+}
+
+// Starts a manual failover that may hold an election at once, and that times out 5 s after `start`.
+void TimerDriver::force_failover(const Activation& activation, WallTime start) {
+  date_manual_failover(activation, start);
+  servers_.execute(activation.node, {"CLUSTER", "FAILOVER", "FORCE"});
+}
+
+void TimerDriver::end_manual_failover(const Activation& activation) {
+  const ActorId node = activation.node;
+  const WallTime before = plan_[activation].before;
+  if (!activation.settings->dialect.has(protocol::Rule::forced_failover_immediate)) {
+    force_failover(activation, before - kLongAgo);
+    servers_.set_wall_clock(node, before);
+    return servers_.advance(node);
+  }
+  // FORCE would request votes, so one tick runs after the deadline instead. A PING sent at that
+  // time could not time out.
+  servers_.execute(node, {"DEBUG", "DISABLE-CLUSTER-RANDOM-PING", "1"});
+  servers_.set_wall_clock(node, overrides_[node].manual_failover_start + kManualFailoverTime + 1ms);
+  servers_.advance(node);
+  servers_.set_wall_clock(node, before);
 }
 
 // In a manual failover, any tick would continue the election, and no option prevents that. The
@@ -116,15 +155,12 @@ void TimerDriver::prepare_election(const Activation& activation) {
   } else if (continues) {
     if (timing.retries_election) overrides.manual_failover_start = timing.start;
     if (std::exchange(overrides.suspends_manual_failover, false) || timing.retries_election) {
-      force_failover(node, overrides.manual_failover_start);
+      force_failover(activation, overrides.manual_failover_start);
     }
   } else if (!overrides.suspends_manual_failover &&
-             !activation.settings->dialect.has(protocol::Rule::forced_failover_immediate) &&
              is_enabled(StepKind::election_scheduled, activation.before, *activation.settings)) {
     overrides.suspends_manual_failover = true;
-    force_failover(node, timing.before - kLongAgo);
-    servers_.set_wall_clock(node, timing.before);
-    servers_.advance(node);
+    end_manual_failover(activation);
   }
   if (std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0) {
     overrides.manual_failover_start = timing.start;
@@ -138,6 +174,10 @@ void TimerDriver::prepare(const Activation& activation) {
   prepare_election(activation);
   const bool starts_by_force = timing.retries_election && activation.before.memory.manual.can_start;
   servers_.set_wall_clock(node, starts_by_force ? timing.now : timing.start);
+  if (std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0 &&
+      find_own_record(activation.after).replica) {
+    date_manual_failover(activation, timing.start);
+  }
   if (timing.now - overrides.last_keepalives > kDefaultTimeout / 4) {
     overrides.last_keepalives = timing.now;
     bus_.send_keepalives(node, activation.before);
@@ -156,14 +196,26 @@ void TimerDriver::prepare(const Activation& activation) {
   }
   if (const std::optional<bool> has_elapsed = has_packet_timer_elapsed(activation)) {
     set_packet_timeout(node, *has_elapsed ? kShortTimeout : kLongTimeout);
+    // The activation that set the FAIL flag may have run at a later time.
+    const WallTime undo_time = overrides.last_failure + 2 * kShortTimeout + 1ms;
+    if (*has_elapsed && timing.start < undo_time && timing.start >= timing.now) {
+      servers_.set_wall_clock(node, undo_time);
+    }
+  }
+  for (const auto& [id, record] : config.nodes) {
+    const auto after = activation.after.config.nodes.find(id);
+    if (record.fail || after == activation.after.config.nodes.end() || !after->second.fail)
+      continue;
+    overrides.last_failure = std::max(overrides.last_failure, timing.start);
   }
   if (activation.kind == Activation::Kind::receive && activation.after.memory.election.sent &&
       std::exchange(overrides.awaits_retry, false) &&
       comparator_.compare_view(node, activation.after)) {
     set_packet_timeout(node, kRetryTimeout);
   }
-  if (awaits_election(activation.after)) hold_election(node, activation.after, true);
-  if (activation.after.memory.election.sent) hold_election(node, activation.after, false);
+  if (awaits_election(activation.after) || activation.after.memory.election.sent) {
+    hold_election(node, activation.after, awaits_election(activation.after));
+  }
   apply_coverage(node, activation.after);
 }
 
@@ -181,6 +233,9 @@ void TimerDriver::finish(const Activation& activation) {
   if (std::exchange(overrides_[node].has_packet_timeout, false)) {
     set_node_timeout(node, kDefaultTimeout);
   }
+  if (overrides_[node].has_manual_failover_timeout) {
+    set_manual_failover_timeout(node, kManualFailoverTime);
+  }
   servers_.set_wall_clock(node, timing.now);
   hold_election(node, activation.after, awaits_election(activation.after));
   if (ends_manual_failover(activation) && !sends_packet(activation)) {
@@ -189,6 +244,11 @@ void TimerDriver::finish(const Activation& activation) {
   // A server redirects a blocked client at its next tick.
   for (const auto& [number, wait] : activation.before.memory.waits) {
     if (wait.slot && !after.waits.contains(number)) servers_.advance(node);
+  }
+  // Valkey checks the owner of granted slots at its next tick.
+  if (model_.settings(node).migrations == node::AtomicMigration::by_source &&
+      node::pauses_writes(activation.before.jobs) && !node::pauses_writes(activation.after.jobs)) {
+    servers_.advance(node);
   }
   // The model has no rejoin delay.
   servers_.set_wall_clock(node, timing.end);
@@ -230,7 +290,8 @@ void TimerDriver::end_election_delay(const Activation& activation) {
 // All peers but `silent` are kept from timing out.
 void TimerDriver::tick_with_timeout(ActorId node, const node::NodeState& state, WallTime timeout,
                                     protocol::NodeId silent) {
-  if (state.memory.election.sent) hold_election(node, state, true);  // it must not restart
+  // An automatic election must not restart. Holding it makes the server save nodes.conf.
+  if (state.memory.election.sent && has_failed_master(state)) hold_election(node, state, true);
   bus_.send_keepalives(node, state, silent);
   set_node_timeout(node, timeout);
   servers_.advance(node);
@@ -241,7 +302,8 @@ void TimerDriver::suspect(const Activation& activation) {
   const ActorId node = activation.node;
   const protocol::NodeId peer = node::step_node(activation.step);
   servers_.set_wall_clock(node, plan_[activation].before);
-  bus_.reconnect(node, model_.actor_of(peer));  // its PING gets no reply
+  bus_.send_keepalives(node, activation.before);  // Valkey reconnects slowly without inbound links
+  bus_.reconnect(node, model_.actor_of(peer));    // its PING gets no reply
   bus_.send_keepalives(node, activation.before);
   servers_.set_wall_clock(node, plan_[activation].now);
   bus_.reconnect(node, model_.actor_of(peer));  // the server would close an old link
@@ -275,23 +337,18 @@ void TimerDriver::migrate_replica(const Activation& activation) {
   hold_replica_migration(node, true);
 }
 
-// The model's step belongs to the receiver, but the timer to the sender: Valkey sends MEET to a
-// peer from which it has had no inbound link for the handshake timeout.
+// Valkey sends MEET to a peer from which it has had no inbound link for the handshake timeout.
 void TimerDriver::repeat_meet(const Activation& activation) {
-  const protocol::NodeId sender_id = node::step_node(activation.step);
-  const protocol::NodeId receiver_id = activation.before.config.me;
-  const ActorId sender = model_.actor_of(sender_id);
-  const node::NodeState& state = model_.state(sender);
-  if (is_blocked(state)) throw UnsupportedEvent{"a node in MIGRATE cannot send MEET"};
-  const WallTime now = servers_.wall_clock(sender);
-  bus_.send_keepalives(sender, state);
-  servers_.set_wall_clock(sender, now - kLongAgo);
-  bus_.close_inbound(sender, receiver_id);
-  servers_.set_wall_clock(sender, now);
-  bus_.close_inbound(sender, receiver_id);
-  tick_with_timeout(sender, state, kShortTimeout, receiver_id);
-  bus_.forward_meet(sender_id, activation.node);
-  bus_.send_keepalives(sender, state);
+  const ActorId node = activation.node;
+  const protocol::NodeId peer = node::step_node(activation.step);
+  bus_.send_keepalives(node, activation.before);
+  servers_.set_wall_clock(node, plan_[activation].now - kLongAgo);
+  bus_.close_inbound(node, peer);
+  servers_.set_wall_clock(node, plan_[activation].now);
+  bus_.close_inbound(node, peer);
+  tick_with_timeout(node, activation.before, kShortTimeout, peer);
+  bus_.expect_meet(node, model_.actor_of(peer));
+  bus_.send_keepalives(node, activation.before);
 }
 
 void TimerDriver::fire_membership_timer(const Activation& activation) {

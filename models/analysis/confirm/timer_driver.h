@@ -38,7 +38,9 @@ class TimerDriver {
   struct Overrides {
     bool holds_election = false;
     bool has_packet_timeout = false;
-    bool awaits_retry = false;              // only the model's election has been scheduled again
+    bool has_manual_failover_timeout = false;
+    WallTime last_failure{};    // the latest time at which the server has set a FAIL flag
+    bool awaits_retry = false;  // only the model's election has been scheduled again
     bool suspends_manual_failover = false;  // it runs only in the model
     WallTime manual_failover_start{};
     WallTime last_keepalives{};
@@ -50,7 +52,10 @@ class TimerDriver {
   void hold_election(ActorId node, const node::NodeState& state, bool hold);
   void hold_replica_migration(ActorId node, bool hold);
   void apply_coverage(ActorId node, const node::NodeState& state);
-  void force_failover(ActorId node, WallTime time);
+  void set_manual_failover_timeout(ActorId node, WallTime timeout);
+  void date_manual_failover(const Activation& activation, WallTime start);
+  void force_failover(const Activation& activation, WallTime start);
+  void end_manual_failover(const Activation& activation);
   void prepare_election(const Activation& activation);
   void schedule_election(const Activation& activation);
   void end_election_delay(const Activation& activation);

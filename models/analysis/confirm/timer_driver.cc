@@ -101,17 +101,19 @@ void TimerDriver::warm_up(ActorId node, const node::NodeState& state, WallTime e
 // gets a different timeout instead of a different time, which would also apply to its election.
 void TimerDriver::date_manual_failover(const Activation& activation, WallTime start) {
   const ActorId node = activation.node;
-  if (!activation.settings->dialect.has(protocol::Rule::forced_failover_immediate)) {
-    return servers_.set_wall_clock(node, start);
-  }
   const WallTime now = plan_[activation].now;
-  servers_.set_wall_clock(node, now);
-  set_manual_failover_timeout(node, std::max(start + kManualFailoverTime - now, WallTime(1)));
+  const bool has_timeout =
+      activation.settings->dialect.has(protocol::Rule::forced_failover_immediate) &&
+      set_manual_failover_timeout(node, std::max(start + kManualFailoverTime - now, WallTime(1)));
+  servers_.set_wall_clock(node, has_timeout ? now : start);
 }
 
-void TimerDriver::set_manual_failover_timeout(ActorId node, WallTime timeout) {
+// Returns false if the server lacks the option, as Redis does when a probe assumes Valkey's rule.
+bool TimerDriver::set_manual_failover_timeout(ActorId node, WallTime timeout) {
   overrides_[node].has_manual_failover_timeout = timeout != kManualFailoverTime;
-  servers_.configure(node, "cluster-manual-failover-timeout", std::to_string(timeout.count()));
+  const std::string value = std::to_string(timeout.count());
+  return !servers_.query(node, {"CONFIG", "SET", "cluster-manual-failover-timeout", value})
+              .is_error();
 }
 
 // Starts a manual failover that may hold an election at once, and that times out 5 s after `start`.
@@ -130,7 +132,7 @@ void TimerDriver::end_manual_failover(const Activation& activation) {
   }
   // FORCE would request votes, so one tick runs after the deadline instead. A PING sent at that
   // time could not time out.
-  servers_.execute(node, {"DEBUG", "DISABLE-CLUSTER-RANDOM-PING", "1"});
+  servers_.query(node, {"DEBUG", "DISABLE-CLUSTER-RANDOM-PING", "1"});
   servers_.set_wall_clock(node, overrides_[node].manual_failover_start + kManualFailoverTime + 1ms);
   servers_.advance(node);
   servers_.set_wall_clock(node, before);

@@ -52,7 +52,7 @@ class TimerDriver {
   void hold_election(ActorId node, const node::NodeState& state, bool hold);
   void hold_replica_migration(ActorId node, bool hold);
   void apply_coverage(ActorId node, const node::NodeState& state);
-  void set_manual_failover_timeout(ActorId node, WallTime timeout);
+  bool set_manual_failover_timeout(ActorId node, WallTime timeout);
   void date_manual_failover(const Activation& activation, WallTime start);
   void force_failover(const Activation& activation, WallTime start);
   void end_manual_failover(const Activation& activation);

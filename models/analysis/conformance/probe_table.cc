@@ -130,7 +130,8 @@ std::vector<Probe> list_failover_probes() {
       {Rule::immediate_manual_failover, kOneShard,
        "A1: CLUSTER FAILOVER; deliver A1 -> A:; deliver A -> A1:"},
       {Rule::stale_election_restarts, kTwoShards,
-       "A1: CLUSTER FAILOVER FORCE; step A1: election-start; A1: CLUSTER FAILOVER FORCE"},
+       "A1: CLUSTER FAILOVER FORCE; step A1: election-start; A1: CLUSTER FAILOVER FORCE; "
+       "step A1: election-start"},
       {Rule::same_shard_keeps_slots, kTwoShards, kDemotion},
       {Rule::stale_role_ignored, kTwoShards,
        kTakeover + "gossip A1 A; gossip A1 B; B: CLUSTER BUMPEPOCH; gossip B A1; "

@@ -235,9 +235,11 @@ bool postpone_if_paused(Context& context, Sender from, const JobMessage& message
   const auto is_earlier = [&](const WaitingCommand& each) {
     return shares_connection(each, from, message);
   };
-  if (message.kind == Kind::close) std::erase_if(waiting, is_earlier);
-  const bool is_from_source = message.kind == Kind::snapshot || message.kind == Kind::write ||
-                              message.kind == Kind::paused || message.kind == Kind::grant;
+  if (message.kind == Kind::close) {
+    std::erase_if(waiting, is_earlier);
+    return false;
+  }
+  const bool is_from_source = context.actor_of(message.job.initiator) == from.actor;
   if (!is_from_source || !writes_are_paused(context.state)) return false;
   // A connection resumes with all of its commands.
   const auto last = std::find_if(waiting.rbegin(), waiting.rend(), is_earlier);

@@ -37,6 +37,7 @@ slotlab_test(node_failover_test
     migration_test.cc
     ownership_effects_test.cc
     timers_test.cc
+    valkey_migration_test.cc
   LINKS slotlab_test_node slotlab_node
   LABELS sanitize)
 slotlab_test(node_commands_test

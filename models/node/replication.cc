@@ -333,7 +333,11 @@ bool needs_full_sync(const NodeState& state) {
 
 bool has_reached_offset(const NodeState& state, std::uint64_t offset) {
   const History& history = state.memory.history;
-  return state.memory.offset == offset && !state.memory.loading &&
+  // A snapshot without open slots has no effect that is still to come.
+  const std::optional<OpenSlots>& loading = state.memory.loading;
+  const bool is_loaded = !loading || (loading->migrating_to.is_all(kNoNode) &&
+                                      loading->importing_from.is_all(kNoNode));
+  return state.memory.offset == offset && is_loaded &&
          (!needs_full_sync(state) || (history.id.is_set() && !history.from_disk));
 }
 

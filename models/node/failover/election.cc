@@ -257,7 +257,10 @@ void on_auth_ack(Context& context, const protocol::Packet& packet) {
     return context.effects.note("vote ignored: stale epoch");
   }
   // Scheduling an election resets the count, so an earlier vote has no effect.
-  if (!election.scheduled) return context.effects.note("vote ignored: no election");
+  // A replica that skips the delay schedules its election and requests votes at the same time.
+  if (!election.scheduled || (!election.sent && is_best_replica(context.state, context.settings))) {
+    return context.effects.note("vote ignored: no election");
+  }
   ++election.votes;
   context.todo.handle_failover = true;
 }

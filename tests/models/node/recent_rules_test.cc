@@ -155,6 +155,16 @@ TEST(RecentRules, NewerConfigEpochRestartsElection) {
   }
 }
 
+TEST(RecentRules, BestReplicaCountsNoVoteBeforeItsRequest) {
+  for (const bool on : {true, false}) {
+    Harness a1(A1, valkey9_options(Rule::best_replica_skips_delay, on));
+    fail_master(a1);
+    a1.take(kScheduleElection);
+    a1.receive(make_packet_from(a1, B, PacketType::auth_ack));
+    EXPECT_EQ(a1.state.memory.election.votes, on ? 0 : 1);
+  }
+}
+
 TEST(RecentRules, IgnoresReportsAboutFailedNode) {
   for (const bool on : {true, false}) {
     Harness a(A, valkey9_options(Rule::failed_node_ignores_reports, on));

@@ -248,6 +248,8 @@ def visit(source, node):
     elif node.kind == CursorKind.UNARY_OPERATOR and source.read_text(node).startswith("!="):
         for child in children(unwrap(inside[0])):  # a != b, rewritten as !(a == b)
             visit(source, child)
+    elif node.kind == CursorKind.CALL_EXPR and inside and inside[0].spelling == "operator<=>":
+        visit(source, inside[0])  # a < b, rewritten as (a <=> b) < 0
     elif split_operator(source, node)[0] in COMPARISONS + ("&&", "||"):
         mutate_condition(source, node)
     else:

@@ -24,8 +24,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 REASONS = pathlib.Path(__file__).with_name("reasons.toml")
 SLOW_UNIT_TESTS = "*FailoverInEachDialect*"  # timed simulations of a whole cluster
 KINDS = ("unit tests", "transcripts", "scenarios")
-KILLED = tuple(f"killed by {kind}" for kind in KINDS)
-OUTCOMES = (*KILLED, "crashed", "timed out", "survived, excused", "survived")
+KILLED = tuple(f"killed by {kind}" for kind in (*KINDS, "walks"))
+FIRST_WALK = 3_000_000  # seed
 
 
 class Runner:
@@ -113,6 +113,97 @@ class Runner:
         return "survived"
 
 
+class WalkRunner(Runner):
+    """Uses only the random walks of `slotlab conform --server` as tests."""
+
+    def __init__(self, program, options):
+        super().__init__(program, options.jobs)
+        self.options = options
+        self.walks = []  # those that agree without a mutant: (test, server, hash, mutant numbers)
+
+    def run_walk(self, number, test, **more):
+        return self.run(number, "walks", [{**test, **more}])
+
+    def measure_dialect(self, server):
+        command = [self.program, "conform", "--server", server, "--walks", "0", "--json"]
+        probes = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE)
+        if probes.returncode != 3:  # an undecided rule is assumed from the version
+            probes.check_returncode()
+        return json.loads(probes.stdout)["servers"][0]["dialect"]
+
+    def measure_coverage(self, pool):
+        """Replays every walk of the original code. Omits those that do not agree."""
+
+        def measure_walk(each):
+            test, server = each
+            replay = self.run_walk(0, test, server=server)
+            if replay["result"] != "passed":
+                raise ValueError(f"walk {test} {replay['result']} without any mutant")
+            if replay["walk"]["status"] != "confirmed":
+                return None
+            model = self.run_walk(0, test)
+            return test, server, model["walk"]["hash"], frozenset(model["reached"])
+
+        # The servers take turns, each with seeds of its own, so that the scenarios differ.
+        servers = [(path, self.measure_dialect(path)) for path in self.options.server]
+        tests = [
+            ({"seed": seed, "dialect": dialect}, path)
+            for seed, (path, dialect) in enumerate(servers * self.options.walks, FIRST_WALK)
+        ]
+        self.walks = [walk for walk in pool.map(measure_walk, tests) if walk]
+        for path, dialect in servers:
+            agreed = sum(walk[1] == path for walk in self.walks)
+            if agreed == 0:
+                raise ValueError(f"no walk agrees with {path} without any mutant")
+            print(f"{dialect}: {agreed} of {self.options.walks} walks agree; the rest are omitted")
+        reached = frozenset().union(*(walk[3] for walk in self.walks))
+        print(f"the walks reach {len(reached)} mutants", flush=True)
+
+    def attribute(self, number, test, server, diverged):
+        """Decides whether the mutant caused a divergence, by a replay of the original code.
+
+        The mutant takes its own walk, which can meet a divergence that the original code has too.
+        A replay depends on later events, so the mutant also repeats the truncated walk.
+        """
+        actions = diverged["actions"][: diverged["event"]]
+        mutated, original = (
+            self.run_walk(each, test, server=server, actions=actions).get("walk", {})
+            for each in (number, 0)
+        )
+        if original.get("status") == "diverged":
+            return "survived"
+        if (mutated.get("status"), original.get("status")) != ("diverged", "confirmed"):
+            return "inconclusive"
+        # If the original code does not allow an action, only that action can be attributed.
+        allowed = len(original["actions"])
+        is_comparable = allowed == len(actions) or mutated["event"] <= allowed + 1 == len(actions)
+        return "killed by walks" if is_comparable else "inconclusive"
+
+    def classify(self, number):
+        """Returns the outcome of a mutant. Replays only the walks that it changes."""
+        walks = [walk for walk in self.walks if number in walk[3]]
+        outcomes = []  # of the replays
+        for test, server, original_hash, _ in walks:
+            reply = self.run_walk(number, test)
+            if reply["result"] == "passed":
+                if reply["walk"]["hash"] == original_hash:
+                    continue
+                if len(outcomes) == self.options.replays:
+                    return "replay limit reached"
+                reply = self.run_walk(number, test, server=server)
+            if reply["result"] != "passed":
+                return reply["result"]
+            outcome = reply["walk"]["status"]
+            if outcome == "diverged":
+                outcome = self.attribute(number, test, server, reply["walk"])
+            if outcome in KILLED:
+                return outcome
+            outcomes.append(outcome)
+        if not outcomes:
+            return "changed no walk" if walks else "not reached"
+        return "inconclusive" if "inconclusive" in outcomes else "survived"
+
+
 def read_mutants(build):
     """Returns all mutants, each with its number and a key that does not depend on its line."""
     mutants = json.loads((build / "mutated" / "mutants.json").read_text())
@@ -138,16 +229,18 @@ def wilson_interval(successes, n):
     return (centre - margin) / (n + z * z), (centre + margin) / (n + z * z)
 
 
-def summarize(outcomes):
+def format_score(outcomes):
     killed, n = sum(outcome in KILLED for outcome in outcomes), len(outcomes)
     low, high = wilson_interval(killed, n)
-    return "\n".join(
-        [
-            f"score: {killed} of {n} killed, {100 * killed / n:.1f} % "
-            f"(95 % confidence interval: {100 * low:.1f} to {100 * high:.1f} %)",
-            *(f"{outcomes.count(outcome):6} {outcome}" for outcome in OUTCOMES),
-        ]
+    return (
+        f"{killed} of {n} killed, {100 * killed / n:.1f} % "
+        f"(95 % confidence interval: {100 * low:.1f} to {100 * high:.1f} %)"
     )
+
+
+def summarize(outcomes):
+    counts = collections.Counter(outcomes).most_common()
+    return "\n".join([f"score: {format_score(outcomes)}", *(f"{n:6} {each}" for each, n in counts)])
 
 
 def measure(options):
@@ -159,18 +252,22 @@ def measure(options):
     }
     stale = excused - {mutant["key"] for mutant in mutants}
     sample = [mutant for mutant in mutants if options.only in mutant["label"]]
+    if options.excused:
+        sample = [mutant for mutant in sample if mutant["key"] in excused]
     random.Random(options.seed).shuffle(sample)
     sample = sample[: options.count]
     if not sample:
         raise ValueError("no mutant is selected; check --only and --count")
     print(f"{len(sample)} of {len(mutants)} mutants, seed {options.seed}", flush=True)
 
-    runner = Runner(options.build.resolve() / "slotlab_mutants", options.jobs)
+    program = options.build.resolve() / "slotlab_mutants"
+    runner = WalkRunner(program, options) if options.server else Runner(program, options.jobs)
 
     def classify(mutant):
         return runner.classify(mutant["number"]) if time.monotonic() < deadline else None
 
     outcomes = []
+    by_directory = collections.defaultdict(list)
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         runner.measure_coverage(pool)
         for mutant, outcome in zip(sample, pool.map(classify, sample)):
@@ -181,6 +278,7 @@ def measure(options):
             if mutant["key"] in excused and outcome in KILLED:
                 stale.add(mutant["key"])
             outcomes.append(outcome)
+            by_directory[os.path.dirname(mutant["file"])].append(outcome)
             if outcome not in KILLED:
                 print(
                     f"[{len(outcomes)}/{len(sample)}] {outcome}: "
@@ -191,6 +289,8 @@ def measure(options):
 
     if outcomes:
         print(summarize(outcomes))
+    for directory, each in sorted(by_directory.items()):
+        print(f"{directory}: {format_score(each)}")
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     print(f"{(usage.ru_utime + usage.ru_stime) / 60:.1f} minutes of CPU time")
     for at, change in sorted(stale):
@@ -209,6 +309,15 @@ def main():
     parser.add_argument("--count", type=int, help="sample size (default: all mutants)")
     parser.add_argument("--seed", type=int, default=1, help="seed of the sample")
     parser.add_argument("--only", default="", help="text to match in file, function or change")
+    parser.add_argument("--excused", action="store_true", help="only the mutants of reasons.toml")
+    parser.add_argument(
+        "--server",
+        action="append",
+        metavar="PATH",
+        help="use only random walks on this binary as tests; may be repeated",
+    )
+    parser.add_argument("--walks", type=int, default=300, help="number of walks per server")
+    parser.add_argument("--replays", type=int, default=40, help="limit of replays per mutant")
     parser.add_argument("--minutes", type=float, default=math.inf, help="wall clock limit")
     parser.add_argument("--jobs", type=int, default=2, help="number of parallel processes")
     try:

@@ -3,9 +3,11 @@
 import json
 import pathlib
 import subprocess
+import types
 
 import mutants
 import mutate
+import pytest
 
 HERE = pathlib.Path(__file__).parent
 PROGRAM = """
@@ -24,6 +26,7 @@ int count(const std::string& text) {
 }
 std::string format_timer_step(int n) { return n > 1 ? "timers" : "timer"; }
 int main(int argc, char**) {
+  if (std::string("b") < std::string("a")) return 1;  // a comparison through operator<=>
   if (argc == 0 || !(argc != 0 && argc > 0)) return 1;  // uses each helper for comparisons with 0
   return greatest(1, 2) + greatest(2, 1) + count("axb") == 6 ? 0 : 1;
 }
@@ -80,3 +83,61 @@ def test_interval_matches_the_published_one():
     # Newcombe, Statistics in Medicine 17 (1998), 857-872: the score method for 81 of 263.
     low, high = mutants.wilson_interval(81, 263)
     assert (round(low, 4), round(high, 4)) == (0.2553, 0.3662)
+
+
+def replay(status, actions=0, event=0):
+    walk = {"status": status, "actions": list(range(actions)), "event": event}
+    return {"result": "passed", "walk": walk}
+
+
+def classify_walks(mutated, original=None, *, truncated=None, number=1, run_hash=8, count=1):
+    """Classifies a mutant on `count` walks with the hash 7 that reach mutant 1.
+
+    `mutated` and `original` are the replies to the replays with and without the mutant.
+    `truncated` replaces `mutated` for the walk up to the divergence.
+    """
+
+    def run_walk(selected, test, server=None, actions=None):
+        if server is None:
+            return {"result": "passed", "walk": {"hash": run_hash}}
+        if actions is None:
+            return mutated
+        assert actions == mutated["walk"]["actions"][: mutated["walk"]["event"]]
+        return (truncated or mutated) if selected else original
+
+    runner = mutants.WalkRunner(None, types.SimpleNamespace(jobs=0, replays=2))
+    runner.walks = [({}, "server", 7, {1})] * count
+    runner.run_walk = run_walk
+    return runner.classify(number)
+
+
+@pytest.mark.parametrize(
+    ("event", "original", "outcome"),
+    [
+        (10, replay("confirmed", 10), "killed by walks"),
+        (10, replay("confirmed", 9), "killed by walks"),  # only the mutant allows event 10
+        (10, replay("confirmed", 8), "inconclusive"),  # the original cannot get that far
+        (10, replay("diverged", 10), "survived"),
+        (10, replay("diverged", 9), "survived"),
+        (10, replay("inconclusive", 10), "inconclusive"),
+        (10, {"result": "timed out"}, "inconclusive"),
+        (82, replay("confirmed", 80), "killed by walks"),  # a postponed comparison
+        (82, replay("confirmed", 79), "inconclusive"),
+    ],
+)
+def test_a_divergence_kills_only_if_the_original_code_agrees(event, original, outcome):
+    assert classify_walks(replay("diverged", 80, event), original) == outcome
+
+
+def test_a_divergence_that_needs_later_events_does_not_kill():
+    agrees = replay("confirmed", 10)
+    assert classify_walks(replay("diverged", 80, 10), agrees, truncated=agrees) == "inconclusive"
+
+
+def test_walks_without_a_divergence_do_not_kill():
+    assert classify_walks(None, number=2) == "not reached"
+    assert classify_walks(None, run_hash=7) == "changed no walk"
+    assert classify_walks(replay("confirmed"), count=2) == "survived"
+    assert classify_walks(replay("confirmed"), count=3) == "replay limit reached"
+    assert classify_walks(replay("inconclusive")) == "inconclusive"
+    assert classify_walks({"result": "crashed"}) == "crashed"

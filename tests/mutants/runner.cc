@@ -1,10 +1,11 @@
-// Runs unit tests, transcripts and scenarios against mutants for mutants.py. Each request runs in a
-// child process, so that a crash or an endless loop does not affect the next one.
+// Runs unit tests, transcripts, scenarios and walks against mutants for mutants.py. Each request
+// runs in a child process, so that a crash or an endless loop does not affect the next one.
 //
 // Reads one JSON request per line, {"mutant", "kind", "tests"}, and replies with {"result",
 // "test"}: "passed", or "failed", "crashed" or "timed out" with the first test that did not pass.
 // Mutant 0 is the original code: its reply can be "inconclusive" and lists the mutants that were
-// "reached". With command line arguments this is `slotlab` with the mutant SLOTLAB_MUTANT.
+// "reached". A walk that does not crash has "passed"; the reply has its "walk" (see run_walk()).
+// With command line arguments this is `slotlab` with the mutant SLOTLAB_MUTANT.
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/mman.h>
@@ -19,7 +20,11 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/program.h"
+#include "models/analysis/confirm/model_run.h"
 #include "models/analysis/conformance/conform.h"
+#include "models/analysis/conformance/walk_generator.h"
+#include "models/analysis/conformance/walks.h"
+#include "sim/os/pinned_workers.h"
 #include "tests/mutants/mutation.h"
 
 namespace slotlab {
@@ -37,6 +42,7 @@ enum Result { kPassed, kFailed, kInconclusive, kCrashed };
 struct Progress {
   std::size_t test;
   std::array<bool, mutation::kMaxMutants> reached;
+  std::array<char, 65536> walk;  // JSON text
 };
 
 const conformance::Transcript& load_cached(const std::string& file) {
@@ -57,14 +63,63 @@ Result run_scenario(const std::string& file) {
   return kCrashed;
 }
 
-Result run_test(const std::string& kind, const std::string& test) {
+// Returns a hash of the actions, and of the states and outputs of the nodes after each.
+std::size_t hash_run(const conformance::Walk& walk) {
+  confirm::ModelRun run(*walk.target.system);
+  sim::Encoder out;
+  for (const sim::Action action : walk.actions) {
+    out.number(action.bits);
+    for (const confirm::Activation& activation : run.take(action)) {
+      sim::encode(out, activation.after);
+      for (const sim::Output& output : activation.outputs) {
+        sim::encode(out, std::tuple(output.kind, output.to, output.stream,
+                                    sim::encode_message(*output.message)));
+      }
+    }
+  }
+  return std::hash<std::string>()(out.str());
+}
+
+// Takes the walk of "seed" and "dialect", or as many of "actions" as its scenario allows. Without a
+// "server", returns its "hash". With one, returns the "actions" and the "status" and last "event"
+// of their replay.
+Json run_walk(const Json& test) {
+  const bool has_actions = test.contains("actions");
+  conformance::Walk walk = conformance::generate_walk(
+      test.at("seed"), test.at("dialect"), has_actions ? 0 : conformance::WalkOptions().events);
+  if (has_actions) {
+    sim::World world(walk.target.system);
+    for (const std::uint64_t bits : test.at("actions")) {
+      if (std::ranges::count(world.enabled_actions(), sim::Action{bits}) == 0) break;
+      world.take(walk.actions.emplace_back(bits), sim::TraceLevel::none);
+    }
+  }
+  if (!test.contains("server")) return {{"hash", hash_run(walk)}};
+  confirm::ReplayResult replay;
+  os::run_pinned_workers(1, [&](unsigned) {
+    replay = confirm::replay_on_servers(*walk.target.scenario, *walk.target.system, walk.actions,
+                                        backend::identify_server(test.at("server")));
+  });
+  constexpr const char* kNames[] = {"confirmed", "diverged", "inconclusive"};
+  Json actions = Json::array();
+  for (const sim::Action action : walk.actions) actions.push_back(action.bits);
+  return {{"status", kNames[static_cast<int>(replay.status)]},
+          {"event", replay.event},
+          {"actions", actions}};
+}
+
+Result run_test(const std::string& kind, const Json& test, Progress& progress) {
+  if (kind == "walks") {
+    run_walk(test).dump().copy(progress.walk.data(), progress.walk.size() - 1);
+    return kPassed;
+  }
   if (kind == "scenarios") return run_scenario(test);
   if (kind == "transcripts") {
     const conformance::Verdict verdict =
         conformance::check_transcript(load_cached(test), {}).verdict;
     return verdict == conformance::Verdict::passed ? kPassed : kFailed;
   }
-  testing::GTEST_FLAG(filter) = test;
+  testing::GTEST_FLAG(filter) = test.get<std::string>();
   testing::GTEST_FLAG(catch_exceptions) = false;
   return RUN_ALL_TESTS() == 0 ? kPassed : kFailed;
 }
@@ -78,14 +133,15 @@ Result run_in_child(const Json& request, Progress& progress) {
   setrlimit(RLIMIT_CORE, &no_core);
   for (auto& flag : mutation::run.reached) flag = false;
   mutation::run.selected = request.at("mutant");
-  for (const std::string test : request.at("tests")) {
+  for (const Json& test : request.at("tests")) {
     rusage used{};
     getrusage(RUSAGE_SELF, &used);
     const rlimit seconds{
         static_cast<rlim_t>(used.ru_utime.tv_sec + used.ru_stime.tv_sec) + kMaxCpuSeconds,
         RLIM_INFINITY};
     setrlimit(RLIMIT_CPU, &seconds);
-    if (const Result result = run_test(request.at("kind"), test); result != kPassed) return result;
+    const Result result = run_test(request.at("kind"), test, progress);
+    if (result != kPassed) return result;
     ++progress.test;
   }
   std::copy(mutation::run.reached.begin(), mutation::run.reached.end(), progress.reached.begin());
@@ -116,6 +172,7 @@ Json handle(const Json& request, Progress& progress) {
   if (waitpid(child, &status, 0) != child) throw std::runtime_error("cannot wait for the child");
   Json reply = {{"result", describe(status)},
                 {"test", status == 0 ? Json() : request.at("tests").at(progress.test)}};
+  if (progress.walk.front() != 0) reply["walk"] = Json::parse(progress.walk.data());
   if (request.at("mutant") == 0) {
     reply["reached"] = Json::array();
     for (std::size_t i = 0; i < progress.reached.size(); ++i) {

@@ -378,7 +378,8 @@ class Campaign {
 
   void shrink(const FailingRun& first, ShrunkRun& best) const {
     best = {first, make_identity_reduction(make_scenario(first.seed), first.seed), first.signature};
-    if (is_interrupted()) return;
+    const bool has_only_script = options_.scenario && options_.scenario->faults.empty();
+    if (is_interrupted() || (has_only_script && !first.violation.is_server_failure())) return;
     for (const FailingRun& example : failures_.at(first.signature).examples) {
       ShrunkRun shrunk = shrink_run(example);
       const std::size_t size = shrunk.reduction.operations.size();

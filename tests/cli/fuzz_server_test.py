@@ -87,6 +87,31 @@ def test_unreplicated_writes_are_a_documented_loss(fuzz, script):
     fuzz(path, "--runs", 1, "--fail-on", "documented", status=1)
 
 
+def test_failover_excuses_an_old_master_that_is_not_demoted(fuzz, script):
+    """A loses its last slot to another shard, so it remains a master."""
+    path = script(
+        "{to: A, send: CONFIG SET cluster-allow-replica-migration no}",
+        "{after: 2s, partition: A}",
+        WRITES % "hash",
+        "{to: B, send: CLUSTER NODES, assert: master A1, within: 20s}",
+        "{migrate: 7, to: B, last-step: 5, after: 2s}",
+        "{heal: [A, A1], after: 2s}",
+        "{to: A, send: CLUSTER NODES, assert: owner 0 A1, within: 5s}",
+        extra="skip-checks: [topology-replies-agree]\n",
+    )
+    (tolerated,) = fuzz(path, "--runs", 1)["tolerated"]
+    assert (tolerated["property"], tolerated["severity"]) == ("workload-values", "documented")
+
+
+def test_deleted_node_that_claims_slots_is_ignored(fuzz, script):
+    path = script(
+        "{cli: del-node A <A1.id>}",
+        "{crash: A1, after: 500ms, for: 100ms}",
+        "{to: A1, send: CLUSTER NODES, assert: owner 3300 A1, within: 1s}",  # from its AOF
+    )
+    assert fuzz(path, "--runs", 1)["tolerated"] == []
+
+
 def test_random_faults_are_injected(fuzz):
     (finding,) = fuzz("scenarios/manual/wrong-order.yaml", status=1)["findings"]
     assert {"abort", "crash"} & set(finding["operations"])

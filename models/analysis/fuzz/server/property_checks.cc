@@ -44,12 +44,21 @@ bool lists_peer(const NodeSnapshot& node, const NodeSnapshot& peer) {
 }
 
 // A node without slots has left if the owners of slots have forgotten it, or it has forgotten them.
-bool has_left(const NodeSnapshot& node, const ClusterSnapshot& snapshot) {
-  if (!node.view || !node.view->myself().slots.empty()) return false;
+// The same applies to a deleted node that is a cluster of its own. It claims slots if it restarts
+// with the keys of its old AOF.
+bool has_left(const NodeSnapshot& node, const ClusterSnapshot& snapshot,
+              const std::set<std::string>& deleted_ids) {
+  if (!node.view) return false;
+  const node::NodeLine& myself = node.view->myself();
+  const bool is_separate = deleted_ids.contains(myself.id) &&
+                           std::ranges::all_of(node.view->nodes, [&](const node::NodeLine& line) {
+                             return line.id == myself.id || line.handshake;
+                           });
+  if (!myself.slots.empty() && !is_separate) return false;
   bool has_owner = false;
   for (const NodeSnapshot& peer : snapshot.nodes) {
     if (!peer.view) return false;
-    if (peer.view->myself().slots.empty()) continue;
+    if (&peer == &node || peer.view->myself().slots.empty()) continue;
     if (lists_peer(node, peer) && lists_peer(peer, node)) return false;
     has_owner = true;
   }
@@ -139,7 +148,7 @@ ClusterSnapshot PropertyChecks::take_snapshot(bool is_final, bool with_keys) con
   std::set<std::string> former_members;
   for (NodeSnapshot& node : snapshot.nodes) {
     if (is_final && node.status == sim::Status::down) node.status = sim::Status::permanently_down;
-    if (has_left(node, snapshot)) former_members.insert(node.name);
+    if (has_left(node, snapshot, context_.deleted_ids)) former_members.insert(node.name);
   }
   std::erase_if(snapshot.nodes,
                 [&](const NodeSnapshot& node) { return former_members.contains(node.name); });
@@ -262,9 +271,17 @@ PropertyChecks::Result PropertyChecks::read_client_values(const ClusterSnapshot&
 
 // Replication is asynchronous, so a failover after a fault may drop writes of the old master.
 // SOURCE: Redis Cluster specification, "Write safety".
-bool PropertyChecks::may_have_lost_writes(const std::string& node) const {
-  return context_.was_disrupted &&
-         query_replication_id(context_.cluster, node) != context_.initial_replication_ids.at(node);
+bool PropertyChecks::may_have_lost_writes(const ClusterSnapshot& snapshot,
+                                          const std::string& node) const {
+  if (!context_.was_disrupted) return false;
+  const auto& initial_ids = context_.initial_replication_ids;
+  // An old master keeps its replication ID if it remains a master, without slots.
+  const auto is_successor = [&](const NodeSnapshot& peer) {
+    return peer.name != node && initial_ids.at(peer.name) == initial_ids.at(node) && peer.view &&
+           !peer.view->myself().slots.empty();
+  };
+  return std::ranges::any_of(snapshot.nodes, is_successor) ||
+         query_replication_id(context_.cluster, node) != initial_ids.at(node);
 }
 
 bool PropertyChecks::is_data_loss_documented(const ClusterSnapshot& snapshot,
@@ -280,8 +297,9 @@ bool PropertyChecks::is_data_loss_documented(const ClusterSnapshot& snapshot,
 bool PropertyChecks::is_write_loss_documented(const ClusterSnapshot& snapshot,
                                               const std::string& key) const {
   return is_data_loss_documented(snapshot, key) ||
-         std::ranges::any_of(actors_.find_writers(key),
-                             [&](const std::string& node) { return may_have_lost_writes(node); });
+         std::ranges::any_of(actors_.find_writers(key), [&](const std::string& node) {
+           return may_have_lost_writes(snapshot, node);
+         });
 }
 
 sim::Severity PropertyChecks::classify(const std::string& property,
@@ -322,7 +340,7 @@ void PropertyChecks::check_workloads(const ClusterSnapshot& snapshot) {
       const bool is_documented =
           !anomaly.acknowledged_by.empty() &&
           (is_data_loss_documented(snapshot, anomaly.key) ||
-           (!anomaly.was_replicated && may_have_lost_writes(anomaly.acknowledged_by)));
+           (!anomaly.was_replicated && may_have_lost_writes(snapshot, anomaly.acknowledged_by)));
       violations_.push_back({kWorkloadValues, "", anomaly.description,
                              is_documented ? sim::Severity::documented : sim::Severity::permanent});
     }

@@ -43,7 +43,8 @@ class PropertyChecks {
                                const std::string& key) const;
   bool is_write_loss_documented(const properties::ClusterSnapshot& snapshot,
                                 const std::string& key) const;
-  bool may_have_lost_writes(const std::string& node) const;
+  bool may_have_lost_writes(const properties::ClusterSnapshot& snapshot,
+                            const std::string& node) const;
 
   RunContext& context_;
   const ActorGroup& actors_;

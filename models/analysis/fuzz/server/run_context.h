@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <list>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,7 +61,8 @@ class RunContext {
 
   // The history that decides how long to wait, and whether a loss is documented.
   bool has_forgotten_node = false;
-  bool was_disrupted = false;  // by a fault or a forced failover
+  std::set<std::string> deleted_ids;  // the arguments of --cluster del-node
+  bool was_disrupted = false;         // by a fault or a forced failover
   struct Crash {
     std::string node;
     std::optional<std::set<std::string>> keys = {};  // that it stored; nullopt if unknown

@@ -212,9 +212,12 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
     args.push_back(expand_placeholders(
         context_.is_node(arg) ? fmt::format("<{0}.host>:<{0}.port>", arg) : arg));
   }
-  args.emplace_back("--cluster-yes");
   const std::string& subcommand = cli.args.front();
-  if (subcommand == "del-node") context_.has_forgotten_node = true;
+  if (subcommand == "del-node") {
+    context_.has_forgotten_node = true;
+    context_.deleted_ids.insert(args.back());
+  }
+  args.emplace_back("--cluster-yes");
   count(subcommand.ends_with("-node") ? "membership" : subcommand);
   context_.record({.kind = sim::EventKind::step, .actor = task.name, .args = args},
                   task.name + " starts --cluster " + join_with_spaces(cli.args));

@@ -103,6 +103,18 @@ def test_failover_excuses_an_old_master_that_is_not_demoted(fuzz, script):
     assert (tolerated["property"], tolerated["severity"]) == ("workload-values", "documented")
 
 
+def test_first_replica_does_not_excuse_a_lost_write(fuzz, script):
+    """B changes its replication ID when A1 connects."""
+    path = script(
+        "{pause: C, for: 5ms}",
+        "{workload: list, tags: c, for: 10ms}",
+        '{to: B, send: "LPOP {c}list1"}',
+        "{to: A1, send: CLUSTER REPLICATE B}",
+    )
+    (finding,) = fuzz(path, "--runs", 1, status=1)["findings"]
+    assert finding["property"] == "workload-values"
+
+
 def test_deleted_node_that_claims_slots_is_ignored(fuzz, script):
     path = script(
         "{cli: del-node A <A1.id>}",

@@ -274,14 +274,13 @@ PropertyChecks::Result PropertyChecks::read_client_values(const ClusterSnapshot&
 bool PropertyChecks::may_have_lost_writes(const ClusterSnapshot& snapshot,
                                           const std::string& node) const {
   if (!context_.was_disrupted) return false;
-  const auto& initial_ids = context_.initial_replication_ids;
   // An old master keeps its replication ID if it remains a master, without slots.
   const auto is_successor = [&](const NodeSnapshot& peer) {
-    return peer.name != node && initial_ids.at(peer.name) == initial_ids.at(node) && peer.view &&
-           !peer.view->myself().slots.empty();
+    const auto& master = context_.scenario.node(peer.name)->replica_of;
+    return master && master->value == node && peer.view && !peer.view->myself().slots.empty();
   };
   return std::ranges::any_of(snapshot.nodes, is_successor) ||
-         query_replication_id(context_.cluster, node) != initial_ids.at(node);
+         query_replication_id(context_.cluster, node) != context_.initial_replication_ids.at(node);
 }
 
 bool PropertyChecks::is_data_loss_documented(const ClusterSnapshot& snapshot,

@@ -238,12 +238,18 @@ std::string RunContext::summarize(const std::string& text) const {
 }
 
 std::string query_replication_id(backend::ProcessCluster& cluster, const std::string& node) {
-  const auto info = cluster.query(node, {"INFO", "replication"});
+  const auto info = cluster.query(node, {"INFO"});
   if (!info) return "";
-  for (const std::string_view line : split_whitespace(info->text)) {
-    if (line.starts_with("master_replid:")) return std::string(line);
-  }
-  return "";
+  const auto find_line = [&](std::string_view prefix) {
+    for (const std::string_view line : split_whitespace(info->text)) {
+      if (line.starts_with(prefix)) return std::string(line);
+    }
+    return std::string();
+  };
+  // A master also changes master_replid when it creates its backlog (syncCommand).
+  const bool is_unpromoted_master =
+      !find_line("role:master").empty() && !find_line("second_repl_offset:-1").empty();
+  return find_line(is_unpromoted_master ? "run_id:" : "master_replid:");
 }
 
 }  // namespace slotlab::fuzz::server

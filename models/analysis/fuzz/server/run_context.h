@@ -84,7 +84,7 @@ class RunContext {
   std::vector<sim::Fault> active_faults_;
 };
 
-// Returns a node's master_replid, which changes with every restart or failover in its shard.
+// Returns an ID that changes when a node restarts, changes its role, or follows a new master.
 // Returns "" if the node does not reply.
 std::string query_replication_id(backend::ProcessCluster& cluster, const std::string& node);
 

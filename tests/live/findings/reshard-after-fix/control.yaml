@@ -13,4 +13,4 @@ script:
   - {reset: [A, B]}
   - {to: B, send: CLUSTER NODES, assert: greatest-epoch A, within: 1s}
   - {to: [B, C], send: CLUSTER NODES, assert: greatest-epoch A, within: 20s}
-  - cli: reshard A --cluster-from <A.id> --cluster-to <C.id> --cluster-slots 1
+  - cli: reshard C --cluster-from <A.id> --cluster-to <C.id> --cluster-slots 1

@@ -12,4 +12,5 @@ script:
   # A reconnection sends a heartbeat, so B learns A's epoch before C does.
   - {reset: [A, B]}
   - {to: B, send: CLUSTER NODES, assert: greatest-epoch A, within: 1s}
-  - cli: reshard A --cluster-from <A.id> --cluster-to <C.id> --cluster-slots 1
+  # redis-cli 6.2 sends SETSLOT NODE to the entry node first, and to the others in random order.
+  - cli: reshard C --cluster-from <A.id> --cluster-to <C.id> --cluster-slots 1

@@ -26,6 +26,7 @@ nav:
   - Reference: reference
   - Internals: internals
   - Findings: findings.md
+  - Fuzzing campaign: campaign.md
 
 plugins: [search]
 hooks: [docs/mkdocs/pages.py, docs/mkdocs/exercises.py]

@@ -111,6 +111,7 @@ if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(live_findings ${findings}
     "affected and (8.8.0 and (deletes or old or two-reshards or step-4) or 9.1.0 and resync)"
     LABELS slow live)
+  slotlab_pytest(live_findings_campaign ${findings} campaign LABELS slow live)
   slotlab_pytest(live_findings_all ${findings} "affected or workaround" --exhaustive
     LABELS slow live nightly)
   set_tests_properties(live_findings_all PROPERTIES TIMEOUT 7200)

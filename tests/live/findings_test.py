@@ -13,6 +13,9 @@ import pytest
 import catalog
 from harness import ROOT, install_server
 
+CURRENT = (catalog.REDIS[-1], catalog.VALKEY[-1])
+MEASURED_DIALECTS = {}  # by release; the probes take longer than a check
+
 
 def parametrize(pairs, label=lambda finding: finding.name):
     """Runs a test for each (finding, release)."""
@@ -54,7 +57,9 @@ def is_violated_in_model(slotlab, write_file, finding, release):
         old = f"dialect: {catalog.OLDER[release]}, binary: old}}"
         text = re.sub(r"dialect: [\w.-]+}", old, text)
     servers = make_server_options(finding, release)
-    report = run_to_verdict(slotlab, "check", write_file(text), *servers)
+    dialect = ["--dialect", MEASURED_DIALECTS[release]] if release in MEASURED_DIALECTS else []
+    report = run_to_verdict(slotlab, "check", write_file(text), *servers, *dialect)
+    MEASURED_DIALECTS[release] = report["dialect"]
     (result,) = [each for each in report["properties"] if each["name"] == finding.model_property]
     if result["verdict"] in ("holds", "bounded"):
         return False
@@ -86,8 +91,7 @@ def test_affected(slotlab, pytestconfig, write_file, finding, release):
 
 def list_workarounds():
     findings = {finding.workaround: finding for finding in catalog.FINDINGS if finding.workaround}
-    current = (catalog.REDIS[-1], catalog.VALKEY[-1])
-    return [(f, release) for f in findings.values() for release in current if release in f.releases]
+    return [(f, release) for f in findings.values() for release in CURRENT if release in f.releases]
 
 
 @pytest.mark.parametrize("fault", ["crash", "pause"])
@@ -100,6 +104,32 @@ def test_workaround(slotlab, write_file, finding, release, fault):
     failed = [each for each in report["properties"] if each["verdict"] not in ("holds", "bounded")]
     assert [(each["name"], each["outcome"]) for each in failed] == []
     assert_harmless(slotlab, path, make_server_options(finding, release), catalog.RUNS)
+
+
+# The scripts of docs/campaign.md: the symptom, and a replacement that yields a control.
+CAMPAIGN = {
+    "cancel-after-grant": (catalog.LOST_WRITE, "to: B, send", "to: A, send"),
+    "crash-after-failback": ("A1 sees A1", "crash: A, after: 2s", "crash: A, after: 60s"),
+    "fix-during-failover": (catalog.LOST_SLOT, "after: 100ms", "after: 1s"),
+    "last-slot-leaves-during-import": (catalog.LOST_SLOT, "migration: true", "migration: false"),
+    "manual-failover-at-offset-0": (
+        catalog.LOST_SLOT, "script:", "script:\n  - {to: A, send: SET b 1}"
+    ),
+    "power-loss-after-import": (catalog.LOST_SLOT, "epoch: 1", "epoch: 3"),
+}
+
+
+@pytest.mark.parametrize("release", CURRENT)
+@pytest.mark.parametrize("name", CAMPAIGN)
+def test_campaign(slotlab, write_file, name, release):
+    symptom, *replacement = CAMPAIGN[name]
+    path = ROOT / catalog.DIRECTORY / "campaign" / f"{name}.yaml"
+    servers = ["--server", install_server(release)]
+    if name != "crash-after-failback" or release in catalog.REDIS:  # Valkey resets the election
+        (finding,) = run_to_verdict(slotlab, "fuzz", path, *servers, "--runs", 1)["findings"]
+        assert re.search(symptom, finding["outcome"])
+        path = write_file(path.read_text(encoding="utf-8").replace(*replacement))
+    assert_harmless(slotlab, path, servers, 1)
 
 
 def run_standalone(name, *args):

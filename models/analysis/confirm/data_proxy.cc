@@ -211,6 +211,10 @@ void DataProxy::collect_migrate(const Activation& activation, ActorId peer) {
       throw Divergence{node, "command to " + model_.name(peer), "RESTORE-ASKING", "none"};
     }
     assign(*connection, node, commands);
+  } else if (activation.is_step(node::StepKind::migrate_connect) &&
+             activation.before.memory.migration->target == peer &&
+             find(Purpose::migrate, node, peer, has_output) != nullptr) {
+    throw Divergence{node, "command to " + model_.name(peer), "none", "RESTORE-ASKING"};
   }
   const Messages replies = select_messages(activation, peer, protocol::kDataReplies);
   if (replies.empty()) return;

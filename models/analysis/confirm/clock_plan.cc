@@ -13,17 +13,16 @@
 namespace slotlab::confirm {
 namespace {
 
-using namespace std::chrono_literals;
 using node::StepKind;
 
 // Constants of the servers, under kShortTimeout.
-constexpr WallTime kHandshakeTimeout = 1s;
-constexpr WallTime kRejoinDelay = 500ms;
-constexpr WallTime kElectionRetryTime = 4s;
-constexpr WallTime kElectionDelayPerRank = 1s;
-constexpr WallTime kPauseAfterGrant = 2s;  // Valkey pauses at least this long for a handoff
+constexpr WallTime kHandshakeTimeout = 1000;
+constexpr WallTime kRejoinDelay = 500;
+constexpr WallTime kElectionRetryTime = 4000;
+constexpr WallTime kElectionDelayPerRank = 1000;
+constexpr WallTime kPauseAfterGrant = 2000;  // Valkey pauses at least this long for a handoff
 
-constexpr WallTime kMargin = 1ms;
+constexpr WallTime kMargin = 1;
 
 bool is_replica(const node::NodeState& state) {
   return state.config.nodes.at(state.config.me).replica;
@@ -53,9 +52,9 @@ std::optional<WallTime> find_duration(const sim::EnabledStep& step) {
     case StepKind::wait_timeout:
     case StepKind::unpause:
     case StepKind::job_pause_timeout:
-      return WallTime(step.delay_min.us / 1000);
+      return static_cast<WallTime>(step.delay_min.us / 1000);
     case StepKind::report_timeout:
-      return 0ms;
+      return 0;
     default:
       return std::nullopt;
   }
@@ -66,13 +65,12 @@ WallTime find_delay(const Activation& activation) {
   const node::NodeState& state = activation.before;
   if (activation.kind == Activation::Kind::restart) return kWritableDelay;
   if (has_packet_timer_elapsed(activation).value_or(false)) return 2 * kShortTimeout + kMargin;
-  if (activation.kind != Activation::Kind::step) return 0ms;
+  if (activation.kind != Activation::Kind::step) return 0;
   switch (node::step_kind(activation.step)) {
     case StepKind::suspect:
       return kShortTimeout + kMargin;
     case StepKind::membership_timeout:  // MEET is sent at most once per handshake timeout
-      return node::step_b(activation.step) == node::kUnknownNode ? kHandshakeTimeout + kMargin
-                                                                 : 0ms;
+      return node::step_b(activation.step) == node::kUnknownNode ? kHandshakeTimeout + kMargin : 0;
     case StepKind::election_due: {
       // The rank counts the other replicas of the master, and on Valkey the other failed masters.
       const node::NodeId master = state.config.nodes.at(state.config.me).master;
@@ -85,16 +83,17 @@ WallTime find_delay(const Activation& activation) {
     case StepKind::job_pause_timeout:
       return kPauseAfterGrant;
     case StepKind::key_expiry: {
-      if (node::step_b(activation.step) != node::kKeyExpires) return 0ms;
+      if (node::step_b(activation.step) != node::kKeyExpires) return 0;
       const auto position = static_cast<std::ptrdiff_t>(node::step_node(activation.step));
-      return WallTime(std::next(state.expires.begin(), position)->second.ttl_ms) + kMargin;
+      return static_cast<WallTime>(std::next(state.expires.begin(), position)->second.ttl_ms) +
+             kMargin;
     }
     case StepKind::migrate_connect_timeout:
     case StepKind::migrate_read_timeout:
     case StepKind::migrate_slow_target:
-      return WallTime(state.memory.migration->timeout_ms);
+      return static_cast<WallTime>(state.memory.migration->timeout_ms);
     default:
-      return 0ms;
+      return 0;
   }
 }
 
@@ -159,14 +158,14 @@ void ClockPlan::expire(Clock& clock, sim::StepCode code) {
   // The blacklist, and Valkey's failure reports, have a resolution of one second.
   const bool is_coarse = !timer.has_deadline || is_membership_timer(code, node::kBlacklist);
   clock.now = std::max(clock.now, entry.timing.start + timer.duration) +
-              (is_coarse ? 1s + 2 * kShortTimeout + kMargin : kMargin);
+              (is_coarse ? 1000 + 2 * kShortTimeout + kMargin : kMargin);
 }
 
 // Postpones the timer's start, unless that is fixed.
 void ClockPlan::keep_running(const Timer& timer, WallTime until) {
   Entry& entry = entries_[timer.started_in];
   if (entry.is_fixed) return;
-  const WallTime earliest = until - timer.duration + (timer.has_deadline ? kMargin : 0ms);
+  const WallTime earliest = until - timer.duration + (timer.has_deadline ? kMargin : 0);
   entry.earliest_start = std::max(entry.earliest_start, earliest);
   entry.timing.start = std::max(entry.timing.start, earliest);
 }

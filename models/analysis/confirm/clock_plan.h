@@ -1,7 +1,7 @@
 // Decides what each server's wall clock shows in each activation of a replay.
 //
 // The model's timers fire in any order, but a server derives all its deadlines from one clock. That
-// clock therefore stands still, and moves only when a timer must fire. The activation that starts a
+// clock is therefore paused, and moves only when a timer must fire. The activation that starts a
 // timer runs at an earlier or later time, chosen so that the deadline passes exactly when the model
 // fires it. This needs the whole run in advance.
 #pragma once
@@ -52,8 +52,8 @@ class ClockPlan {
  private:
   struct Entry {
     Timing timing;
-    WallTime earliest_start = WallTime::min();  // keeps its timers from firing too soon
-    bool is_fixed = false;                      // one of its timers has fired
+    WallTime earliest_start = INT64_MIN;  // keeps its timers from firing too soon
+    bool is_fixed = false;                // one of its timers has fired
   };
   struct Timer {
     std::size_t started_in;  // Activation::number

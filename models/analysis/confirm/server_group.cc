@@ -126,8 +126,8 @@ void ServerGroup::advance(ActorId node, sim::Duration time) {
 }
 
 void ServerGroup::set_wall_clock(ActorId node, WallTime time) {
-  const std::chrono::microseconds step = time - std::exchange(at(node).wall_clock, time);
-  simulation_.step_wall_clock(at(node).host, step.count());
+  const WallTime step = time - std::exchange(at(node).wall_clock, time);
+  simulation_.step_wall_clock(at(node).host, step * 1000);
 }
 
 bool ServerGroup::tick_until(ActorId node, const std::function<bool()>& done) {

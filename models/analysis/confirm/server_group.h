@@ -2,7 +2,6 @@
 // ends at the caller. Their clocks are stopped unless the caller advances them.
 #pragma once
 
-#include <chrono>
 #include <map>
 #include <optional>
 #include <string>
@@ -18,8 +17,8 @@ namespace slotlab::confirm {
 using protocol::Args;
 using protocol::Reply;
 
-// A reading of a server's wall clock, relative to the start of the simulation. May be negative.
-using WallTime = std::chrono::milliseconds;
+// A reading of a server's wall clock, in ms since the start of the simulation. May be negative.
+using WallTime = std::int64_t;
 
 inline constexpr sim::Duration kCronPeriod = sim::milliseconds(100);
 // Long enough that no timer that derives from it fires unless the replay makes it fire.

@@ -12,16 +12,15 @@
 namespace slotlab::confirm {
 namespace {
 
-using namespace std::chrono_literals;
 using node::StepKind;
 
 constexpr WallTime kDefaultTimeout{kNodeTimeout.us / 1000};
-constexpr WallTime kLongTimeout = 24h;
+constexpr WallTime kLongTimeout = 86'400'000;
 // The longest node timeout with the minimum retry time. Valkey derives its election delay from it.
-constexpr WallTime kRetryTimeout = 1s;
+constexpr WallTime kRetryTimeout = 1000;
 // Longer than the server's fixed timers: manual failover, replica migration and handshake.
-constexpr WallTime kLongAgo = 10s;
-constexpr WallTime kManualFailoverTime = 5s;
+constexpr WallTime kLongAgo = 10000;
+constexpr WallTime kManualFailoverTime = 5000;
 
 const node::NodeRecord& find_own_record(const node::NodeState& state) {
   return state.config.nodes.at(state.config.me);
@@ -53,7 +52,7 @@ bool is_enabled(StepKind kind, const node::NodeState& state, const node::NodeSet
 }  // namespace
 
 void TimerDriver::set_node_timeout(ActorId node, WallTime timeout) {
-  servers_.configure(node, "cluster-node-timeout", std::to_string(timeout.count()));
+  servers_.configure(node, "cluster-node-timeout", std::to_string(timeout));
 }
 
 // Lasts until finish(). No tick may run meanwhile.
@@ -104,14 +103,15 @@ void TimerDriver::date_manual_failover(const Activation& activation, WallTime st
   const WallTime now = plan_[activation].now;
   const bool has_timeout =
       activation.settings->dialect.has(protocol::Rule::forced_failover_immediate) &&
-      set_manual_failover_timeout(node, std::max(start + kManualFailoverTime - now, WallTime(1)));
+      set_manual_failover_timeout(
+          node, std::max(start + kManualFailoverTime - now, static_cast<WallTime>(1)));
   servers_.set_wall_clock(node, has_timeout ? now : start);
 }
 
 // Returns false if the server lacks the option, as Redis does when a probe assumes Valkey's rule.
 bool TimerDriver::set_manual_failover_timeout(ActorId node, WallTime timeout) {
   overrides_[node].has_manual_failover_timeout = timeout != kManualFailoverTime;
-  const std::string value = std::to_string(timeout.count());
+  const std::string value = std::to_string(timeout);
   return !servers_.query(node, {"CONFIG", "SET", "cluster-manual-failover-timeout", value})
               .is_error();
 }
@@ -133,7 +133,7 @@ void TimerDriver::end_manual_failover(const Activation& activation) {
   // FORCE would request votes, so one tick runs after the deadline instead. A PING sent at that
   // time could not time out.
   servers_.query(node, {"DEBUG", "DISABLE-CLUSTER-RANDOM-PING", "1"});
-  servers_.set_wall_clock(node, overrides_[node].manual_failover_start + kManualFailoverTime + 1ms);
+  servers_.set_wall_clock(node, overrides_[node].manual_failover_start + kManualFailoverTime + 1);
   servers_.advance(node);
   servers_.set_wall_clock(node, before);
 }
@@ -199,7 +199,7 @@ void TimerDriver::prepare(const Activation& activation) {
   if (const std::optional<bool> has_elapsed = has_packet_timer_elapsed(activation)) {
     set_packet_timeout(node, *has_elapsed ? kShortTimeout : kLongTimeout);
     // The activation that set the FAIL flag may have run at a later time.
-    const WallTime undo_time = overrides.last_failure + 2 * kShortTimeout + 1ms;
+    const WallTime undo_time = overrides.last_failure + 2 * kShortTimeout + 1;
     if (*has_elapsed && timing.start < undo_time && timing.start >= timing.now) {
       servers_.set_wall_clock(node, undo_time);
     }

@@ -5,7 +5,6 @@
 #include <iterator>
 #include <utility>
 
-#include "models/node/failover/peer_state.h"
 #include "models/node/replica_validity.h"
 #include "models/node/replication.h"
 #include "models/node/serving/commands.h"
@@ -35,8 +34,11 @@ void mark_migrate_target(Context& context, NodeId node) {
 }
 
 void clear_migrate_target(Context& context, NodeId node) {
-  if (!peer_state(context.state, node).migrate_target) return;
-  update_peer_state(context, node, [](PeerState& memory) { memory.migrate_target = false; });
+  auto& peers = context.memory().peers;
+  const auto peer = peers.find(node);
+  if (peer == peers.end()) return;
+  peer->second.migrate_target = false;
+  if (peer->second == PeerState{}) peers.erase(peer);
 }
 
 void retarget_open_slots(Context& context, NodeId from, NodeId to) {

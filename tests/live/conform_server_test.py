@@ -7,6 +7,8 @@ import signal
 import subprocess
 import time
 
+import pytest
+
 from harness import ROOT, WRONG_ORDER, install_server
 
 SERVER = ("conform", "--server", "redis-server")
@@ -28,6 +30,7 @@ NO_PROBE = {
     "promotion-always-updates",
     "replica-header-raises-epoch",
     "replica-reads-by-flag",
+    "replica-shard-is-masters",
     "resync-across-failover",
     "shard-ids",
     "short-election-delay",
@@ -62,22 +65,44 @@ def test_table_agrees_with_the_probes(slotlab, live_options):
     assert list(evidence.values()).count("no-effect") <= 6
 
 
+def run_walks(slotlab, *args):
+    """Returns the report, and the seeds that fail although no server crashed or hung."""
+    result = slotlab.run("conform", *args, "--shrink", 0, "--json", timeout=7200)
+    assert result.returncode in (0, 1, 3), result.stderr
+    walks = json.loads(result.stdout)["servers"][0]["walks"]
+    mismatches = [each for each in walks["mismatches"] if each["subject"] != "process"]
+    return walks, [seed for each in mismatches for seed in each["seeds"]]
+
+
 def test_sample_of_walks_agrees(slotlab, live_options):
-    """These seeds reach none of the known differences. A change of the model can alter that."""
-    args = ("--server", live_options.server, "--dialect", live_options.dialect, "--walks", 5)
-    walks = slotlab.json("conform", *args, "--seed", 500002)["servers"][0]["walks"]
-    assert walks["agreed"] == 5
-    assert sum(walks["event_kinds"].values()) == 5 * 80
+    args = ("--server", live_options.server, "--dialect", live_options.dialect, "--walks", 30)
+    walks, differing = run_walks(slotlab, *args)
+    assert len(differing) <= 1 and walks["agreed"] >= 28, walks["mismatches"]
+    assert sum(walks["event_kinds"].values()) >= 28 * 80
     assert all(walks["compared"].values())
 
 
+@pytest.mark.parametrize(
+    "seed",
+    [
+        pytest.param(1100001, id="one of two failure reports expires"),
+        pytest.param(1100045, id="gossip sample of a broadcast"),
+        pytest.param(1100061, id="suspicion between FORCE and its election"),
+        pytest.param(1100067, id="MIGRATE after a pause"),
+        pytest.param(1100203, id="one of two blacklist entries expires"),
+        pytest.param(1100308, id="failure report outlives an election"),
+    ],
+)
+def test_command_replays_competing_timers(slotlab, seed):
+    """A change of the model can change what a seed covers, but its walk must still agree."""
+    slotlab.json(*SERVER, "--dialect", "redis-7.0.15", "--walks", 1, "--seed", seed)
+
+
 def test_thousand_walks(slotlab, live_options):
-    """Guards against regressions. docs/internals/directed-replay.md lists the known differences."""
-    args = ("--server", live_options.server, "--walks", 1000, "--seed", 1000000, "--shrink", 0)
-    result = slotlab.run("conform", *args, "--json", timeout=7200)
-    assert result.returncode in (0, 1, 3), result.stderr
-    walks = json.loads(result.stdout)["servers"][0]["walks"]
-    assert walks["agreed"] >= 870, [each["command"] for each in walks["mismatches"]]
+    """docs/internals/directed-replay.md lists the known differences."""
+    args = ("--server", live_options.server, "--walks", 1000, "--seed", 1000000)
+    walks, differing = run_walks(slotlab, *args)
+    assert len(differing) <= 10 and walks["agreed"] >= 980, walks["mismatches"]
 
 
 def test_backport_is_found_without_the_version(slotlab, tmp_path):

@@ -109,7 +109,9 @@ void ProcessCluster::finish_setup(bool holds_bus) {
   advance(kWritableDelay);
   // Differing views can make a sync impossible.
   if (!await_initial_sync(*this, holds_bus ? kWritableDelay : kInitialSyncTimeout) && !holds_bus) {
-    throw InputError("the replicas did not synchronize within 30 s; check the server options");
+    throw InputError(
+        "the replicas did not synchronize within 30 s; check the server options, and that no "
+        "replica is too old to load its master's snapshot");
   }
   for (const Endpoint& node : endpoints()) {
     const ServerConfig& config = find_setup(node.name).config;

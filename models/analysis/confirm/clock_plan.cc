@@ -143,7 +143,9 @@ std::optional<bool> has_packet_timer_elapsed(const Activation& activation) {
       activation.settings->dialect.has(protocol::Rule::votes_rate_limited)) {
     return !node::peer_state(activation.before, sender->second.master).voted_recently;
   }
-  if (!sender->second.fail) return std::nullopt;
+  // Only a heartbeat clears the flag. A short timeout would expire the election that a vote is for.
+  if (!sender->second.fail || packet->header.type == protocol::PacketType::auth_ack)
+    return std::nullopt;
   return node::peer_state(activation.before, sender->first).fail_undo_elapsed;
 }
 

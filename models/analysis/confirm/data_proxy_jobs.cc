@@ -95,6 +95,12 @@ void DataProxy::drop_early_replies(Connection& connection) {
 void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId peer) {
   // Attempt numbers wrap around.
   for (Connection* earlier : find_job_connections(message, initiator, peer)) earlier->job = {};
+  // Redis retries an import in any tenth tick, and may have tried the previous owner of the slots.
+  for (Connection& each : connections_) {
+    const bool is_stale = each.purpose == Purpose::job && !each.established &&
+                          each.initiator.node == initiator && each.acceptor.node != peer;
+    if (is_stale && !is_source_driven(model_)) servers_.close(each.initiator);
+  }
   const auto adopt_oldest = [&] {
     poll();
     const auto connection = std::ranges::find_if(connections_, [&](const Connection& each) {

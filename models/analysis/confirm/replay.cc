@@ -101,6 +101,16 @@ class Replayer {
     return true;
   }
 
+  // The model takes a restarted replica to be behind its master, if only by the periodic PING,
+  // which the replay disables. Redis 8.8 restores the replica's offset from its AOF.
+  void outdate_saved_offset(const node::NodeState& replica) {
+    const protocol::NodeId id = replica.config.nodes.at(replica.config.me).master;
+    if (id == protocol::kNoNode || !model_.is_alive(model_.actor_of(id))) return;
+    const node::NodeState& master = model_.state(model_.actor_of(id));
+    if (is_blocked(master) || node::writes_are_paused(master)) return;
+    servers_.query(model_.actor_of(id), {"FUNCTION", "FLUSH"});
+  }
+
   // With `loading`, the model applies the keys at once, but the open slots and the acknowledgement
   // in later events.
   void synchronize(ActorId replica, ActorId master, const std::optional<node::OpenSlots>& loading) {
@@ -135,6 +145,7 @@ class Replayer {
     if (activation.kind == Activation::Kind::restart) {
       servers_.start(node);
       timers_.warm_up(node, activation.after, plan_[activation].now);
+      outdate_saved_offset(activation.after);
     }
     if (activation.before.memory.loading && !activation.after.memory.loading) {
       data_.load_snapshot(node, model_.actor_of(activation.before.memory.replicating_from));

@@ -41,7 +41,8 @@ class BinaryCheck final : public ServerCheck {
         model_only.push_back(property.name);
       }
     }
-    ServerReport report = make_server_report(binary_, target, confirmations, model_only);
+    ServerReport report =
+        make_server_report(binary_, replay_.named_binaries, target, confirmations, model_only);
     if (!measured_) return report;
     report.method += format_measured_dialect(*measured_);
     report.json["rules"] = measured_rules_to_json(*measured_);
@@ -61,7 +62,8 @@ class BinaryCheck final : public ServerCheck {
     }
     report.statistics = format_count(trace.events.size(), "event");
     report.json = make_json_header(target, "slotlab-replay/1");
-    add_server_report(report, make_server_report(binary_, target, {result.confirmation}, {}));
+    add_server_report(report, make_server_report(binary_, replay_.named_binaries, target,
+                                                 {result.confirmation}, {}));
     return report;
   }
 

@@ -146,7 +146,9 @@ Json replay_to_json(const ReplayResult& replay) {
   return json;
 }
 
-ServerReport make_server_report(const backend::ServerBinary& binary, const CheckTarget& target,
+ServerReport make_server_report(const backend::ServerBinary& binary,
+                                const backend::ServerBinaries& named_binaries,
+                                const CheckTarget& target,
                                 const std::vector<Confirmation>& confirmations,
                                 const std::vector<std::string>& model_only) {
   ServerReport report;
@@ -178,8 +180,10 @@ ServerReport make_server_report(const backend::ServerBinary& binary, const Check
     }
     std::string servers = binary.description();
     for (const scenario::NodeSpec& node : target.scenario->nodes) {
-      if (node.dialect.value.empty()) continue;
-      servers += fmt::format(", {} on {}", node.name.value, node.dialect.value);
+      const auto& name = node.binary.value.empty() ? node.dialect : node.binary;
+      const auto bound = named_binaries.find(name.value);
+      if (name.value.empty() || bound == named_binaries.end()) continue;
+      servers += fmt::format(", {} on {}", node.name.value, bound->second.description());
     }
     report.verdicts = "Replayed on " + servers + ":\n" + format_table(rows, 2);
   }

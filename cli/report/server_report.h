@@ -18,7 +18,9 @@ struct ServerReport {
 };
 
 // `model_only` names the properties whose verdicts involved no replay.
-ServerReport make_server_report(const backend::ServerBinary& binary, const CheckTarget& target,
+ServerReport make_server_report(const backend::ServerBinary& binary,
+                                const backend::ServerBinaries& named_binaries,
+                                const CheckTarget& target,
                                 const std::vector<confirm::Confirmation>& confirmations,
                                 const std::vector<std::string>& model_only);
 

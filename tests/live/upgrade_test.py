@@ -44,7 +44,7 @@ def test_upgrade_at_a_restart(slotlab, live_options, servers, write_file):
     migrate = "step 1; step 2; step 3; operator; connects; RESTORE-ASKING;"
     for events in (migrate + "-ERR", "B crashes; B restarts;" + migrate + "+OK"):
         trace = record_trace(slotlab, path, live_options.dialect, events)
-        slotlab.expect(0, "confirmed", "check", trace, *servers)
+        slotlab.expect(0, ", B on redis 7.2.11:", "check", trace, *servers)
 
 
 def test_fuzz_runs_each_node_on_its_binary(slotlab, servers):
@@ -52,11 +52,32 @@ def test_fuzz_runs_each_node_on_its_binary(slotlab, servers):
     assert [each["property"] for each in report["findings"]] == ["no-lost-writes"]
 
 
-def test_binary_must_match_the_dialect(slotlab, live_options):
+def test_binary_must_match_the_dialect(slotlab, live_options, write_file):
     args = ["fuzz", SCENARIOS[-1], "--server", live_options.server]
     slotlab.expect_error("add --server redis-7.2.11=PATH", *args)
     wrong = f"redis-7.2.11={live_options.server}"
-    slotlab.expect_error("but the binary with that name is", *args, "--server", wrong)
+    slotlab.expect_error("but its binary is", *args, "--server", wrong)
+    text = SCENARIOS[-1].read_text(encoding="utf-8").replace("7.2.11}", "7.2.11, binary: old}")
+    args[1] = write_file(text)
+    slotlab.expect_error("but its binary is", *args, "--server", f"old={live_options.server}")
+
+
+def test_restart_reads_files_that_the_first_binary_wrote(slotlab, live_options, write_file):
+    """The initial keys come from a file in an old format, which every release can read."""
+    path = write_file("""
+title: A downgrade
+cluster:
+  A: {slots: [7, anchor], keys: {7: 1}}
+  B: {slots: [anchor]}
+script:
+  - {crash: A}
+  - {restart: A, binary: old}
+  - {sleep: 3s}
+  - {send: DBSIZE, to: A, assert: is 1}
+""")
+    old = "old=" + install_server("redis-7.2.11")
+    args = ("--server", live_options.server, "--server", old, "--runs", 1)
+    slotlab.expect(1, "no-server-crash", "fuzz", path, *args)
 
 
 def test_atomic_migration_that_never_completes(slotlab, servers, write_file):

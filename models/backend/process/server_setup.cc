@@ -110,16 +110,16 @@ void protect_orphaned_keys(const scenario::NodeSpec& node, const protocol::SlotC
   }
 }
 
-// A binary that is bound to the name of a dialect must be such a release.
+// The binary of a node that has a dialect must be such a release.
 void check_dialect_binding(const scenario::Scenario& scenario, const scenario::NodeSpec& node,
                            const ServerBinaries& binaries) {
-  const auto bound = binaries.find(node.dialect.value);
-  if (node.dialect.value.empty() || !node.binary.value.empty() || bound == binaries.end()) return;
+  const auto bound = binaries.find((node.binary.value.empty() ? node.dialect : node.binary).value);
+  if (node.dialect.value.empty() || bound == binaries.end()) return;
   const protocol::Dialect wanted = *protocol::find_dialect(node.dialect.value);
   const protocol::Dialect found = *protocol::find_dialect(bound->second.dialect);
   if (wanted.release == found.release && wanted.rdb_version == found.rdb_version) return;
   throw InputError(scenario.file, node.dialect.at,
-                   fmt::format("{} runs {}, but the binary with that name is {}", node.name.value,
+                   fmt::format("{} runs {}, but its binary is {}", node.name.value,
                                node.dialect.value, bound->second.description()));
 }
 

@@ -106,6 +106,12 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
 }
 
 void ProcessCluster::finish_setup(bool holds_bus) {
+  // A binary that replaces another one must find the keys in that one's format, not in ours.
+  for (const Endpoint& node : endpoints()) {
+    const ServerSetup& setup = find_setup(node.name);
+    if (options_.binaries.size() == 1 || setup.key_count == 0) continue;
+    query(node.name, {setup.files.contains("dump.rdb") ? "SAVE" : "BGREWRITEAOF"});
+  }
   advance(kWritableDelay);
   // Differing views can make a sync impossible.
   if (!await_initial_sync(*this, holds_bus ? kWritableDelay : kInitialSyncTimeout) && !holds_bus) {

@@ -175,9 +175,11 @@ void ClockPlan::keep_running(const Timer& timer, WallTime until) {
 void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
   node::EnabledSteps enabled;
   if (activation.kind != Activation::Kind::crash) {
-    // A blocked node enables none of these timers, but they keep running.
+    // These timers keep running, although a blocked node enables none of them, and a manual
+    // failover disables the end of a client pause.
     node::NodeState unblocked = activation.after;
     unblocked.memory.migration.reset();
+    unblocked.memory.manual.replica = protocol::kNoNode;
     node::append_enabled_steps(unblocked, *activation.settings, enabled);
   }
   for (const sim::StepCode code : activation.rearmed) clock.timers.erase(code);

@@ -68,7 +68,9 @@ std::string check_export(const Context& context, const JobMessage& message) {
     return "Trim job in progress for the slots";
   }
   const bool busy = std::ranges::any_of(state.jobs.list, [&](const Job& job) {
-    return (job.active() || job.phase == JobPhase::pending) && job.id != message.job;
+    // A source that has granted the slots does not notice that its target has started again.
+    const bool is_replaced = job.id == message.job && job.phase != JobPhase::granted;
+    return (job.active() || job.phase == JobPhase::pending) && !is_replaced;
   });
   return busy ? "Another ASM task is already in progress" : "";
 }

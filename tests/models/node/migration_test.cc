@@ -348,6 +348,16 @@ TEST(Migration, PauseDefersTrimOfEmptySlots) {
   EXPECT_EQ(b.sent_kinds(A), std::vector{Kind::start});
 }
 
+TEST(Migration, SourceRejectsRetryAfterGrant) {
+  MigrationHarness a(A, "redis-8");
+  for (const JobPhase phase : {JobPhase::retry_pending, JobPhase::granted}) {
+    a.set_phase(phase);
+    a.receive_job_message(Kind::start, B, [](JobMessage& message) { message.slots.add(kSlot7); });
+    EXPECT_EQ(a.job().phase, phase == JobPhase::granted ? phase : JobPhase::handshake);
+  }
+  EXPECT_EQ(a.sent_kinds(B), std::vector{Kind::reject});
+}
+
 // In Redis, the replica that is promoted must not miss the writes that end a migration.
 TEST(Migration, ManualFailoverCancelsOnlyInRedis) {
   for (const std::string dialect : {"redis-8", "valkey-9"}) {

@@ -253,7 +253,9 @@ BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output
     // The samples for a probe can depend on the hash table so much that they never contain a node.
     const bool uses_link =
         samples >= kMaxSamples / 2 && servers_.is_open(links_[{from, to}].outbound);
-    consider(uses_link ? request_ping(from, to, wanted) : request_heartbeat(from, to, wanted));
+    // Only the gossip of a sample is used, so it needs no extensions, and no link to the receiver.
+    consider(uses_link ? request_ping(from, to, wanted)
+                       : request_heartbeat(from, to, {.type = wanted.type}));
   }
   return best;
 }

@@ -216,7 +216,10 @@ void TimerDriver::prepare(const Activation& activation) {
     set_packet_timeout(node, kRetryTimeout);
   }
   if (awaits_election(activation.after) || activation.after.memory.election.sent) {
-    hold_election(node, activation.after, awaits_election(activation.after));
+    // Late votes can make a majority before the request, which must still be sent.
+    const bool requests_votes =
+        activation.after.memory.election.sent && !activation.before.memory.election.sent;
+    hold_election(node, activation.after, awaits_election(activation.after) && !requests_votes);
   }
   apply_coverage(node, activation.after);
 }

@@ -68,7 +68,8 @@ def test_links_resolve_and_resources_are_local():
 def test_navigation_lists_every_page(browser, site):
     browser.get(site)
     tabs = [tab.text for tab in browser.find_all(".md-tabs__link")]
-    assert tabs == ["Home", "Tutorial", "How-to guides", "Reference", "Internals", "Findings"]
+    sections = ["Home", "Tutorial", "How-to guides", "Reference", "Internals"]
+    assert tabs == [*sections, "Findings", "Fuzzing campaign"]
     links = browser.find_all(".md-nav--primary a[href$='.html'].md-nav__link")
     assert len(links) == len(list(ROOT.glob("docs/**/*.md")))
 

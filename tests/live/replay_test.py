@@ -49,6 +49,10 @@ RUNS = {
     ),
     "half of a replicated command": (["A MSET {b}1 x {b}3 y"], "operator; replicated"),
     "expiry": (["A SET {b}1 x PX 5000", "A GET {b}1"], "operator; expiry time; deletes; operator"),
+    "pause outlasts a longer expiry": (
+        ["A SET {b}1 x PX 60000", "A CLIENT PAUSE 5000 WRITE", "A SET {b}3 y"],
+        "operator; operator; operator; expiry time",
+    ),
     "WAIT": (["A SET {b}1 x", "A WAIT 1 0"], "operator; operator; replicated; acknowledges"),
     "MIGRATE in progress": (MIGRATE, SEND_KEYS + "RESTORE-ASKING; +OK"),
     "MIGRATE times out": (MIGRATE, SEND_KEYS + "times out; RESTORE-ASKING; RESTORE-ASKING"),

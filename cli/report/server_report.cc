@@ -6,6 +6,7 @@
 #include "cli/report/colour.h"
 #include "cli/report/table.h"
 #include "cli/report/wrap.h"
+#include "models/scenario/server_options.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
@@ -179,10 +180,10 @@ ServerReport make_server_report(const backend::ServerBinary& binary,
       rows.push_back({name, "not tested", "the verdict applies to the model only"});
     }
     std::string servers = binary.description();
-    for (const scenario::NodeSpec& node : target.scenario->nodes) {
-      const auto& name = node.binary.value.empty() ? node.dialect : node.binary;
-      const auto bound = named_binaries.find(name.value);
-      if (name.value.empty() || bound == named_binaries.end()) continue;
+    const scenario::Scenario replayed = scenario::replace_dialects_with_binaries(*target.scenario);
+    for (const scenario::NodeSpec& node : replayed.nodes) {
+      const auto bound = named_binaries.find(node.binary.value);
+      if (node.binary.value.empty() || bound == named_binaries.end()) continue;
       servers += fmt::format(", {} on {}", node.name.value, bound->second.description());
     }
     report.verdicts = "Replayed on " + servers + ":\n" + format_table(rows, 2);

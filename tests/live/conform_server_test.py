@@ -65,20 +65,11 @@ def test_table_agrees_with_the_probes(slotlab, live_options):
     assert list(evidence.values()).count("no-effect") <= 6
 
 
-def run_walks(slotlab, *args):
-    """Returns the report, and the seeds that fail although no server crashed or hung."""
-    result = slotlab.run("conform", *args, "--shrink", 0, "--json", timeout=7200)
-    assert result.returncode in (0, 1, 3), result.stderr
-    walks = json.loads(result.stdout)["servers"][0]["walks"]
-    mismatches = [each for each in walks["mismatches"] if each["subject"] != "process"]
-    return walks, [seed for each in mismatches for seed in each["seeds"]]
-
-
 def test_sample_of_walks_agrees(slotlab, live_options):
     args = ("--server", live_options.server, "--dialect", live_options.dialect, "--walks", 30)
-    walks, differing = run_walks(slotlab, *args)
-    assert len(differing) <= 1 and walks["agreed"] >= 28, walks["mismatches"]
-    assert sum(walks["event_kinds"].values()) >= 28 * 80
+    walks = slotlab.json("conform", *args, "--shrink", 0)["servers"][0]["walks"]
+    assert walks["agreed"] == 30
+    assert sum(walks["event_kinds"].values()) == 30 * 80
     assert all(walks["compared"].values())
 
 
@@ -101,8 +92,12 @@ def test_command_replays_competing_timers(slotlab, seed):
 def test_thousand_walks(slotlab, live_options):
     """docs/internals/directed-replay.md lists the known differences."""
     args = ("--server", live_options.server, "--walks", 1000, "--seed", 1000000)
-    walks, differing = run_walks(slotlab, *args)
-    assert len(differing) <= 10 and walks["agreed"] >= 980, walks["mismatches"]
+    result = slotlab.run("conform", *args, "--shrink", 0, "--json", timeout=7200)
+    assert result.returncode in (0, 1, 3), result.stderr
+    walks = json.loads(result.stdout)["servers"][0]["walks"]
+    # The subject "process" means that the server crashed or hung.
+    differing = [each["seeds"] for each in walks["mismatches"] if each["subject"] != "process"]
+    assert sum(map(len, differing)) <= 10 and walks["agreed"] >= 980, walks["mismatches"]
 
 
 def test_backport_is_found_without_the_version(slotlab, tmp_path):

@@ -89,6 +89,13 @@ def test_events(slotlab, live_options, write_file, name):
     slotlab.expect(0, "confirmed", "check", trace, "--server", live_options.server)
 
 
+def test_events_after_more_than_a_day_are_inconclusive(slotlab, live_options, write_file):
+    step = "    - {step: 1, to: A, send: 'SET {b}1 x PX 90000000'}\n"
+    scenario = write_file(CLUSTER + step)
+    trace = record_trace(slotlab, scenario, live_options.dialect, "operator; expiry time")
+    slotlab.expect(3, "longer than a day", "check", trace, "--server", live_options.server)
+
+
 def test_a_trace_of_the_wrong_dialect_diverges(slotlab, live_options, write_file):
     """Only Valkey replicates SETSLOT before it replies."""
     step = "    - {step: 1, to: A, send: CLUSTER SETSLOT 3300 MIGRATING B}\n"

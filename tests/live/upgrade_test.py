@@ -44,7 +44,8 @@ def test_upgrade_at_a_restart(slotlab, live_options, servers, write_file):
     migrate = "step 1; step 2; step 3; operator; connects; RESTORE-ASKING;"
     for events in (migrate + "-ERR", "B crashes; B restarts;" + migrate + "+OK"):
         trace = record_trace(slotlab, path, live_options.dialect, events)
-        slotlab.expect(0, ", B on redis 7.2.11:", "check", trace, *servers)
+        output = slotlab.output("check", trace, *servers)
+        assert " confirmed " in output and ", B on redis 7.2.11:" in output
 
 
 def test_fuzz_runs_each_node_on_its_binary(slotlab, servers):

@@ -24,6 +24,12 @@ constexpr WallTime kPauseAfterGrant = 2000;  // Valkey pauses at least this long
 
 constexpr WallTime kMargin = 1;
 
+// Returns the duration of a timer that fires. A longer one would expire the replay's own timeouts.
+WallTime check_duration(std::uint64_t ms) {
+  if (ms > kLongTimeout) throw UnsupportedEvent{"the timeout is longer than a day"};
+  return static_cast<WallTime>(ms);
+}
+
 bool is_replica(const node::NodeState& state) {
   return state.config.nodes.at(state.config.me).replica;
 }
@@ -85,8 +91,7 @@ WallTime find_delay(const Activation& activation) {
     case StepKind::key_expiry: {
       if (node::step_b(activation.step) != node::kKeyExpires) return 0;
       const auto position = static_cast<std::ptrdiff_t>(node::step_node(activation.step));
-      return static_cast<WallTime>(std::next(state.expires.begin(), position)->second.ttl_ms) +
-             kMargin;
+      return check_duration(std::next(state.expires.begin(), position)->second.ttl_ms) + kMargin;
     }
     case StepKind::migrate_connect_timeout:
     case StepKind::migrate_read_timeout:
@@ -153,6 +158,7 @@ std::optional<bool> has_packet_timer_elapsed(const Activation& activation) {
 void ClockPlan::expire(Clock& clock, sim::StepCode code) {
   if (!clock.timers.contains(code)) return;
   const Timer timer = clock.timers.extract(code).mapped();
+  check_duration(static_cast<std::uint64_t>(timer.duration));
   Entry& entry = entries_[timer.started_in];
   if (!std::exchange(entry.is_fixed, true) && timer.has_deadline) {
     entry.timing.start = std::max(entry.earliest_start, clock.now + kMargin - timer.duration);

@@ -19,6 +19,8 @@ inline constexpr WallTime kWritableDelay{2000};
 // The node timeout under which all peers, reports and votes from before the last move of the clock
 // have expired. The timeouts that derive from it are at their minimum.
 inline constexpr WallTime kShortTimeout{2};
+// The node timeout under which nothing expires, and the longest timer that a replay fires.
+inline constexpr WallTime kLongTimeout{86'400'000};
 
 inline constexpr sim::StepCode kManualFailoverTimer =
     node::make_step(node::StepKind::manual_failover_timeout);
@@ -42,6 +44,7 @@ std::optional<bool> has_packet_timer_elapsed(const Activation& activation);
 class ClockPlan {
  public:
   // Adds the next activation of the run. This may change the `start` of earlier ones.
+  // ERRORS: throws UnsupportedEvent if it fires a timer that is longer than kLongTimeout.
   void append(const Activation& activation);
   std::size_t size() const { return entries_.size(); }
   // REQUIRES: the activation has been appended.
@@ -53,7 +56,7 @@ class ClockPlan {
   struct Entry {
     Timing timing;
     WallTime earliest_start = INT64_MIN;  // keeps its timers from firing too soon
-    bool is_fixed = false;                // one of its timers has fired
+    bool is_fixed = false;                // a timer of it has fired, or it starts an election
   };
   struct Timer {
     std::size_t started_in;  // Activation::number

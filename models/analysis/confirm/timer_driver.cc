@@ -15,7 +15,6 @@ namespace {
 using node::StepKind;
 
 constexpr WallTime kDefaultTimeout{kNodeTimeout.us / 1000};
-constexpr WallTime kLongTimeout = 86'400'000;
 // The longest node timeout with the minimum retry time. Valkey derives its election delay from it.
 constexpr WallTime kRetryTimeout = 1000;
 // Longer than the server's fixed timers: manual failover, replica migration and handshake.

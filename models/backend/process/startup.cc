@@ -110,7 +110,12 @@ void ProcessCluster::finish_setup(bool holds_bus) {
   for (const Endpoint& node : endpoints()) {
     const ServerSetup& setup = find_setup(node.name);
     if (options_.binaries.size() == 1 || setup.key_count == 0) continue;
-    query(node.name, {setup.files.contains("dump.rdb") ? "SAVE" : "BGREWRITEAOF"});
+    const std::string command = setup.files.contains("dump.rdb") ? "SAVE" : "BGREWRITEAOF";
+    const std::optional<protocol::Reply> reply = query(node.name, {command});
+    if (failures().empty() && (!reply || reply->is_error())) {
+      throw InputError(printable(fmt::format("cannot set up {}: {} returned {}", node.name, command,
+                                             reply ? to_text(*reply) : "nothing")));
+    }
   }
   advance(kWritableDelay);
   // Differing views can make a sync impossible.

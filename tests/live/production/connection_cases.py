@@ -251,7 +251,8 @@ def address_reused(lab):
 
 def announce_port(lab, node, port):
     node("CONFIG", "SET", "cluster-announce-port", port)
-    lab.until_all_list(lambda text: f":{port}@" in text)
+    # A peer that learns the new address closes its link and reconnects in its next clusterCron.
+    lab.until_all_list(lambda text: f":{port}@" in text and "disconnected" not in text)
 
 
 @case("announced-port-is-closed", redis=(7, 0))

@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <csignal>
 #include <future>
 #include <thread>
 #include <vector>
@@ -37,6 +38,27 @@ void pin_to_core([[maybe_unused]] std::size_t core) {
 #endif
 }
 
+// Blocks SIGINT and SIGTERM in the calling thread, and in the threads that it starts meanwhile.
+class BlockedInterrupts {
+ public:
+  BlockedInterrupts() {
+    sigset_t signals;
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGTERM);
+    pthread_sigmask(SIG_BLOCK, &signals, &previous_);
+  }
+  ~BlockedInterrupts() { restore_mask(); }
+  BlockedInterrupts(const BlockedInterrupts&) = delete;
+  BlockedInterrupts& operator=(const BlockedInterrupts&) = delete;
+
+  // Gives the calling thread the signal mask that was in effect before.
+  void restore_mask() const { pthread_sigmask(SIG_SETMASK, &previous_, nullptr); }
+
+ private:
+  sigset_t previous_;
+};
+
 }  // namespace
 
 unsigned available_cores() {
@@ -46,9 +68,13 @@ unsigned available_cores() {
 
 void run_pinned_workers(unsigned count, const std::function<void(unsigned worker)>& work) {
   const std::vector<std::size_t> cores = list_cores();
+  // The kernel prefers the main thread for a signal. Under load, it can wait for a core while a
+  // worker completes and records a run that the signal should have cancelled.
+  const BlockedInterrupts blocked;
   std::vector<std::future<void>> workers;  // their destructors wait
   for (unsigned worker = 0; worker < count; ++worker) {
     workers.push_back(std::async(std::launch::async, [&, worker] {
+      blocked.restore_mask();
       if (!cores.empty()) pin_to_core(cores[worker % cores.size()]);
       work(worker);
     }));

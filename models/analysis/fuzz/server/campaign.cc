@@ -86,10 +86,6 @@ struct ShrunkRun {
   auto members() { return std::tie(original, reduction, signature); }
 };
 
-void count_occurrence(Occurrences& occurrences, std::uint64_t seed) {
-  if (occurrences.runs++ == 0) occurrences.seed = seed;
-}
-
 // Fails before the first run, because a restart that cannot be injected would only be skipped.
 void require_bound_binaries(const scenario::Scenario& scenario,
                             const backend::ServerBinaries& binaries) {
@@ -285,7 +281,7 @@ class Campaign {
     for (const std::string& reason : run.unchecked) {
       auto& reasons = result_.unchecked;
       const bool fits = reasons.size() < kMaxUncheckedReasons || reasons.contains(reason);
-      count_occurrence(reasons[fits ? reason : "further checks"], run.seed);
+      reasons[fits ? reason : "further checks"].add(run.seed);
     }
     covered_.insert(run.covered.begin(), run.covered.end());
     for (const StepError& error : run.ignored_errors)
@@ -297,10 +293,10 @@ class Campaign {
       if (is_new(failure)) {
         failures_[signature].add(failure);
       } else if (const Signature* known = find_known(signature)) {
-        count_occurrence(result_.known[*known], run.seed);
+        result_.known[*known].add(run.seed);
         if (!known->operations.empty()) hidden_failures_[signature].add(failure);
       } else {
-        count_occurrence(result_.tolerated[signature], run.seed);
+        result_.tolerated[signature].add(run.seed);
       }
     }
     if (options_.scenario) return;
@@ -474,7 +470,11 @@ class Campaign {
     pool_.run(candidates_.size(),
               [&](std::size_t i) { result_.findings[i] = record(candidates_[i]); });
     for (const auto& [signature, failure] : failures_) {
-      result_.findings[find_candidate(signature)].occurrences.runs += failure.runs;
+      std::size_t position = find_candidate(signature);
+      for (std::size_t i = 0; i < candidates_.size(); ++i) {
+        if (candidates_[i].original.signature == signature) position = i;  // shrunk from these runs
+      }
+      result_.findings[position].occurrences.runs += failure.runs;
     }
   }
 

@@ -31,6 +31,10 @@ struct CampaignOptions {
 struct Occurrences {
   std::uint64_t runs = 0;
   std::uint64_t seed = 0;  // the first
+
+  void add(std::uint64_t run_seed) {
+    if (runs++ == 0) seed = run_seed;
+  }
 };
 
 struct Finding {

@@ -138,7 +138,7 @@ std::string format_copies(const ActorRoles& roles, const sim::SystemView& view,
 
 std::string describe_unreadable_key(const ActorRoles& roles, const sim::SystemView& view,
                                     const KeyExpectation& expectation) {
-  return fmt::format("{}: expected {} to be readable, found {}", expectation.key,
+  return fmt::format("{}: expected {} to be readable from its master, found {}", expectation.key,
                      client::format_value(expectation.acceptable),
                      format_copies(roles, view, expectation));
 }

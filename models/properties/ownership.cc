@@ -178,7 +178,9 @@ bool slot_has_owner(const ActorRoles& roles, const sim::SystemView& view) {
 
 std::string explain_slot_has_owner(const ActorRoles& roles, const sim::SystemView& view) {
   const auto slot = find_unowned_slot(roles, view);
-  return slot ? format_slot_class(roles, *slot) + " has no owner" : "";
+  if (!slot) return "";
+  return format_slot_class(roles, *slot) +
+         (roles.slots.size(*slot) == 1 ? " has no owner" : " have no owner");
 }
 
 bool one_owner(const ActorRoles& roles, const sim::SystemView& view) {

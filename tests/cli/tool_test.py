@@ -454,7 +454,7 @@ def test_new_cluster_needs_all_slots(slotlab):
     scenario = "scenarios/serve/empty-nodes.yaml"
     create = "redis-cli --cluster create {A} {B} {C} {D} {E} {F} --cluster-replicas 1 --cluster-yes"
     expect_script(slotlab, 0, "PASSED", create, scenario=scenario)
-    expect_script(slotlab, 1, "has no owner", CLI + " cluster addslots 0", scenario=scenario)
+    expect_script(slotlab, 1, "have no owner", CLI + " cluster addslots 0", scenario=scenario)
 
 
 def test_values_are_checked(slotlab):

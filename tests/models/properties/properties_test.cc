@@ -184,13 +184,15 @@ TEST_F(Properties, NoLostWritesFollowsAskRedirection) {
   EXPECT_EQ(evaluate("no-lost-writes"), "holds");
   remove_key(kA);
   put_key(kB, "v0");  // no redirection leads to B
-  EXPECT_EQ(evaluate("no-lost-writes"), "k{41432}: expected v0 to be readable, found v0 on B");
+  EXPECT_EQ(evaluate("no-lost-writes"),
+            "k{41432}: expected v0 to be readable from its master, found v0 on B");
   config(kA).migrating_to[kSlot7] = kB;
   EXPECT_NE(evaluate("no-lost-writes"), "holds");  // B is not importing, so it redirects
   config(kB).importing_from[kSlot7] = kA;
   EXPECT_EQ(evaluate("no-lost-writes"), "holds");
   put_key(kB, "older");
-  EXPECT_EQ(evaluate("no-lost-writes"), "k{41432}: expected v0 to be readable, found older on B");
+  EXPECT_EQ(evaluate("no-lost-writes"),
+            "k{41432}: expected v0 to be readable from its master, found older on B");
 }
 
 TEST_F(Properties, NoLostWritesExemptsPermanentlyDownNodes) {
@@ -270,7 +272,8 @@ TEST_F(Properties, LostWriteViolatesLinearizabilityOnlyAfterRead) {
   EXPECT_EQ(evaluate("linearizable"), "holds");
   EXPECT_EQ(evaluate("no-lost-writes"), "holds");
   put_key(kA, "v0");  // the acknowledged write is lost
-  EXPECT_EQ(evaluate("no-lost-writes"), "k{41432}: expected v1 to be readable, found v0 on A");
+  EXPECT_EQ(evaluate("no-lost-writes"),
+            "k{41432}: expected v1 to be readable from its master, found v0 on A");
   EXPECT_EQ(evaluate("linearizable"), "holds");  // no client has read the stale value yet
   reply_to_client(protocol::Reply::bulk("v0"));
   EXPECT_EQ(evaluate("linearizable"), "GET k{41432} by c returned v0, expected v1");

@@ -51,7 +51,7 @@ void before_sleep(Context& context) {
   // SOURCE: Redis 7.0.15, the end of clusterHandleManualFailover.
   const ManualFailover& manual = context.memory().manual;
   if (manual.offset_known && !manual.can_start && context.rule(Rule::immediate_manual_failover) &&
-      has_reached_offset(context.state, manual.master_offset)) {
+      has_reached_paused_offset(context.state)) {
     context.todo.handle_manual_failover = true;
   }
   // Flags set during a pass are handled by the next pass. Each election action and each job

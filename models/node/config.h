@@ -61,7 +61,8 @@ struct NodeSettings {
 
   std::shared_ptr<const ServedSettings> served = {};  // set only if real programs connect
 
-  bool partial_resync = true;  // false: there is no backlog, so every sync is a full sync
+  bool partial_resync = true;   // false: there is no backlog, so every sync is a full sync
+  bool manual_failover = true;  // false: no node receives CLUSTER FAILOVER
   std::uint16_t replica_validity_factor = 10;  // cluster-replica-validity-factor; 0: no limit
 
   bool mixed_versions = false;  // some node has, or restarts with, a dialect of its own

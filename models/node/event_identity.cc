@@ -58,7 +58,7 @@ EventArgs identify_step(const NodeState& state, const NodeSettings& settings, si
     case StepKind::ping:
       return with_node("ping");
     case StepKind::full_sync:
-      return with_node("full-sync");
+      return with_node(b == kAheadByPings ? "sync-after-ping" : "full-sync");
     case StepKind::load_snapshot:
       return {"load-snapshot", identify_node(settings, state.memory.replicating_from)};
     case StepKind::setslot_timeout:

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "models/node/ownership/slot_table.h"
+#include "models/node/replication_history.h"
 #include "models/protocol/rules.h"
 
 namespace slotlab::node {
@@ -43,6 +44,7 @@ Header build_header(const Context& context, PacketType type) {
   header.replica = mine.replica;
   header.no_failover = mine.no_failover;
   header.paused = !mine.replica && state.memory.manual.running;
+  header.has_no_stream = header.paused && has_zero_offset(state);
   header.force_ack =
       state.memory.manual.running && mine.replica &&
       (type == PacketType::auth_request || context.settings.replica_signals_failover_end());

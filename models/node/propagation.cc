@@ -39,6 +39,16 @@ bool produces_stream(Context& context) {
           !context.my_record().replica);
 }
 
+// Since 7.2, a write advances the offset even without a backlog, if there is an AOF. Only a manual
+// failover depends on that. SOURCE: Redis 7.2.4, replicationFeedSlaves.
+void count_unreplicated_write(Context& context) {
+  const NodeSettings& settings = context.settings;
+  if (settings.manual_failover && settings.persist_keys && has_zero_offset(context.state) &&
+      settings.dialect.descends_from(protocol::Release::redis_7_2)) {
+    context.memory().offset = 1;
+  }
+}
+
 template <class Message>  // ReplicatedCommand or ReplicatedJob
 void propagate(Context& context, Message command) {
   VolatileState& memory = context.memory();
@@ -64,7 +74,7 @@ bool repeats_last_entry(const History& history, const protocol::ReplicatedJob& u
 void propagate_set(Context& context, SlotClass slot, const std::string& key,
                    const StoredValue& stored, std::uint8_t rdb_version) {
   feed_exports(context, {.slot = slot, .key = key, .value = stored.value, .ttl_ms = stored.ttl_ms});
-  if (!produces_stream(context)) return;
+  if (!produces_stream(context)) return count_unreplicated_write(context);
   ReplicatedCommand command;
   command.slot = slot;
   command.key = key;
@@ -80,7 +90,7 @@ void propagate_delete(Context& context, SlotClass slot, const std::string& key) 
 }
 
 void replicate_delete(Context& context, SlotClass slot, const std::string& key) {
-  if (!produces_stream(context)) return;
+  if (!produces_stream(context)) return count_unreplicated_write(context);
   ReplicatedCommand command;
   command.kind = ReplicatedCommand::Kind::remove;
   command.slot = slot;

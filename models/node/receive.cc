@@ -76,7 +76,7 @@ void apply_header(const IncomingPacket& in) {
     update_peer_state(context, in.sender,
                       [&](PeerState& memory) { memory.offset = header.offset; });
   }
-  if (header.paused) on_paused_header(context, in.sender, header.offset);
+  if (header.paused) on_paused_header(context, header);
   // Replies use a separate connection, so they can arrive after newer packets.
   const bool in_order = context.settings.streams == 1 || !in.is_reply;
   if (!header.force_ack && in_order) on_header_without_force_ack(context, in.sender);
@@ -89,7 +89,6 @@ NodeRecord* rename_handshake(const IncomingPacket& in) {
   for (auto at = nodes.begin(); at != nodes.end(); ++at) {
     if (!at->second.handshake || in.context.actor_of(at->first) != in.from) continue;
     NodeRecord record = at->second;
-    record.shard = in.header().sender;
     nodes.erase(at);
     return &nodes.emplace(in.header().sender, record).first->second;
   }

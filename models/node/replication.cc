@@ -54,13 +54,22 @@ void enable_sync(const NodeState& state, const NodeSettings& settings, EnabledSt
                  .peer = settings.directory[master].actor,
                  .delay_min = sim::milliseconds(is_prompt ? 2 : 100),
                  .delay_max = sim::milliseconds(is_prompt ? 20 : 1100)});
+  // A master that is cut off keeps sending PINGs, so it and the replicas that it reaches can be
+  // ahead of its successor without any write. That matters if they cannot load a full sync.
+  // SOURCE: Redis 7.0.15, replicationCron.
+  if (settings.mixed_versions && can_resume(state, settings) &&
+      state.memory.history.id.creator != master) {
+    out.push_back(sim::EnabledStep(out.back()));
+    out.back().code = make_step(StepKind::full_sync, master, kAheadByPings);
+  }
 }
 
-void request_sync(Context& context, sim::StepCode) {
+void request_sync(Context& context, sim::StepCode code) {
   auto request = std::make_shared<protocol::SyncRequest>();
   if (can_resume(context.state, context.settings)) {
     request->history = context.memory().history.id;
     request->offset = context.memory().offset;
+    request->is_ahead = step_b(code) == kAheadByPings;
   }
   request->connection = context.memory().master_connection;
   request->rdb_version = context.settings.dialect.rdb_version;
@@ -78,42 +87,35 @@ void enable_loading(const NodeState& state, const NodeSettings&, EnabledSteps& o
                  .delay_max = sim::milliseconds(1100)});
 }
 
-void complete_full_sync(Context& context) {
-  context.memory().data_too_old = false;
-  save_dump(context.state, context.settings);
-}
-
-// Applies the open slots from the snapshot. Slots that are already open are never closed.
-void finish_loading(Context& context) {
-  if (!context.memory().loading) return;
-  const OpenSlots loaded = *std::exchange(context.memory().loading, std::nullopt);
-  complete_full_sync(context);
-  if (!context.rule(Rule::setslot_replicated_first)) return;
+// Slots that are already open are never closed. An unknown node is added; a server lacks its
+// address until its next PING. SOURCE: Valkey 9.1.0, clusterDecodeOpenSlotsAuxField.
+void load_open_slots(Context& context, const SlotMap& loaded, SlotMap& own) {
   for (std::size_t i = 0; i < context.slot_classes(); ++i) {
-    if (loaded.migrating_to[i] != kNoNode)
-      context.config().migrating_to[i] = loaded.migrating_to[i];
-    if (loaded.importing_from[i] != kNoNode) {
-      context.config().importing_from[i] = loaded.importing_from[i];
+    if (loaded[i] == kNoNode) continue;
+    own[i] = loaded[i];
+    if (context.config().nodes.emplace(loaded[i], NodeRecord{}).second) {
+      context.memory().peers[loaded[i]].no_link = true;
     }
   }
 }
 
-void load(Context& context, sim::StepCode) {
-  finish_loading(context);
+void finish_loading(Context& context, sim::StepCode) {
+  context.memory().loading = false;
   acknowledge(context, context.memory().replicating_from, context.memory().offset);
 }
 
 std::string format_loading_step(const NodeState& state, const NodeSettings& settings,
                                 sim::StepCode) {
-  return fmt::format("loads the snapshot from {}",
+  return fmt::format("acknowledges the snapshot from {}",
                      settings.directory[state.memory.replicating_from].name);
 }
 
 std::string format_sync_step(const NodeState& state, const NodeSettings& settings,
                              sim::StepCode code) {
-  return fmt::format("requests a {} from {}",
+  return fmt::format("requests a {} from {}{}",
                      can_resume(state, settings) ? "partial resync" : "full sync",
-                     settings.directory[step_node(code)].name);
+                     settings.directory[step_node(code)].name,
+                     step_b(code) == kAheadByPings ? ", ahead by a replication PING" : "");
 }
 
 constexpr sim::Duration kResetDetectionDelay = sim::milliseconds(1);
@@ -257,10 +259,12 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   const bool lists_own_jobs = context.settings.migrations == AtomicMigration::by_target;
   std::erase_if(context.state.jobs.list,
                 [&](const Job& job) { return !lists_own_jobs || !is_finished(job.phase); });
-  if (data.awaits_ack) {
-    context.memory().loading = {data.migrating_to, data.importing_from};
-  } else {
-    complete_full_sync(context);
+  context.memory().loading = data.awaits_ack;
+  context.memory().data_too_old = false;
+  save_dump(context.state, context.settings);
+  if (data.awaits_ack && context.rule(Rule::setslot_replicated_first)) {
+    load_open_slots(context, data.migrating_to, context.config().migrating_to);
+    load_open_slots(context, data.importing_from, context.config().importing_from);
   }
 }
 
@@ -287,10 +291,7 @@ void resume_replication(Context& context, const protocol::SyncContinue& reply) {
 }
 
 void close_master_link(Context& context) {
-  // A replica finishes loading its snapshot before it is promoted.
-  if (!context.my_record().replica) finish_loading(context);
-  if (context.memory().loading) context.memory().history = {};
-  context.memory().loading.reset();
+  context.memory().loading = false;
   context.memory().unapplied.clear();
   context.memory().replicating_from = kNoNode;
 }
@@ -331,13 +332,11 @@ bool needs_full_sync(const NodeState& state) {
   return mine.replica && mine.master != kNoNode && state.memory.replicating_from != mine.master;
 }
 
-bool has_reached_offset(const NodeState& state, std::uint64_t offset) {
+bool has_reached_paused_offset(const NodeState& state) {
+  const ManualFailover& manual = state.memory.manual;
+  if (manual.master_has_no_stream && has_zero_offset(state)) return true;
   const History& history = state.memory.history;
-  // A snapshot without open slots has no effect that is still to come.
-  const std::optional<OpenSlots>& loading = state.memory.loading;
-  const bool is_loaded = !loading || (loading->migrating_to.is_all(kNoNode) &&
-                                      loading->importing_from.is_all(kNoNode));
-  return state.memory.offset == offset && is_loaded &&
+  return state.memory.offset == manual.master_offset &&
          (!needs_full_sync(state) || (history.id.is_set() && !history.from_disk));
 }
 
@@ -353,7 +352,7 @@ std::size_t count_setslot_replicas(const NodeState& state) {
 std::span<const TimerHandler> replication_steps() {
   static constexpr TimerHandler kHandlers[] = {
       {StepKind::full_sync, enable_sync, request_sync, format_sync_step},
-      {StepKind::load_snapshot, enable_loading, load, format_loading_step},
+      {StepKind::load_snapshot, enable_loading, finish_loading, format_loading_step},
       {StepKind::detached, enable_detach, drop_replica, format_detach_step}};
   return kHandlers;
 }
@@ -385,7 +384,7 @@ bool advance_replication_offset(Context& context, NodeId master, std::uint64_t o
     context.effects.note("replication broken: a command is missing");
     return false;
   }
-  finish_loading(context);  // the snapshot precedes the stream
+  memory.loading = false;  // the snapshot precedes the stream
   memory.offset = offset;
   append_to_backlog(context, std::move(message));
   if (context.settings.uses_wait) acknowledge(context, master, offset);

@@ -2,10 +2,10 @@
 // whose history is a prefix of its master's gets a partial resync: the missed commands, in one
 // event. Any other replica gets a full sync.
 //
-// Writes made while a snapshot loads are applied after it, so loading keys is modelled as
-// instantaneous. The loading time matters only in Valkey: the snapshot contains the master's open
-// slots at its creation, and SETSLOT is not replicated if all replicas are still loading. There,
-// the replica loads the open slots in a later event and then acknowledges to the master.
+// Writes made while a snapshot loads are applied after it, so the replica applies a snapshot at
+// once. The loading time matters only in Valkey: the snapshot contains the master's open slots at
+// its creation, and SETSLOT is not replicated if all replicas are still loading. There, the replica
+// acknowledges the snapshot in a later event.
 #pragma once
 
 #include "models/node/handlers.h"
@@ -41,15 +41,14 @@ std::uint8_t select_snapshot_version(const NodeSettings& master, std::uint8_t re
 // Accepts a partial resync. The caller then applies the missed commands.
 void resume_replication(Context& context, const protocol::SyncContinue& reply);
 
-// Closes the link to the master. A snapshot that is still loading is discarded, unless this node
-// has been promoted.
 void close_master_link(Context& context);
 
 // True for a replica that has not yet synchronized with its master.
 bool needs_full_sync(const NodeState& state);
-// True if a replica is at this offset of its master. Its link need not be up.
+// True if a replica is at the offset at which its master has paused for a manual failover. Its link
+// need not be up, and at offset 0 it need not have any of the master's keys.
 // SOURCE: Redis 7.0.15, replicationGetSlaveOffset.
-bool has_reached_offset(const NodeState& state, std::uint64_t offset);
+bool has_reached_paused_offset(const NodeState& state);
 
 // Returns the number of replicas that must acknowledge a SETSLOT.
 std::size_t count_setslot_replicas(const NodeState& state);

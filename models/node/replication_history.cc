@@ -21,11 +21,28 @@ void create_history(NodeState& state) {
   if (!state.memory.history.id.is_set()) state.memory.history.id = allocate_replication_id(state);
 }
 
+void discard_history(Context& context) {
+  VolatileState& memory = context.memory();
+  if (context.rule(protocol::Rule::same_shard_keeps_open_slots)) {
+    memory.offset = 0;
+  } else if (memory.history.id.is_set()) {
+    memory.offset = std::max<std::uint64_t>(memory.offset, 1);
+  }
+  memory.history = {};
+}
+
+bool has_zero_offset(const NodeState& state) {
+  const History& history = state.memory.history;
+  return state.memory.offset == 0 && (!history.id.is_set() || history.from_disk);
+}
+
 void fork_history(Context& context) {
   History& history = context.memory().history;
   // All other nodes are ahead of a snapshot from disk, if only by the master's periodic PINGs.
   if (history.from_disk || !context.rule(protocol::Rule::resync_across_failover)) history = {};
-  if (history.id.is_set()) adopt_history(context.state, allocate_replication_id(context.state));
+  if (!history.id.is_set()) return;
+  adopt_history(context.state, allocate_replication_id(context.state));
+  history.previous_paused = context.settings.mixed_versions && context.memory().manual.offset_known;
 }
 
 void adopt_history(NodeState& state, protocol::ReplicationId id) {
@@ -34,6 +51,7 @@ void adopt_history(NodeState& state, protocol::ReplicationId id) {
   if (history.id == id) return;
   history.previous_id = std::exchange(history.id, id);
   history.previous_end = state.memory.offset;
+  history.previous_paused = false;
 }
 
 void append_to_backlog(Context& context, sim::MessagePtr message) {
@@ -52,6 +70,10 @@ std::optional<std::vector<protocol::StreamEntry>> read_backlog(
                                                        : request.history == history.previous_id &&
                                                              request.offset <= history.previous_end;
   if (!request.history.is_set() || !is_prefix) return std::nullopt;
+  if (request.is_ahead && request.history == history.previous_id &&
+      request.offset == history.previous_end && !history.previous_paused) {
+    return std::nullopt;
+  }
   const auto missed = static_cast<std::ptrdiff_t>(state.memory.offset - request.offset);
   if (missed > std::ssize(history.backlog)) return std::nullopt;
   return std::vector<protocol::StreamEntry>(history.backlog.end() - missed, history.backlog.end());

@@ -13,6 +13,12 @@ namespace slotlab::node {
 
 // Gives a master a replication ID and an empty backlog, unless it has them.
 void create_history(NodeState& state);
+// For a replica that joins another shard. Valkey drops its cached master. Redis keeps that offset
+// until the full sync. SOURCE: Valkey 9.0.3, replicationSetPrimary (full_sync_required).
+void discard_history(Context& context);
+// True if a server's replication offset would be 0: the node has received and sent no stream since
+// its start, and has at most the snapshot of a master at offset 0.
+bool has_zero_offset(const NodeState& state);
 // Gives a promoted replica a new ID. Nodes that are not ahead of it can resume under the old one.
 void fork_history(Context& context);
 // Continues the history under the ID of the master that has accepted a partial resync.

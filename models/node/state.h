@@ -45,7 +45,9 @@ struct NodeRecord {
   bool no_addr = false;
   bool no_failover = false;
   NodeId master = kNoNode;  // a replica's master; kNoNode if unknown
-  NodeId shard = kNoNode;   // 7.2+: shard ID, represented by the node that created the shard
+  // 7.2+: the shard ID, represented by the node that created the shard. kNoNode stands for the
+  // random ID that a new record has until a heartbeat replaces it.
+  NodeId shard = kNoNode;
   Epoch config_epoch = 0;
   auto members() const {
     return std::tie(replica, pfail, fail, handshake, no_addr, no_failover, master, config_epoch,
@@ -104,8 +106,9 @@ struct ManualFailover {
   NodeId replica = kNoNode;   // master side: the replica that sent MFSTART
   bool offset_known = false;  // replica side: master_offset is valid
   std::uint64_t master_offset = 0;
+  bool master_has_no_stream = false;  // replica side: Header::has_no_stream
   auto members() const {
-    return std::tie(running, can_start, replica, offset_known, master_offset);
+    return std::tie(running, can_start, replica, offset_known, master_offset, master_has_no_stream);
   }
   bool operator==(const ManualFailover&) const = default;
 };
@@ -136,13 +139,6 @@ struct UnloggedDeletion {
   bool operator==(const UnloggedDeletion&) const = default;
 };
 
-// The migrating and importing states in a snapshot; see replication.h.
-struct OpenSlots {
-  SlotMap migrating_to, importing_from;
-  auto members() const { return std::tie(migrating_to, importing_from); }
-  bool operator==(const OpenSlots&) const = default;
-};
-
 // The delay before a master may leave cluster state FAIL. The values are part of the state
 // encoding.
 enum class RejoinDelay : std::uint8_t { after_minority = 0, none = 1, after_start = 2 };
@@ -155,9 +151,12 @@ struct VolatileState {
   std::uint8_t size = 1;                  // masters with slots, as of the last evaluation
   RejoinDelay rejoin_delay = RejoinDelay::none;
   Election election;
+  // Rule::best_replica_skips_delay: this process has flagged a master of its own FAIL. A server
+  // never resets this. SOURCE: Valkey 9.1.0, CLUSTER_NODE_MY_PRIMARY_FAIL.
+  bool has_flagged_master = false;
   ManualFailover manual;
   NodeId replicating_from = kNoNode;    // the master, while the link is up and in sync
-  std::optional<OpenSlots> loading;     // set while the master's snapshot is loading
+  bool loading = false;                 // until it has acknowledged the master's snapshot
   NodeSet attached;                     // connected replicas
   NodeSet syncing;                      // attached replicas that are still loading the snapshot
   NodeSet without_setslot;              // attached replicas too old for a replicated SETSLOT
@@ -180,11 +179,11 @@ struct VolatileState {
   // Rule::import_outranks_source: the source of each imported slot, while it still claims the slot.
   std::map<SlotClass, NodeId> recent_imports;
   auto members() const {
-    return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election, manual,
-                    replicating_from, loading, attached, syncing, without_setslot, offset, pending,
-                    connections, migration, waiting, data_connection, acknowledged, waits, history,
-                    data_too_old, master_connection, replica_connections, client_pause, unapplied,
-                    recent_imports);
+    return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election,
+                    has_flagged_master, manual, replicating_from, loading, attached, syncing,
+                    without_setslot, offset, pending, connections, migration, waiting,
+                    data_connection, acknowledged, waits, history, data_too_old, master_connection,
+                    replica_connections, client_pause, unapplied, recent_imports);
   }
   bool operator==(const VolatileState&) const = default;
 };

@@ -16,7 +16,7 @@ enum class StepKind : std::uint8_t {
   ping,       // a: peer. The timer that sends the next PING
   // replication.cc
   full_sync,      // a: master. The replica sends PSYNC, which may also yield a partial resync
-  load_snapshot,  // the replica finishes loading the snapshot
+  load_snapshot,  // the replica acknowledges the snapshot
   // commands/replicated_setslot.cc
   setslot_timeout,  // b: PendingSetslot::timer
   // commands/wait.cc
@@ -58,7 +58,8 @@ enum class StepKind : std::uint8_t {
 inline constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::job_start) + 1;
 
 // Values of step argument b, by StepKind.
-inline constexpr std::uint32_t kUnreachable = 0;  // suspect
+inline constexpr std::uint32_t kAheadByPings = 1;  // full_sync; see SyncRequest::is_ahead
+inline constexpr std::uint32_t kUnreachable = 0;   // suspect
 inline constexpr std::uint32_t kReachable = 1;
 inline constexpr std::uint32_t kElectionTimeout = 0;  // election_timeout
 inline constexpr std::uint32_t kElectionRetry = 1;

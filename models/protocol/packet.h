@@ -53,14 +53,17 @@ struct Header {
   NodeId replica_of = kNoNode;  // the sender's master, or kNoNode
   bool replica = false;         // the sender's role flag
   bool no_failover = false;
-  bool paused = false;     // a master in a manual failover
+  bool paused = false;  // a master in a manual failover
+  // With `paused`: the server's offset is 0, because it has no backlog. Otherwise it is above 0
+  // even if `offset` is not, because the model omits the periodic PINGs of the replication stream.
+  bool has_no_stream = false;
   bool force_ack = false;  // AUTH_REQUEST of a manual failover
   bool first_after_start =
       false;                 // the first packet after a process starts; models a new TCP connection
   std::uint64_t offset = 0;  // replication offset
   auto members() const {
     return std::tie(type, sender, current_epoch, config_epoch, slots, replica_of, replica,
-                    no_failover, paused, force_ack, first_after_start, offset);
+                    no_failover, paused, has_no_stream, force_ack, first_after_start, offset);
   }
   bool operator==(const Header&) const = default;
 };

@@ -39,12 +39,14 @@ struct SyncRequest final : sim::Message {
   NodeId master = kNoNode;
   ReplicationId history;  // unset: the replica needs a full sync
   std::uint64_t offset = 0;
+  bool is_ahead = false;        // of `offset`, by periodic PINGs that its former master sent alone
   std::uint8_t connection = 0;  // distinguishes the replica's successive connections
   // The master derives these from the replica's REPLCONF VERSION.
   std::uint8_t rdb_version = 0;
   bool executes_setslot = false;
   auto members() const {
-    return std::tie(replica, master, history, offset, connection, rdb_version, executes_setslot);
+    return std::tie(replica, master, history, offset, is_ahead, connection, rdb_version,
+                    executes_setslot);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };

@@ -352,6 +352,7 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   settings.reads_when_down = scenario.servers.reads_when_down;
   settings.partial_resync =
       scenario.servers.partial_resync && (layout.is_live || can_reconnect_replica(scenario));
+  settings.manual_failover = layout.is_live || sends_command(scenario, {"CLUSTER", "FAILOVER"});
   settings.replica_validity_factor = scenario.servers.replica_validity_factor;
   settings.uses_wait = layout.is_live || sends_command(scenario, {"WAIT"});
   settings.data_links = layout.is_live || uses_keys(scenario);

@@ -167,7 +167,7 @@ def test_level_on_several_stacks_is_complete_at_any_thread_count(slotlab):
     args = ["check", find_ladder(8), "--delays", 0, "--json", "--threads"]
     one, three = (mask_json(slotlab.output(*args, threads, status=3)) for threads in (1, 3))
     assert one == three
-    assert '"states": 105839' in one
+    assert '"states": 105817' in one
 
 
 def test_liveness_without_any_election_is_inconclusive(slotlab, write_file):

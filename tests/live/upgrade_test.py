@@ -10,6 +10,7 @@ SCENARIOS = sorted(ROOT.glob("scenarios/upgrade/*.yaml"))
 SCENARIOS.append(ROOT / "scenarios/findings/reshard-with-old-replica.yaml")
 # These start with an old replica of a new master, which only Valkey 9.1 can synchronize.
 OLD_REPLICA = ("old-to-new", "old-replica-misses-setslot")
+NEEDS_FULL_SYNC = ("old-replica-needs-full-sync", "old-master-is-replaced")
 
 
 @pytest.fixture
@@ -24,9 +25,9 @@ def test_counterexamples_and_witnesses_replay(slotlab, live_options, servers, tm
     dialect = ["--dialect", live_options.dialect]
     report = json.loads(slotlab.run("check", path, *dialect, "--json").stdout)
     names = [each["name"] for each in report["properties"] if each.get("trace")]
-    # Valkey 9.1 can synchronize an old replica, so one scenario has no run to replay.
+    # Valkey 9.1 can synchronize an old replica, so these scenarios have no run to replay.
     can_sync = live_options.dialect.startswith("valkey-9.1")
-    assert bool(names) != (can_sync and path.stem == "old-replica-needs-full-sync")
+    assert bool(names) != (can_sync and path.stem in NEEDS_FULL_SYNC)
     for name in names:
         trace = tmp_path / f"{name}.trace"
         slotlab.run("check", path, *dialect, "--property", name, "--trace", trace)

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "models/analysis/confirm/comparison.h"
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/peer_state.h"
 #include "models/node/modules.h"
@@ -40,6 +41,11 @@ bool is_ping_without_force_ack(const Activation& activation) {
   return packet != nullptr && packet->header.type == protocol::PacketType::ping &&
          packet->header.sender == activation.before.memory.manual.replica &&
          !packet->header.force_ack && activation.settings->replica_signals_failover_end();
+}
+
+bool sends_setslot(const Activation& activation) {
+  const auto* command = message_as<protocol::Command>(activation.message);
+  return command != nullptr && format_command_name(command->args) == "CLUSTER SETSLOT";
 }
 
 bool is_membership_timer(sim::StepCode code, std::uint32_t which) {
@@ -167,11 +173,17 @@ void ClockPlan::expire(Clock& clock, sim::StepCode code) {
   const bool is_coarse = !timer.has_deadline || is_membership_timer(code, node::kBlacklist);
   clock.now = std::max(clock.now, entry.timing.start + timer.duration) +
               (is_coarse ? 1000 + 2 * kShortTimeout + kMargin : kMargin);
+  if (entry.setslot) entry.setslot->expires_in = entries_.size();
 }
 
 // Postpones the timer's start, unless that is fixed.
 void ClockPlan::keep_running(const Timer& timer, WallTime until) {
   Entry& entry = entries_[timer.started_in];
+  if (entry.setslot) {
+    // A start in the future would expire other timers. resolve_conflicts() avoids the need.
+    entry.setslot->outlasts.push_back(entries_.size() - 1);
+    until = std::min(until, entry.timing.now + timer.duration - kMargin);
+  }
   if (entry.is_fixed) return;
   const WallTime earliest = until - timer.duration + (timer.has_deadline ? kMargin : 0);
   entry.earliest_start = std::max(entry.earliest_start, earliest);
@@ -204,9 +216,44 @@ void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
     if (!duration) continue;
     running.insert(clock.timers.extract(step.code));
     const bool is_report = node::step_kind(step.code) == StepKind::report_timeout;
-    running.emplace(step.code, Timer{activation.number, *duration, !is_report});
+    const bool is_new =
+        running.emplace(step.code, Timer{activation.number, *duration, !is_report}).second;
+    if (is_new && node::step_kind(step.code) == StepKind::setslot_timeout &&
+        sends_setslot(activation)) {
+      entries_.back().setslot = SetslotWait{*duration, {activation.number}};
+    }
   }
   clock.timers = std::move(running);
+}
+
+WallTime ClockPlan::find_latest_time(const std::vector<std::size_t>& activations) const {
+  WallTime latest = 0;
+  for (const std::size_t number : activations) {
+    latest = std::max({latest, entries_[number].timing.start, entries_[number].timing.end});
+  }
+  return latest;
+}
+
+void ClockPlan::resolve_conflicts() {
+  std::vector<Entry*> waits;
+  for (Entry& entry : entries_) {
+    if (entry.setslot) waits.push_back(&entry);
+    if (entry.outage.empty()) continue;
+    entry.timing.end =
+        std::max(entry.timing.end, find_latest_time(entry.outage) + kRejoinDelay + kMargin);
+  }
+  // A wait that expires can postpone an activation, which the remaining waits must outlast.
+  std::ranges::stable_sort(
+      waits, {}, [](const Entry* entry) { return entry->setslot->expires_in.value_or(SIZE_MAX); });
+  for (Entry* entry : waits) {
+    const SetslotWait& wait = *entry->setslot;
+    const WallTime deadline = find_latest_time(wait.outlasts) + kMargin;
+    if (deadline - entry->timing.start <= wait.duration) continue;
+    entry->timing.setslot_timeout = deadline - entry->timing.start;
+    if (!wait.expires_in) continue;
+    WallTime& expiry = entries_[*wait.expires_in].timing.start;
+    expiry = std::max(expiry, deadline + kMargin);
+  }
 }
 
 void ClockPlan::append(const Activation& activation) {
@@ -226,6 +273,12 @@ void ClockPlan::append(const Activation& activation) {
   // An election counts no votes before its start, so a failure report must not postpone that.
   entry.is_fixed = schedules_election(activation) && activation.kind == Activation::Kind::receive &&
                    message_as<protocol::Packet>(activation.message) != nullptr;
+  if (rejoins_cluster(activation)) entry.outage = clock.outage;
+  if (activation.after.memory.state_ok) {
+    clock.outage.clear();
+  } else {
+    clock.outage.push_back(activation.number);
+  }
   entries_.push_back(entry);
 
   for (const auto& [code, timer] : clock.timers) {

@@ -31,6 +31,8 @@ struct Timing {
   WallTime start{};               // when the server receives an input that starts timers
   WallTime end{};                 // later than `now` if the rejoin delay follows
   bool retries_election = false;  // it schedules an election after one has timed out
+  // The TIMEOUT that its SETSLOT needs, if the default would expire while the model still waits.
+  std::optional<WallTime> setslot_timeout = {};
 };
 
 // Whether the model's master ends a manual failover because its replica has timed out.
@@ -46,6 +48,9 @@ class ClockPlan {
   // Adds the next activation of the run. This may change the `start` of earlier ones.
   // ERRORS: throws UnsupportedEvent if it fires a timer that is longer than kLongTimeout.
   void append(const Activation& activation);
+  // Adapts rejoin delays and SETSLOT timeouts to the starts that were postponed. Call it once,
+  // after the run's last activation.
+  void resolve_conflicts();
   std::size_t size() const { return entries_.size(); }
   // REQUIRES: the activation has been appended.
   const Timing& operator[](const Activation& activation) const {
@@ -53,10 +58,18 @@ class ClockPlan {
   }
 
  private:
+  // The wait of a SETSLOT that is the input of its activation.
+  struct SetslotWait {
+    WallTime duration;
+    std::vector<std::size_t> outlasts = {};  // the activations during which it must not expire
+    std::optional<std::size_t> expires_in = {};
+  };
   struct Entry {
     Timing timing;
     WallTime earliest_start = INT64_MIN;  // keeps its timers from firing too soon
     bool is_fixed = false;                // a timer of it has fired, or it starts an election
+    std::optional<SetslotWait> setslot = {};
+    std::vector<std::size_t> outage = {};  // the activations in cluster state FAIL that it ends
   };
   struct Timer {
     std::size_t started_in;  // Activation::number
@@ -67,8 +80,10 @@ class ClockPlan {
     WallTime now{};
     std::map<sim::StepCode, Timer> timers = {};
     bool has_expired_election = false;
+    std::vector<std::size_t> outage = {};  // the activations since the cluster state became FAIL
   };
 
+  WallTime find_latest_time(const std::vector<std::size_t>& activations) const;
   void expire(Clock& clock, sim::StepCode code);
   void keep_running(const Timer& timer, WallTime until);
   void update_timers(Clock& clock, const Activation& activation);

@@ -238,8 +238,11 @@ void DataProxy::collect(const Activation& activation) {
     collect_migrate(activation, peer);
   }
   const node::VolatileState& after = activation.after.memory;
-  if (activation.before.memory.loading && !after.history.id.is_set()) {
-    interrupted_loads_.insert(activation.node);
+  if (const auto* request = message_as<protocol::SyncRequest>(activation.message)) {
+    is_ahead_[activation.from] =
+        request->is_ahead && std::ranges::any_of(activation.outputs, [](const sim::Output& output) {
+          return message_as<protocol::SyncData>(output.message) != nullptr;
+        });
   }
   for (const protocol::NodeId replica : activation.before.memory.syncing) {
     if (after.syncing.contains(replica) || after.without_setslot.contains(replica)) continue;
@@ -301,7 +304,7 @@ void DataProxy::request_snapshot(ActorId replica, ActorId master) {
   };
   while (!requests_sync() && forward(link->initiator, link->acceptor))
     forward(link->acceptor, link->initiator);
-  if (interrupted_loads_.erase(replica) > 0 || !model_.settings().partial_resync) {
+  if (is_ahead_[replica] || !model_.settings().partial_resync) {
     link->initiator.input.clear();
     protocol::append_request(link->initiator.input, {"PSYNC", "?", "-1"});
   }
@@ -319,12 +322,10 @@ void DataProxy::request_snapshot(ActorId replica, ActorId master) {
   if (model_.state(master).memory.syncing.contains(model_.state(replica).config.me)) {
     count_for_setslot(replica, master, false);
   }
-  awaiting_remainder_.insert({replica, master, protocol::kReplication});
 }
 
 void DataProxy::load_snapshot(ActorId replica, ActorId master) {
   Connection* link = find_replication(replica, master);
-  if (link == nullptr || link->snapshot.empty()) return;
   servers_.send(link->initiator, std::exchange(link->snapshot, {}));
   const auto has_loaded = [&] {
     // The keys survive a crash only once the replica has rewritten its AOF.
@@ -380,7 +381,7 @@ bool DataProxy::flush_replication(ActorId replica) {
                              upstream.memory.offset == state.memory.offset &&
                              upstream.jobs.pending_trims.empty();
   Connection* link = has_caught_up ? find_replication(replica, master) : nullptr;
-  return link != nullptr && link->snapshot.empty() && forward(link->acceptor, link->initiator);
+  return link != nullptr && forward(link->acceptor, link->initiator);
 }
 
 void DataProxy::reset_migrate(ActorId source, ActorId target) {

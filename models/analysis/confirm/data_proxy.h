@@ -30,13 +30,13 @@ class DataProxy {
   void collect(const Activation& activation);
   // Delivers the bytes of the message that the model node receives over a link.
   void deliver(const Activation& activation);
-  // Whether the model node has received part of a snapshot, command or transaction that its server
+  // Whether the model node has received part of a command or transaction that its server
   // applies at once. Their keys differ until the last part is delivered.
   bool awaits_remainder(ActorId node) const;
 
   // The three phases of a sync. First, the replica connects and its master writes the snapshot.
   void request_snapshot(ActorId replica, ActorId master);
-  // The replica loads the snapshot, unless it has done so already.
+  // The replica loads the snapshot.
   void load_snapshot(ActorId replica, ActorId master);
   // The replica receives a snapshot whose RDB version it cannot load, and closes the link.
   void reject_snapshot(ActorId replica, ActorId master);
@@ -105,9 +105,10 @@ class DataProxy {
   std::map<MessageKey, Transfer> in_flight_;
   // The replicas that lost their link while the model loaded a snapshot. Their servers had loaded
   // it, and must not resume from it.
-  std::set<ActorId> interrupted_loads_;
   // By receiver, sender and stream.
   std::set<std::tuple<ActorId, ActorId, std::uint8_t>> awaiting_remainder_;
+  // By replica: whether its last request was refused for periodic PINGs, which the replay disables.
+  std::map<ActorId, bool> is_ahead_;
 };
 
 }  // namespace slotlab::confirm

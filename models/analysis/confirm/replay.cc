@@ -6,6 +6,7 @@
 #include "models/analysis/confirm/timer_driver.h"
 #include "models/node/failover/manual.h"
 #include "models/node/replication.h"
+#include "models/node/replication_history.h"
 #include "models/protocol/replication.h"
 #include "models/protocol/rules.h"
 #include "sim/os/clock.h"
@@ -46,6 +47,9 @@ class Replayer {
     return result_;
   }
 
+  // Whether the run ended while a server chose an orphaned master.
+  bool depends_on_hash_order() const { return chooses_orphan_; }
+
  private:
   // Executes the run on the model alone, for the decisions that depend on later events.
   void look_ahead(std::span<const sim::Action> actions) {
@@ -56,6 +60,7 @@ class Replayer {
         bus_.anticipate(activation);
       }
     }
+    plan_.resolve_conflicts();
   }
 
   void start_cluster() {
@@ -78,7 +83,7 @@ class Replayer {
         throw UnsupportedEvent{model_.name(model_.actor_of(replica)) +
                                " cannot load the initial snapshot of its newer master"};
       }
-      synchronize(model_.actor_of(replica), master, std::nullopt);
+      synchronize(model_.actor_of(replica), master, /*acknowledges_later=*/false);
     }
     // Servers treat a replica at offset 0 as new. Depending on the version, one of these commands
     // is replicated; neither changes anything.
@@ -107,19 +112,17 @@ class Replayer {
     const protocol::NodeId id = replica.config.nodes.at(replica.config.me).master;
     if (id == protocol::kNoNode || !model_.is_alive(model_.actor_of(id))) return;
     const node::NodeState& master = model_.state(model_.actor_of(id));
-    if (is_blocked(master) || node::writes_are_paused(master)) return;
+    if (is_blocked(master) || node::writes_are_paused(master) || node::has_zero_offset(master)) {
+      return;
+    }
     servers_.query(model_.actor_of(id), {"FUNCTION", "FLUSH"});
   }
 
-  // With `loading`, the model applies the keys at once, but the open slots and the acknowledgement
-  // in later events.
-  void synchronize(ActorId replica, ActorId master, const std::optional<node::OpenSlots>& loading) {
+  void synchronize(ActorId replica, ActorId master, bool acknowledges_later) {
     data_.request_snapshot(replica, master);
-    if (loading && advance_zero_offset(master)) data_.request_snapshot(replica, master);
-    const bool has_open_slots = loading && !(loading->migrating_to.is_all(node::kNoNode) &&
-                                             loading->importing_from.is_all(node::kNoNode));
-    if (!has_open_slots) data_.load_snapshot(replica, master);
-    if (!loading) data_.acknowledge_snapshot(replica, master);
+    if (acknowledges_later && advance_zero_offset(master)) data_.request_snapshot(replica, master);
+    data_.load_snapshot(replica, master);
+    if (!acknowledges_later) data_.acknowledge_snapshot(replica, master);
   }
 
   void take(sim::Action action) {
@@ -136,6 +139,7 @@ class Replayer {
 
   void execute(const Activation& activation) {
     const ActorId node = activation.node;
+    chooses_orphan_ = activation.is_step(node::StepKind::migrate_replica);
     if (activation.number == plan_.size()) plan_.append(activation);  // in complete_comparisons()
     if (activation.kind == Activation::Kind::crash) {
       servers_.crash(node, activation.crash);
@@ -146,9 +150,6 @@ class Replayer {
       servers_.start(node);
       timers_.warm_up(node, activation.after, plan_[activation].now);
       outdate_saved_offset(activation.after);
-    }
-    if (activation.before.memory.loading && !activation.after.memory.loading) {
-      data_.load_snapshot(node, model_.actor_of(activation.before.memory.replicating_from));
     }
     const bool resumes_migrate = clients_.withdraw_migrate(activation);
     if (!is_blocked(activation.before)) timers_.prepare(activation);
@@ -181,7 +182,11 @@ class Replayer {
     } else if (activation.stream >= protocol::kReplication) {
       data_.deliver(activation);
     } else if (const auto* command = message_as<protocol::Command>(message)) {
-      clients_.enqueue(activation, *command);
+      protocol::Command sent = *command;
+      if (const std::optional<WallTime> timeout = plan_[activation].setslot_timeout) {
+        sent.args.insert(sent.args.end(), {"TIMEOUT", std::to_string(*timeout)});
+      }
+      clients_.enqueue(activation, sent);
     } else if (const auto* snapshot = message_as<protocol::SyncData>(message)) {
       const std::uint8_t own = model_.settings(activation.node).dialect.rdb_version;
       if (!protocol::can_load_rdb(own, snapshot->rdb_version)) {
@@ -259,6 +264,7 @@ class Replayer {
   ClientProxy clients_{model_, servers_, comparator_};
   TimerDriver timers_{model_, plan_, servers_, bus_, data_, comparator_};
   ReplayResult result_;
+  bool chooses_orphan_ = false;
 };
 
 }  // namespace
@@ -266,7 +272,17 @@ class Replayer {
 ReplayResult replay_on_servers(const scenario::Scenario& scenario, const sim::System& system,
                                std::span<const sim::Action> actions,
                                const backend::ServerBinary& binary, const ReplayOptions& options) {
-  return Replayer(scenario, system, binary, options).run(actions);
+  // The order of a server's node table depends on its entropy, so another seed can give the order
+  // that the run needs. SOURCE: Redis 7.0.15, clusterHandleSlaveMigration.
+  constexpr std::uint64_t kMaxSeeds = 16;
+  for (ReplayOptions attempt = options;; ++attempt.seed) {
+    Replayer replayer(scenario, system, binary, attempt);
+    ReplayResult result = replayer.run(actions);
+    if (result.status != ReplayStatus::diverged || !replayer.depends_on_hash_order() ||
+        attempt.seed - options.seed + 1 == kMaxSeeds) {
+      return result;
+    }
+  }
 }
 
 }  // namespace slotlab::confirm

@@ -168,6 +168,40 @@ void TimerDriver::prepare_election(const Activation& activation) {
   }
 }
 
+// In the model, PFAIL also represents the missing link for which FAILOVER is refused.
+void TimerDriver::close_link_to_suspected_master(const Activation& activation) {
+  const node::DurableState& config = activation.before.config;
+  const auto master = config.nodes.find(find_own_record(activation.before).master);
+  const auto* command = message_as<protocol::Command>(activation.message);
+  if (master != config.nodes.end() && master->second.pfail && command != nullptr &&
+      format_command_name(command->args) == "CLUSTER FAILOVER" && command->args.size() == 2) {
+    bus_.close_outbound(activation.node, model_.actor_of(master->first));
+  }
+}
+
+// Makes the undo time of a FAIL flag, or a vote cooldown, elapse for a packet as in the model.
+void TimerDriver::prepare_packet_timer(const Activation& activation) {
+  const ActorId node = activation.node;
+  const Timing& timing = plan_[activation];
+  Overrides& overrides = overrides_[node];
+  WallTime start = timing.start;
+  if (const std::optional<bool> has_elapsed = has_packet_timer_elapsed(activation)) {
+    set_packet_timeout(node, *has_elapsed ? kShortTimeout : kLongTimeout);
+    // The activation that set the FAIL flag may have run at a later time.
+    const WallTime undo_time = overrides.last_failure + 2 * kShortTimeout + 1;
+    if (*has_elapsed && timing.start < undo_time && timing.start >= timing.now) {
+      start = undo_time;
+      servers_.set_wall_clock(node, start);
+    }
+  }
+  for (const auto& [id, record] : activation.before.config.nodes) {
+    const auto after = activation.after.config.nodes.find(id);
+    if (record.fail || after == activation.after.config.nodes.end() || !after->second.fail)
+      continue;
+    overrides.last_failure = std::max(overrides.last_failure, start);
+  }
+}
+
 void TimerDriver::prepare(const Activation& activation) {
   const ActorId node = activation.node;
   const Timing& timing = plan_[activation];
@@ -187,28 +221,12 @@ void TimerDriver::prepare(const Activation& activation) {
   if (ends_manual_failover(activation) && sends_packet(activation)) {
     servers_.advance(node);
   }
-  // In the model, PFAIL also represents the missing link for which FAILOVER is refused.
-  const node::DurableState& config = activation.before.config;
-  const auto master = config.nodes.find(find_own_record(activation.before).master);
-  const auto* command = message_as<protocol::Command>(activation.message);
-  if (master != config.nodes.end() && master->second.pfail && command != nullptr &&
-      format_command_name(command->args) == "CLUSTER FAILOVER" && command->args.size() == 2) {
-    bus_.close_outbound(node, model_.actor_of(master->first));
+  // Before 7.2, the blacklist expires by the time that the last command or tick has cached.
+  if (activation.after.config.nodes.size() > activation.before.config.nodes.size()) {
+    servers_.query(node, {"PING"});
   }
-  if (const std::optional<bool> has_elapsed = has_packet_timer_elapsed(activation)) {
-    set_packet_timeout(node, *has_elapsed ? kShortTimeout : kLongTimeout);
-    // The activation that set the FAIL flag may have run at a later time.
-    const WallTime undo_time = overrides.last_failure + 2 * kShortTimeout + 1;
-    if (*has_elapsed && timing.start < undo_time && timing.start >= timing.now) {
-      servers_.set_wall_clock(node, undo_time);
-    }
-  }
-  for (const auto& [id, record] : config.nodes) {
-    const auto after = activation.after.config.nodes.find(id);
-    if (record.fail || after == activation.after.config.nodes.end() || !after->second.fail)
-      continue;
-    overrides.last_failure = std::max(overrides.last_failure, timing.start);
-  }
+  close_link_to_suspected_master(activation);
+  prepare_packet_timer(activation);
   if (activation.kind == Activation::Kind::receive && activation.after.memory.election.sent &&
       std::exchange(overrides.awaits_retry, false) &&
       comparator_.compare_view(node, activation.after)) {

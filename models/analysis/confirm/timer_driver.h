@@ -57,6 +57,8 @@ class TimerDriver {
   void force_failover(const Activation& activation, WallTime start);
   void end_manual_failover(const Activation& activation);
   void prepare_election(const Activation& activation);
+  void close_link_to_suspected_master(const Activation& activation);
+  void prepare_packet_timer(const Activation& activation);
   void schedule_election(const Activation& activation);
   void end_election_delay(const Activation& activation);
   void await_view(const Activation& activation);

@@ -159,7 +159,7 @@ std::vector<std::vector<NodeId>> shards(const Context& context) {
   std::map<NodeId, std::vector<NodeId>> by_shard;
   for (const auto& [node, record] : nodes) {
     if (record.handshake) continue;
-    auto& members = by_shard[record.shard];
+    auto& members = by_shard[find_shard(context.state, node)];
     members.insert(record.replica ? members.end() : members.begin(), node);
   }
   for (auto& [shard, members] : by_shard) out.push_back(std::move(members));

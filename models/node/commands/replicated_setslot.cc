@@ -67,6 +67,8 @@ void on_acknowledged(Context& context, Sender, const protocol::ReplicationAck& a
   std::vector<PendingSetslot> ready;
   std::ranges::copy_if(pending, std::back_inserter(ready), is_ready);
   std::erase_if(pending, is_ready);
+  // The newest comes first. SOURCE: Valkey 9.1.0, blockClientForReplicaAck in src/blocked.c.
+  std::ranges::reverse(ready);
   for (const PendingSetslot& each : ready) finish_setslot(context, make_caller(each), each.args);
 }
 

@@ -1,6 +1,8 @@
 // Failure reports and the PFAIL and FAIL transitions.
 #include "models/node/failover/detection.h"
 
+#include <algorithm>
+
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/membership.h"
 #include "models/node/failover/peer_state.h"
@@ -30,6 +32,9 @@ void set_failed(Context& context, NodeId node) {
   NodeRecord& record = context.config().nodes.at(node);
   record.pfail = false;
   record.fail = true;
+  if (context.rule(Rule::best_replica_skips_delay) && context.my_record().master == node) {
+    context.memory().has_flagged_master = true;
+  }
   context.todo.update_state = true;
   context.todo.save = true;
 }
@@ -86,11 +91,13 @@ void process_known_node_gossip(Context& context, NodeId sender,
   }
 }
 
-// A merged heartbeat lists every failing node, so an omitted node is healthy in the sender's view.
+// A merged heartbeat lists every failing node, so an omitted node is healthy in the sender's view,
+// unless the sender has forgotten it.
 void drop_omitted_reports(Context& context, NodeId sender, const protocol::Packet& packet) {
   if (packet.header.type != protocol::PacketType::heartbeat) return;
   NodeSet mentioned;
   for (const protocol::GossipEntry& entry : packet.gossip) mentioned.insert(entry.node);
+  for (const NodeId node : packet.forgotten) mentioned.insert(node);
   std::vector<NodeId> omitted;
   for (const auto& [node, memory] : context.memory().peers) {
     if (!mentioned.contains(node) && memory.fail_reports.contains(sender)) omitted.push_back(node);
@@ -160,6 +167,9 @@ void process_gossip(Context& context, NodeId sender, const protocol::Packet& pac
     const NodeRecord* subject = context.find(entry.node);
     if (subject != nullptr && !subject->handshake) {
       process_known_node_gossip(context, sender, entry);
+    } else if (subject != nullptr && std::ranges::count(packet.forgotten, entry.node) > 0) {
+      // The server adds the node and forgets it again. Its handshake has another ID, and remains.
+      context.memory().blacklist.insert(entry.node);
     } else {
       process_unknown_node_gossip(context, entry);
     }

@@ -24,13 +24,13 @@ using protocol::Rule;
 std::uint8_t failed_master_rank(const NodeState& state, const NodeSettings& settings) {
   if (!settings.dialect.has(Rule::shard_ids)) return 0;  // ranked by shard ID
   const auto& nodes = state.config.nodes;
-  const NodeId my_shard = nodes.at(state.config.me).shard;
+  const NodeId my_shard = find_shard(state, state.config.me);
   std::uint8_t rank = 0;
   for (const auto& [node, record] : nodes) {
     const bool has_replicas = std::ranges::any_of(
         nodes, [master = node](const auto& entry) { return entry.second.master == master; });
     if (record.fail && has_replicas && is_voter(state, node) &&
-        settings.directory.has_smaller_id(record.shard, my_shard)) {
+        settings.directory.has_smaller_id(find_shard(state, node), my_shard)) {
       ++rank;
     }
   }
@@ -67,10 +67,7 @@ std::string_view check_election_preconditions(const NodeState& state,
 
 void schedule_election(Context& context) {
   Election& election = context.memory().election;
-  const Epoch last_epoch = election.epoch;
-  election = Election{};
-  election.scheduled = true;
-  election.epoch = last_epoch;
+  election = {.scheduled = true, .epoch = election.epoch};
   if (context.memory().manual.running) {
     election.due = true;
     context.todo.handle_failover = true;
@@ -168,7 +165,7 @@ bool is_best_replica(const NodeState& state, const NodeSettings& settings) {
   const NodeId master = nodes.at(state.config.me).master;
   const auto replicas = std::ranges::count_if(
       nodes, [&](const auto& entry) { return entry.second.master == master; });
-  return settings.dialect.has(Rule::best_replica_skips_delay) && replicas == 1 &&
+  return state.memory.has_flagged_master && replicas == 1 &&
          failed_master_rank(state, settings) == 0;
 }
 
@@ -205,14 +202,14 @@ void on_election_due(Context& context) {
 
 void on_election_timeout(Context& context) {
   Election& election = context.memory().election;
-  election = Election{};
+  election = {.epoch = election.epoch};
   // Due but not scheduled represents the retry delay.
   election.due = context.settings.timed_guards;
   context.effects.note_routine("election expired");
 }
 
 void on_election_retry(Context& context) {
-  context.memory().election = Election{};
+  context.memory().election = {.epoch = context.memory().election.epoch};
   context.effects.note("a new election is possible");
 }
 

@@ -50,10 +50,10 @@ void on_mfstart(Context& context, NodeId sender) {
   send_heartbeat_now(context, sender, two_streams ? protocol::kReplies : protocol::kOutbound);
 }
 
-void on_paused_header(Context& context, NodeId sender, std::uint64_t offset) {
+void on_paused_header(Context& context, const protocol::Header& header) {
   ManualFailover& manual = context.memory().manual;
   const NodeRecord& me = context.my_record();
-  if (!me.replica || me.master != sender) {
+  if (!me.replica || me.master != header.sender) {
     return context.effects.note_routine("pause ignored: not from this node's master");
   }
   if (!manual.running)
@@ -61,7 +61,8 @@ void on_paused_header(Context& context, NodeId sender, std::uint64_t offset) {
   if (manual.offset_known)
     return context.effects.note_routine("pause ignored: the offset is already known");
   manual.offset_known = true;
-  manual.master_offset = offset;
+  manual.master_offset = header.offset;
+  manual.master_has_no_stream = header.has_no_stream;
   context.effects.note_routine("the master has paused writes");
   if (context.rule(protocol::Rule::immediate_manual_failover)) {
     context.todo.handle_manual_failover = true;
@@ -74,7 +75,7 @@ void manual_failover_step(Context& context) {
   if (!manual.offset_known) {
     return context.effects.note_routine("manual failover: the master has not paused");
   }
-  if (!has_reached_offset(context.state, manual.master_offset)) {
+  if (!has_reached_paused_offset(context.state)) {
     return context.effects.note_routine("manual failover: behind the master's offset");
   }
   allow_manual_election(context);

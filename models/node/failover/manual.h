@@ -4,6 +4,7 @@
 #pragma once
 
 #include "models/node/context.h"
+#include "models/protocol/packet.h"
 
 namespace slotlab::node {
 
@@ -19,9 +20,9 @@ void allow_manual_election(Context& context);
 // SOURCE: Redis 7.0.15, clusterProcessPacket (MFSTART).
 void on_mfstart(Context& context, NodeId sender);
 
-// Replica side: handles a header in which `sender` reports that it is paused at `offset`.
+// Replica side: handles a header in which the sender reports that it is paused.
 // SOURCE: Redis 7.0.15, clusterProcessPacket (CLUSTERMSG_FLAG0_PAUSED).
-void on_paused_header(Context& context, NodeId sender, std::uint64_t offset);
+void on_paused_header(Context& context, const protocol::Header& header);
 
 // Replica side: starts the election once the replica has reached the paused master's offset. The
 // server polls continuously; the model retries when the replica has caught up.

@@ -28,8 +28,6 @@ void remove_node(Context& context, NodeId node) {
   cancel_tasks(context, "node deleted", [&](const Job& job) { return job.peer() == node; });
 }
 
-NodeId initial_shard(NodeId node) { return node; }  // a new node has its own shard
-
 }  // namespace
 
 void start_handshake(Context& context, NodeId node, HandshakeType handshake_type) {
@@ -40,7 +38,6 @@ void start_handshake(Context& context, NodeId node, HandshakeType handshake_type
   }
   NodeRecord record;
   record.handshake = true;
-  record.shard = initial_shard(node);
   context.config().nodes.emplace(node, record);
   const PacketType type = handshake_type == HandshakeType::meet ? PacketType::meet
                           : context.settings.heartbeats == Heartbeats::merged
@@ -94,7 +91,6 @@ void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& 
   record.replica = entry.replica;
   record.pfail = entry.pfail;
   record.fail = entry.fail;
-  record.shard = initial_shard(entry.node);
   context.config().nodes[entry.node] = record;
   update_peer_state(context, entry.node, [&](PeerState& memory) {
     memory.no_link = true;  // a broadcast misses the node until clusterCron has connected

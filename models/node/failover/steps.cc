@@ -122,7 +122,7 @@ bool cron_has_work(const NodeState& state, const NodeSettings& settings) {
   const Election& election = state.memory.election;
   const bool replica = state.config.nodes.at(state.config.me).replica;
   if (replica && manual.running && !manual.can_start && manual.offset_known &&
-      has_reached_offset(state, manual.master_offset)) {
+      has_reached_paused_offset(state)) {
     return true;
   }
   if (!can_run_election(state, settings)) return false;

@@ -7,6 +7,7 @@
 
 #include "models/node/replica_validity.h"
 #include "models/node/replication.h"
+#include "models/node/replication_history.h"
 #include "models/node/serving/commands.h"
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
@@ -182,7 +183,7 @@ void set_my_master(Context& context, SetMyMaster to) {
   if (decided_by_caller ? to.close_slots : !mine.replica) close_all_slots(context);
   // Another shard has another history. Valkey also discards it on REPLICATE (full_sync_required).
   if (to.close_slots && (decided_by_caller || !same_shard(context, context.me(), to.master))) {
-    context.memory().history = {};
+    discard_history(context);
   }
   if (!mine.replica) invalidate_replica_data(context.state, context.settings);
   mine.replica = true;
@@ -190,7 +191,9 @@ void set_my_master(Context& context, SetMyMaster to) {
   set_shard(context, context.me(), context.find(to.master)->shard);
   leave_replication(context);
   context.memory().manual = {};
-  if (!context.rule(Rule::votes_survive_reparenting)) context.memory().election = {};
+  if (!context.rule(Rule::votes_survive_reparenting)) {
+    context.memory().election = {.epoch = context.memory().election.epoch};
+  }
   context.effects.note_routine("became a replica");
 }
 
@@ -217,6 +220,11 @@ NodeId top_master(const NodeState& state, NodeId node) {
   return node;
 }
 
+NodeId find_shard(const NodeState& state, NodeId node) {
+  const NodeId shard = state.config.nodes.at(node).shard;
+  return shard != kNoNode ? shard : top_master(state, node);
+}
+
 bool same_shard(const Context& context, NodeId a, NodeId b) {
   if (!context.rule(Rule::shard_ids)) {
     return top_master(context.state, a) == top_master(context.state, b);
@@ -224,8 +232,9 @@ bool same_shard(const Context& context, NodeId a, NodeId b) {
   const auto& nodes = context.state.config.nodes;
   const auto a_entry = nodes.find(a);
   const auto b_entry = nodes.find(b);
-  return a_entry != nodes.end() && b_entry != nodes.end() &&
-         a_entry->second.shard == b_entry->second.shard;
+  if (a_entry == nodes.end() || b_entry == nodes.end()) return false;
+  return a_entry->second.shard == b_entry->second.shard &&
+         find_shard(context.state, a) == find_shard(context.state, b);
 }
 
 }  // namespace slotlab::node

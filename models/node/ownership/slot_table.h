@@ -61,6 +61,8 @@ void del_node(Context& context, NodeId node);
 
 // Follows the replication chain in the local view to its root. Returns `node` if it is a master.
 NodeId top_master(const NodeState& state, NodeId node);
+// Returns the shard ID of a known node. For a random ID, which replicas copy, returns its master.
+NodeId find_shard(const NodeState& state, NodeId node);
 // Compares shard IDs if the dialect has them, and top-level masters otherwise.
 bool same_shard(const Context& context, NodeId a, NodeId b);
 

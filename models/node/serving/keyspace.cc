@@ -8,6 +8,7 @@
 #include <iterator>
 #include <utility>
 
+#include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
 #include "models/node/served_settings.h"
 #include "models/protocol/key_slot.h"
@@ -216,9 +217,8 @@ void delete_keys_in_slot(Context& context, SlotClass slot) {
 
 bool can_access_keys(const NodeState& state, const NodeSettings& settings, SlotClass slot) {
   if (!settings.dialect.has(Rule::unowned_keys_hidden)) return true;
-  const NodeRecord& mine = state.config.nodes.at(state.config.me);
   return state.config.importing_from[slot] != kNoNode ||
-         state.config.owner[slot] == (mine.replica ? mine.master : state.config.me);
+         state.config.owner[slot] == top_master(state, state.config.me);
 }
 
 bool can_list_keys(const Context& context, SlotClass slot) {

@@ -109,7 +109,7 @@ TEST(Gossip, CompletesHandshakeAndCopiesFlags) {
   deliver_gossip(a, B, {.node = D, .pfail = true});
   EXPECT_FALSE(a.record(D).handshake);
   EXPECT_TRUE(a.record(D).pfail);
-  EXPECT_EQ(a.record(D).shard, D);
+  EXPECT_EQ(a.record(D).shard, kNoNode);
   EXPECT_FALSE(a.peer(D).fail_undo_elapsed);
   a.config().nodes.erase(D);
   deliver_gossip(a, B, {.node = D, .fail = true});
@@ -208,7 +208,7 @@ TEST(Handshake, StartsWithPingToUnknownNode) {
     Harness a(A, options);
     a.run_handler([](Context& context) { start_handshake(context, D, HandshakeType::ping); });
     EXPECT_TRUE(a.record(D).handshake);
-    EXPECT_EQ(a.record(D).shard, D);
+    EXPECT_EQ(a.record(D).shard, kNoNode);
     ASSERT_EQ(a.sent_to(D).size(), 1u);
     EXPECT_EQ(a.sent_to(D)[0].header.type,
               kind == Heartbeats::merged ? PacketType::heartbeat : PacketType::ping);

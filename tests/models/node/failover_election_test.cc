@@ -117,10 +117,15 @@ TEST(Election, ExpiresAndCanBeRetried) {
   a1.take(kElectionDue);
   ASSERT_NE(a1.find_step(kElectionExpires), nullptr);
   a1.take(kElectionExpires);
-  EXPECT_EQ(a1.state.memory.election, Election{});
-  a1.receive(make_vote(a1, B));
+  EXPECT_EQ(a1.state.memory.election, Election{.epoch = a1.config().current_epoch});
+  protocol::Packet vote = make_vote(a1, B);
+  vote.header.current_epoch = a1.config().current_epoch;
+  a1.receive(vote);
   EXPECT_TRUE(a1.has_note("vote ignored: no election"));
-  ASSERT_NE(a1.find_step(kScheduleElection), nullptr);
+  a1.take(kScheduleElection);
+  --vote.header.current_epoch;
+  a1.receive(vote);
+  EXPECT_TRUE(a1.has_note("vote ignored: stale epoch"));
 }
 
 TEST(Election, DelaysRetryWithTimedGuards) {

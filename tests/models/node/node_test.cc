@@ -446,9 +446,8 @@ TEST(ReplicatedSetslot, RestartedReplicaSyncsOpenSlots) {
   cluster.step(B, make_step(StepKind::detached, B1, kProcessEnded));
   cluster.send_next();
   cluster.restart(B1);
-  cluster.step(B1, make_step(StepKind::full_sync, B));
   EXPECT_EQ(cluster.state(B1).config.importing_from[kSlot7], kNoNode);
-  cluster.step(B1, make_step(StepKind::load_snapshot));
+  cluster.step(B1, make_step(StepKind::full_sync, B));
   EXPECT_EQ(cluster.state(B1).config.importing_from[kSlot7], A);
   EXPECT_EQ(cluster.state(B).memory.attached, NodeSet{B1});
 }

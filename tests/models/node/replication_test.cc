@@ -179,7 +179,7 @@ TEST(FullSync, ReplicaIsOnlineOnlyAfterLoading) {
         std::dynamic_pointer_cast<const protocol::SyncData>(a.effects.outputs[0].message);
     TestNode a1(A1, {.dialect = dialect, .replicas = true});
     deliver_message(a1, A, *data);
-    EXPECT_EQ(a1.state.memory.loading.has_value(), models_loading) << dialect;
+    EXPECT_EQ(a1.state.memory.loading, models_loading) << dialect;
     if (!models_loading) continue;
     const sim::StepCode load_step = make_step(StepKind::load_snapshot);
     run_on(a1, [&](Context& context) { find_handler(load_step).fire(context, load_step); });
@@ -199,8 +199,6 @@ TEST(FullSync, TransfersOpenSlotsOnlyInValkey) {
     const auto data =
         std::dynamic_pointer_cast<const protocol::SyncData>(a.effects.outputs[0].message);
     deliver_message(a1, A, *data);
-    EXPECT_EQ(a1.config().migrating_to[kSlot7], kNoNode);  // the snapshot is not loaded yet
-    run_on(a1, [](Context& context) { apply_replicated(context, make_write("apple", 1)); });
     EXPECT_EQ(a1.config().migrating_to[kSlot7] == B, transferred) << dialect;
   }
 }
@@ -222,17 +220,14 @@ TEST(FullSync, RequiresKnownMaster) {
   EXPECT_FALSE(needs_full_sync(a1.state));
 }
 
-TEST(FullSync, PromotionDuringLoadKeepsOpenSlots) {
-  for (const bool promoted : {true, false}) {
-    TestNode a1(A1, {.dialect = "valkey-8.0", .replicas = true});
-    protocol::SlotMap migrating = a1.config().migrating_to;
-    migrating[kSlot7] = B;
-    a1.state.memory.loading = {migrating, a1.config().importing_from};
-    a1.myself().replica = !promoted;
-    run_on(a1, [](Context& context) { close_master_link(context); });
-    EXPECT_EQ(a1.config().migrating_to[kSlot7], promoted ? B : kNoNode);
-    EXPECT_FALSE(a1.state.memory.loading);
-  }
+TEST(FullSync, AddsUnknownNodeOfOpenSlot) {
+  TestNode a(A, {.dialect = "valkey-8.0", .replicas = true});
+  a.config().migrating_to[kSlot7] = B;
+  send_sync_request(a, A1);
+  TestNode a1(A1, {.dialect = "valkey-8.0", .replicas = true});
+  a1.config().nodes.erase(B);
+  deliver_message(a1, A, *a.effects.outputs[0].message);
+  EXPECT_TRUE(a1.config().nodes.contains(B));
 }
 
 }  // namespace

@@ -142,6 +142,8 @@ TEST(TimerBounds, BestReplicaHasNoDelayInValkey9) {
   Harness a1(A1, failover_options("valkey-9"), true);
   a1.state.memory.election = {.scheduled = true};
   ASSERT_NE(a1.find_step(kElectionDue), nullptr);
+  EXPECT_EQ(a1.find_step(kElectionDue)->delay_min, sim::milliseconds(500));
+  a1.state.memory.has_flagged_master = true;
   EXPECT_EQ(a1.find_step(kElectionDue)->delay_min, sim::milliseconds(0));
   EXPECT_EQ(a1.find_step(kElectionDue)->delay_max, sim::milliseconds(100));
   // B has also failed and has a replica, but its shard id is greater than A's.
@@ -149,6 +151,7 @@ TEST(TimerBounds, BestReplicaHasNoDelayInValkey9) {
   EXPECT_EQ(a1.find_step(kElectionDue)->delay_min, sim::milliseconds(0));
   Harness b1(B1, failover_options("valkey-9"), true);
   b1.state.memory.election = {.scheduled = true};
+  b1.state.memory.has_flagged_master = true;
   b1.record(A).fail = true;
   EXPECT_EQ(b1.find_step(kElectionDue)->delay_min, sim::milliseconds(500));
 }
@@ -244,9 +247,9 @@ TEST(TimerBounds, ReplicationDelays) {
   EXPECT_EQ(format_timers(replication_steps(), a1),
             Lines{"requests a full sync from A: 100 to 1100 ms, A reachable"});
   a1.state.memory.replicating_from = A;
-  a1.state.memory.loading = OpenSlots{};
+  a1.state.memory.loading = true;
   EXPECT_EQ(format_timers(replication_steps(), a1),
-            Lines{"loads the snapshot from A: 100 to 1100 ms"});
+            Lines{"acknowledges the snapshot from A: 100 to 1100 ms"});
   for (const std::string dialect : {"redis-7.0", "valkey-8.0"}) {
     Harness a(A, failover_options(dialect));
     a.state.memory.attached = {A1};
@@ -304,7 +307,7 @@ TEST(EnabledCacheKey, IsEmptyForUncacheableStates) {
                            [](Harness& a) { a.state.memory.election.due = true; },
                            [](Harness& a) { a.state.memory.manual.running = true; },
                            [](Harness& a) { a.state.memory.migration.emplace(); },
-                           [](Harness& a) { a.state.memory.loading.emplace(); },
+                           [](Harness& a) { a.state.memory.loading = true; },
                            [](Harness& a) { a.state.memory.blacklist = {D}; },
                            [](Harness& a) { a.state.expires["k"] = {.ttl_ms = 5}; },
                            [](Harness& a) { a.state.jobs.list.emplace_back(); },

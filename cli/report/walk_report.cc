@@ -151,8 +151,15 @@ std::string format_one_server(const ServerConformance& server) {
     text += "\n" + format_walk_coverage(server);
   }
   if (server.measured) return text + format_rule_evidence(*server.measured);
-  return text + wrap_text(format_walk_label("Dialect:"),
-                          server.options.dialect + ", as given; no rule was measured");
+  std::string dialect = server.options.dialect + ", as given; no rule was measured";
+  const auto built_in = protocol::find_dialect(server.binary.dialect);
+  if (built_in && built_in->rules != protocol::find_dialect(server.options.dialect)->rules) {
+    dialect += fmt::format(
+        ". Its rules are not those of {}, and a walk that agrees need not depend on the "
+        "difference.",
+        server.binary.description());
+  }
+  return text + wrap_text(format_walk_label("Dialect:"), dialect);
 }
 
 Json walks_to_json(const ServerConformance& server) {
@@ -221,8 +228,10 @@ std::string format_measured_dialect(const MeasuredDialect& dialect) {
     text += fmt::format(" It differs from that version: {}.", fmt::join(changed, ", "));
   }
   if (const std::size_t undecided = dialect.count(RuleEvidence::undecided)) {
-    text += fmt::format(" In {}, it matched the model neither with nor without the rule.",
-                        format_count(undecided, "probe"));
+    text += fmt::format(
+        " {} undecided: interrupted, or the binary matched the model neither with nor without the "
+        "rule.",
+        undecided == 1 ? "1 probe is" : format_count(undecided, "probe") + " are");
   }
   return wrap_text(format_walk_label("Dialect:"), text);
 }

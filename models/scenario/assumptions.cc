@@ -71,6 +71,14 @@ std::string format_node_dialects(const SystemLayout& layout) {
   return fmt::format("{}", fmt::join(nodes, ", "));
 }
 
+// Such a replica may be unable to load its master's RDB file, and so to reach its initial state.
+bool has_replica_on_other_version(const SystemLayout& layout) {
+  return std::ranges::any_of(layout.scenario->nodes, [&](const NodeSpec& node) {
+    return node.replica_of &&
+           node.dialect.value != layout.scenario->node(node.replica_of->value)->dialect.value;
+  });
+}
+
 // docs/reference/limits.md describes each of these.
 std::vector<std::string> find_missing_rules(const SystemLayout& layout,
                                             const node::NodeSettings& settings) {
@@ -83,6 +91,7 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout,
   }
   if (settings.migrations != node::AtomicMigration::none) {
     rules.emplace_back("atomic migration timeout on a live link");
+    rules.emplace_back("failed server assertions");
   }
   const bool runs_fix = std::ranges::any_of(scenario.operators, [](const auto& op) {
     return op.tool && op.tool->kind == oper::ToolKind::fix;
@@ -108,6 +117,9 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (settings.mixed_versions) {
     list.push_back({"node-versions", format_node_dialects(layout)});
     if (settings.has_writers) list.push_back({"string-values", "all values are strings"});
+    if (has_replica_on_other_version(layout)) {
+      list.push_back({"initial-sync", "replicas start in sync, whatever their version"});
+    }
   }
   if (!settings.failure_detection) {
     list.push_back({"no-failure-detection", "failure detection off (no automatic failover)"});

@@ -47,6 +47,8 @@ def test_only_applicable_assumptions_are_listed(slotlab):
         ([DATA / "holds-for-one-order-of-epochs.yaml"], "initial epochs B < A"),
         ([DATA / "pruning-keeps-the-stale-observer.yaml"], "heartbeats suppressed (A->C)"),
         ([DATA / "restarted-replica.yaml"], "replica validity timeout"),
+        ([ROOT / "scenarios/upgrade/old-to-new.yaml"], "replicas start in sync"),
+        ([ROOT / "scenarios/atomic/replica-takes-over-unaware.yaml"], "failed server assertions"),
         ([DATA / "suppression-hides-a-lost-slot.yaml"], "no backlog overflow"),
         (["upgrade/rolling-upgrade"], "A1 on redis-7.2.11 until it restarts"),
         ([RIGHT_WITH_FAULTS, "--dialect", "redis-6.2"], "redis-6.2"),
@@ -215,6 +217,14 @@ def test_unreached_steps_and_faults_are_reported(slotlab, write_file):
             write_file(f"{text}faults: [{{{fault}, after-step: 1}}]\n"),
             "no run reaches the fault",
         )
+
+
+def test_command_that_is_not_modelled_is_not_skipped(slotlab, write_file):
+    """A server would execute it, so the runs after its error are not those of a server."""
+    step = "operator: {steps: [{to: A, send: %s, on-error: continue}]}\n"
+    for command, status in (("CONFIG SET appendonly no", 3), ("CLUSTER ADDSLOTS 7", 0)):
+        path = write_file(TWO_MASTERS + step % command + CHECK_OWNER)
+        assert slotlab.run("check", path).returncode == status
 
 
 def test_directory_called_large_is_checked(slotlab, tmp_path, write_file):

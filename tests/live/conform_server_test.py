@@ -40,6 +40,31 @@ NO_PROBE = {
 }
 
 
+# Walks that once diverged. A change of the model can change what they cover, but they must agree.
+REGRESSION_SEEDS = {
+    "redis-7.0.15": {
+        1100094: "one of several orphaned masters",
+        9120926: "rejoin delay after a postponed failure report",
+        13300116: "cached time of the blacklist",
+        13300153: "FAIL undo time of two nodes",
+    },
+    "redis-7.2.11": {9110124: "vote of an earlier election", 9110362: "random shard ID"},
+    "redis-7.4.7": {9050587: "manual failover at offset 0"},
+    "redis-8.6.2": {9160886: "keys of a sub-replica", 9210703: "fsync after replica migration"},
+    "valkey-9.0.3": {
+        9030111: "handshake with a forgotten node",
+        9030135: "keys of a replica that is loading",
+        9170333: "failure report about a forgotten node",
+    },
+    "valkey-9.1.0": {
+        9010007: "two SETSLOTs with one acknowledgement",
+        9150556: "SETSLOT timeout and a failure report",
+        12000099: "one of two SETSLOTs times out",
+        12000658: "master that failed before it was followed",
+    },
+}
+
+
 def change_version(server, old, new, directory):
     """Returns a copy of a binary that reports another version of the same length."""
     original = pathlib.Path(server).resolve()
@@ -71,6 +96,13 @@ def test_sample_of_walks_agrees(slotlab, live_options):
     assert walks["agreed"] == 30
     assert sum(walks["event_kinds"].values()) == 30 * 80
     assert all(walks["compared"].values())
+
+
+def test_sample_of_former_differences_agrees(slotlab, live_options):
+    args = ("--server", live_options.server, "--dialect", live_options.dialect, "--walks", 1)
+    for seed, subject in REGRESSION_SEEDS.get(live_options.dialect, {}).items():
+        result = slotlab.run("conform", *args, "--seed", seed, "--shrink", 0)
+        assert result.returncode == 0, f"{subject}: {result.stdout}{result.stderr}"
 
 
 @pytest.mark.parametrize(
@@ -141,6 +173,12 @@ def test_command_shrinks_saves_and_repeats_a_divergence(slotlab, tmp_path):
     assert len(unshrunk["events"]) > len(found["events"])
     (replay,) = slotlab.json("check", found["trace"], *SERVER[1:], status=3)["server"]["replays"]
     assert found["replay"].items() <= replay.items()
+
+
+def test_command_says_that_a_given_dialect_has_other_rules(slotlab):
+    for dialect, differs in (("redis-7.0.15", False), ("redis-7.2", True)):
+        output = slotlab.run(*SERVER, "--dialect", dialect, "--walks", 1, "--events", 1).stdout
+        assert ("rules are not those of redis 7.0.15" in " ".join(output.split())) == differs
 
 
 def test_command_is_inconclusive_after_an_interrupt(slotlab):

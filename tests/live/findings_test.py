@@ -112,9 +112,6 @@ CAMPAIGN = {
     "crash-after-failback": ("A1 sees A1", "crash: A, after: 2s", "crash: A, after: 60s"),
     "fix-during-failover": (catalog.LOST_SLOT, "after: 100ms", "after: 1s"),
     "last-slot-leaves-during-import": (catalog.LOST_SLOT, "migration: true", "migration: false"),
-    "manual-failover-at-offset-0": (
-        catalog.LOST_SLOT, "script:", "script:\n  - {to: A, send: SET b 1}"
-    ),
     "power-loss-after-import": (catalog.LOST_SLOT, "epoch: 1", "epoch: 3"),
 }
 

@@ -65,6 +65,11 @@ FINDINGS = [
         "is 6', but B replied 1", None, None, ("redis-8.8.0",), is_mixed=True,
     ),
     Finding(
+        "failover-before-first-sync", "A manual failover to a new replica empties a shard",
+        "is 2', but A replied 0", "no-key-loss",
+        f"{DIRECTORY}/workarounds/sync-then-failover.yaml",
+    ),
+    Finding(
         "fix-under-traffic", "`--cluster fix` under traffic loses writes",
         LOST_WRITE, "linearizable", COMPLETE,
     ),

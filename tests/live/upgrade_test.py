@@ -49,6 +49,54 @@ def test_upgrade_at_a_restart(slotlab, live_options, servers, write_file):
         assert " confirmed " in output and ", B on redis 7.2.11:" in output
 
 
+# The usual rolling upgrade, with a write while the old master is a replica of the new one.
+UPGRADE_WITH_A_WRITE = """
+title: HINCRBYFLOAT during a rolling upgrade
+cluster:
+  A: {slots: [0-5460], binary: old}
+  B: {slots: [5461-10922], binary: old}
+  C: {slots: [10923-16383], binary: old}
+  A1: {replica-of: A, binary: old}
+servers: {persist-keys: false}
+skip-checks: [topology-replies-agree]
+script:
+  - {to: A, send: HINCRBYFLOAT b f 1}
+  - {crash: A1}
+  - {restart: A1, binary: default}
+  - {to: A1, send: INFO replication, assert: "contains link_status:up", within: 20s}
+  - {to: A1, send: CLUSTER FAILOVER, after: 3s}
+  - {to: A, send: INFO replication, assert: "contains link_status:up", within: 20s}
+  - {to: A1, send: HINCRBYFLOAT b f 1, assert: is 2, after: 3s}
+  - {to: A, send: INFO stats, assert: "contains unexpected_error_replies:%(errors)d", after: 2s}
+  - {to: [A, A1], send: DBSIZE, assert: is 1}
+  - {to: A, send: %(last_command)s}
+  - {crash: A}
+  - {restart: A, binary: default}
+  - {to: A, send: INFO replication, assert: "contains link_status:up", within: 20s}
+  - {to: A1, send: INFO stats, assert: "contains sync_full:%(full_syncs)d"}
+  - {to: A, send: CLUSTER FAILOVER, after: 15s}
+  - {to: A1, send: CLUSTER NODES, assert: replica A1, within: 20s}
+  - {to: A, send: HGET b f, assert: is 2, after: 1s}
+"""
+
+
+@pytest.mark.parametrize("keeps_dump", [True, False], ids=["trigger", "control"])
+def test_old_replica_rejects_a_command(slotlab, live_options, write_file, keeps_dump):
+    """Redis replicates HINCRBYFLOAT as HSETEX. Only a full sync repairs the old replica."""
+    is_rejected = live_options.dialect.startswith("redis")
+    values = {
+        "errors": is_rejected,
+        "last_command": "SAVE" if keeps_dump else "PING",  # a clean shutdown saves dump.rdb
+        "full_syncs": not keeps_dump,
+    }
+    servers = ["--server", live_options.server, "--server", "old=" + install_server("redis-7.2.11")]
+    args = ["fuzz", write_file(UPGRADE_WITH_A_WRITE % values), *servers, "--runs", 1]
+    if is_rejected and keeps_dump:
+        slotlab.expect(1, "'HGET b f: is 2', but A replied 1", *args)
+    else:
+        slotlab.expect(0, "PASSED", *args)
+
+
 def test_fuzz_runs_each_node_on_its_binary(slotlab, servers):
     report = slotlab.json("fuzz", SCENARIOS[-1], *servers, "--runs", 4, status=1)
     assert [each["property"] for each in report["findings"]] == ["no-lost-writes"]

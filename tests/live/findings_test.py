@@ -106,6 +106,38 @@ def test_workaround(slotlab, write_file, finding, release, fault):
     assert_harmless(slotlab, path, make_server_options(finding, release), catalog.RUNS)
 
 
+@pytest.mark.parametrize("databases", [[0], [0, 1]], ids=["trigger", "control"])
+def test_workaround_moves_each_database(slotlab, write_file, databases):
+    """The commands of "Complete the migration", with a key in each of two databases."""
+    moves = "".join(f"""
+  - {{to: S, send: SELECT {db}}}
+  - {{to: S, send: CLUSTER GETKEYSINSLOT 3300 100, assert: is b}}
+  - {{to: S, send: 'MIGRATE D "" {db} 60000 KEYS b'}}
+  - {{to: S, send: CLUSTER COUNTKEYSINSLOT 3300, assert: is 0}}""" for db in databases)
+    path = write_file("""
+title: A slot with keys in two databases
+cluster:
+  S: {slots: [0-8000]}
+  D: {slots: [8001-16383]}
+servers: {options: {cluster-databases: 2}}
+script:
+  - {to: S, send: SET b 0}
+  - {to: S, send: SELECT 1}
+  - {to: S, send: SET b 1}
+  - {migrate: 3300, to: D, last-step: 2}%s
+  - {to: D, send: CLUSTER SETSLOT 3300 NODE D}
+  - {to: S, send: CLUSTER SETSLOT 3300 NODE D, after: 100ms}
+  - {to: [D, S], send: SELECT 1, after: 2s}
+  - {to: S, send: DBSIZE, assert: is 0}
+  - {to: D, send: DBSIZE, assert: is 1}
+""" % moves)
+    args = ["fuzz", path, "--server", install_server(catalog.VALKEY[-1]), "--runs", 1]
+    if 1 in databases:
+        slotlab.expect(0, "PASSED", *args)
+    else:
+        slotlab.expect(1, "'DBSIZE: is 1', but D replied 0", *args)
+
+
 # The scripts of docs/campaign.md: the symptom, and a replacement that yields a control.
 CAMPAIGN = {
     "cancel-after-grant": (catalog.LOST_WRITE, "to: B, send", "to: A, send"),

@@ -109,7 +109,7 @@ slotlab_pytest(live_findings_standalone ${findings} standalone LABELS slow live 
 set_tests_properties(live_findings_standalone PROPERTIES RUN_SERIAL ON)
 if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(live_findings ${findings}
-    "affected and (8.8.0 and (deletes or old or two-reshards or step-4) or 9.1.0 and resync)"
+    "affected and (8.8.0 and (deletes or old or two-resh or step-4 or first) or 9.1.0 and resync)"
     LABELS slow live)
   slotlab_pytest(live_findings_campaign ${findings} campaign LABELS slow live)
   slotlab_pytest(live_findings_all ${findings} "affected or workaround" --exhaustive

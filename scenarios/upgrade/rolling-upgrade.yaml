@@ -1,7 +1,7 @@
 # The usual order: restart the replica with the new release, promote it, restart the old master.
 # A restart is a fault, so the search also covers a node that is not upgraded at all.
 title: A rolling upgrade of one shard, without a migration
-description: Upgrade the replica first. A newer node can load everything that an older one sends.
+description: Upgrade the replica first. For data other than strings, also force a full sync.
 dialect: [redis-8.8, valkey-9]
 
 cluster:    # anchor: a slot that never migrates

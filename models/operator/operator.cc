@@ -237,11 +237,6 @@ void Operator::advance_cursor(const Reply& reply, const StepResult& result, sim:
 
 void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
   state_.cursor = {};
-  // A server would have executed the command, so no later state would be a real one.
-  if (error.find(" not modelled") != std::string::npos) {
-    state_.error = error;
-    return end(Progress::refused);
-  }
   for (const std::string& prefix : current_step().ignored_errors) {
     if (error.rfind(prefix, 0) != 0) continue;
     effects.note("the tool ignores this error");

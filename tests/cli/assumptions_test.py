@@ -50,6 +50,7 @@ def test_only_applicable_assumptions_are_listed(slotlab):
         ([ROOT / "scenarios/upgrade/old-to-new.yaml"], "replicas start in sync"),
         ([ROOT / "scenarios/atomic/replica-takes-over-unaware.yaml"], "failed server assertions"),
         ([DATA / "suppression-hides-a-lost-slot.yaml"], "no backlog overflow"),
+        (["findings/failover-before-first-sync"], "equal offsets without a sync"),
         (["upgrade/rolling-upgrade"], "A1 on redis-7.2.11 until it restarts"),
         ([RIGHT_WITH_FAULTS, "--dialect", "redis-6.2"], "redis-6.2"),
     ]:
@@ -219,12 +220,24 @@ def test_unreached_steps_and_faults_are_reported(slotlab, write_file):
         )
 
 
-def test_command_that_is_not_modelled_is_not_skipped(slotlab, write_file):
+@pytest.mark.parametrize(
+    "commands, is_modelled",
+    [
+        (["CONFIG SET appendonly no"], False),
+        (["MULTI", "CONFIG SET appendonly no", "EXEC"], False),
+        (["DEBUG RELOAD NOSAVE"], False),
+        (["SET {41432} v EXAT 1"], False),  # slot 7, which B does not own yet
+        (["CLUSTER ADDSLOTS 7"], True),
+    ],
+)
+def test_command_that_is_not_modelled_is_inconclusive(slotlab, write_file, commands, is_modelled):
     """A server would execute it, so the runs after its error are not those of a server."""
-    step = "operator: {steps: [{to: A, send: %s, on-error: continue}]}\n"
-    for command, status in (("CONFIG SET appendonly no", 3), ("CLUSTER ADDSLOTS 7", 0)):
-        path = write_file(TWO_MASTERS + step % command + CHECK_OWNER)
-        assert slotlab.run("check", path).returncode == status
+    steps = [{"step": i, "to": "B", "send": each} for i, each in enumerate(commands, 1)]
+    operator = json.dumps({"on-error": "continue", "steps": steps})
+    path = write_file(f"{TWO_MASTERS}operator: {operator}\n{CHECK_OWNER}")
+    for command in (["check"], ["check", "--delays", 0], ["fuzz", "--runs", 5]):
+        assert slotlab.run(*command, path).returncode == (0 if is_modelled else 3)
+        assert ("does not implement" in run_unwrapped(slotlab, *command, path)) != is_modelled
 
 
 def test_directory_called_large_is_checked(slotlab, tmp_path, write_file):

@@ -31,5 +31,6 @@ slotlab_library(slotlab_check COLD
     validation.cc
     verdict_text.cc
     violation.cc
+    step_coverage.cc
     ${CMAKE_CURRENT_BINARY_DIR}/rules_digest.cc
   LINKS slotlab_scenario slotlab_textbook)

@@ -246,6 +246,12 @@ void withdraw_uncovered(const CheckTarget& target, const sim::SearchCoverage& co
 }  // namespace
 
 void require_coverage(const CheckTarget& target, sim::ExploreResult& result) {
+  const std::string unmodelled = describe_unmodelled_step(target);
+  for (sim::PropertyResult& property : result.properties) {
+    if (unmodelled.empty() || property.run) continue;
+    property.verdict = sim::Verdict::inconclusive;
+    property.explanation = unmodelled;
+  }
   const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
   if (!target.system || space == nullptr || !result.complete) return;
   withdraw_uncovered(target, compute_coverage(*space), sim::Verdict::holds, "", result);

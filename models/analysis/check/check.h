@@ -54,6 +54,7 @@ extern const char* const kRulesDigest;
 
 // Changes "holds" to inconclusive if no run reaches one of the scenario's faults, or completes one
 // of its steps. The latter is accepted if a property reports it (procedure-done, command-refused).
+// If the model lacks the command of a step, every verdict without a run becomes inconclusive.
 // REQUIRES: `result` is from a search of target.space.
 void require_coverage(const CheckTarget& target, sim::ExploreResult& result);
 

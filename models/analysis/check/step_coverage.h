@@ -1,10 +1,12 @@
-// Detects operator steps that an exhaustive or random search never completed, and so did not test.
+// Detects operator steps that a search does not test: it never completed them, or the model lacks
+// their command.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <string>
 
+#include "models/analysis/check/target.h"
 #include "models/scenario/scenario.h"
 
 namespace slotlab {
@@ -21,5 +23,10 @@ inline std::string describe_unreached_step(
   }
   return {};
 }
+
+// Describes a step that a server would execute but a model node rejects, or returns an empty
+// string. Each command is tried alone in the initial state, so that neither a transaction, a
+// condition nor a lost reply hides the error.
+std::string describe_unmodelled_step(const CheckTarget& target);
 
 }  // namespace slotlab

@@ -41,8 +41,10 @@ Finding make_shrunk_finding(const CheckTarget& target, const ShrinkResult& shrun
 // Describes a step or fault of the scenario that no run tested, or returns an empty string.
 // REQUIRES: at least one run completed.
 std::string describe_untested_part(const CheckTarget& target, const SeedResults& seeds) {
-  std::string step = describe_unreached_step(
-      *target.scenario, [&](std::size_t i) { return seeds.completed_steps[i]; });
+  std::string step = describe_unmodelled_step(target);
+  if (!step.empty()) return step;
+  step = describe_unreached_step(*target.scenario,
+                                 [&](std::size_t i) { return seeds.completed_steps[i]; });
   if (!step.empty()) return step;
   for (const FaultCount& fault : seeds.statistics.faults) {
     if (fault.injected == 0) return fmt::format("no run injects the fault '{}'", fault.name);

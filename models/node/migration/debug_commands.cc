@@ -19,14 +19,14 @@ constexpr DebugOption kDebugOptions[] = {{"PREVENT-PAUSE", &DebugFlags::prevent_
 
 // Filter -1 accepts all packets and -2 drops all packets.
 Reply drop_packets(Context& context, const Args& args) {
-  if (args[2] != "-1" && args[2] != "-2") return err("only -1 and -2 are modelled");
+  if (args[2] != "-1" && args[2] != "-2") return not_modelled("a filter other than -1 and -2");
   context.state.jobs.debug_flags.drop_packets = args[2] == "-2";
   return Reply::ok();
 }
 
 Reply debug(Context& context, const Args& args) {
   if (context.settings.migrations == AtomicMigration::none) {
-    return err("DEBUG is only modelled in scenarios that use atomic slot migration");
+    return not_modelled("DEBUG without atomic slot migration");
   }
   if (args.size() == 3 && equals_ignore_case(args[1], "DROP-CLUSTER-PACKET-FILTER")) {
     return drop_packets(context, args);
@@ -37,14 +37,11 @@ Reply debug(Context& context, const Args& args) {
     context.state.jobs.debug_flags.*each.flag = args[3] != "0";
     return Reply::ok();
   }
-  return err("unknown subcommand or wrong number of arguments for DEBUG");
+  return not_modelled("this form of DEBUG");
 }
 
 }  // namespace
 
-std::vector<CommandSpec> debug_commands() {
-  return {since(protocol::Release::redis_8, {"debug", -2, "", debug}),
-          since(protocol::Release::valkey_9, {"debug", -2, "", debug})};
-}
+std::vector<CommandSpec> debug_commands() { return {{"debug", -2, "", debug}}; }
 
 }  // namespace slotlab::node

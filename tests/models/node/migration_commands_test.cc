@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "models/node/migration/jobs.h"
+#include "models/node/replies.h"
 #include "tests/models/node/migration_harness.h"
 
 namespace slotlab::node {
@@ -121,10 +122,10 @@ TEST(MigrationCommands, TrimslotsDeletesOnlyUnownedSlots) {
 TEST(MigrationCommands, DebugValidatesArguments) {
   MigrationHarness a(A, "redis-8");
   for (const char* const arg : {"SLOTMIGRATION", "DROP-CLUSTER-PACKET-FILTER"}) {
-    EXPECT_EQ(a.run_text(std::string("DEBUG ") + arg),
-              "ERR unknown subcommand or wrong number of arguments for DEBUG");
+    EXPECT_EQ(a.run_text(std::string("DEBUG ") + arg), not_modelled("this form of DEBUG").text);
   }
-  EXPECT_EQ(a.run_text("DEBUG DROP-CLUSTER-PACKET-FILTER 5"), "ERR only -1 and -2 are modelled");
+  EXPECT_EQ(a.run_text("DEBUG DROP-CLUSTER-PACKET-FILTER 5"),
+            not_modelled("a filter other than -1 and -2").text);
 }
 
 TEST(MigrationCommands, MigrateslotsReportsFirstError) {

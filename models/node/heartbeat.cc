@@ -44,7 +44,9 @@ Header build_header(const Context& context, PacketType type) {
   header.replica = mine.replica;
   header.no_failover = mine.no_failover;
   header.paused = !mine.replica && state.memory.manual.running;
-  header.has_no_stream = header.paused && has_zero_offset(state);
+  // Redis 3.0 takes the offset 0 for an unknown one. SOURCE: redis#8651.
+  header.has_no_stream = header.paused && has_zero_offset(state) &&
+                         context.settings.dialect.descends_from(protocol::Release::redis_7_0);
   header.force_ack =
       state.memory.manual.running && mine.replica &&
       (type == PacketType::auth_request || context.settings.replica_signals_failover_end());

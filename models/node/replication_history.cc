@@ -40,9 +40,7 @@ void fork_history(Context& context) {
   History& history = context.memory().history;
   // All other nodes are ahead of a snapshot from disk, if only by the master's periodic PINGs.
   if (history.from_disk || !context.rule(protocol::Rule::resync_across_failover)) history = {};
-  if (!history.id.is_set()) return;
-  adopt_history(context.state, allocate_replication_id(context.state));
-  history.previous_paused = context.settings.mixed_versions && context.memory().manual.offset_known;
+  if (history.id.is_set()) adopt_history(context.state, allocate_replication_id(context.state));
 }
 
 void adopt_history(NodeState& state, protocol::ReplicationId id) {
@@ -51,7 +49,6 @@ void adopt_history(NodeState& state, protocol::ReplicationId id) {
   if (history.id == id) return;
   history.previous_id = std::exchange(history.id, id);
   history.previous_end = state.memory.offset;
-  history.previous_paused = false;
 }
 
 void append_to_backlog(Context& context, sim::MessagePtr message) {
@@ -71,7 +68,7 @@ std::optional<std::vector<protocol::StreamEntry>> read_backlog(
                                                              request.offset <= history.previous_end;
   if (!request.history.is_set() || !is_prefix) return std::nullopt;
   if (request.is_ahead && request.history == history.previous_id &&
-      request.offset == history.previous_end && !history.previous_paused) {
+      request.offset == history.previous_end) {
     return std::nullopt;
   }
   const auto missed = static_cast<std::ptrdiff_t>(state.memory.offset - request.offset);

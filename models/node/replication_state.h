@@ -18,13 +18,10 @@ struct History {
   protocol::ReplicationId id = {};           // unset: the node has no backlog
   protocol::ReplicationId previous_id = {};  // the ID before the last failover
   std::uint64_t previous_end = 0;            // the last offset under `previous_id`
-  bool previous_paused = false;  // the former master had paused there, so no node has more
   // The latest commands. The last one has the node's offset.
   std::vector<protocol::StreamEntry> backlog = {};
   bool from_disk = false;  // loaded from dump.rdb, and not resumed since
-  auto members() const {
-    return std::tie(id, previous_id, previous_end, previous_paused, backlog, from_disk);
-  }
+  auto members() const { return std::tie(id, previous_id, previous_end, backlog, from_disk); }
   bool operator==(const History&) const = default;
 };
 

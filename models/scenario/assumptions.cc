@@ -79,6 +79,19 @@ bool has_replica_on_other_version(const SystemLayout& layout) {
   });
 }
 
+// Whether a plain CLUSTER FAILOVER may reach a replica that has restarted or changed its master.
+bool can_promote_unsynchronized_replica(const Scenario& scenario,
+                                        const node::NodeSettings& settings) {
+  const bool compares_offsets = count_commands(scenario, {"CLUSTER", "FAILOVER"}) >
+                                count_commands(scenario, {"CLUSTER", "FAILOVER", "FORCE"}) +
+                                    count_commands(scenario, {"CLUSTER", "FAILOVER", "TAKEOVER"});
+  const bool replicas_migrate = settings.failure_detection && settings.allow_replica_migration &&
+                                (!scenario.faults.empty() || !scenario.views.empty());
+  return compares_offsets && settings.has_writers &&
+         (settings.can_crash || replicas_migrate ||
+          sends_command(scenario, {"CLUSTER", "REPLICATE"}));
+}
+
 // docs/reference/limits.md describes each of these.
 std::vector<std::string> find_missing_rules(const SystemLayout& layout,
                                             const node::NodeSettings& settings) {
@@ -88,6 +101,9 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout,
                       has_check(scenario, "failover-impossible");
   if (elects && settings.replica_validity_factor != 0 && can_reconnect_replica(scenario)) {
     rules.emplace_back("replica validity timeout");
+  }
+  if (can_promote_unsynchronized_replica(scenario, settings)) {
+    rules.emplace_back("equal offsets without a sync");
   }
   if (settings.migrations != node::AtomicMigration::none) {
     rules.emplace_back("atomic migration timeout on a live link");

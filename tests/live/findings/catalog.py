@@ -26,7 +26,7 @@ OLDER = dict(zip(REDIS[1:], REDIS)) | dict.fromkeys(VALKEY, "redis-7.2.11")
 GUARDED = "scenarios/failover/guarded.yaml"
 COMPLETE = f"{DIRECTORY}/workarounds/complete-the-migration.yaml"
 ONE_AT_A_TIME = f"{DIRECTORY}/workarounds/one-at-a-time.yaml"
-LOST_SLOT = "has no owner|no node lists the key"
+LOST_SLOT = "ha(s|ve) no owner|no node lists the key"
 LOST_WRITE = "acknowledged by .*, is lost"
 
 

@@ -46,11 +46,11 @@ REGRESSION_SEEDS = {
         1100094: "one of several orphaned masters",
         9120926: "rejoin delay after a postponed failure report",
         13300116: "cached time of the blacklist",
-        13300153: "FAIL undo time of two nodes",
     },
     "redis-7.2.11": {9110124: "vote of an earlier election", 9110362: "random shard ID"},
     "redis-7.4.7": {9050587: "manual failover at offset 0"},
     "redis-8.6.2": {9160886: "keys of a sub-replica", 9210703: "fsync after replica migration"},
+    "redis-8.8.0": {13200395: "FAIL undo time of two nodes"},
     "valkey-9.0.3": {
         9030111: "handshake with a forgotten node",
         9030135: "keys of a replica that is loading",

@@ -42,6 +42,7 @@ NO_PROBE = {
 
 # Walks that once diverged. A change of the model can change what they cover, but they must agree.
 REGRESSION_SEEDS = {
+    "redis-6.2.6": {1130003: "gossip about a node that the model does not know"},
     "redis-7.0.15": {
         1100094: "one of several orphaned masters",
         9120926: "rejoin delay after a postponed failure report",
@@ -99,8 +100,10 @@ def test_sample_of_walks_agrees(slotlab, live_options):
 
 
 def test_sample_of_former_differences_agrees(slotlab, live_options):
+    if live_options.dialect not in REGRESSION_SEEDS:
+        pytest.skip("no walk is recorded for this release")
     args = ("--server", live_options.server, "--dialect", live_options.dialect, "--walks", 1)
-    for seed, subject in REGRESSION_SEEDS.get(live_options.dialect, {}).items():
+    for seed, subject in REGRESSION_SEEDS[live_options.dialect].items():
         result = slotlab.run("conform", *args, "--seed", seed, "--shrink", 0)
         assert result.returncode == 0, f"{subject}: {result.stdout}{result.stderr}"
 

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "models/node/migration/jobs.h"
-#include "models/node/replies.h"
 #include "tests/models/node/migration_harness.h"
 
 namespace slotlab::node {
@@ -122,10 +121,13 @@ TEST(MigrationCommands, TrimslotsDeletesOnlyUnownedSlots) {
 TEST(MigrationCommands, DebugValidatesArguments) {
   MigrationHarness a(A, "redis-8");
   for (const char* const arg : {"SLOTMIGRATION", "DROP-CLUSTER-PACKET-FILTER"}) {
-    EXPECT_EQ(a.run_text(std::string("DEBUG ") + arg), not_modelled("this form of DEBUG").text);
+    EXPECT_EQ(a.run_text(std::string("DEBUG ") + arg),
+              "ERR this form of DEBUG is not modelled; run Slotlab with --server PATH to use a "
+              "real server");
   }
   EXPECT_EQ(a.run_text("DEBUG DROP-CLUSTER-PACKET-FILTER 5"),
-            not_modelled("a filter other than -1 and -2").text);
+            "ERR a filter other than -1 and -2 is not modelled; run Slotlab with --server PATH to "
+            "use a real server");
 }
 
 TEST(MigrationCommands, MigrateslotsReportsFirstError) {

@@ -1,4 +1,4 @@
-# There is one static library per layer; see docs/internals/architecture.md.
+# Each static library is one translation unit; see docs/internals/architecture.md.
 cmake_minimum_required(VERSION 3.25)
 project(slotlab VERSION 0.1.0 LANGUAGES CXX
         DESCRIPTION "A deterministic simulator and model checker for Redis Cluster slot migration")
@@ -8,6 +8,8 @@ option(SLOTLAB_LIBRARY_CHECKS "Enable standard library assertions" OFF)
 option(SLOTLAB_SANITIZE "Build with address and undefined-behaviour sanitizers" OFF)
 option(SLOTLAB_STATIC "Link the program statically (Debian only)" OFF)
 option(SLOTLAB_MPI "Support distributed searches with MPI" OFF)
+option(SLOTLAB_UNITY "Compile each target as one translation unit" ON)
+set(SLOTLAB_EDITED "" CACHE STRING "Sources being edited, relative to this directory")
 option(SLOTLAB_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(SLOTLAB_BENCHMARKS "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
 
@@ -26,6 +28,7 @@ else()
   else()
     find_package(fmt 9 REQUIRED)
   endif()
+  find_package(OpenSSL REQUIRED)
   find_package(CLI11 2.1 REQUIRED)
   find_package(nlohmann_json 3.11 REQUIRED)
   # sim/process needs Linux on x86-64 with glibc. Elsewhere, --server reports an error.
@@ -38,7 +41,7 @@ endif()
 
 add_subdirectory(sim)
 add_subdirectory(models)
-add_subdirectory(cli)
+add_subdirectory(tools)
 if(PROJECT_IS_TOP_LEVEL AND NOT SLOTLAB_WASM)
   include(cmake/install.cmake)
 endif()

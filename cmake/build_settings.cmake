@@ -31,7 +31,7 @@ target_compile_options(slotlab_settings INTERFACE
   # GCC 12 reports overlapping copies in "a" + std::string (GCC bug 105651).
   $<$<CONFIG:Release>:-Wno-restrict>
   # In a unity build, GCC treats each source as a header and warns about its local types.
-  $<$<BOOL:${CMAKE_UNITY_BUILD}>:-Wno-subobject-linkage>
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>
   # __FILE__ in asserts must not depend on the location of the checkout.
   -ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${up}/=)
 if(SLOTLAB_LIBRARY_CHECKS)
@@ -43,25 +43,56 @@ if(SLOTLAB_SANITIZE)
   target_link_options(slotlab_settings INTERFACE -fsanitize=address,undefined)
 endif()
 
-# slotlab_library(<name> SOURCES a.cc ... LINKS lib ... [COLD])
+# Most of the time to compile a source goes into headers that all sources share. Each target is
+# therefore one translation unit, and its sources in SLOTLAB_EDITED are a second one.
+set(CMAKE_UNITY_BUILD ${SLOTLAB_UNITY})
+# A unit needs up to 2 GiB.
+cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR jobs "(${memory_mib} + 2047) / 2048")
+if(jobs GREATER cores)
+  set(jobs ${cores})
+endif()
+set_property(GLOBAL APPEND PROPERTY JOB_POOLS slotlab_compile=${jobs})
+set(CMAKE_JOB_POOL_COMPILE slotlab_compile)
+
+# slotlab_sources(<target> <pattern>... [EXCLUDE <pattern>...] [SEPARATE <file>...])
+# Adds the sources that match a pattern, also in subdirectories. SEPARATE adds sources that are
+# compiled on their own, such as generated ones. Paths are relative to the current directory.
+function(slotlab_sources target)
+  cmake_parse_arguments(ARG "" "" "EXCLUDE;SEPARATE" ${ARGN})
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${ARG_UNPARSED_ARGUMENTS})
+  if(ARG_EXCLUDE)
+    file(GLOB_RECURSE excluded CONFIGURE_DEPENDS ${ARG_EXCLUDE})
+    list(REMOVE_ITEM sources ${excluded})
+  endif()
+  target_sources(${target} PRIVATE ${sources} ${ARG_SEPARATE})
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+  foreach(source IN LISTS sources)
+    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE name)
+    if(name IN_LIST SLOTLAB_EDITED)
+      set_source_files_properties(${source} PROPERTIES UNITY_GROUP edited)
+    else()
+      set_source_files_properties(${source} PROPERTIES UNITY_GROUP all)
+    endif()
+  endforeach()
+endfunction()
+
+# slotlab_library(<name> SOURCES <argument of slotlab_sources>... LINKS lib... [COLD])
 # COLD: the library is not on the search's hot path, so it is optimized less and builds faster.
 function(slotlab_library name)
   cmake_parse_arguments(ARG "COLD" "" "SOURCES;LINKS" ${ARGN})
-  add_library(${name} STATIC ${ARG_SOURCES})
-  # cmake/install.cmake exports the libraries of sim/ and models/.
-  file(RELATIVE_PATH directory ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-  if(directory MATCHES "^(sim|models)(/|$)")
-    set_property(GLOBAL APPEND PROPERTY SLOTLAB_LIBRARIES ${name})
-    string(REPLACE slotlab_ "" export_name ${name})
-    set_target_properties(${name} PROPERTIES EXPORT_NAME ${export_name})
-  endif()
+  add_library(${name} STATIC)
+  slotlab_sources(${name} ${ARG_SOURCES})
+  string(REPLACE slotlab_ "" export_name ${name})
+  set_target_properties(${name} PROPERTIES EXPORT_NAME ${export_name})
   # The warning options do not propagate to users of the installed package.
   target_link_libraries(${name} PUBLIC $<BUILD_INTERFACE:slotlab_settings> ${ARG_LINKS})
-  # Optimizing instrumented code takes far longer than the tests spend in the top layers.
-  if(SLOTLAB_SANITIZE AND directory MATCHES "^(cli|models/analysis|models/repair)")
-    target_compile_options(${name} PRIVATE -O0)
-  endif()
   if(ARG_COLD)
     target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
+  endif()
+  # Optimizing instrumented code takes far longer than the tests spend in the top layers.
+  if(SLOTLAB_SANITIZE AND CMAKE_CURRENT_SOURCE_DIR MATCHES "/tools(/cli)?$")
+    target_compile_options(${name} PRIVATE -O0)
   endif()
 endfunction()

@@ -7,13 +7,13 @@ include(CMakePackageConfigHelpers)
 install(TARGETS slotlab RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
 install(FILES docs/reference/scenario.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
-configure_file(cli/man/slotlab.1.in slotlab.1 @ONLY)
+configure_file(tools/cli/man/slotlab.1.in slotlab.1 @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/slotlab.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
-install(FILES cli/completion/slotlab.bash RENAME slotlab
+install(FILES tools/cli/completion/slotlab.bash RENAME slotlab
         DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
-install(FILES cli/completion/_slotlab
+install(FILES tools/cli/completion/_slotlab
         DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
-install(FILES cli/completion/slotlab.fish
+install(FILES tools/cli/completion/slotlab.fish
         DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 install(FILES LICENSE README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 
@@ -35,13 +35,13 @@ endif()
 include(CPack)
 
 set(SLOTLAB_INCLUDES ${CMAKE_INSTALL_INCLUDEDIR}/slotlab)
-install(FILES models/slotlab.h DESTINATION ${SLOTLAB_INCLUDES})
+install(FILES tools/analysis/slotlab.h DESTINATION ${SLOTLAB_INCLUDES})
 install(CODE "set(SLOTLAB_SOURCE_DIR [[${PROJECT_SOURCE_DIR}]])"
         CODE "set(SLOTLAB_INCLUDES [[${SLOTLAB_INCLUDES}]])"
         SCRIPT cmake/install_headers.cmake)
 target_compile_features(slotlab_sim INTERFACE cxx_std_20)
-get_property(libraries GLOBAL PROPERTY SLOTLAB_LIBRARIES)
-install(TARGETS ${libraries} EXPORT slotlab
+install(TARGETS slotlab_sim slotlab_node slotlab_actors slotlab_scenario slotlab_check slotlab_api
+        EXPORT slotlab
         ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} INCLUDES DESTINATION ${SLOTLAB_INCLUDES})
 set(SLOTLAB_PACKAGE ${CMAKE_INSTALL_LIBDIR}/cmake/slotlab)
 install(EXPORT slotlab NAMESPACE slotlab:: FILE slotlab-targets.cmake

@@ -1,31 +1,17 @@
-# One library per directory, in dependency order. operator and client never link node.
-add_subdirectory(protocol)
-add_subdirectory(node)
-add_subdirectory(operator)
-add_subdirectory(client)
-add_subdirectory(properties)
-add_subdirectory(scenario)
-add_subdirectory(textbook)
-add_subdirectory(analysis/check)
-add_subdirectory(analysis/explain)
-add_subdirectory(analysis/show)
-if(SLOTLAB_WASM)
-  return()
-endif()
-add_subdirectory(backend)
-add_subdirectory(analysis/confirm)
-add_subdirectory(analysis/conformance)
-add_subdirectory(analysis/crash_points)
-add_subdirectory(analysis/fuzz)
-add_subdirectory(analysis/tool_test)
-add_subdirectory(repair)
+# What the checker explores. tests/lint/rules.py defines the layers within each library.
+slotlab_library(slotlab_node SOURCES protocol/*.cc node/*.cc LINKS slotlab_sim)
+slotlab_library(slotlab_actors
+  SOURCES operator/*.cc client/*.cc properties/*.cc textbook/*.cc
+  LINKS slotlab_node)
 
-# The public API. Its users get <slotlab.h>, but neither our other headers nor our warning flags.
-slotlab_library(slotlab_api COLD SOURCES slotlab.cc LINKS slotlab_check)
-add_library(slotlab::slotlab ALIAS slotlab_api)
-configure_file(slotlab.h include/slotlab.h COPYONLY)
-target_compile_features(slotlab_api INTERFACE cxx_std_20)
-set_target_properties(slotlab_api PROPERTIES
-  EXPORT_NAME slotlab
-  INTERFACE_INCLUDE_DIRECTORIES $<BUILD_INTERFACE:${CMAKE_CURRENT_BINARY_DIR}/include>
-  INTERFACE_LINK_LIBRARIES $<LINK_ONLY:slotlab_check>)
+file(GLOB_RECURSE scenarios CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/scenarios/*.yaml)
+set(builtin_files ${CMAKE_CURRENT_BINARY_DIR}/builtin_files.cc)
+add_custom_command(OUTPUT ${builtin_files}
+  COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DOUTPUT=${builtin_files}
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/scenario/embed_scenarios.cmake
+  DEPENDS scenario/embed_scenarios.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${scenarios}
+  VERBATIM)
+slotlab_library(slotlab_scenario COLD
+  SOURCES scenario/*.cc SEPARATE ${builtin_files}
+  LINKS slotlab_actors
+        $<IF:$<TARGET_EXISTS:yaml-cpp::yaml-cpp>,yaml-cpp::yaml-cpp,yaml-cpp>)  # Renamed in 0.8.

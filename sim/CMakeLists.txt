@@ -1,86 +1,9 @@
 # The simulation and model-checking engine. It does not depend on Redis.
+slotlab_library(slotlab_sim
+  SOURCES *.cc EXCLUDE os/*.cc process/*.cc
+  LINKS Boost::headers fmt::fmt Threads::Threads)
+# The rest of os/ is in slotlab_process, which WebAssembly and the installed package lack.
+slotlab_sources(slotlab_sim os/memory.cc os/stopwatch.cc)
 if(NOT SLOTLAB_WASM)
-  add_subdirectory(os)
   add_subdirectory(process)
 endif()
-slotlab_library(slotlab_sim
-  SOURCES
-    base/assert.cc
-    base/input_error.cc
-    base/printable.cc
-    base/quantities.cc
-    base/suggestion.cc
-    base/text.cc
-    base/atomic_file.cc
-    behaviour/transition_cache.cc
-    behaviour/concretize.cc
-    behaviour/inert.cc
-    behaviour/journal.cc
-    behaviour/step_budgets.cc
-    behaviour/successor_builder.cc
-    behaviour/system_space.cc
-    behaviour/system_tables.cc
-    drive/choosers.cc
-    drive/fault_timers.cc
-    drive/link_clocks.cc
-    drive/random.cc
-    drive/replay.cc
-    drive/run.cc
-    drive/step_timers.cc
-    drive/timed.cc
-    explain/event_graph.cc
-    explain/explain.cc
-    explain/orderings.cc
-    explain/outcome.cc
-    explain/reasons.cc
-    explain/shrink.cc
-    explorer.cc
-    export/mermaid.cc
-    export/view_graph.cc
-    export/escape.cc
-    export/annotated_run.cc
-    liveness/blocked_runs.cc
-    liveness/fair_components.cc
-    liveness/liveness.cc
-    liveness/state_graph.cc
-    os/memory.cc
-    os/stopwatch.cc
-    property/property.cc
-    random/random.cc
-    search/budget.cc
-    search/checkpoint_file.cc
-    search/level_search.cc
-    search/packed_states.cc
-    search/read_mostly_lock.cc
-    search/run_path.cc
-    search/search.cc
-    search/search_checkpoint.cc
-    search/search_chunk.cc
-    search/search_limits.cc
-    search/spill_file.cc
-    search/thread_group.cc
-    search/visited_set.cc
-    search/worker_pool.cc
-    system/actor.cc
-    system/event.cc
-    system/fact.cc
-    system/fault_kinds.cc
-    system/note.cc
-    system/system.cc
-    system/world.cc
-    time/time_text.cc
-    trace/escape.cc
-    trace/event_text.cc
-    trace/fingerprint.cc
-    trace/parse_trace.cc
-    trace/trace.cc
-    bounded/bounded_search.cc
-    bounded/delay_levels.cc
-    bounded/delay_scheduler.cc
-    bounded/guided_walks.cc
-    bounded/property_monitor.cc
-    bounded/scheduled_space.cc
-    bounded/result_collector.cc
-    bounded/stepper.cc
-    bounded/task_runner.cc
-  LINKS Boost::headers fmt::fmt Threads::Threads)

@@ -12,10 +12,10 @@
 #include "sim/liveness/liveness.h"
 #include "sim/liveness/state_graph.h"
 #include "sim/os/memory.h"
+#include "sim/parallel/thread_group.h"
+#include "sim/parallel/wire.h"
 #include "sim/search/run_path.h"
 #include "sim/search/search.h"
-#include "sim/search/thread_group.h"
-#include "sim/search/wire.h"
 
 namespace slotlab::sim {
 

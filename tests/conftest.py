@@ -1,6 +1,6 @@
 """Options and fixtures of the Python tests. A skipped test fails the run.
 
-To run one file: python3 -B -m pytest tests/cli/check_test.py [--slotlab=PATH]
+To run one file: python3 -B -m pytest tests/tools/cli/check_test.py [--slotlab=PATH]
 """
 
 import pathlib

@@ -85,7 +85,7 @@ def render_playground(program):
 
 
 def make_playground_fragment(scenario, dialect):
-    """Encodes a scenario as encodeScenario() in cli/web/assets/playground.js does."""
+    """Encodes a scenario as encodeScenario() in tools/cli/web/assets/playground.js does."""
     data = zlib.compress(f"{scenario}\n".encode() + (ROOT / scenario).read_bytes(), wbits=-15)
     return f"#0&amp;s={base64.urlsafe_b64encode(data).decode().rstrip('=')}&amp;d={dialect or ''}"
 

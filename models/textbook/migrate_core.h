@@ -10,7 +10,7 @@
 #include <memory>
 #include <string_view>
 
-#include "sim/behaviour/system_space.h"
+#include "sim/statespace/system_space.h"
 
 namespace slotlab::textbook {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/behaviour/successor_builder.h"
+#include "sim/statespace/successor_builder.h"
 
 namespace slotlab::sim {
 

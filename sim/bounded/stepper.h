@@ -7,8 +7,8 @@
 #include <span>
 #include <vector>
 
-#include "sim/behaviour/system_tables.h"
 #include "sim/bounded/work_meter.h"
+#include "sim/statespace/system_tables.h"
 
 namespace slotlab::sim {
 

@@ -16,7 +16,7 @@ struct SearchCoverage {
   std::vector<std::uint32_t> max_phase;  // by actor: the greatest Actor::phase()
 
   void add(const SearchCoverage& other);
-  auto members() { return std::tie(injected, max_phase); }  // see sim/search/wire.h
+  auto members() { return std::tie(injected, max_phase); }  // see sim/parallel/wire.h
 };
 
 struct BoundedSummary {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "sim/bounded/property_monitor.h"
-#include "sim/search/communicator.h"
-#include "sim/search/worker_pool.h"
+#include "sim/parallel/communicator.h"
+#include "sim/parallel/worker_pool.h"
 
 namespace slotlab::sim {
 

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "sim/search/budget.h"
+#include "sim/parallel/budget.h"
 
 namespace slotlab::sim {
 

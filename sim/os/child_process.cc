@@ -90,14 +90,6 @@ void ChildProcess::kill() const {
   if (::kill(-pid_, SIGKILL) != 0) ::kill(pid_, SIGKILL);
 }
 
-void ChildProcess::pause() const {
-  if (!exit_status_) ::kill(pid_, SIGSTOP);
-}
-
-void ChildProcess::resume() const {
-  if (!exit_status_) ::kill(pid_, SIGCONT);
-}
-
 void ChildProcess::reap(int flags) {
   int status = 0;
   const pid_t result = waitpid(pid_, &status, flags);

@@ -27,10 +27,9 @@ class ChildProcess {
   ChildProcess(const ChildProcess&) = delete;
   ChildProcess& operator=(const ChildProcess&) = delete;
 
-  // These have no effect once the exit has been observed, because the process ID may be reused.
-  void kill() const;  // also kills the rest of the process group
-  void pause() const;
-  void resume() const;
+  // Also kills the rest of the process group. Has no effect once the exit has been observed,
+  // because the process ID may be reused.
+  void kill() const;
 
   bool has_exited();
   // Blocks until the process exits. Returns its exit status, or 128 plus the fatal signal.

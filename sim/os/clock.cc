@@ -21,10 +21,4 @@ Milliseconds monotonic_ms() { return static_cast<Milliseconds>(monotonic_us() / 
 
 void sleep_ms(Milliseconds time) { std::this_thread::sleep_for(std::chrono::milliseconds(time)); }
 
-void sleep_interruptibly(const std::atomic<bool>* interrupt, Milliseconds time) {
-  if (interrupt != nullptr && *interrupt) throw Interrupted{};
-  sleep_ms(time);
-  if (interrupt != nullptr && *interrupt) throw Interrupted{};
-}
-
 }  // namespace slotlab::os

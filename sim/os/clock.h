@@ -2,7 +2,6 @@
 // not depend on it.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 
 namespace slotlab::os {
@@ -16,8 +15,5 @@ void sleep_ms(Milliseconds time);
 
 // Thrown when a wait is cancelled.
 struct Interrupted {};
-// ERRORS: throws Interrupted if `*interrupt` is set before or after the sleep. `interrupt` may be
-// null.
-void sleep_interruptibly(const std::atomic<bool>* interrupt, Milliseconds time);
 
 }  // namespace slotlab::os

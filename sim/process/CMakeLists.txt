@@ -1,10 +1,8 @@
+# Operating system interfaces, and the simulation of unmodified programs.
 slotlab_library(slotlab_process
-  SOURCES
-    kernel.cc
-    network.cc
-    scheduler.cc
-    simulation.cc
-  LINKS slotlab_os)
+  SOURCES ../os/*.cc kernel.cc network.cc scheduler.cc simulation.cc
+          EXCLUDE ../os/memory.cc ../os/stopwatch.cc
+  LINKS slotlab_sim)
 
 if(NOT SLOTLAB_SIMULATES_PROCESSES)
   target_sources(slotlab_process PRIVATE guest_pool_unsupported.cc)
@@ -13,17 +11,7 @@ endif()
 
 # The preload library runs inside other programs, so it must not inherit this build's sanitizers or
 # static linking. With -nostdlib its few libc symbols are unversioned and resolve in any glibc.
-set(guest_sources
-  guest/descriptors.cc
-  guest/files.cc
-  guest/filter.cc
-  guest/interpose.cc
-  guest/runtime.cc
-  guest/signals.cc
-  guest/sockets.cc
-  guest/system_call.cc
-  guest/threads.cc
-  kernel.cc)
+file(GLOB guest_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} guest/*.cc kernel.cc)
 set(guest_library ${CMAKE_CURRENT_BINARY_DIR}/guest.so)
 add_custom_command(OUTPUT ${guest_library}
   COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -O2 -Wall -Wextra -Wconversion -Wshadow
@@ -40,5 +28,4 @@ add_custom_command(OUTPUT ${embedded}
   COMMAND ${CMAKE_COMMAND} -DLIBRARY=${guest_library} -DCOMPILER=${CMAKE_CXX_COMPILER}
           -DOUTPUT=${embedded} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS ${guest_library} embed.cmake VERBATIM)
-target_sources(slotlab_process PRIVATE guest_pool.cc launch.cc ${embedded})
-set_source_files_properties(${embedded} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+slotlab_sources(slotlab_process guest_pool.cc launch.cc SEPARATE ${embedded})

@@ -6,7 +6,7 @@
 //   sometimes P          reachability: P holds in some reachable state
 //
 // Predicates can read the actors and the environment, but not messages in flight. This restriction
-// makes it sound to drop inert messages (sim/behaviour).
+// makes it sound to drop inert messages (sim/statespace).
 #pragma once
 
 #include <cstdint>

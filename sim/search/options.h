@@ -8,11 +8,11 @@
 #include <functional>
 #include <string>
 
-#include "sim/search/budget.h"
+#include "sim/parallel/budget.h"
 
 namespace slotlab::sim {
 
-class Communicator;  // sim/search/communicator.h
+class Communicator;  // sim/parallel/communicator.h
 
 struct CheckpointOptions {
   std::string file = {};  // output file; empty disables checkpoints

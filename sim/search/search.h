@@ -17,8 +17,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/search/communicator.h"
-#include "sim/search/flat_vector.h"
+#include "sim/parallel/communicator.h"
+#include "sim/parallel/flat_vector.h"
 #include "sim/search/level_search.h"
 #include "sim/search/packed_states.h"
 #include "sim/search/recent_set.h"

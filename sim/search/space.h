@@ -16,9 +16,9 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/parallel/budget.h"
+#include "sim/parallel/flat_vector.h"
 #include "sim/property/property.h"
-#include "sim/search/budget.h"
-#include "sim/search/flat_vector.h"
 #include "sim/system/action.h"
 
 namespace slotlab::sim {

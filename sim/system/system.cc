@@ -11,7 +11,7 @@ namespace slotlab::sim {
 
 namespace {
 
-void require(bool condition, const std::string& message) {
+void require_in_spec(bool condition, const std::string& message) {
   if (!condition) throw std::invalid_argument("system: " + message);
 }
 
@@ -35,15 +35,15 @@ std::string format_bound_name(std::uint64_t n, const std::string& unit) {
 
 System::System(SystemSpec spec) : spec_(std::move(spec)) {
   const std::size_t actors = spec_.actors.size();
-  require(actors > 0 && actors < 254, "expected 1 to 253 actors");
-  require(spec_.names.size() == actors, "every actor needs one name");
-  require(spec_.initial_status.empty() || spec_.initial_status.size() == actors,
-          "initial_status must be empty or have one entry per actor");
+  require_in_spec(actors > 0 && actors < 254, "expected 1 to 253 actors");
+  require_in_spec(spec_.names.size() == actors, "every actor needs one name");
+  require_in_spec(spec_.initial_status.empty() || spec_.initial_status.size() == actors,
+                  "initial_status must be empty or have one entry per actor");
   for (const LinkSpec& link : spec_.links) {
-    require(index(link.from) < actors && index(link.to) < actors && link.from != link.to,
-            "a link must connect two different actors");
-    require(link.capacity >= 1 && link.capacity >= link.max_in_flight,
-            "link capacity must be at least 1 and at least max_in_flight");
+    require_in_spec(index(link.from) < actors && index(link.to) < actors && link.from != link.to,
+                    "a link must connect two different actors");
+    require_in_spec(link.capacity >= 1 && link.capacity >= link.max_in_flight,
+                    "link capacity must be at least 1 and at least max_in_flight");
     streams_ = std::max(streams_, std::size_t{link.stream} + 1);
   }
   link_index_.assign(actors * actors * streams_, kNoLink);
@@ -51,25 +51,26 @@ System::System(SystemSpec spec) : spec_(std::move(spec)) {
     const LinkSpec& link = spec_.links[id];
     LinkId& slot =
         link_index_[(index(link.from) * actors + index(link.to)) * streams_ + link.stream];
-    require(slot == kNoLink, "two links share one (from, to, stream)");
+    require_in_spec(slot == kNoLink, "two links share one (from, to, stream)");
     slot = id;
   }
-  require(spec_.faults.size() < 200 && spec_.step_budgets.size() < 200,
-          "expected fewer than 200 fault rules and fewer than 200 step budgets");
+  require_in_spec(spec_.faults.size() < 200 && spec_.step_budgets.size() < 200,
+                  "expected fewer than 200 fault rules and fewer than 200 step budgets");
   for (const FaultRule& rule : spec_.faults) {
-    require(rule.max_count < 255, "max_count of a fault rule must be at most 254");
-    require(
+    require_in_spec(rule.max_count < 255, "max_count of a fault rule must be at most 254");
+    require_in_spec(
         find_fault_handler(rule.kind).targets_links ? !rule.pairs.empty() : !rule.actors.empty(),
         "a fault needs a target");
-    require(rule.kind != FaultKind::pause || rule.recovers, "a pause must allow recovery");
+    require_in_spec(rule.kind != FaultKind::pause || rule.recovers, "a pause must allow recovery");
     for (const ActorId target : rule.actors) {
-      require(index(target) < actors, "a fault targets an unknown actor");
+      require_in_spec(index(target) < actors, "a fault targets an unknown actor");
     }
     for (const auto& [x, y] : rule.pairs) {
-      require(index(x) < actors && index(y) < actors, "a partition targets an unknown actor");
+      require_in_spec(index(x) < actors && index(y) < actors,
+                      "a partition targets an unknown actor");
     }
-    require(!rule.window || index(rule.window->actor) < actors,
-            "a fault window refers to an unknown actor");
+    require_in_spec(!rule.window || index(rule.window->actor) < actors,
+                    "a fault window refers to an unknown actor");
   }
 }
 

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "models/textbook/migrate_core.h"
-#include "sim/behaviour/system_space.h"
 #include "sim/random/random.h"
 #include "sim/search/run_path.h"
 #include "sim/search/visited_set.h"
+#include "sim/statespace/system_space.h"
 #include "sim/system/world.h"
 
 namespace slotlab::sim {

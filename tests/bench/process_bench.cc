@@ -4,15 +4,15 @@
 
 #include <algorithm>
 
-#include "models/backend/process/process_cluster.h"
 #include "models/scenario/load.h"
 #include "sim/os/pinned_workers.h"
 #include "sim/random/random.h"
+#include "tools/cluster/process/process_cluster.h"
 
 namespace {
 
 using namespace slotlab;
-using backend::ProcessCluster;
+using cluster::ProcessCluster;
 using Command = std::pair<std::string, protocol::Args>;
 
 scenario::Scenario make_scenario(bool replicas) {
@@ -32,7 +32,7 @@ cluster:
 
 // Moves the key of the master with this position to the next master.
 std::vector<Command> plan_move(const ProcessCluster& cluster, std::size_t position) {
-  const backend::Endpoint &from = cluster.endpoints()[position],
+  const cluster::Endpoint &from = cluster.endpoints()[position],
                           &to = cluster.endpoints()[position + 1];
   const std::string slot = position == 0 ? "3300" : "7365", key = position == 0 ? "b" : "c";
   const std::string& target = cluster.initial_id(to.name);
@@ -53,7 +53,7 @@ void await(ProcessCluster& cluster, const std::function<bool()>& condition) {
 }
 
 bool is_healthy(ProcessCluster& cluster) {
-  return std::ranges::all_of(cluster.endpoints(), [&](const backend::Endpoint& node) {
+  return std::ranges::all_of(cluster.endpoints(), [&](const cluster::Endpoint& node) {
     const auto reports = [&](const protocol::Args& args, const char* text) {
       return cluster.send(node.name, args).value().text.find(text) != std::string::npos;
     };
@@ -86,7 +86,7 @@ void run_failover(ProcessCluster& cluster, sim::Random random) {
 void run_fault_free(ProcessCluster& cluster, sim::Random) {
   const std::vector<Command> first = plan_move(cluster, 0), second = plan_move(cluster, 1);
   for (std::size_t step = 0; step < first.size(); ++step) {
-    const backend::CallId call = cluster.send_async(first[step].first, first[step].second, 1);
+    const cluster::CallId call = cluster.send_async(first[step].first, first[step].second, 1);
     cluster.send(second[step].first, second[step].second, 2);
     cluster.advance(sim::seconds(10), [&] { return cluster.poll(call).complete; });
   }
@@ -107,7 +107,7 @@ int main(int argc, char** argv) {
   const std::uint64_t runs = std::stoul(argv[3]);
   os::run_pinned_workers(1, [&](unsigned) {
     ProcessCluster cluster(make_scenario(failover),
-                           {.binaries = {{"", backend::identify_server(argv[1])}}});
+                           {.binaries = {{"", cluster::identify_server(argv[1])}}});
     cluster.advance(sim::milliseconds(1100));
     const auto saved = cluster.save();
     cluster.restore(*saved);  // a process's CPU time is counted when it ends

@@ -11,15 +11,15 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cli/program.h"
-#include "models/analysis/check/check.h"
-#include "models/analysis/check/make_trace.h"
-#include "models/analysis/check/run_verdicts.h"
-#include "models/analysis/check/trace_replay.h"
-#include "models/analysis/fuzz/seed_search.h"
 #include "models/scenario/tree.h"
 #include "sim/explain/shrink.h"
 #include "tests/fuzz/random_scenarios.h"
+#include "tools/analysis/check/check.h"
+#include "tools/analysis/check/make_trace.h"
+#include "tools/analysis/check/run_verdicts.h"
+#include "tools/analysis/check/trace_replay.h"
+#include "tools/analysis/fuzz/seed_search.h"
+#include "tools/cli/program.h"
 
 namespace slotlab::cli {
 namespace {

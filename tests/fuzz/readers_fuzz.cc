@@ -14,22 +14,22 @@
 #include <string>
 #include <vector>
 
-#include "models/analysis/conformance/transcript.h"
-#include "models/backend/reply_reader.h"
 #include "models/protocol/resp.h"
-#include "models/repair/findings/diagnosis.h"
-#include "models/repair/pasted/parse_evidence.h"
 #include "models/scenario/import.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
-#include "sim/behaviour/system_space.h"
 #include "sim/explorer.h"
 #include "sim/search/checkpoint_file.h"
+#include "sim/statespace/system_space.h"
 #include "sim/trace/trace.h"
 #include "tests/sim/toy_actors.h"
+#include "tools/analysis/conformance/transcript.h"
+#include "tools/analysis/repair/findings/diagnosis.h"
+#include "tools/analysis/repair/pasted/parse_evidence.h"
+#include "tools/cluster/reply_reader.h"
 
 namespace slotlab {
 namespace {
@@ -207,7 +207,7 @@ void fuzz_requests(std::string_view text) {
 // round trip.
 void fuzz_replies(std::string_view text) {
   const auto read = [](std::string_view bytes, std::size_t chunk_size) {
-    backend::ReplyReader reader;
+    cluster::ReplyReader reader;
     std::string encoded, failure;
     try {
       for (std::size_t at = 0; at < bytes.size(); at += chunk_size) {

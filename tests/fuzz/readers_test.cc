@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/program.h"
 #include "sim/random/random.h"
+#include "tools/cli/program.h"
 
 // The libFuzzer entry points, defined in readers_fuzz.cc.
 extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv);

@@ -24,11 +24,11 @@ def make_header(body):
 
 
 @pytest.mark.parametrize("lower, higher", [
-    ("sim/time", "models/protocol"), ("sim/time", "cli/report"), ("models/repair", "cli/report"),
-    ("cli/report", "tests/cli"), ("cli/report", "cli/commands"), ("sim/system", "sim/search"),
+    ("sim/time", "models/protocol"), ("sim/time", "tools/cli/report"), ("tools/analysis/repair", "tools/cli/report"),
+    ("tools/cli/report", "tests/tools/cli"), ("tools/cli/report", "tools/cli/commands"), ("sim/system", "sim/search"),
     ("models/protocol", "models/node"), ("models/node", "models/scenario"),
-    ("models/backend/live", "models/analysis/conformance"),
-    ("models/analysis/check", "models/analysis/fuzz"),
+    ("tools/cluster/live", "tools/analysis/conformance"),
+    ("tools/analysis/check", "tools/analysis/fuzz"),
     ("models/node/ownership", "models/node/failover"),
     ("models/node/serving", "models/node/commands")])
 def test_includes_point_down(check, lower, higher):
@@ -63,8 +63,8 @@ def test_rejects_restricted_interface(check, code):
     "#include <CLI/CLI.hpp>", "void f(CLI::App&);", "std::cout << 1;", "fmt::print(x);",
     'std::printf("x");', "isatty(1);", "write(STDERR_FILENO);", "ExitStatus f();", "std::exit(1);"])
 def test_only_cli_sees_arguments_terminal_and_exit_status(check, code):
-    assert check({"cli/report/a.h": make_header(code)}) == []
-    [error] = check({"models/repair/a.h": make_header(code)})
+    assert check({"tools/cli/report/a.h": make_header(code)}) == []
+    [error] = check({"tools/analysis/repair/a.h": make_header(code)})
     assert "not allowed" in error
 
 

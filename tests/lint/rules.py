@@ -17,16 +17,16 @@ LAYERS = {
         "replica_validity blocked_clients",
         "failover migration",
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
-    "models/backend": ["cluster actor_driver reply_reader", "call_table server_inspection",
+    "tools/cluster": ["cluster actor_driver reply_reader", "call_table server_inspection",
                        "simulated live process workload", "serve"],
-    "models/analysis": ["context", "check", "explain", "confirm crash_points show",
+    "tools/analysis": ["context", "check", "explain", "confirm crash_points show",
                         "fuzz tool_test", "conformance"],
-    "models/repair": ["evidence", "pasted findings", "plan routing", "execute"],
+    "tools/analysis/repair": ["evidence", "pasted findings", "plan routing", "execute"],
     "cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
             "main wasm"],
 }
 # In these directories, entries of the same layer may not include each other either.
-STRICT = ("models", "models/backend", "models/analysis")
+STRICT = ("models", "tools/cluster", "tools/analysis")
 
 # The parts of sim/process that are built only on Linux.
 GUEST_SUPPORT = ("sim/process/guest/", "sim/process/guest_pool.cc", "sim/process/launch.cc")
@@ -38,20 +38,20 @@ BANS = [
     Ban(r"\bstd::unordered_\w+|<unordered_(?:map|set)>", "std::unordered_*",
         "use std::map or std::set"),
     Ban(r"\bboost::unordered_\w+|<boost/unordered", "a hash container", "use std::map",
-        ("sim/search/", "sim/liveness/", "sim/behaviour/", "sim/bounded/")),
+        ("sim/search/", "sim/liveness/", "sim/statespace/", "sim/bounded/")),
     Ban(r"<random>|\bstd::(?:mt19937\w*|random_device|\w+_distribution)\b|(?<![\w.>])s?rand\s*\(",
         "a library random generator", "use sim/random"),
     Ban(r"<(?:chrono|ctime|time\.h|sys/time\.h)>|\bstd::chrono\b|\bclock_gettime\b", "a wall clock",
-        "use sim/time or sim/os", ("sim/os/", "cli/wasm/", *GUEST_SUPPORT)),
+        "use sim/time or sim/os", ("sim/os/", "tools/cli/wasm/", *GUEST_SUPPORT)),
     Ban(r"\b(?:sleep|usleep|nanosleep|sleep_for|sleep_until)\s*\(", "sleeping", "use virtual time",
         ("sim/os/",)),
     Ban(r"<thread>|<future>|\bstd::(?:jthread|thread|async)\b|\bthread_local\b", "a thread",
         "use the workers of sim/search", ("sim/search/", "sim/os/")),
     Ban(r"\b(?:secure_)?getenv\b", "getenv", "add an option",
-        ("cli/report/colour", "cli/commands/password", "cli/mpi_context", "sim/os/child_process")),
+        ("tools/cli/report/colour", "tools/cli/commands/password", "tools/cli/mpi_context", "sim/os/child_process")),
     Ban(r"\bsetlocale\b|\bstd::locale\b", "a locale", "use sim/base/text"),
     Ban(r"\bu?intptr_t\b", "an address as a number", "use an index",
-        ("sim/search/", "sim/os/", "cli/wasm/")),
+        ("sim/search/", "sim/os/", "tools/cli/wasm/")),
     Ban(r"\bcurrent_path\s*\(", "the working directory", "take a path parameter", ("cli/",)),
     # Robustness and portability.
     Ban(r"<regex>|\bstd::regex\b", "std::regex", "it overflows the stack on long input"),

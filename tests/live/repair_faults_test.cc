@@ -13,16 +13,16 @@
 
 #include <cstdlib>
 
-#include "models/backend/process/process_cluster.h"
-#include "models/repair/execute/executor.h"
 #include "models/scenario/load.h"
 #include "sim/base/text.h"
 #include "sim/os/pinned_workers.h"
+#include "tools/analysis/repair/execute/executor.h"
+#include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::repair {
 namespace {
 
-using backend::ProcessCluster;
+using cluster::ProcessCluster;
 using protocol::Args;
 using protocol::Reply;
 using sim::FaultKind;
@@ -94,7 +94,7 @@ class Writer {
       if (reply && !reply->is_error()) acknowledged.push_back({key, token, node, after_fault});
       asking = reply && reply->text.starts_with("ASK ");
       if (!reply || (!asking && !reply->text.starts_with("MOVED "))) return;
-      for (const backend::Endpoint& endpoint : cluster_->endpoints()) {
+      for (const cluster::Endpoint& endpoint : cluster_->endpoints()) {
         if (reply->text.ends_with(endpoint.address())) node = endpoint.name;
       }
     }
@@ -104,7 +104,7 @@ class Writer {
 
  private:
   std::optional<Reply> call(const std::string& node, const Args& args) {
-    const backend::CallId id = cluster_->send_async(node, args, 1);
+    const cluster::CallId id = cluster_->send_async(node, args, 1);
     if (!cluster_->advance(milliseconds(20), [&] { return cluster_->poll(id).complete; }))
       cluster_->disconnect(node, 1);
     return cluster_->poll(id).reply;
@@ -180,7 +180,7 @@ class FaultRun final : public Transport, public RepairObserver {
 
   void print_logs() const {
     fmt::print("{}risks: {}\n", journal_, risks_);
-    for (const backend::Endpoint& node : cluster_.endpoints())
+    for (const cluster::Endpoint& node : cluster_.endpoints())
       fmt::print("log of {}:\n{}", node.name, cluster_.log(node.name));
   }
 
@@ -227,7 +227,7 @@ class FaultRun final : public Transport, public RepairObserver {
       // Unlike a socket, a connection of the backend would be reopened.
       const bool crashed = run_.injected_ && predates_fault_ && fault.kind == FaultKind::crash &&
                            fault.node == node_;
-      if (crashed || (hit && fault.node.empty())) throw backend::ConnectionError("closed");
+      if (crashed || (hit && fault.node.empty())) throw cluster::ConnectionError("closed");
       std::vector<Reply> replies = session_->call_all(commands, grace);
       if (!run_.position_) run_.reference_.calls.push_back({commands.front(), replies});
       return replies;
@@ -287,7 +287,7 @@ class FaultRun final : public Transport, public RepairObserver {
     if (fault.kind == FaultKind::crash || fault.kind == FaultKind::pause)
       return cluster_.inject(fault);
     if (fault.kind == FaultKind::delay) fault.delay = milliseconds(250);
-    for (const backend::Endpoint& peer : cluster_.endpoints()) {
+    for (const cluster::Endpoint& peer : cluster_.endpoints()) {
       fault.peer = peer.name;
       if (peer.name != fault.actor) cluster_.inject(fault);
     }
@@ -302,7 +302,7 @@ class FaultRun final : public Transport, public RepairObserver {
     }
     Args mget = {"MGET"};
     for (int i = 0; i < kInitialKeys + 2; ++i) mget.push_back(make_key(i));
-    for (const backend::Endpoint& node : cluster_.endpoints()) {
+    for (const cluster::Endpoint& node : cluster_.endpoints()) {
       const std::optional<Reply> reply = cluster_.send(node.name, mget);
       if (reply && !reply->is_error()) return oper::flatten_reply(*reply);
     }
@@ -389,7 +389,7 @@ void sweep(Breakage breakage, int stride) {
   const char* const server = std::getenv("SLOTLAB_SERVER");
   ProcessCluster cluster(
       scenario::load_text(kScenario, "shards.yaml"),
-      {.binaries = {{"", backend::identify_server(server ? server : "redis-server")}},
+      {.binaries = {{"", cluster::identify_server(server ? server : "redis-server")}},
        .config = {{"cluster-node-timeout", "1500"}, {"rdbcompression", "no"}}});
   Writer writer(cluster);
   for (int i = 0; i < kInitialKeys; ++i) writer.write(false);

@@ -19,13 +19,13 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
-#include "cli/program.h"
-#include "models/analysis/confirm/model_run.h"
-#include "models/analysis/conformance/conform.h"
-#include "models/analysis/conformance/walk_generator.h"
-#include "models/analysis/conformance/walks.h"
 #include "sim/os/pinned_workers.h"
 #include "tests/mutants/mutation.h"
+#include "tools/analysis/conformance/conform.h"
+#include "tools/analysis/conformance/walk_generator.h"
+#include "tools/analysis/conformance/walks.h"
+#include "tools/analysis/replay/model_run.h"
+#include "tools/cli/program.h"
 
 namespace slotlab {
 namespace {
@@ -65,11 +65,11 @@ Result run_scenario(const std::string& file) {
 
 // Returns a hash of the actions, and of the states and outputs of the nodes after each.
 std::size_t hash_run(const conformance::Walk& walk) {
-  confirm::ModelRun run(*walk.target.system);
+  replay::ModelRun run(*walk.target.system);
   sim::Encoder out;
   for (const sim::Action action : walk.actions) {
     out.number(action.bits);
-    for (const confirm::Activation& activation : run.take(action)) {
+    for (const replay::Activation& activation : run.take(action)) {
       sim::encode(out, activation.after);
       for (const sim::Output& output : activation.outputs) {
         sim::encode(out, std::tuple(output.kind, output.to, output.stream,
@@ -95,10 +95,10 @@ Json run_walk(const Json& test) {
     }
   }
   if (!test.contains("server")) return {{"hash", hash_run(walk)}};
-  confirm::ReplayResult replay;
+  replay::ReplayResult replay;
   os::run_pinned_workers(1, [&](unsigned) {
-    replay = confirm::replay_on_servers(*walk.target.scenario, *walk.target.system, walk.actions,
-                                        backend::identify_server(test.at("server")));
+    replay = replay::replay_on_servers(*walk.target.scenario, *walk.target.system, walk.actions,
+                                       cluster::identify_server(test.at("server")));
   });
   constexpr const char* kNames[] = {"confirmed", "diverged", "inconclusive"};
   Json actions = Json::array();

@@ -1,6 +1,6 @@
 // Functions that Slotlab and libc++ need but wasi-libc lacks. Force-included in every source file.
 // Most fail with ENOSYS, since the browser provides no processes, threads or file system. The
-// memory functions are in cli/wasm/memory.cc.
+// memory functions are in tools/cli/wasm/memory.cc.
 #pragma once
 
 #include <errno.h>

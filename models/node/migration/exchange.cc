@@ -20,7 +20,7 @@ namespace {
 
 using Kind = JobMessage::Kind;
 
-constexpr sim::Duration kCron = sim::milliseconds(100);
+constexpr sim::Duration kJobCronPeriod = sim::milliseconds(100);
 constexpr std::uint8_t kAttemptModulus = 3;           // attempt numbers wrap around
 constexpr std::uint32_t kJobConnection = UINT32_MAX;  // differs from every MIGRATE connection
 
@@ -306,7 +306,7 @@ void enable_job_resume(const NodeState& state, const NodeSettings& settings, Ena
   enable_job_steps(
       state, settings, out, StepKind::job_resume, [&](const Job& job, sim::EnabledStep& step) {
         step.peer = sim::kNoActor;
-        step.delay_max = kCron;
+        step.delay_max = kJobCronPeriod;
         return job.is_import ? job.phase == JobPhase::granted && !debug_flags.prevent_takeover
                              : job.phase == JobPhase::streaming && !debug_flags.prevent_pause;
       });
@@ -320,7 +320,7 @@ void enable_pause_timeout(const NodeState& state, const NodeSettings& settings, 
                      step.delay_min = granted
                                           ? std::max(settings.write_pause_timeout, sim::seconds(2))
                                           : settings.write_pause_timeout;
-                     step.delay_max = step.delay_min + kCron;
+                     step.delay_max = step.delay_min + kJobCronPeriod;
                      if (settings.timed_guards || job.target_disconnected) {
                        step.peer = sim::kNoActor;
                      } else {

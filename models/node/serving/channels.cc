@@ -16,7 +16,7 @@
 namespace slotlab::node {
 namespace {
 
-using Kind = Subscription::Kind;
+using SubscriptionKind = Subscription::Kind;
 
 // A PUBLISH packet on the cluster bus.
 struct PublishMessage final : sim::Message {
@@ -48,19 +48,19 @@ Reply make_push(std::vector<Reply> items) {
 }
 
 bool matches_channel(const Subscription& subscription, const PublishMessage& published) {
-  if ((subscription.kind == Kind::sharded) != published.sharded) return false;
-  if (subscription.kind != Kind::pattern) return subscription.name == published.channel;
+  if ((subscription.kind == SubscriptionKind::sharded) != published.sharded) return false;
+  if (subscription.kind != SubscriptionKind::pattern) return subscription.name == published.channel;
   return fnmatch(subscription.name.c_str(), published.channel.c_str(), 0) == 0;
 }
 
 Reply make_channel_message(const Subscription& subscription, const PublishMessage& published) {
   const Reply channel = Reply::bulk(published.channel), message = Reply::bulk(published.message);
   switch (subscription.kind) {
-    case Kind::channel:
+    case SubscriptionKind::channel:
       return make_push({Reply::bulk("message"), channel, message});
-    case Kind::pattern:
+    case SubscriptionKind::pattern:
       return make_push({Reply::bulk("pmessage"), Reply::bulk(subscription.name), channel, message});
-    case Kind::sharded:
+    case SubscriptionKind::sharded:
       break;
   }
   return make_push({Reply::bulk("smessage"), channel, message});
@@ -104,17 +104,17 @@ void on_published(Context& context, Sender, const PublishMessage& published) {
 // The commands of one kind of subscription.
 struct SubscriptionCommands {
   std::string_view subscribe, unsubscribe;
-  Kind kind;
+  SubscriptionKind kind;
 };
 constexpr SubscriptionCommands kSubscriptionCommands[] = {
-    {"subscribe", "unsubscribe", Kind::channel},
-    {"psubscribe", "punsubscribe", Kind::pattern},
-    {"ssubscribe", "sunsubscribe", Kind::sharded}};
+    {"subscribe", "unsubscribe", SubscriptionKind::channel},
+    {"psubscribe", "punsubscribe", SubscriptionKind::pattern},
+    {"ssubscribe", "sunsubscribe", SubscriptionKind::sharded}};
 
 // Returns the count for a confirmation. Sharded channels are counted separately.
-std::int64_t count_subscriptions(const Connection& connection, Kind kind) {
+std::int64_t count_subscriptions(const Connection& connection, SubscriptionKind kind) {
   return std::ranges::count_if(connection.subscriptions, [&](const Subscription& each) {
-    return (each.kind == Kind::sharded) == (kind == Kind::sharded);
+    return (each.kind == SubscriptionKind::sharded) == (kind == SubscriptionKind::sharded);
   });
 }
 
@@ -172,12 +172,13 @@ std::vector<MessageHandler> channel_messages() {
 void remove_channels_in_slot(Context& context, SlotClass slot) {
   for (auto& [caller, connection] : context.memory().connections) {
     for (const Subscription& each : std::set(connection.subscriptions)) {
-      if (each.kind != Kind::sharded || find_key_class(context.settings, each.name) != slot)
+      if (each.kind != SubscriptionKind::sharded ||
+          find_key_class(context.settings, each.name) != slot)
         continue;
       connection.subscriptions.erase(each);
       push(context, caller,
            make_push({Reply::bulk("sunsubscribe"), Reply::bulk(each.name),
-                      Reply::integer(count_subscriptions(connection, Kind::sharded))}));
+                      Reply::integer(count_subscriptions(connection, SubscriptionKind::sharded))}));
     }
   }
 }

@@ -5,8 +5,8 @@
 #include "models/scenario/build.h"
 #include "models/scenario/bystander_reduction.h"
 #include "models/scenario/load.h"
-#include "sim/behaviour/system_space.h"
 #include "sim/explorer.h"
+#include "sim/statespace/system_space.h"
 
 namespace slotlab::scenario {
 namespace {

@@ -8,10 +8,10 @@
 
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
-#include "sim/behaviour/system_space.h"
 #include "sim/drive/random.h"
 #include "sim/drive/replay.h"
 #include "sim/drive/timed.h"
+#include "sim/statespace/system_space.h"
 #include "sim/trace/trace.h"
 #include "tests/fuzz/random_scenarios.h"
 

@@ -7,7 +7,7 @@
 #include "models/scenario/load.h"
 #include "sim/explorer.h"
 #include "tests/fuzz/random_scenarios.h"
-#include "tests/sim/behaviour/reference_search.h"
+#include "tests/sim/statespace/reference_search.h"
 
 namespace slotlab {
 namespace {

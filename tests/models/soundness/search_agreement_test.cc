@@ -3,12 +3,12 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include "models/analysis/check/make_trace.h"
-#include "models/analysis/check/stages.h"
-#include "models/analysis/check/trace_replay.h"
 #include "sim/drive/replay.h"
 #include "sim/explain/shrink.h"
 #include "tests/models/soundness/cluster_case.h"
+#include "tools/analysis/check/make_trace.h"
+#include "tools/analysis/check/stages.h"
+#include "tools/analysis/check/trace_replay.h"
 
 namespace slotlab::generators {
 namespace {

@@ -8,8 +8,8 @@
 #include <map>
 #include <optional>
 
-#include "models/analysis/check/stages.h"
 #include "tests/models/soundness/cluster_case.h"
+#include "tools/analysis/check/stages.h"
 
 namespace slotlab::generators {
 namespace {

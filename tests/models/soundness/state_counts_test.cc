@@ -10,8 +10,8 @@
 
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
-#include "sim/behaviour/system_space.h"
 #include "sim/explorer.h"
+#include "sim/statespace/system_space.h"
 #include "tests/models/golden_file.h"
 
 namespace slotlab {

@@ -7,9 +7,9 @@
 
 #include <algorithm>
 
-#include "sim/behaviour/system_space.h"
-#include "sim/search/thread_group.h"
-#include "tests/sim/behaviour/random_system.h"
+#include "sim/parallel/thread_group.h"
+#include "sim/statespace/system_space.h"
+#include "tests/sim/statespace/random_system.h"
 
 namespace slotlab::sim {
 namespace {

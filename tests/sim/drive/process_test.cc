@@ -3,9 +3,9 @@
 
 #include <stdexcept>
 
-#include "sim/behaviour/system_space.h"
 #include "sim/drive/random.h"
 #include "sim/drive/replay.h"
+#include "sim/statespace/system_space.h"
 #include "tests/sim/drive/timed_fixture.h"
 
 namespace slotlab::sim {

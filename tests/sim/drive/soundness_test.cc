@@ -7,9 +7,9 @@
 #include <memory>
 #include <vector>
 
-#include "sim/behaviour/system_space.h"
 #include "sim/drive/random.h"
 #include "sim/drive/timed.h"
+#include "sim/statespace/system_space.h"
 #include "tests/sim/toy_actors.h"
 
 namespace slotlab::sim {

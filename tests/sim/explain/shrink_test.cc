@@ -7,9 +7,9 @@
 
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
-#include "sim/behaviour/system_space.h"
 #include "sim/bounded/bounded_search.h"
 #include "sim/search/run_path.h"
+#include "sim/statespace/system_space.h"
 #include "tests/fuzz/random_scenarios.h"
 #include "tests/sim/search/graph_space.h"
 

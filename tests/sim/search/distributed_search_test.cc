@@ -4,9 +4,9 @@
 #include <cstdio>
 
 #include "models/textbook/two_phase_commit.h"
-#include "sim/behaviour/system_space.h"
 #include "sim/explorer.h"
-#include "sim/search/thread_group.h"
+#include "sim/parallel/thread_group.h"
+#include "sim/statespace/system_space.h"
 #include "tests/sim/search/same_result.h"
 #include "tests/sim/toy_actors.h"
 

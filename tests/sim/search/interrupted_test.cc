@@ -7,9 +7,9 @@
 #include <stdexcept>
 #include <thread>
 
-#include "sim/behaviour/system_space.h"
 #include "sim/explorer.h"
 #include "sim/search/checkpoint_file.h"
+#include "sim/statespace/system_space.h"
 #include "tests/sim/search/same_result.h"
 #include "tests/sim/toy_actors.h"
 

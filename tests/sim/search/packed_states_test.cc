@@ -8,10 +8,10 @@
 #include <set>
 #include <stdexcept>
 
+#include "sim/parallel/worker_pool.h"
 #include "sim/search/fingerprint.h"
 #include "sim/search/recent_set.h"
 #include "sim/search/visited_set.h"
-#include "sim/search/worker_pool.h"
 
 namespace slotlab::sim {
 namespace {

@@ -1,4 +1,4 @@
-// The subset of <sys/mman.h> that sim/os/memory.cc uses. Implemented in cli/wasm/memory.cc.
+// The subset of <sys/mman.h> that sim/os/memory.cc uses. Implemented in tools/cli/wasm/memory.cc.
 #pragma once
 
 #include <stddef.h>

@@ -1,4 +1,4 @@
-// Time and memory usage. Implemented in cli/wasm/memory.cc.
+// Time and memory usage. Implemented in tools/cli/wasm/memory.cc.
 #pragma once
 
 #include <sys/time.h>

@@ -1,7 +1,0 @@
-// Entry point of the `slotlab` executable.
-#include "cli/program.h"
-
-int main(int argc, char** argv) {
-  const std::vector<std::string> args(argv + (argc > 0 ? 1 : 0), argv + argc);
-  return static_cast<int>(slotlab::cli::run_program(args));
-}

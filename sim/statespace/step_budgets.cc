@@ -1,0 +1,107 @@
+// Decides whether a state is stuck only because a step budget is exhausted. A real system retries
+// without limit, so the run is continued with the budgets lifted and without further faults. If it
+// recovers, the state is not a liveness counterexample. See "Exhausted budgets" in
+// docs/internals/abstractions.md.
+#include <algorithm>
+#include <optional>
+#include <shared_mutex>
+
+#include "sim/random/random.h"
+#include "sim/statespace/system_tables.h"
+
+namespace slotlab::sim {
+namespace {
+
+constexpr int kMaxRetries = 32;  // budgeted steps in one continuation
+constexpr int kMaxContinuationEvents = 50'000;
+constexpr int kStableEvents = 200;  // how long the goal of eventually-always must stay true
+
+const EnabledStep& find_step(const World& world, Action action) {
+  const auto& steps = world.enabled_steps(ActorId{static_cast<std::uint8_t>(action.a())});
+  return *std::ranges::find(steps, action.b(), &EnabledStep::code);
+}
+
+// Returns the index of an exhausted budget that alone disables a fair step.
+std::optional<std::size_t> find_blocking_budget(const SystemTables& tables,
+                                                std::span<const std::uint32_t> state) {
+  const Environment& environment = tables.environments[state[0]].environment;
+  for (std::size_t i = 0; i < tables.actors.size(); ++i) {
+    const ActorId actor{static_cast<std::uint8_t>(i)};
+    const Id local = state[tables.state_component(actor)];
+    for (EnabledStep step : tables.cache.state(actor, local).steps) {
+      if (!step.fair || step.budget >= environment.steps_used.size() ||
+          tables.system.permits_step(environment, actor, step)) {
+        continue;
+      }
+      const std::size_t budget = std::exchange(step.budget, kNoBudget);
+      if (tables.system.permits_step(environment, actor, step)) return budget;
+    }
+  }
+  return std::nullopt;
+}
+
+// Returns a world in `state` in which every step budget has kMaxRetries uses left.
+World refill_budgets(const SystemTables& tables, std::span<const std::uint32_t> state) {
+  const StateView view = tables.view(state);
+  SystemSpec spec = tables.system.spec();
+  for (StepBudget& budget : spec.step_budgets) budget.max_count = kMaxRetries;
+  for (std::size_t i = 0; i < spec.actors.size(); ++i) {
+    spec.actors[i] = view.actor(ActorId{static_cast<std::uint8_t>(i)}).clone();
+  }
+  Environment environment = view.environment();
+  std::ranges::fill(environment.steps_used, 0);
+  std::vector<std::vector<MessagePtr>> links(tables.links.size());
+  for (LinkId link = 0; link < links.size(); ++link) {
+    for (const Id item :
+         tables.links[link].channel_states[state[tables.link_component(link)]].items) {
+      const Id message = tables.cache.input(tables.receivers[link], item).message;
+      links[link].push_back(tables.cache.message(message));
+    }
+  }
+  return {std::make_shared<const System>(std::move(spec)), std::move(environment),
+          std::move(links)};
+}
+
+// Runs a benign schedule: pending messages first, otherwise a random fair step. Returns true if
+// `goal` becomes true and stays so for `duration` events or until the run ends.
+bool recovers(World& world, const Predicate& goal, int duration) {
+  Random random(1);
+  int true_for = 0;
+  for (int events = 0, retries = 0; events < kMaxContinuationEvents && retries < kMaxRetries;
+       ++events) {
+    std::vector<Action> actions = world.enabled_actions();
+    const bool pending = !actions.empty() && actions.front().kind() == ActionKind::deliver;
+    std::erase_if(actions, [&](Action action) {
+      if (pending) return action.kind() != ActionKind::deliver;
+      return action.kind() == ActionKind::step ? !find_step(world, action).fair
+                                               : is_fault(action.kind());
+    });
+    if (actions.empty()) break;
+    const Action next = actions[static_cast<std::size_t>(random.below(actions.size()))];
+    if (next.kind() == ActionKind::step && find_step(world, next).budget != kNoBudget) ++retries;
+    world.take(next, TraceLevel::none);
+    true_for = goal(world) ? true_for + 1 : 0;
+    if (true_for == duration) break;
+  }
+  return true_for > 0;
+}
+
+}  // namespace
+
+bool SystemSpace::has_step_budgets() const { return !system().spec().step_budgets.empty(); }
+
+std::string SystemSpace::find_blocking_bound(std::span<const std::uint32_t> state,
+                                             std::size_t property) const {
+  const std::shared_lock lock(tables_->mutex);
+  const auto budget = find_blocking_budget(*tables_, state);
+  if (!budget) return {};
+  const Property& checked = tables_->properties[property];
+  World world = refill_budgets(*tables_, state);
+  const bool has_recovered = checked.modality == Modality::leads_to
+                                 ? recovers(world, checked.then, 1)
+                                 : recovers(world, checked.holds, kStableEvents);
+  if (!has_recovered) return {};
+  return system().bounds()[system().spec().faults.size() + *budget].name;
+}
+
+}  // namespace slotlab::sim

@@ -1,0 +1,251 @@
+// Lookup tables for state expansion, private to SystemSpace and sim/bounded.
+//
+//   CompactTransition  the result of one input in one local state
+//   ChannelState       the messages queued on a link, oldest first
+//   EnabledActions     the steps enabled in a local state, given the active faults and budgets
+//
+// Entries are addressed by Id. A missing entry is computed under the exclusive lock, using the
+// TransitionCache.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "sim/parallel/read_mostly_lock.h"
+#include "sim/statespace/inert.h"
+#include "sim/statespace/system_space.h"
+#include "sim/statespace/transition_cache.h"
+
+namespace slotlab::sim {
+
+// Environment and input Ids below these limits index arrays; larger Ids use hash maps.
+inline constexpr Id kDenseEnvironments = 64;
+inline constexpr Id kDenseInputs = 128;
+
+// A LocalTransition in the fixed-size form used during expansion.
+struct CompactTransition {
+  Id state = kUnknown;    // next local state; kUnknown if not computed yet
+  Id outputs = kUnknown;  // index into ActorTable::outputs; kUnknown if there are none
+  Fingerprint delta = 0;  // XORed into the fingerprint
+};
+
+struct ChannelState {
+  Id head = kUnknown;           // items.front()
+  Id popped = 0;                // the channel state after removing the head
+  Fingerprint delta = 0;        // XORed into the fingerprint when the head is removed
+  std::uint16_t in_flight = 0;  // messages that count towards LinkSpec::max_in_flight
+  std::uint16_t size = 0;       // items.size()
+  std::vector<Id> items;        // inputs of the receiver
+};
+
+// The result of pushing one message onto an empty link.
+struct SingletonChannel {
+  Id channel = kUnknown;
+  Fingerprint delta = 0;
+};
+
+// A variant of a step in which one fault rule drops the reply to its call.
+struct DroppedReply {
+  Id env = 0;                      // the environment after the step
+  const Window* window = nullptr;  // the steps between which the fault may occur, or null
+};
+
+struct EnabledAction {
+  // The fast path applies if the step changes only the environment and the actor and sends at most
+  // one message. The next four fields then describe its whole effect.
+  enum class Path : std::uint8_t { unknown, fast, general };
+  Path path = Path::unknown;
+  Id state = 0;           // next local state
+  LinkId send = kNoLink;  // the link on which `message` is enqueued
+  Id message = kUnknown;
+  Fingerprint delta = 0;  // combined fingerprint delta of the environment and the actor
+
+  StepCode code = 0;
+  Id input = 0;
+  LinkId required_link = kNoLink;                  // must have free capacity
+  Id env = 0;                                      // the environment after the step
+  std::vector<DroppedReply> dropped_replies = {};  // the first applicable variant is used
+  std::uint16_t fairness = kUnfair;
+};
+
+struct EnabledActions {
+  Id env = 0;
+  Id state = 0;
+  std::vector<EnabledAction> items;
+};
+
+struct EnabledFault {
+  Action action;
+  Id env = 0;
+  System::FaultEffect effect;
+  Id input = kUnknown;  // the crash, restart or abort input of `actor`
+  ActorId actor = kNoActor;
+  std::uint16_t fairness = kUnfair;
+};
+
+struct ActorTable {
+  std::size_t states = 0;  // number of registered local states
+  // dense[state][input] holds the transitions for inputs below kDenseInputs. A dense table of all
+  // (state, input) pairs would be too large.
+  std::vector<std::vector<CompactTransition>> dense;
+  IdMap sparse_ids;  // (state, input) -> index into sparse
+  std::vector<CompactTransition> sparse;
+  std::vector<std::vector<InternedOutput>> outputs;
+  std::vector<std::vector<Id>> dense_action_sets;  // [state][environment] -> index or kUnknown
+  IdMap action_set_ids;  // (environment, state) -> index, from kDenseEnvironments upwards
+  std::vector<EnabledActions> action_sets;
+  IdMap no_ops;  // (state, input) -> 1 for a no-op, otherwise 0
+};
+
+struct LinkTable {
+  std::vector<ChannelState> channel_states{ChannelState{}};  // Id 0 is the empty channel
+  std::map<std::vector<Id>, Id> channel_ids{{{}, 0}};
+  IdMap pushed;                              // (channel, input) -> channel
+  std::vector<SingletonChannel> singletons;  // by input
+  IdMap filtered;  // (channel, receiver state) -> channel without inert messages
+};
+
+struct EnvironmentInfo {
+  Environment environment;
+  std::vector<std::uint8_t> can_deliver;  // by link
+  std::vector<std::uint8_t> can_enqueue;  // by link
+  std::vector<std::uint8_t> reachable;    // by from * actors + to
+};
+
+// Identifies a missing table entry. The caller computes it under the exclusive lock and retries.
+// See SystemTables::compute() for the meaning of the operands.
+struct CacheMiss {
+  enum class Kind : std::uint8_t {
+    none,
+    transition,
+    enabled_actions,
+    fast_path,
+    faults,
+    push,
+    filter,
+    check,
+    begin_round,
+  };
+  Kind kind = Kind::none;
+  ActorId actor = kNoActor;
+  Id a = 0, b = 0;
+  LinkId link = kNoLink;
+};
+
+// A SystemView that resolves the Ids of a global state to their values.
+class StateView final : public SystemView {
+ public:
+  StateView(const SystemTables& tables, std::span<const std::uint32_t> state)
+      : tables_(tables), state_(state) {}
+  const Actor& actor(ActorId id) const override;
+  const Environment& environment() const override;
+  const System& system() const override;
+
+ private:
+  const SystemTables& tables_;
+  std::span<const std::uint32_t> state_;
+};
+
+struct SystemTables {
+  SystemTables(std::shared_ptr<const System> model, std::vector<Property> properties,
+               SystemSpaceOptions options);
+
+  // Interning; requires the exclusive lock. A local state must be registered before it is used in a
+  // state vector.
+  Id register_state(ActorId actor, Id state);
+  Id intern(const Environment& environment);
+  Id intern(LinkId link, const std::vector<Id>& items);
+  std::uint16_t intern_fairness_class(Action action);  // for a step or a recovery
+
+  // Cache miss handlers; require the exclusive lock.
+  void compute(const CacheMiss& miss, std::span<const std::uint32_t> state);
+  void compute_transition(ActorId actor, Id state, Id input);
+  void compute_enabled_actions(Id env, ActorId actor, Id state);
+  std::vector<DroppedReply> list_dropped_replies(ActorId caller, std::uint32_t phase,
+                                                 const Environment& after);
+  void compute_fast_path(ActorId actor, Id action_set, Id item);
+  void compute_faults(std::span<const std::uint32_t> state);
+  // Returns the channel state after appending `input`, subject to coalescing and capacity.
+  Id enqueue(LinkId link, Id channel, Id input);
+  void compute_push(LinkId link, Id channel, Id input);
+  void compute_filter(LinkId link, Id channel, Id state);
+  PropertyBits evaluate_properties(std::span<const std::uint32_t> state) const;
+  bool is_no_op(ActorId actor, Id state, Id input);
+
+  void begin_round();
+
+  std::uint64_t fault_key(std::span<const std::uint32_t> state) const;
+  std::uint64_t check_key(std::span<const std::uint32_t> state) const;
+  // Returns the transition for (state, input), or null if it is not computed yet.
+  static const CompactTransition* find_transition(const ActorTable& table, Id state, Id input) {
+    if (input < kDenseInputs) {
+      const std::vector<CompactTransition>& transitions = table.dense[state];
+      return input < transitions.size() && transitions[input].state != kUnknown
+                 ? &transitions[input]
+                 : nullptr;
+    }
+    const auto found = table.sparse_ids.find(pair_key(state, input));
+    return found == table.sparse_ids.end() ? nullptr : &table.sparse[found->second];
+  }
+  // Returns the components that determine the enabled faults.
+  std::vector<std::size_t> fault_components() const;
+  // Appends a miss to the journal before it is computed.
+  void record_in_journal(const CacheMiss& miss, std::span<const std::uint32_t> state);
+  // Returns true if `id` is a valid value of the component.
+  bool has_id(std::size_t component, Id id) const {
+    return id < component_hashes[component].size() && component_hashes[component][id] != 0;
+  }
+  bool can_compute(const CacheMiss& miss, std::span<const std::uint32_t> state) const;
+  // Serializes a miss so that another MPI rank can compute the same entry (Successors::missing).
+  std::string encode_miss(const CacheMiss& miss, std::span<const std::uint32_t> state) const;
+  void compute_encoded_miss(std::string_view encoded);
+  std::uint64_t digest() const;  // hash of all component values, in Id order
+  // Returns an index into ActorTable::action_sets, or kUnknown if it is not computed yet.
+  Id find_enabled_actions(Id env, ActorId actor, Id state) const;
+  // Returns the environment after the step's reply is dropped, or kUnknown if no rule applies.
+  Id find_dropped_reply_env(const EnabledAction& step, std::span<const std::uint32_t> state) const;
+  StateView view(std::span<const std::uint32_t> state) const { return {*this, state}; }
+  std::size_t state_component(ActorId actor) const { return 1 + index(actor); }
+  std::size_t link_component(LinkId link) const { return first_link + link; }
+  // Returns true if the actor is blocked in `state` and accepts no messages from `link`.
+  bool is_blocked_on_link(ActorId actor, Id state, LinkId link) const;
+
+  TransitionCache cache;
+  const System& system;
+  std::vector<Property> properties;
+  SystemSpaceOptions options;
+  std::size_t first_link = 0;
+  std::size_t width = 0;
+  bool any_blocked = false;  // some local state is blocked; if false, expansion skips that check
+
+  mutable ReadMostlyLock mutex;
+  // Indexed by [component][Id]. A state's fingerprint is the XOR of its component hashes.
+  std::vector<std::vector<Fingerprint>> component_hashes;
+  std::vector<ActorTable> actors;
+  std::vector<LinkTable> links;
+  std::vector<EnvironmentInfo> environments;
+  BytesMap environment_ids;
+  IdMap fault_ids;
+  std::vector<std::vector<EnabledFault>> fault_sets;
+  std::vector<ActorId> fault_dependencies;  // actors whose local state affects the enabled faults
+  boost::unordered_flat_map<std::uint64_t, PropertyBits, IntegerHash> checks;
+  std::map<Action, std::uint16_t> fairness_ids;
+  std::vector<std::string> class_names;
+  std::vector<std::vector<LinkId>> links_into;  // by actor
+  std::vector<ActorId> receivers;               // by link
+  mutable std::vector<std::atomic<bool>> bound_hit;
+  InertMessages inert;
+  std::uint64_t computed = 0;
+  // All computed misses that may have allocated Ids, in order. Replaying them reproduces the Ids
+  // that the states in a checkpoint refer to.
+  std::vector<CacheMiss> journal;
+  std::vector<std::uint32_t> journal_states;  // values of fault_components() per `faults` miss
+};
+
+}  // namespace slotlab::sim

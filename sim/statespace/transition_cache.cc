@@ -1,0 +1,166 @@
+#include "sim/statespace/transition_cache.h"
+
+#include <algorithm>
+
+#include "sim/base/assert.h"
+
+namespace slotlab::sim {
+
+namespace {
+
+std::string encode_actor(const Actor& actor) {
+  Encoder out;
+  actor.encode(out);
+  return out.str();
+}
+
+}  // namespace
+
+TransitionCache::TransitionCache(std::shared_ptr<const System> system)
+    : system_(std::move(system)), actors_(system_->actor_count()) {}
+
+Id TransitionCache::intern(ActorId actor, std::unique_ptr<const Actor> value) {
+  PerActor& table = actors_[index(actor)];
+  std::string bytes = encode_actor(*value);
+  const auto [it, inserted] =
+      table.state_ids.try_emplace(bytes, static_cast<Id>(table.states.size()));
+  if (!inserted) return it->second;
+  const Id id = it->second;
+  LocalState state;
+  value->enabled_steps(state.steps);
+  for (const EnabledStep& step : state.steps) {
+    state.step_inputs.push_back(intern(actor, {Input::Kind::step, step.code, kUnknown}));
+  }
+  state.phase = value->phase();
+  state.can_abort = value->can_abort();
+  state.blocked = value->is_blocked();
+  const std::vector<LinkSpec>& links = system_->spec().links;
+  for (LinkId link = 0; state.blocked && link < links.size(); ++link) {
+    if (links[link].to == actor &&
+        value->accepts_while_blocked(links[link].from, links[link].stream)) {
+      state.accepted_links.push_back(link);
+    }
+  }
+  state.bytes = std::move(bytes);
+  state.actor = std::move(value);
+  table.states.push_back(std::move(state));
+  return id;
+}
+
+Id TransitionCache::intern(ActorId actor, const Input& input) {
+  SIM_ASSERT(index(actor) < actors_.size());
+  PerActor& table = actors_[index(actor)];
+  const auto [it, inserted] =
+      table.input_ids.try_emplace(input, static_cast<Id>(table.inputs.size()));
+  if (inserted) table.inputs.push_back(input);
+  return it->second;
+}
+
+Id TransitionCache::intern(const MessagePtr& message) {
+  const auto [it, inserted] =
+      message_ids_.try_emplace(encode_message(*message), static_cast<Id>(messages_.size()));
+  if (inserted) messages_.push_back(message);
+  return it->second;
+}
+
+// Runs the input's handler on a clone of the local state and returns the clone.
+std::unique_ptr<Actor> TransitionCache::run_handler(ActorId actor, Id state, Id input_id,
+                                                    Effects& effects) const {
+  const Input& input = this->input(actor, input_id);
+  std::unique_ptr<Actor> next = this->state(actor, state).actor->clone();
+  switch (input.kind) {
+    case Input::Kind::delivery: {
+      const LinkSpec& link = system_->spec().links[input.source];
+      next->receive(link.from, link.stream, input_message(actor, input_id), effects);
+      break;
+    }
+    case Input::Kind::call:
+    case Input::Kind::reply:
+      next->receive(ActorId{static_cast<std::uint8_t>(input.source)}, 0,
+                    input_message(actor, input_id), effects);
+      break;
+    case Input::Kind::call_failed:
+      next->on_call_failed(ActorId{static_cast<std::uint8_t>(input.source)},
+                           input_message(actor, input_id), effects);
+      break;
+    case Input::Kind::step:
+      next->take(input.source, effects);
+      break;
+    case Input::Kind::crash:
+      next->crash(static_cast<CrashKind>(input.source));
+      break;
+    case Input::Kind::restart:
+      next->restart(effects);
+      break;
+    case Input::Kind::abort:
+      next->abort();
+      break;
+  }
+  return next;
+}
+
+const LocalTransition& TransitionCache::transition(ActorId actor, Id state, Id input) {
+  PerActor& table = actors_[index(actor)];
+  const std::uint64_t key = pair_key(state, input);
+  if (const auto found = table.transition_ids.find(key); found != table.transition_ids.end()) {
+    return table.transitions[found->second];
+  }
+  Effects effects;
+  LocalTransition transition{.state = intern(actor, run_handler(actor, state, input, effects)),
+                             .outputs = {}};
+  const auto self = static_cast<std::uint32_t>(index(actor));
+  for (const Output& output : effects.outputs) {
+    InternedOutput interned{.kind = output.kind, .to = output.to};
+    if (output.kind == Output::Kind::send) {
+      interned.link = system_->link(actor, output.to, output.stream);
+      if (interned.link == kNoLink) continue;
+    }
+    const Id message = intern(output.message);
+    switch (output.kind) {
+      case Output::Kind::send:
+        interned.input = intern(output.to, {Input::Kind::delivery, interned.link, message});
+        break;
+      case Output::Kind::call: {
+        const auto callee = static_cast<std::uint32_t>(index(output.to));
+        interned.input = intern(output.to, {Input::Kind::call, self, message});
+        interned.failure_input = intern(actor, {Input::Kind::call_failed, callee, message});
+        break;
+      }
+      case Output::Kind::reply:
+        interned.input = intern(output.to, {Input::Kind::reply, self, message});
+        break;
+    }
+    transition.outputs.push_back(interned);
+  }
+  table.transition_ids.emplace(key, static_cast<Id>(table.transitions.size()));
+  return table.transitions.emplace_back(std::move(transition));
+}
+
+bool TransitionCache::is_no_op(ActorId actor, Id state, Id input) const {
+  const PerActor& table = actors_[index(actor)];
+  if (const auto found = table.transition_ids.find(pair_key(state, input));
+      found != table.transition_ids.end()) {
+    const LocalTransition& cached = table.transitions[found->second];
+    return cached.state == state && cached.outputs.empty();
+  }
+  Effects effects;
+  const std::unique_ptr<Actor> next = run_handler(actor, state, input, effects);
+  const bool no_output = std::ranges::all_of(effects.outputs, [&](const Output& output) {
+    return output.kind == Output::Kind::send &&
+           system_->link(actor, output.to, output.stream) == kNoLink;
+  });
+  return no_output && encode_actor(*next) == this->state(actor, state).bytes;
+}
+
+std::uint64_t TransitionCache::memory_bytes() const {
+  std::uint64_t sum = 0;
+  for (const PerActor& table : actors_) {
+    for (const LocalState& state : table.states) {
+      sum += 2 * state.bytes.size() + 64 * state.steps.size() + 280;
+    }
+    sum += 60 * table.transitions.size();
+  }
+  return sum;
+}
+
+}  // namespace slotlab::sim

@@ -1,0 +1,115 @@
+// Memoizes the local transitions of a system's actors. A handler is a function of the local state
+// and the input, so its result is computed once per pair. SystemSpace (system_space.h) composes
+// these transitions into the global state graph.
+//
+//   LocalState       a state of one actor, with its enabled steps
+//   Input            a delivery, call, reply, failed call, internal step, crash, restart or abort
+//   LocalTransition  the next state and the outputs for one (local state, input)
+//
+// States, inputs and messages are interned and referred to by Id. Const member functions may run
+// concurrently; all others require exclusive access.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sim/statespace/ids.h"
+#include "sim/system/system.h"
+
+namespace slotlab::sim {
+
+struct Input {
+  enum class Kind : std::uint8_t {
+    delivery,
+    call,
+    reply,
+    call_failed,
+    step,
+    crash,
+    restart,
+    abort
+  };
+  Kind kind = Kind::delivery;
+  std::uint32_t source = 0;  // link, actor, step code or CrashKind
+  Id message = kUnknown;
+  auto operator<=>(const Input&) const = default;
+};
+
+struct LocalState {
+  std::unique_ptr<const Actor> actor;
+  std::string bytes;  // canonical encoding
+  std::vector<EnabledStep> steps;
+  std::vector<Id> step_inputs;  // parallel to steps
+  std::uint32_t phase = 0;
+  bool can_abort = false;
+  bool blocked = false;
+  std::vector<LinkId> accepted_links;  // links that still deliver while `blocked`
+};
+
+// An Output in terms of Ids. Sends for which no link exists are omitted.
+struct InternedOutput {
+  Output::Kind kind = Output::Kind::send;
+  ActorId to = kNoActor;
+  LinkId link = kNoLink;        // for a send
+  Id input = kUnknown;          // the message as an input of `to`
+  Id failure_input = kUnknown;  // for a call: the caller's input if the call fails
+  bool operator==(const InternedOutput&) const = default;
+};
+
+struct LocalTransition {
+  Id state = 0;  // the next local state
+  std::vector<InternedOutput> outputs;
+};
+
+class TransitionCache {
+ public:
+  explicit TransitionCache(std::shared_ptr<const System> system);
+
+  // Returns the Id of a local state, input or message, allocating one if the value is new.
+  Id intern(ActorId actor, std::unique_ptr<const Actor> value);
+  Id intern(ActorId actor, const Input& input);
+  Id intern(const MessagePtr& message);
+
+  // Returns the transition, running the handler on first use. This may intern new values; existing
+  // references to states, inputs and transitions stay valid.
+  // ERRORS: propagates the handler's exception if the input is invalid in this state.
+  const LocalTransition& transition(ActorId actor, Id state, Id input);
+  // Returns true if the input causes no state change and no output. Does not intern the result,
+  // because the pair may be unreachable.
+  bool is_no_op(ActorId actor, Id state, Id input) const;
+
+  const System& system() const { return *system_; }
+  const std::shared_ptr<const System>& system_ptr() const { return system_; }
+  std::size_t state_count(ActorId actor) const { return actors_[index(actor)].states.size(); }
+  std::size_t input_count(ActorId actor) const { return actors_[index(actor)].inputs.size(); }
+  std::size_t message_count() const { return messages_.size(); }
+  std::uint64_t memory_bytes() const;
+  const LocalState& state(ActorId actor, Id id) const { return actors_[index(actor)].states[id]; }
+  const Input& input(ActorId actor, Id id) const { return actors_[index(actor)].inputs[id]; }
+  const MessagePtr& message(Id id) const { return messages_[id]; }
+  // Returns the message of an input. REQUIRES: the input has a message.
+  const Message& input_message(ActorId actor, Id input) const {
+    return *messages_[actors_[index(actor)].inputs[input].message];
+  }
+
+ private:
+  struct PerActor {
+    std::deque<LocalState> states;
+    BytesMap state_ids;
+    std::deque<Input> inputs;
+    std::map<Input, Id> input_ids;
+    std::deque<LocalTransition> transitions;
+    IdMap transition_ids;  // (state, input) -> index into transitions
+  };
+  std::unique_ptr<Actor> run_handler(ActorId actor, Id state, Id input, Effects& effects) const;
+
+  std::shared_ptr<const System> system_;
+  std::vector<PerActor> actors_;
+  std::vector<MessagePtr> messages_;
+  BytesMap message_ids_;
+};
+
+}  // namespace slotlab::sim

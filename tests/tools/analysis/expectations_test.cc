@@ -1,0 +1,26 @@
+// A bounded verdict meets `expect: holds` only if the bound was requested.
+#include <gtest/gtest.h>
+
+#include "tools/analysis/check/check.h"
+
+namespace slotlab {
+namespace {
+
+TEST(Expectations, BoundedCountsAsHoldsOnlyOnRequest) {
+  CheckTarget target;
+  target.expected = {sim::Verdict::holds};
+  CheckResult result;
+  result.search.properties.emplace_back().verdict = sim::Verdict::bounded;
+  for (const bool has_expectations : {false, true}) {
+    target.has_expectations = has_expectations;
+    result.max_delays.reset();
+    EXPECT_FALSE(meets_expectation(target, result, 0));
+    result.max_delays = 0;
+    EXPECT_TRUE(meets_expectation(target, result, 0));
+  }
+  target.expected = {sim::Verdict::violated};
+  EXPECT_FALSE(meets_expectation(target, result, 0));
+}
+
+}  // namespace
+}  // namespace slotlab

@@ -1,0 +1,62 @@
+// Tests the conversion between the control language and typed actions.
+#include "tools/cluster/serve/control_syntax.h"
+
+#include <gtest/gtest.h>
+
+namespace slotlab::serve {
+namespace {
+
+const std::vector<cluster::Endpoint> kNodes = {{"A", "127.0.0.1", 7000}, {"B", "127.0.0.1", 7001}};
+
+TEST(ControlSyntax, ParsesFaultsAndResolvesAddresses) {
+  const sim::Fault heal{
+      .kind = sim::FaultKind::partition, .actor = "A", .peer = "B", .recovery = true};
+  EXPECT_EQ(parse_trigger("5 midway heal A 127.0.0.1:7001", kNodes),
+            (FaultTrigger{5, InjectFault{heal}, FaultTrigger::Timing::midway}));
+}
+
+TEST(ControlSyntax, TriggersRoundTrip) {
+  for (const char* action : {"kill",
+                             "kill after",
+                             "midway kill",
+                             "close",
+                             "hang",
+                             "drop-reply",
+                             "crash A",
+                             "crash A hang",
+                             "crash A reset",
+                             "midway restart B",
+                             "pause A",
+                             "resume A",
+                             "partition A B",
+                             "heal B A",
+                             "step",
+                             "step 2 of admin",
+                             "step until 4",
+                             "clock manual",
+                             "clock auto",
+                             "advance 2s",
+                             "pace 1ms",
+                             "settle",
+                             "block A SET 2",
+                             "unblock",
+                             "next A GET hang times 2",
+                             "next A * delay 3ms",
+                             "next A GET drop-reply",
+                             "next A GET truncate-reply 5"}) {
+    const std::string text = std::string("3 ") + action;
+    EXPECT_EQ(format_trigger(parse_trigger(text, kNodes)), text);
+  }
+  const FaultTrigger reply = parse_trigger("3 next A GET reply '-ERR no'", kNodes);
+  EXPECT_EQ(parse_trigger(format_trigger(reply), kNodes), reply);
+}
+
+TEST(ControlSyntax, RejectsInvalidTriggers) {
+  for (const char* text : {"", "0 kill", "1", "1 at 2 kill", "1 reset", "1 midway close",
+                           "1 midway kill after", "1 restart A hang", "1 clock"}) {
+    EXPECT_THROW(parse_trigger(text, kNodes), InputError) << text;
+  }
+}
+
+}  // namespace
+}  // namespace slotlab::serve

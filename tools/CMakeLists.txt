@@ -1,0 +1,40 @@
+# Running clusters, the analyses and the program. tests/lint/rules.py defines the layers within each
+# library.
+file(GLOB_RECURSE rules CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/sim/*.cc
+     ${PROJECT_SOURCE_DIR}/sim/*.h ${PROJECT_SOURCE_DIR}/models/*.cc
+     ${PROJECT_SOURCE_DIR}/models/*.h analysis/check/*.cc analysis/check/*.h)
+set(rules_digest ${CMAKE_CURRENT_BINARY_DIR}/rules_digest.cc)
+add_custom_command(OUTPUT ${rules_digest}
+  COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DOUTPUT=${rules_digest}
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/analysis/check/rules_digest.cmake
+  DEPENDS analysis/check/rules_digest.cmake ${rules}
+  VERBATIM)
+# The analyses that need only the model. They also compile to WebAssembly.
+set(portable analysis/check/*.cc analysis/explain/*.cc analysis/show/*.cc)
+slotlab_library(slotlab_check COLD
+  SOURCES ${portable} SEPARATE ${rules_digest}
+  LINKS slotlab_scenario)
+
+if(NOT SLOTLAB_WASM)
+  slotlab_library(slotlab_cluster COLD
+    SOURCES cluster/*.cc
+    LINKS slotlab_process slotlab_scenario nlohmann_json::nlohmann_json OpenSSL::SSL)
+  slotlab_library(slotlab_analysis COLD
+    SOURCES analysis/*.cc EXCLUDE ${portable} analysis/repair/*.cc analysis/slotlab.cc
+    LINKS slotlab_cluster slotlab_check)
+  slotlab_library(slotlab_repair COLD
+    SOURCES analysis/repair/*.cc
+    LINKS slotlab_cluster slotlab_check)
+
+  # The public API. Its users get <slotlab.h>, but neither our other headers nor our warning flags.
+  slotlab_library(slotlab_api COLD SOURCES analysis/slotlab.cc LINKS slotlab_check)
+  add_library(slotlab::slotlab ALIAS slotlab_api)
+  configure_file(analysis/slotlab.h include/slotlab.h COPYONLY)
+  target_compile_features(slotlab_api INTERFACE cxx_std_20)
+  set_target_properties(slotlab_api PROPERTIES
+    EXPORT_NAME slotlab
+    INTERFACE_INCLUDE_DIRECTORIES $<BUILD_INTERFACE:${CMAKE_CURRENT_BINARY_DIR}/include>
+    INTERFACE_LINK_LIBRARIES $<LINK_ONLY:slotlab_check>)
+endif()
+
+add_subdirectory(cli)

@@ -1,0 +1,364 @@
+#include "tools/analysis/check/check.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <utility>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "models/node/failover/steps.h"
+#include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
+#include "sim/statespace/system_space.h"
+#include "tools/analysis/check/stages.h"
+#include "tools/analysis/check/step_coverage.h"
+#include "tools/analysis/check/validation.h"
+#include "tools/analysis/check/violation.h"
+
+namespace slotlab {
+namespace {
+
+// Returns the identity that a checkpoint must match. It covers the scenario text, dialect,
+// reductions and model sources.
+std::string make_checkpoint_identity(const CheckTarget& target) {
+  std::string text = fmt::format("'{}'", target.title);
+  if (!target.dialect.empty()) text += ", dialect " + target.dialect;
+  text += fmt::format(", search {}, rules {}", search_kind_name(target.search), kRulesDigest);
+  if (!target.pruned_nodes.empty()) {
+    text += fmt::format(", without {}", fmt::join(target.pruned_nodes, ", "));
+  }
+  if (target.scenario_text.empty()) return text;
+  return text + fmt::format(", text {:016x}",
+                            XXH3_64bits(target.scenario_text.data(), target.scenario_text.size()));
+}
+
+// Appends the limits in `options` to the scenario's bounds, since both restrict the search.
+void add_option_bounds(const SearchOptions& options, std::uint64_t default_max_states,
+                       sim::ExploreResult& result) {
+  const auto add = [&](const std::string& name, sim::StopCause reason) {
+    result.bounds.push_back({.name = name, .hit = result.stopped_by == reason});
+  };
+  if (options.max_depth) add(fmt::format("depth {}", *options.max_depth), sim::StopCause::depth);
+  if (options.max_states || result.stopped_by == sim::StopCause::states) {
+    add(format_count(options.max_states.value_or(default_max_states), "state"),
+        sim::StopCause::states);
+  }
+  const sim::Budget& budget = options.budget;
+  if (budget.max_memory_bytes != 0)
+    add(format_bytes(budget.max_memory_bytes) + " of memory", sim::StopCause::memory);
+  if (budget.max_seconds > 0) add(fmt::format("{:g} s", budget.max_seconds), sim::StopCause::time);
+}
+
+sim::Verdict combine_verdicts(const CheckTarget& target,
+                              const std::vector<sim::PropertyResult>& properties) {
+  sim::Verdict verdict = sim::Verdict::holds;
+  for (const sim::PropertyResult& property : properties) {
+    if (!target.must_reach && property.modality == sim::Modality::sometimes) continue;
+    if (property.verdict == sim::Verdict::violated) return sim::Verdict::violated;
+    if (property.verdict != sim::Verdict::holds && verdict != sim::Verdict::inconclusive) {
+      verdict = property.verdict;
+    }
+  }
+  return verdict;
+}
+
+Status status_without_expectation(const CheckResult& result) {
+  switch (result.verdict) {
+    case sim::Verdict::holds:
+      return Status::passed;
+    case sim::Verdict::violated:
+      return Status::failed;
+    case sim::Verdict::bounded:
+      return result.max_delays ? Status::passed : Status::inconclusive;
+    case sim::Verdict::inconclusive:
+      return Status::inconclusive;
+  }
+  return Status::inconclusive;
+}
+
+// An unexpected verdict takes precedence over an inconclusive one.
+void compare_with_expected(const CheckTarget& target, CheckResult& result) {
+  result.status = Status::passed;
+  const auto& properties = result.search.properties;
+  for (std::size_t i = 0; i < properties.size(); ++i) {
+    if (meets_expectation(target, result, i)) continue;
+    // An expected violation may need more delays, so `bounded` does not contradict it.
+    const bool inconclusive = properties[i].verdict == sim::Verdict::inconclusive ||
+                              properties[i].verdict == sim::Verdict::bounded;
+    result.unexpected[i] = !inconclusive;
+    if (result.unexpected[i]) result.status = Status::failed;
+    if (inconclusive && result.status == Status::passed) {
+      result.status = Status::inconclusive;
+    }
+  }
+  result.as_expected = result.status == Status::passed;
+}
+
+std::optional<Timeline> make_property_timeline(const CheckTarget& target,
+                                               const sim::PropertyResult& property) {
+  if (!property.run) return std::nullopt;
+  if (!target.system) return make_timeline(*target.full_space(), *property.run);
+  Timeline timeline = make_timeline(target.system, *property.run);
+  mark_routine_events(target, timeline.cycle_start ? 0 : property.depth.value_or(0), timeline);
+  return timeline;
+}
+
+// REQUIRES: `run` violates the invariant.
+std::uint32_t count_events_to_violation(const CheckTarget& target, std::size_t property,
+                                        const sim::Run& run) {
+  sim::World world(target.system);
+  std::uint32_t events = 0;
+  while (target.properties[property].holds(world)) {
+    world.take(run.actions[events++], sim::TraceLevel::none);
+  }
+  return events;
+}
+
+// Maps the traces of the reduced cluster to the full cluster. Returns nullopt if one of them does
+// not reproduce there, which means that a pruned node affects the result.
+std::optional<CheckResult> validate_reduced_result(const CheckTarget& target, CheckResult result) {
+  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
+    sim::PropertyResult& property = result.search.properties[i];
+    if (!property.run) continue;
+    const std::size_t events = property.run->actions.size();
+    property.run = validate_counterexample(target, *result.timelines[i], i);
+    if (!property.run) return std::nullopt;
+    // Events that involve pruned nodes.
+    const std::size_t added_events = property.run->actions.size() - events;
+    if (property.depth) *property.depth += static_cast<std::uint32_t>(added_events);
+    if (property.modality == sim::Modality::always) {
+      property.depth = count_events_to_violation(target, i, *property.run);
+    }
+    result.timelines[i] = make_property_timeline(target, property);
+  }
+  return result;
+}
+
+// TCP does not drop messages, so a counterexample that overflows a link may be spurious.
+void reject_overflowing_runs(const CheckTarget& target, sim::ExploreResult& result) {
+  if (!target.system) return;
+  for (sim::PropertyResult& property : result.properties) {
+    if (!property.run || property.verdict != sim::Verdict::violated) continue;
+    sim::World world(target.system);
+    // A cycle may keep sending to a node that never reads; that loses nothing.
+    const std::size_t stem = std::min(property.run->cycle_start, property.run->actions.size());
+    for (const sim::Action action : std::span(property.run->actions).first(stem)) {
+      world.take(action, sim::TraceLevel::none);
+    }
+    if (!world.capacity_hit()) continue;
+    property.verdict = sim::Verdict::inconclusive;
+    property.explanation = "the counterexample overflows a link; raise 'max-messages-in-flight'";
+    property.run.reset();
+    property.depth.reset();
+  }
+}
+
+// REQUIRES: `space` was fully explored.
+sim::SearchCoverage compute_coverage(const sim::SystemSpace& space) {
+  sim::SearchCoverage coverage;
+  for (std::size_t rule = 0; rule < space.system().spec().faults.size(); ++rule) {
+    coverage.injected.push_back(space.was_injected(rule));
+  }
+  for (std::size_t i = 0; i < space.system().actor_count(); ++i) {
+    coverage.max_phase.push_back(space.max_phase(static_cast<sim::ActorId>(i)));
+  }
+  return coverage;
+}
+
+bool has_complete_level(const CheckResult& result) {
+  return result.bounded && !result.bounded->level_states.empty();
+}
+
+// Returns "no run completes step 2", or an empty string.
+std::string find_unreached_step(const CheckTarget& target, const sim::SearchCoverage& coverage) {
+  return describe_unreached_step(*target.scenario, [&](std::size_t i) {
+    return coverage.max_phase[sim::index(target.roles->operators[i])];
+  });
+}
+
+// System::bounds() lists the step budgets after the faults.
+bool has_hit_election_bound(const CheckTarget& target, const sim::ExploreResult& result) {
+  const sim::SystemSpec& spec = target.system->spec();
+  const std::size_t bound = spec.faults.size() + node::kElectionBudget;
+  return node::kElectionBudget < spec.step_budgets.size() && bound < result.bounds.size() &&
+         result.bounds[bound].hit;
+}
+
+// Returns the restrictions that only the search reveals.
+std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
+                                                    const CheckResult& check) {
+  const sim::ExploreResult& result = check.search;
+  std::vector<scenario::Assumption> list;
+  const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
+  if (!target.system || space == nullptr) return list;
+  // System::bounds() lists the link capacity last.
+  if (target.system->link_count() > 0 && !result.bounds.empty() && result.bounds.back().hit) {
+    list.push_back({"link-capacity", "at most " + result.bounds.back().name});
+  }
+  if (has_hit_election_bound(target, result)) {
+    list.push_back(
+        {"election-bound",
+         "at most " + format_count(scenario::compute_max_elections(*target.scenario), "election") +
+             " per run"});
+  }
+  std::string unreached;
+  if (result.complete) {
+    unreached = find_unreached_step(target, compute_coverage(*space));
+  } else if (has_complete_level(check)) {
+    unreached = find_unreached_step(target, check.bounded->coverage);
+    if (!unreached.empty()) unreached += " " + sim::format_delay_bound(*check.bounded);
+  }
+  if (!unreached.empty()) list.push_back({"unreached-steps", unreached});
+  const auto is_bounded_liveness = [](const sim::PropertyResult& property) {
+    return property.verdict == sim::Verdict::bounded && property.modality != sim::Modality::always;
+  };
+  if (std::ranges::any_of(result.properties, is_bounded_liveness)) {
+    list.push_back(
+        {"bounded-liveness", "liveness checked on a sample of the fair continuations of each run"});
+  }
+  return list;
+}
+
+// Changes `verdict` to inconclusive if `coverage` lacks a step or a fault. `scope` is appended to
+// the explanation.
+void withdraw_uncovered(const CheckTarget& target, const sim::SearchCoverage& coverage,
+                        sim::Verdict verdict, const std::string& scope,
+                        sim::ExploreResult& result) {
+  const bool reports_progress = std::ranges::any_of(result.properties, [](const auto& property) {
+    return property.name == "procedure-done" || property.name == "command-refused";
+  });
+  std::string gap = reports_progress ? "" : find_unreached_step(target, coverage);
+  const std::vector<sim::FaultRule>& faults = target.system->spec().faults;
+  for (std::size_t rule = 0; rule < faults.size(); ++rule) {
+    if (!coverage.injected[rule]) {
+      gap = fmt::format("no run reaches the fault '{}'", faults[rule].name);
+    }
+  }
+  for (sim::PropertyResult& property : result.properties) {
+    if (gap.empty() || property.verdict != verdict || property.run) continue;
+    property.verdict = sim::Verdict::inconclusive;
+    property.explanation = gap + scope;
+  }
+}
+
+}  // namespace
+
+void require_coverage(const CheckTarget& target, sim::ExploreResult& result) {
+  const std::string unmodelled = describe_unmodelled_step(target);
+  for (sim::PropertyResult& property : result.properties) {
+    if (unmodelled.empty() || property.run) continue;
+    property.verdict = sim::Verdict::inconclusive;
+    property.explanation = unmodelled;
+  }
+  const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
+  if (!target.system || space == nullptr || !result.complete) return;
+  withdraw_uncovered(target, compute_coverage(*space), sim::Verdict::holds, "", result);
+}
+
+bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index) {
+  sim::Verdict verdict = result.search.properties[index].verdict;
+  if (verdict == sim::Verdict::bounded && result.max_delays) verdict = sim::Verdict::holds;
+  return verdict == (target.has_expectations ? target.expected[index] : sim::Verdict::holds);
+}
+
+CheckResult check_target(CheckTarget& target, const SearchOptions& options,
+                         const AnalysisContext& context) {
+  if (target.reduced) {
+    auto validated =
+        validate_reduced_result(target, check_target(*target.reduced, options, context));
+    if (validated) {
+      target.settings = target.reduced->settings;
+      validated->assumptions.push_back({"pruned-nodes", "pruned: " + target.pruned_description});
+      return std::move(*validated);
+    }
+    target.reduced = nullptr;
+    target.pruned_nodes.clear();
+  }
+  const std::uint64_t default_max_states = choose_default_max_states(target, options);
+  sim::ExploreOptions explore = make_explore_options(options, default_max_states);
+  explore.progress = context.on_search_progress;
+  explore.warn = context.on_warning;
+  explore.checkpoint.model_id = make_checkpoint_identity(target);
+  explore.communicator = context.communicator;
+  if (explore.communicator != nullptr) explore.threads = 1;
+  CheckResult result;
+  if (const auto delays = find_requested_delays(target, options)) {
+    result = search_with_delays(target, *delays, explore, context);
+  } else if (uses_stages(target, options)) {
+    result = search_in_stages(target, options, explore, context);
+  } else {
+    result = search_exhaustively(target, explore);
+  }
+  require_coverage(target, result.search);
+  if (has_complete_level(result)) {
+    withdraw_uncovered(target, result.bounded->coverage, sim::Verdict::bounded,
+                       " " + sim::format_delay_bound(*result.bounded), result.search);
+  }
+  reject_overflowing_runs(target, result.search);
+  // Ranks would see a budget run out at different points, and then disagree about the runs.
+  summarize_violations(target, context.communicator ? sim::Budget{} : options.budget, result);
+  result.assumptions = target.assumptions;
+  std::ranges::move(find_restrictions(target, result), std::back_inserter(result.assumptions));
+  add_option_bounds(options, default_max_states, result.search);
+  result.initial_states = target.space->initial().size();
+  const auto& properties = result.search.properties;
+  result.verdict = combine_verdicts(target, properties);
+  result.status = status_without_expectation(result);
+  result.unexpected.assign(properties.size(), false);
+  if (target.has_expectations) compare_with_expected(target, result);
+  for (const sim::PropertyResult& property : properties) {
+    result.timelines.push_back(make_property_timeline(target, property));
+  }
+  return result;
+}
+
+std::optional<std::size_t> find_reported_property(const CheckResult& result) {
+  std::optional<std::size_t> first;
+  const auto& properties = result.search.properties;
+  if (result.selected_property) {
+    if (properties[*result.selected_property].run) first = result.selected_property;
+    return first;
+  }
+  for (std::size_t i = 0; i < properties.size(); ++i) {
+    if (properties[i].verdict != sim::Verdict::violated || !properties[i].run) continue;
+    const auto rank = [&](std::size_t p) {
+      const auto severity = properties[p].severity.value_or(sim::Severity::permanent);
+      return std::tuple(!result.unexpected[p], -static_cast<int>(severity),
+                        properties[p].run->actions.size());
+    };
+    if (!first || rank(i) < rank(*first)) first = i;
+  }
+  return first;
+}
+
+const char* verdict_name(sim::Verdict verdict) {
+  switch (verdict) {
+    case sim::Verdict::holds:
+      return "holds";
+    case sim::Verdict::violated:
+      return "violated";
+    case sim::Verdict::inconclusive:
+      return "inconclusive";
+    case sim::Verdict::bounded:
+      return "bounded";
+  }
+  return "";
+}
+
+const char* modality_name(sim::Modality modality) {
+  switch (modality) {
+    case sim::Modality::always:
+      return "always";
+    case sim::Modality::eventually_always:
+      return "eventually-always";
+    case sim::Modality::leads_to:
+      return "leads-to";
+    case sim::Modality::sometimes:
+      return "sometimes";
+  }
+  return "";
+}
+
+}  // namespace slotlab

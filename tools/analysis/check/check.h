@@ -1,0 +1,75 @@
+// Model-checks a target, combines the verdicts of its properties and compares them with the
+// scenario's expectations.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/bounded/summary.h"
+#include "sim/explorer.h"
+#include "tools/analysis/check/target.h"
+#include "tools/analysis/check/timeline.h"
+#include "tools/analysis/context.h"
+
+namespace slotlab {
+
+// State limit for scenarios when SearchOptions sets no limit.
+inline constexpr std::uint64_t kDefaultMaxStates = 10'000'000;
+
+// The description of a counterexample. Its severity is in sim::PropertyResult.
+struct ViolationSummary {
+  std::string outcome = {};              // The reason for the severity.
+  std::string cause = {};                // The decisive events of the run.
+  std::vector<std::string> delays = {};  // Deviations from the default schedule that it needs.
+};
+
+struct CheckResult {
+  sim::ExploreResult search;  // Its bounds include the limits from SearchOptions.
+  // The requested delay bound. If set, `search` has the counts of the delay-bounded levels, and
+  // otherwise those of the exhaustive search.
+  std::optional<std::uint32_t> max_delays;
+  std::optional<sim::BoundedSummary> bounded;  // Set if delay-bounded levels were searched.
+  sim::Verdict verdict = sim::Verdict::inconclusive;
+  // nullopt if the target has no expectations: a textbook model, or a dialect that the scenario
+  // does not list.
+  std::optional<bool> as_expected;
+  Status status = Status::inconclusive;
+  std::vector<bool> unexpected;  // Per property: conclusive, but not the expected verdict.
+  std::vector<std::optional<Timeline>> timelines;  // Per property: counterexample or witness.
+  std::vector<std::optional<ViolationSummary>> violations;  // Per property: set with a severity.
+  // The target's assumptions, followed by the restrictions that arose during the search.
+  std::vector<scenario::Assumption> assumptions;
+  std::size_t initial_states = 1;
+  std::optional<std::size_t> selected_property;  // Set by the caller to choose the reported trace.
+};
+
+// Returns the index of the property whose trace a report shows, or nullopt if there is no such
+// trace. This is `selected_property` if set. Otherwise it is a violated property, preferring
+// unexpected violations, then shorter counterexamples, then declaration order.
+std::optional<std::size_t> find_reported_property(const CheckResult& result);
+
+// Digest of the sources in sim/ and models/, used to reject incompatible checkpoints.
+extern const char* const kRulesDigest;
+
+// Changes "holds" to inconclusive if no run reaches one of the scenario's faults, or completes one
+// of its steps. The latter is accepted if a property reports it (procedure-done, command-refused).
+// If the model lacks the command of a step, every verdict without a run becomes inconclusive.
+// REQUIRES: `result` is from a search of target.space.
+void require_coverage(const CheckTarget& target, sim::ExploreResult& result);
+
+// Explores the target and evaluates its properties. If `target.reduced` is set, explores that
+// instead and validates its traces on the full cluster. If validation fails, discards the reduction
+// and explores the full cluster. See stages.h for the searches that `options.allow_bounded` adds.
+CheckResult check_target(CheckTarget& target, const SearchOptions& options,
+                         const AnalysisContext& context = {});
+
+// Returns true if the property at `index` has its expected verdict, which is `holds` for a target
+// without expectations. `bounded` counts as `holds` only if the bound was requested.
+bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index);
+
+// Returns "holds", "violated", "inconclusive" or "bounded".
+const char* verdict_name(sim::Verdict verdict);
+// Returns "always", "eventually-always", "leads-to" or "sometimes".
+const char* modality_name(sim::Modality modality);
+}  // namespace slotlab

@@ -1,0 +1,193 @@
+#include "tools/analysis/check/classifier.h"
+
+#include <algorithm>
+
+#include "models/properties/ownership.h"
+#include "sim/base/assert.h"
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/continuation.h"
+
+namespace slotlab {
+namespace {
+
+using properties::Damage;
+
+constexpr std::size_t kMaxContinuationEvents = 20'000;
+
+properties::Scope find_scope(const sim::Property& property) {
+  const properties::PropertyInfo* const info = properties::find_property(property.name);
+  return info == nullptr ? properties::Scope::cluster : info->scope;
+}
+
+// Records the value of the predicate after the last event of result.actions.
+void record_truth(bool holds, Classification& result) {
+  const std::size_t position = result.actions.size();
+  const bool held = !result.is_violation || result.recovery;
+  if (holds == held) return;
+  if (holds) {
+    result.recovery = position;
+    return;
+  }
+  if (!result.is_violation) result.first_violation = position;
+  result.is_violation = true;
+  result.onset = position;
+  result.recovery.reset();
+}
+
+std::string describe_lasting_violation(const sim::Property& property, const sim::SystemView& end) {
+  const std::string text = property.explain ? property.explain(end) : "";
+  return text.empty() ? "'" + property.name + "' remains violated" : text;
+}
+
+// A run in which a master stays down is not convincing until its replica has been promoted.
+std::size_t find_last_promotion(const Classification& result, const sim::SystemView& end) {
+  if (std::ranges::count(end.environment().status, sim::Status::permanently_down) == 0) return 0;
+  std::size_t event = 0;
+  for (const properties::Milestone& milestone : result.milestones) {
+    if (milestone.kind == properties::Milestone::Kind::promotion) event = milestone.event;
+  }
+  return event;
+}
+
+}  // namespace
+
+Classifier::Classifier(const CheckTarget& target)
+    : target_(target), continuation_(std::make_unique<Continuation>(target)) {
+  const sim::World initial(target.system);
+  initial_damage_ = properties::DamageMonitor(*target.roles, initial).list_damage(initial);
+}
+
+Classifier::~Classifier() = default;
+
+// For `P leads to Q`, evaluates Q.
+bool Classifier::holds(std::size_t property) const {
+  const bool is_leads_to = target_.properties[property].modality == sim::Modality::leads_to;
+  const sim::PropertyBits bits = continuation_->space().check(continuation_->state().components);
+  return (bits >> (property + (is_leads_to ? sim::kMaxProperties : 0)) & 1) != 0;
+}
+
+// Returns the number of events before the first fault that follows the last violating state.
+std::size_t Classifier::count_related_events(std::size_t property, const sim::Run& run) {
+  std::size_t count = run.actions.size();
+  if (target_.properties[property].modality != sim::Modality::always) return count;
+  continuation_->restart();
+  bool is_violated = !holds(property);
+  bool was_violated = is_violated;
+  for (std::size_t i = 0; i < run.actions.size(); ++i) {
+    if (was_violated && !is_violated && sim::is_fault(run.actions[i].kind())) {
+      count = std::min(count, i);
+    }
+    continuation_->take(run.actions[i]);
+    is_violated = !holds(property);
+    if (is_violated) count = run.actions.size();
+    was_violated = was_violated || is_violated;
+  }
+  return count;
+}
+
+// Returns the worst damage that the run has caused.
+std::optional<Damage> Classifier::select_damage(const sim::Property& property,
+                                                std::vector<Damage> list) const {
+  const bool is_documented_loss =
+      find_scope(property) == properties::Scope::data &&
+      std::ranges::count(list, Damage::Kind::documented_data, &Damage::kind) > 0;
+  // An ownership problem does not make such a loss worse if it has a verdict of its own.
+  const auto is_reported_by = [&](const char* name) {
+    return is_documented_loss && std::ranges::any_of(target_.properties, [&](const auto& other) {
+             return other.name == name && other.modality != sim::Modality::sometimes;
+           });
+  };
+  std::erase_if(list, [&](const Damage& damage) {
+    if (std::ranges::count(initial_damage_, damage.text, &Damage::text) > 0) return true;
+    if (damage.kind == Damage::Kind::unowned_slot) return is_reported_by("slot-has-owner");
+    return damage.kind == Damage::Kind::views &&
+           (is_reported_by("views-agree") ||
+            !target_.scenario->network.suppressed_heartbeats.empty());
+  });
+  return list.empty() ? std::nullopt : std::optional(list.front());
+}
+
+void Classifier::decide(const sim::Property& property, const properties::DamageMonitor& monitor,
+                        const sim::SystemView& end, Classification& result) const {
+  const properties::Scope scope = find_scope(property);
+  // A record of too many redirections never recovers, so its cause decides whether it persists.
+  const bool is_history = scope == properties::Scope::history;
+  const std::string loop =
+      is_history ? properties::describe_redirection_loop(*target_.roles, end) : "";
+  const bool persists = is_history ? !loop.empty() : !result.recovery;
+  const std::optional<Damage> damage = select_damage(property, monitor.list_damage(end));
+  result.evidence = persists ? result.onset : result.first_violation;
+  if (damage && (damage->severity() == sim::Severity::permanent || !persists ||
+                 scope == properties::Scope::data)) {
+    result.severity = damage->severity();
+    result.damage = damage->kind;
+    result.outcome = damage->text;
+    if (!persists || damage->kind == Damage::Kind::undone_failover) {
+      result.evidence = std::max(result.evidence, damage->event);
+    }
+  } else if (!persists) {
+    result.severity = sim::Severity::transient;
+    result.outcome = "the cluster recovers and nothing is lost";
+    return;
+  } else {
+    result.outcome = is_history ? loop : describe_lasting_violation(property, end);
+    if (scope != properties::Scope::data && !properties::is_connected(*target_.roles, end)) {
+      result.severity = sim::Severity::documented;
+      result.outcome += ", during a partition that never heals";
+    }
+  }
+  result.evidence = std::max(result.evidence, find_last_promotion(result, end));
+}
+
+Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
+  const std::size_t related = count_related_events(property, run);
+  const auto visit = [&](const std::function<void(const sim::SystemView&)>& visitor) {
+    continuation_->space().visit_state(continuation_->state().components, visitor);
+  };
+  continuation_->restart();
+  Classification result;
+  std::optional<properties::DamageMonitor> monitor;
+  visit([&](const sim::SystemView& view) { monitor.emplace(*target_.roles, view); });
+  record_truth(holds(property), result);
+  const auto take = [&](sim::Action action) {
+    continuation_->take(action);
+    result.actions.push_back(action);
+    visit([&](const sim::SystemView& view) { monitor->observe(view); });
+    record_truth(holds(property), result);
+  };
+  for (std::size_t i = 0; i < related; ++i) take(run.actions[i]);
+
+  const sim::Property& checked = target_.properties[property];
+  const bool is_liveness = checked.modality != sim::Modality::always;
+  bool has_ended = is_liveness && run.cycle_start != SIZE_MAX;
+  if (has_ended) result.recovery.reset();  // The cycle repeats the violation.
+  while (!has_ended && result.actions.size() < related + kMaxContinuationEvents) {
+    const std::optional<sim::Action> action = continuation_->choose_action(is_liveness);
+    if (action) take(*action);
+    has_ended = !action;
+  }
+  result.milestones = monitor->milestones();
+  if (is_liveness && result.recovery) result.is_violation = false;
+  if (!has_ended) {
+    result.evidence = result.first_violation;
+    result.outcome = "the cluster is not quiescent after " +
+                     format_count(kMaxContinuationEvents, "further event");
+  } else if (result.is_violation) {
+    visit([&](const sim::SystemView& end) { decide(checked, *monitor, end, result); });
+  }
+  return result;
+}
+
+std::optional<Classification> Classifier::classify(const sim::Property& property,
+                                                   const sim::Run& run) {
+  const auto found = std::ranges::find_if(target_.properties, [&](const sim::Property& other) {
+    return other.name == property.name && other.modality == property.modality;
+  });
+  SIM_ASSERT(found != target_.properties.end(), property.name);
+  Classification result =
+      evaluate(static_cast<std::size_t>(found - target_.properties.begin()), run);
+  if (!result.is_violation) return std::nullopt;
+  return result;
+}
+
+}  // namespace slotlab

@@ -1,0 +1,69 @@
+// Determines the severity of a violation: continues its run without further faults until the
+// cluster is quiescent, and inspects the damage that remains. See docs/reference/severity.md.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/properties/damage.h"
+#include "sim/property/severity.h"
+#include "tools/analysis/check/target.h"
+
+namespace slotlab {
+
+// Positions are numbers of events of `actions`.
+struct Classification {
+  bool is_violation = false;  // If false, only `actions` and `milestones` are valid.
+  sim::Severity severity = sim::Severity::permanent;
+  std::optional<properties::Damage::Kind> damage = {};  // The damage that decides the severity.
+  std::string outcome = {};                             // "the failover from B to B1 is undone"
+
+  std::vector<sim::Action> actions = {};  // The run and its continuation.
+  std::vector<properties::Milestone> milestones = {};
+  std::size_t first_violation = 0;
+  std::size_t onset = 0;                     // The predicate becomes false for the last time.
+  std::optional<std::size_t> recovery = {};  // It then becomes true again.
+  std::size_t evidence = 0;                  // The shortest prefix that shows the outcome.
+
+  bool has_same_outcome(const Classification& other) const {
+    return is_violation == other.is_violation && severity == other.severity &&
+           damage == other.damage;
+  }
+};
+
+class Continuation;
+
+// Caches transitions, so it is not thread-safe. Results do not depend on earlier calls.
+class Classifier {
+ public:
+  // REQUIRES: `target` is a scenario and outlives the classifier.
+  explicit Classifier(const CheckTarget& target);
+  ~Classifier();
+
+  // Returns nullopt unless `run` or its continuation violates the property. `run` may go past the
+  // violation of an invariant; a fault after the final recovery is unrelated to it and ends the
+  // run. REQUIRES: `run` is a path of the unreduced system, and a counterexample if it is a lasso.
+  // `property` equals an element of target.properties that is not a `sometimes` property.
+  std::optional<Classification> classify(const sim::Property& property, const sim::Run& run);
+  // Like classify(), but takes an index and also describes a run without a violation.
+  Classification evaluate(std::size_t property, const sim::Run& run);
+
+  Continuation& continuation() { return *continuation_; }
+
+ private:
+  bool holds(std::size_t property) const;
+  std::size_t count_related_events(std::size_t property, const sim::Run& run);
+  std::optional<properties::Damage> select_damage(const sim::Property& property,
+                                                  std::vector<properties::Damage> list) const;
+  void decide(const sim::Property& property, const properties::DamageMonitor& monitor,
+              const sim::SystemView& end, Classification& result) const;
+
+  const CheckTarget& target_;
+  std::unique_ptr<Continuation> continuation_;
+  std::vector<properties::Damage> initial_damage_;
+};
+
+}  // namespace slotlab

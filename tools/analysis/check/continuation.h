@@ -1,0 +1,43 @@
+// Executes a run and continues it under the default scheduler of sim/bounded, without further
+// faults. Internal to tools/analysis/check.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "sim/bounded/delay_scheduler.h"
+#include "tools/analysis/check/target.h"
+
+namespace slotlab {
+
+class Continuation {
+ public:
+  // Allows a few more elections and timeouts than the scenario, so that an exhausted bound is not
+  // mistaken for a cluster that cannot recover.
+  // REQUIRES: `target` is a scenario.
+  explicit Continuation(const CheckTarget& target);
+
+  const sim::SystemSpace& space() const { return space_; }
+  sim::DelayScheduler& scheduler() { return scheduler_; }
+  const sim::ScheduledState& state() const { return state_; }
+
+  void restart();
+  void take(sim::Action action) { scheduler_.stepper().take(state_, action); }
+  // Returns the next action, or nullopt if the cluster is quiescent or only repeats its states.
+  // Nodes go first, then recoveries, then operators and clients. Unless `is_fair_only` is set, an
+  // operator continues even if the scenario lets it wait forever.
+  std::optional<sim::Action> choose_action(bool is_fair_only);
+
+ private:
+  std::vector<sim::ActorId> nodes_;
+  sim::SystemSpace space_;
+  sim::WorkMeter meter_;
+  sim::DelayScheduler scheduler_;
+  sim::ScheduledState state_;
+  std::vector<sim::Choice> choices_;
+  std::map<sim::Fingerprint, std::size_t> visits_;
+};
+
+}  // namespace slotlab

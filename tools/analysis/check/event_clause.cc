@@ -1,0 +1,32 @@
+#include "tools/analysis/check/event_clause.h"
+
+#include <fmt/format.h>
+
+namespace slotlab {
+
+std::string format_operator_step(const sim::EventLabel& label) {
+  // "operator" is the default name of a scenario's only operator.
+  return label.from == "operator" ? "step " + label.step
+                                  : fmt::format("{}'s step {}", label.from, label.step);
+}
+
+std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind kind) {
+  if (!label.summary.empty()) return label.from + " " + label.summary;
+  if (label.to.empty()) return label.text();
+  if (!label.step.empty()) {
+    return fmt::format("{} reaches {}{}", format_operator_step(label), label.to,
+                       kind == sim::ActionKind::drop_reply ? " and its reply is lost" : "");
+  }
+  if (kind == sim::ActionKind::deliver) {
+    return fmt::format("{} receives \"{}\" from {}", label.to, label.description, label.from);
+  }
+  const std::string& sender = label.instance.empty() ? label.from : label.instance;
+  return fmt::format("{} sends \"{}\" to {}", sender, label.description, label.to);
+}
+
+std::string format_event_clause_with_command(const sim::EventLabel& label, sim::ActionKind kind) {
+  const std::string text = format_event_clause(label, kind);
+  return label.step.empty() ? text : fmt::format("{} ({})", text, label.description);
+}
+
+}  // namespace slotlab

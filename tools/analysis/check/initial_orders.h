@@ -1,0 +1,51 @@
+// Checks a scenario for every order of its initial config epochs and node ids. The epochs decide
+// whether a destination bumps its own, and the ids decide which node wins an epoch collision.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/check/check.h"
+
+namespace slotlab {
+
+inline constexpr std::uint64_t kMaxInitialOrders = 1'000'000;  // four masters with four replicas
+
+// Node names in ascending order.
+struct InitialOrder {
+  std::vector<std::pair<protocol::Epoch, std::string>> epochs;  // masters only
+  std::vector<std::string> ids;
+};
+
+// One property over all orders. The order is treated like any other nondeterministic choice: one
+// counterexample or witness decides the property, and `holds` needs a proof for every order.
+struct PropertyOverOrders {
+  sim::Verdict verdict = sim::Verdict::inconclusive;
+  std::optional<sim::Verdict> expected;
+  std::uint64_t orders = 0;  // the number of orders with this verdict
+};
+
+struct InitialOrdersResult {
+  std::uint64_t orders = 0;
+  std::uint64_t checked_orders = 0;  // less than `orders` if the budget was exhausted
+  std::uint64_t searches = 0;
+  bool permutes_epochs = true;  // false if 'views' depends on the epochs
+  std::vector<PropertyOverOrders> properties;
+  Status status = Status::inconclusive;
+  // The first order with the most important result. Its target has no expectations.
+  InitialOrder example_order;
+  CheckTarget example_target;
+  CheckResult example;
+};
+
+// Permutes the masters' epochs and all node ids, without pruning nodes. One search covers all
+// orders that agree on the ids that it compared. The example prefers a run for `property`, if set.
+// ERRORS: throws InputError for a textbook model, a step that contains a literal node id, more than
+// kMaxInitialOrders orders, checkpoints, or MPI.
+InitialOrdersResult check_initial_orders(const CheckTarget& target, const SearchOptions& options,
+                                         std::optional<std::size_t> property = {},
+                                         const AnalysisContext& context = {});
+
+}  // namespace slotlab

@@ -1,0 +1,35 @@
+#include "tools/analysis/check/make_trace.h"
+
+namespace slotlab {
+
+sim::Trace make_empty_trace(const CheckTarget& target, const std::string& driver) {
+  sim::Trace trace;
+  trace.scenario_path = target.name;
+  trace.driver = driver;
+  if (!target.dialect.empty()) trace.settings.emplace_back("dialect", target.dialect);
+  trace.scenario_text = target.scenario_text;
+  return trace;
+}
+
+sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
+                      const Timeline& timeline) {
+  sim::Trace trace = make_empty_trace(target, driver);
+  for (const TimelineEvent& event : timeline.events) {
+    trace.events.push_back(sim::make_trace_event(event.label));
+  }
+  trace.cycle_start = timeline.cycle_start;
+  return trace;
+}
+
+std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResult& result) {
+  const auto reported = find_reported_property(result);
+  if (!reported) return std::nullopt;
+  const sim::PropertyResult& property = result.search.properties[*reported];
+  const bool is_exhaustive = property.found_by == sim::SearchStage::exhaustive;
+  sim::Trace trace =
+      make_trace(target, is_exhaustive ? "exhaustive" : "bounded", *result.timelines[*reported]);
+  if (property.verdict == sim::Verdict::violated) trace.property = property.name;
+  return trace;
+}
+
+}  // namespace slotlab

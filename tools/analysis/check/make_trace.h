@@ -1,0 +1,21 @@
+// Converts runs to self-contained traces, which can be replayed without the scenario file.
+#pragma once
+
+#include <string>
+
+#include "sim/trace/trace.h"
+#include "tools/analysis/check/check.h"
+
+namespace slotlab {
+
+// Returns a trace with the target's scenario and dialect, but no events.
+sim::Trace make_empty_trace(const CheckTarget& target, const std::string& driver);
+
+// Returns a trace with the events of `timeline`, without timestamps.
+sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
+                      const Timeline& timeline);
+
+// Returns the trace of find_reported_property(result), if there is one.
+std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResult& result);
+
+}  // namespace slotlab

@@ -1,0 +1,95 @@
+#include "tools/analysis/check/run_verdicts.h"
+
+#include <algorithm>
+
+#include "sim/search/run_path.h"
+
+namespace slotlab {
+namespace {
+
+RunVerdict make_initial_verdict(const std::string& name, sim::Modality modality) {
+  return {.name = name,
+          .modality = modality,
+          .event = {},
+          .explanation = {},
+          .holds_at_end = true,
+          .violated = false};
+}
+
+}  // namespace
+
+RunMonitor::RunMonitor(const std::vector<sim::Property>& properties) {
+  for (const sim::Property& property : properties) {
+    verdicts_.push_back(make_initial_verdict(property.name, property.modality));
+  }
+  history_.resize(verdicts_.size());
+}
+
+RunMonitor::RunMonitor(const sim::Space& space) {
+  for (std::size_t i = 0; i < space.property_count(); ++i) {
+    verdicts_.push_back(make_initial_verdict(space.property_name(i), space.property_modality(i)));
+  }
+  history_.resize(verdicts_.size());
+}
+
+void RunMonitor::record(std::size_t property, bool holds, std::size_t events,
+                        const std::function<std::string()>& explain) {
+  RunVerdict& verdict = verdicts_[property];
+  const bool always = verdict.modality == sim::Modality::always;
+  const bool sometimes = verdict.modality == sim::Modality::sometimes;
+  const bool first = !verdict.event && ((always && !holds) || (sometimes && holds));
+  if (first) verdict.event = events;
+  if (first || (verdict.modality == sim::Modality::eventually_always && !holds)) {
+    verdict.explanation = explain();
+  }
+  verdict.holds_at_end = holds;
+  verdict.violated = always && verdict.event.has_value();
+  history_[property].push_back(holds);
+}
+
+void RunMonitor::observe(const std::vector<sim::Property>& properties, const sim::World& world,
+                         std::size_t events) {
+  for (std::size_t i = 0; i < properties.size(); ++i) {
+    const sim::Property& property = properties[i];
+    record(i, property.holds(world), events,
+           [&] { return property.explain ? property.explain(world) : std::string(); });
+  }
+}
+
+void RunMonitor::observe(const sim::Space& space, const std::vector<std::uint32_t>& state,
+                         std::size_t events) {
+  const sim::PropertyBits bits = space.check(state);
+  for (std::size_t i = 0; i < verdicts_.size(); ++i) {
+    record(i, (bits >> i & 1) != 0, events, [&] { return space.explain(i, state); });
+  }
+}
+
+std::vector<RunVerdict> RunMonitor::finish(std::optional<std::size_t> cycle_start) const {
+  std::vector<RunVerdict> verdicts = verdicts_;
+  if (!cycle_start) return verdicts;
+  for (std::size_t i = 0; i < verdicts.size(); ++i) {
+    if (verdicts[i].modality != sim::Modality::eventually_always) continue;
+    const auto cycle = history_[i].begin() + static_cast<std::ptrdiff_t>(*cycle_start);
+    verdicts[i].violated = std::find(cycle, history_[i].end(), false) != history_[i].end();
+  }
+  return verdicts;
+}
+
+std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& run) {
+  RunMonitor monitor(space);
+  std::vector<std::uint32_t> state = space.initial()[run.initial];
+  monitor.observe(space, state, 0);
+  for (std::size_t i = 0; i < run.actions.size(); ++i) {
+    state = successor(space, state, run.actions[i]);
+    monitor.observe(space, state, i + 1);
+  }
+  return monitor.finish(run.cycle_start == SIZE_MAX ? std::nullopt
+                                                    : std::optional(run.cycle_start));
+}
+
+bool any_violated(const std::vector<RunVerdict>& verdicts) {
+  return std::any_of(verdicts.begin(), verdicts.end(),
+                     [](const RunVerdict& verdict) { return verdict.violated; });
+}
+
+}  // namespace slotlab

@@ -1,0 +1,73 @@
+#include "tools/analysis/check/scenario_files.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "models/scenario/builtin.h"
+#include "sim/base/input_error.h"
+#include "tools/analysis/check/target.h"
+
+namespace slotlab {
+namespace {
+
+bool is_scenario_file(const std::filesystem::path& path) {
+  return path.extension() == ".yaml" || path.extension() == ".yml";
+}
+
+bool is_builtin_large(const std::filesystem::path& file) {
+  return file.parent_path().filename() == "large" &&
+         scenario::find_builtin("scenarios/large/" + file.filename().string()) != nullptr;
+}
+
+}  // namespace
+
+bool is_scenario_directory(const std::string& path) {
+  std::error_code ignored;
+  if (std::filesystem::exists(path, ignored)) return std::filesystem::is_directory(path, ignored);
+  return !scenario::list_builtins(path).empty();
+}
+
+std::vector<std::string> find_scenario_files(const std::vector<std::string>& paths,
+                                             std::vector<std::string>* omitted) {
+  std::vector<std::string> files;
+  for (const std::string& path : paths) {
+    std::error_code error;
+    const bool on_disk = std::filesystem::exists(path, error);
+    if (!is_scenario_directory(path)) {
+      if (!is_textbook(path) && !on_disk && !scenario::find_builtin(path)) {
+        throw InputError(
+            fmt::format("'{}' not found; expected a scenario file or a directory", path));
+      }
+      files.push_back(path);
+      continue;
+    }
+    std::vector<std::string> found;
+    if (on_disk) {
+      using Iterator = std::filesystem::recursive_directory_iterator;
+      Iterator it(path, std::filesystem::directory_options::follow_directory_symlink, error);
+      for (; !error && it != Iterator(); it.increment(error)) {
+        if (is_scenario_file(it->path())) found.push_back(it->path().lexically_normal().string());
+      }
+    } else {
+      found = scenario::list_builtins(path);
+    }
+    if (error) throw InputError(fmt::format("'{}': {}", path, error.message()));
+    if (found.empty()) {
+      throw InputError(fmt::format("no scenario files in '{}'; expected *.yaml or *.yml", path));
+    }
+    std::sort(found.begin(), found.end());
+    const bool named = std::ranges::all_of(found, is_builtin_large);
+    for (const std::string& file : found) {
+      if (named || !is_builtin_large(file)) {
+        files.push_back(file);
+      } else if (omitted != nullptr) {
+        omitted->push_back(file);
+      }
+    }
+  }
+  return files;
+}
+
+}  // namespace slotlab

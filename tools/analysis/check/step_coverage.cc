@@ -1,0 +1,52 @@
+#include "tools/analysis/check/step_coverage.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/operator/binding.h"
+#include "models/protocol/command.h"
+#include "sim/base/printable.h"
+#include "sim/system/world.h"
+
+namespace slotlab {
+namespace {
+
+// Whether a copy of the node replies that it lacks the command, or one of its options.
+bool is_unmodelled_on(const sim::Actor& node, sim::ActorId caller,
+                      const protocol::Command& command) {
+  sim::Effects effects;
+  node.clone()->receive(caller, 0, command, effects);
+  return std::ranges::any_of(effects.outputs, [](const sim::Output& output) {
+    const auto* message = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
+    return message != nullptr && message->reply.is_error() &&
+           message->reply.text.find(" not modelled") != std::string::npos;
+  });
+}
+
+}  // namespace
+
+std::string describe_unmodelled_step(const CheckTarget& target) {
+  if (!target.system || !target.scenario) return {};
+  const sim::World world(target.system);
+  const oper::Binding binding{.nodes = target.roles->directory, .dependencies = {}};
+  for (std::size_t i = 0; i < target.scenario->operators.size(); ++i) {
+    for (const oper::Step& step : target.scenario->operators[i].steps) {
+      if (!step.send) continue;
+      protocol::Command command;
+      command.args = binding.resolve(step.send->args);
+      // Only the owner of a key's slot gets past the redirection, and the slot may move.
+      const bool is_routed = std::ranges::count(step.send->args, oper::CommandArg::Kind::key,
+                                                &oper::CommandArg::kind) > 0;
+      for (const sim::ActorId node : target.roles->nodes) {
+        if (!is_routed && node != binding.find_node(step.to.value).actor) continue;
+        if (!is_unmodelled_on(world.actor(node), target.roles->operators[i], command)) continue;
+        return fmt::format("the model does not implement step {} ({}); use fuzz --server",
+                           step.label.value, printable(step.send->command_text.value));
+      }
+    }
+  }
+  return {};
+}
+
+}  // namespace slotlab

@@ -1,0 +1,43 @@
+// Regression suites: each scenario is checked in each dialect that it lists. An invalid file fails
+// its own case and does not prevent the others from running.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/base/input_error.h"
+#include "tools/analysis/check/check.h"
+
+namespace slotlab {
+
+struct SuiteCase {
+  std::string file;                    // A scenario file or textbook:SPEC.
+  std::optional<std::string> dialect;  // nullopt for a textbook model or an invalid file.
+};
+
+struct Suite {
+  std::vector<SuiteCase> cases;
+  std::vector<std::string> omitted;  // Large built-in scenarios; see find_scenario_files().
+};
+
+// In order of precedence: the status of a suite is the maximum over its cases.
+enum class CaseStatus : std::uint8_t { passed, inconclusive, failed, bad_input };
+
+struct CaseResult {
+  CaseStatus status = CaseStatus::inconclusive;
+  std::optional<InputError> error;    // Set if `status` is bad_input.
+  std::optional<CheckTarget> target;  // nullopt if the case is invalid or was cancelled.
+  CheckResult check;                  // Valid if `target` is set.
+};
+
+// Expands files and directories into cases. `dialect` replaces the dialects that the files list.
+// ERRORS: throws InputError for a path that does not exist or a directory without scenarios.
+Suite make_suite(const std::vector<std::string>& paths, const std::optional<std::string>& dialect);
+
+// Loads and checks one case, with the bystander reduction if `prune` is true. If the budget is
+// already cancelled, the case is inconclusive and is not loaded.
+CaseResult check_case(const SuiteCase& test_case, const SearchOptions& options, bool prune,
+                      const AnalysisContext& context = {});
+
+}  // namespace slotlab

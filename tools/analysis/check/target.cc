@@ -1,0 +1,205 @@
+#include "tools/analysis/check/target.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <stdexcept>
+
+#include "models/properties/goal.h"
+#include "models/protocol/dialect.h"
+#include "models/scenario/aliases.h"
+#include "models/scenario/build.h"
+#include "models/scenario/bystander_reduction.h"
+#include "models/scenario/load.h"
+#include "models/scenario/tree.h"
+#include "models/scenario/write.h"
+#include "models/textbook/textbook.h"
+#include "sim/base/input_error.h"
+#include "sim/base/suggestion.h"
+#include "sim/statespace/system_space.h"
+#include "sim/trace/trace_keywords.h"
+
+namespace slotlab {
+namespace {
+
+constexpr std::string_view kTextbookPrefix = "textbook:";
+
+sim::Verdict expected_verdict(scenario::Expectation expectation) {
+  switch (expectation) {
+    case scenario::Expectation::holds:
+    case scenario::Expectation::reached:
+      return sim::Verdict::holds;
+    case scenario::Expectation::violated:
+    case scenario::Expectation::unreachable:
+      return sim::Verdict::violated;
+  }
+  return sim::Verdict::holds;
+}
+
+// Expectations apply only to the dialects that the scenario lists. Any other known dialect is
+// checked without expectations.
+bool is_listed_dialect(const scenario::Scenario& scenario,
+                       const std::optional<std::string>& dialect) {
+  if (!dialect) return true;
+  const auto& listed = scenario.dialects;
+  const auto matches = [&](const auto& name) {
+    return protocol::is_same_dialect(name.value, *dialect);
+  };
+  if (std::any_of(listed.begin(), listed.end(), matches)) return true;
+  require_dialect(*dialect);
+  return false;
+}
+
+// Reads a scenario file. For a directory or a trace, the error suggests the right command.
+std::string read_scenario_text(const std::string& path) {
+  std::error_code ignored;
+  if (std::filesystem::is_directory(path, ignored)) {
+    throw InputError(fmt::format(
+        "{}: expected a scenario file, found a directory; use 'slotlab check' for directories",
+        path));
+  }
+  std::string text = scenario::read_file(path);
+  if (text.starts_with(sim::kTraceMagic)) {
+    throw InputError(
+        fmt::format("{}: expected a scenario file, found a trace; use 'slotlab show' or "
+                    "'slotlab check --explain' on it",
+                    path));
+  }
+  return text;
+}
+
+CheckTarget make_textbook_target(const std::string& path, const std::optional<std::string>& dialect,
+                                 std::optional<SearchKind> search) {
+  if (dialect) {
+    throw InputError(
+        fmt::format("the textbook model '{}' has no dialects; omit the dialect", path));
+  }
+  CheckTarget target;
+  target.name = path;
+  target.title = path;
+  target.must_reach = false;
+  target.search = search.value_or(SearchKind::full);
+  target.settings.emplace_back("search", search_kind_name(target.search));
+  const std::string spec = path.substr(kTextbookPrefix.size());
+  target.full_space = [spec] { return textbook::make_textbook_space(spec); };
+  target.space = textbook::make_textbook_space(spec, target.search == SearchKind::exact);
+  return target;
+}
+
+CheckTarget compile_target(const scenario::Scenario& scenario,
+                           const std::optional<std::string>& dialect,
+                           std::optional<SearchKind> search) {
+  CheckTarget target;
+  const bool listed = is_listed_dialect(scenario, dialect);
+  scenario::CompiledScenario compiled =
+      scenario::build(scenario, {.dialect = dialect.value_or("")});
+  target.name = scenario.file;
+  target.title = scenario.title;
+  target.dialect = compiled.dialect;
+  target.system = compiled.system;
+  target.properties = compiled.properties;
+  target.roles = compiled.roles;
+  target.has_expectations = listed;
+  for (const scenario::Expectation expectation : compiled.expectations) {
+    target.expected.push_back(expected_verdict(expectation));
+  }
+  target.settings = compiled.settings;
+  target.assumptions = scenario::assumptions(scenario, compiled.dialect);
+  target.scenario = scenario;
+  target.search = search.value_or(SearchKind::exact);
+  target.settings.emplace_back("search", search_kind_name(target.search));
+  const auto make_space = [system = compiled.system,
+                           properties = compiled.properties](bool drop_inert) {
+    return std::make_unique<sim::SystemSpace>(system, properties,
+                                              sim::SystemSpaceOptions{.drop_inert = drop_inert});
+  };
+  target.full_space = [make_space] { return make_space(false); };
+  target.space = make_space(target.search != SearchKind::full);
+  return target;
+}
+
+// Returns a property that `goal` names and whose predicate can be approximate, or null. A node or
+// key with the name of a property also matches, which can only make a result inconclusive.
+const properties::PropertyInfo* find_approximate_property(std::string_view goal) {
+  for (std::size_t begin = 0; begin < goal.size();) {
+    const std::size_t end = std::min(goal.find_first_of(" \t(),", begin), goal.size());
+    const auto* property =
+        properties::find_property(scenario::resolve_goal_word(goal.substr(begin, end - begin)));
+    if (property != nullptr && property->describe_approximation != nullptr) return property;
+    begin = end + 1;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+void set_reachability_goal(const std::string& goal, CheckTarget& target) {
+  const sim::Predicate reached = properties::parse_goal(
+      goal, target.roles, target.system->spec().names, scenario::resolve_goal_word);
+  target.properties = {{.name = kGoal,
+                        .modality = sim::Modality::always,
+                        .holds = [reached](const sim::SystemView& view) { return !reached(view); },
+                        .then = nullptr,
+                        .explain = nullptr}};
+  if (const auto* property = find_approximate_property(goal)) {
+    target.properties.front().describe_approximation = property->describe_approximation;
+  }
+  const auto make_space = [system = target.system, never = target.properties](bool drop_inert) {
+    return std::make_unique<sim::SystemSpace>(system, never,
+                                              sim::SystemSpaceOptions{.drop_inert = drop_inert});
+  };
+  target.space = make_space(true);
+  target.full_space = [make_space] { return make_space(false); };
+}
+
+void prune_bystanders(CheckTarget& target) {
+  if (!target.scenario || target.search == SearchKind::full) return;
+  auto reduction = scenario::reduce_bystanders(*target.scenario, target.dialect);
+  if (!reduction) return;
+  target.reduced = std::make_unique<CheckTarget>(
+      compile_target(reduction->scenario, target.dialect, target.search));
+  target.pruned_nodes = std::move(reduction->pruned);
+  target.pruned_description = std::move(reduction->summary);
+  target.reduced->scenario_text = target.scenario_text;
+  target.reduced->pruned_nodes = target.pruned_nodes;
+}
+
+void require_dialect(const std::string& name) {
+  if (protocol::find_dialect(name)) return;
+  throw InputError(fmt::format("unknown dialect '{}'{}", name,
+                               format_name_hint(name, protocol::version_names())));
+}
+
+bool is_textbook(const std::string& path) { return path.starts_with(kTextbookPrefix); }
+
+CheckTarget make_target(const scenario::Scenario& scenario,
+                        const std::optional<std::string>& dialect,
+                        std::optional<SearchKind> search) {
+  CheckTarget target = compile_target(scenario, dialect, search);
+  target.scenario_text = scenario::to_yaml(scenario);
+  return target;
+}
+
+CheckTarget parse_target(const std::string& name, const std::string& text,
+                         const std::optional<std::string>& dialect,
+                         std::optional<SearchKind> search) {
+  CheckTarget target = compile_target(scenario::load_text(text, name), dialect, search);
+  target.scenario_text = text;
+  return target;
+}
+
+CheckTarget load_target(const std::string& path, const std::optional<std::string>& dialect,
+                        std::optional<SearchKind> search) {
+  if (is_textbook(path)) return make_textbook_target(path, dialect, search);
+  return parse_target(path, read_scenario_text(path), dialect, search);
+}
+
+std::vector<std::string> read_scenario_dialects(const std::string& file) {
+  std::vector<std::string> names;
+  const scenario::Scenario scenario = scenario::load_text(read_scenario_text(file), file);
+  for (const auto& dialect : scenario.dialects) names.push_back(dialect.value);
+  return names;
+}
+
+}  // namespace slotlab

@@ -1,0 +1,77 @@
+// The input of the model checker. Scenarios and textbook models both compile to a CheckTarget: a
+// state space with properties and optional expected verdicts.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "models/properties/registry.h"
+#include "models/scenario/assumptions.h"
+#include "sim/explorer.h"
+#include "sim/system/system.h"
+#include "tools/analysis/check/options.h"
+
+namespace slotlab {
+
+struct CheckTarget {
+  std::string name;  // The path or textbook:SPEC, as given.
+  std::string title;
+  std::string dialect;  // Empty for textbook models.
+  SearchKind search = SearchKind::exact;
+  std::unique_ptr<sim::Space> space;  // Reduced or not, according to `search`.
+  // Creates the unreduced state space.
+  std::function<std::unique_ptr<sim::Space>()> full_space;
+  std::shared_ptr<const sim::System> system;  // Null for textbook models.
+  std::vector<sim::Property> properties;      // In the order of `space`; empty for textbook models.
+  properties::ActorRolesPtr roles;            // Null for textbook models.
+  bool has_expectations = false;
+  // Whether `sometimes` properties count towards the overall verdict. They do for scenarios;
+  // textbook models only report them.
+  bool must_reach = true;
+  std::vector<sim::Verdict> expected;  // Per property; valid if has_expectations.
+  // Model settings in display order, such as {"heartbeats", "merged"}.
+  std::vector<std::pair<std::string, std::string>> settings;
+  std::vector<scenario::Assumption> assumptions;  // Empty for textbook models.
+  std::optional<scenario::Scenario> scenario;     // nullopt for textbook models.
+  std::string scenario_text;  // The YAML to embed in traces; empty for textbook models.
+  // The same target without the nodes removed by prune_bystanders(); null if none were removed.
+  std::unique_ptr<CheckTarget> reduced;
+  std::vector<std::string> pruned_nodes;  // Names of the removed nodes.
+  std::string pruned_description;         // "D to T (represented by C)"
+};
+
+// Applies the bystander reduction: sets `target.reduced` if nodes that are uninvolved in the
+// scenario can be pruned. Has no effect on a full search or a textbook model.
+void prune_bystanders(CheckTarget& target);
+
+// Replaces a scenario's properties with the invariant "not `goal`", so that a counterexample is a
+// run that reaches the goal. The grammar is in models/properties/goal.h.
+// ERRORS: throws InputError for an invalid goal.
+void set_reachability_goal(const std::string& goal, CheckTarget& target);
+inline constexpr const char* kGoal = "goal";  // Name of that invariant and of its trace setting.
+
+// Loads a scenario file or textbook:SPEC. `search` defaults to exact for scenarios, and to full for
+// textbook models so that their state counts match the published ones.
+// ERRORS: throws InputError for an unreadable or invalid file, or an unknown model or dialect.
+CheckTarget load_target(const std::string& path, const std::optional<std::string>& dialect,
+                        std::optional<SearchKind> search);
+// Compiles a scenario that was built in code. ERRORS: throws InputError for an unknown dialect.
+CheckTarget make_target(const scenario::Scenario& scenario,
+                        const std::optional<std::string>& dialect = {},
+                        std::optional<SearchKind> search = {});
+// Like load_target(), but parses the YAML in `text`. `name` is the file name to report.
+CheckTarget parse_target(const std::string& name, const std::string& text,
+                         const std::optional<std::string>& dialect,
+                         std::optional<SearchKind> search);
+// Returns the dialects listed in a scenario file.
+// ERRORS: throws InputError for an unreadable or invalid file.
+std::vector<std::string> read_scenario_dialects(const std::string& file);
+bool is_textbook(const std::string& path);
+// ERRORS: throws InputError if `name` is not a known dialect.
+void require_dialect(const std::string& name);
+
+}  // namespace slotlab

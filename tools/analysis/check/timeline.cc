@@ -1,0 +1,193 @@
+#include "tools/analysis/check/timeline.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "sim/search/run_path.h"
+
+namespace slotlab {
+namespace {
+
+constexpr std::size_t kMaxLabelColumns = 60;  // Changes are printed below longer labels.
+
+bool has_same_subject(const sim::Fact& fact, const sim::Fact& other) {
+  return fact.actor == other.actor && fact.subject == other.subject;
+}
+
+// For example "B: no longer true: importing 7 from A".
+std::string format_lost_fact(sim::Fact fact) {
+  fact.text = "no longer true: " + fact.text;
+  return sim::format_fact(fact);
+}
+
+// When an actor's status changes, as in a crash, its other view changes follow from that.
+bool is_implied_change(const TimelineEvent& event, const sim::Fact& fact) {
+  return fact.routine ||
+         (fact.subject != sim::kStatus &&
+          std::any_of(event.gained.begin(), event.gained.end(), [&](const sim::Fact& gained) {
+            return gained.actor == fact.actor && gained.subject == sim::kStatus;
+          }));
+}
+
+// Returns "sender -> receiver", or an empty string if the event has no receiver.
+std::string format_endpoints(const sim::EventLabel& label) {
+  if (label.to.empty()) return {};
+  const std::string instance = label.instance.empty() ? "" : " " + label.instance;
+  return label.from + instance + " -> " + label.to;
+}
+
+// Returns the end of the routine events that start at `first`, if they are worth folding, and
+// otherwise `first`. A cycle is never folded.
+std::size_t find_fold_end(const Timeline& timeline, std::size_t first) {
+  constexpr std::size_t kMinFoldedEvents = 3;
+  const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
+  std::size_t end = first;
+  while (end < stem && !timeline.events[end].routine_activity.empty()) ++end;
+  return end - first >= kMinFoldedEvents ? end : first;
+}
+
+std::string format_fold(const Timeline& timeline, std::size_t first, std::size_t end) {
+  std::vector<std::string> activities;
+  for (std::size_t i = first; i < end; ++i) {
+    const std::string& activity = timeline.events[i].routine_activity;
+    if (std::ranges::count(activities, activity) == 0) activities.push_back(activity);
+  }
+  return fmt::format("     (events {} to {}: {})\n", first + 1, end, fmt::join(activities, ", "));
+}
+
+}  // namespace
+
+Timeline make_timeline(const sim::Space& space, const sim::Run& run) {
+  Timeline timeline;
+  std::vector<std::uint32_t> state = space.initial()[run.initial];
+  std::vector<sim::Fact> before = space.local_view(state);
+  for (const sim::Action action : run.actions) {
+    TimelineEvent event;
+    event.label = space.describe(state, action);
+    state = successor(space, state, action);
+    std::vector<sim::Fact> after = space.local_view(state);
+    event.gained = sim::find_new_facts(before, after);
+    event.lost = sim::find_new_facts(after, before);
+    before = std::move(after);
+    timeline.events.push_back(std::move(event));
+  }
+  if (run.cycle_start != SIZE_MAX) timeline.cycle_start = run.cycle_start;
+  return timeline;
+}
+
+TimelineEvent make_timeline_event(const sim::System& system, const sim::World::Event& event) {
+  TimelineEvent result{.label = event.label,
+                       .gained = event.gained,
+                       .lost = event.lost,
+                       .notes = event.notes,
+                       .replies = {},
+                       .at = {}};
+  for (const sim::World::Event::Reply& reply : event.replies) {
+    result.replies.push_back({.caller = system.name(reply.caller),
+                              .text = reply.text,
+                              .routine = reply.message->is_routine_reply()});
+  }
+  return result;
+}
+
+Timeline make_timeline(const std::shared_ptr<const sim::System>& system, const sim::Run& run) {
+  Timeline timeline;
+  sim::World world(system);
+  for (const sim::Action action : run.actions) {
+    timeline.events.push_back(
+        make_timeline_event(*system, world.take(action, sim::TraceLevel::local_views)));
+  }
+  if (run.cycle_start != SIZE_MAX) timeline.cycle_start = run.cycle_start;
+  return timeline;
+}
+
+std::vector<std::string> format_event_changes(const TimelineEvent& event) {
+  std::vector<std::string> lines;
+  for (const sim::Fact& fact : event.gained) {
+    if (!is_implied_change(event, fact)) lines.push_back(sim::format_fact(fact));
+  }
+  for (const sim::Fact& fact : event.lost) {
+    const bool replaced =
+        std::any_of(event.gained.begin(), event.gained.end(),
+                    [&](const sim::Fact& gained) { return has_same_subject(gained, fact); });
+    if (!replaced && !is_implied_change(event, fact)) lines.push_back(format_lost_fact(fact));
+  }
+  return lines;
+}
+
+std::string format_timeline_reply(const TimelineEvent::Reply& reply) {
+  return fmt::format("reply to {}: {}", reply.caller, reply.text);
+}
+
+std::vector<TimelineEvent::Reply> select_notable_replies(const TimelineEvent& event) {
+  std::vector<TimelineEvent::Reply> replies;
+  std::copy_if(event.replies.begin(), event.replies.end(), std::back_inserter(replies),
+               [](const TimelineEvent::Reply& reply) { return !reply.routine; });
+  return replies;
+}
+
+std::vector<std::string> format_event_labels(const Timeline& timeline) {
+  std::vector<std::string> lines;
+  for (const TimelineEvent& event : timeline.events) lines.push_back(event.label.text());
+  return lines;
+}
+
+std::string format_timeline(const Timeline& timeline) {
+  std::size_t endpoint_columns = 0;
+  for (const TimelineEvent& event : timeline.events) {
+    endpoint_columns = std::max(endpoint_columns, format_endpoints(event.label).size());
+  }
+  std::vector<std::string> left_cells;
+  std::size_t left_columns = 0;
+  for (std::size_t i = 0; i < timeline.events.size(); ++i) {
+    const sim::EventLabel& label = timeline.events[i].label;
+    const std::string endpoints = format_endpoints(label);
+    left_cells.push_back(endpoints.empty() ? fmt::format("{:>3}  {}", i + 1, label.text())
+                                           : fmt::format("{:>3}  {:<{}}  {}", i + 1, endpoints,
+                                                         endpoint_columns, label.description));
+    if (!label.step.empty()) left_cells.back() += fmt::format(" (step {})", label.step);
+    if (left_cells.back().size() <= kMaxLabelColumns) {
+      left_columns = std::max(left_columns, left_cells.back().size());
+    }
+  }
+  std::string text;
+  for (std::size_t i = 0; i < timeline.events.size(); ++i) {
+    if (timeline.cycle_start == i) {
+      if (std::all_of(
+              timeline.events.begin() + static_cast<std::ptrdiff_t>(i), timeline.events.end(),
+              [](const TimelineEvent& event) { return format_event_changes(event).empty(); })) {
+        return text + "     this state then persists forever\n";
+      }
+      text += "     cycle (repeats forever):\n";
+    }
+    if (const std::size_t end = find_fold_end(timeline, i); end > i) {
+      text += format_fold(timeline, i, end);
+      i = end - 1;
+      continue;
+    }
+    text += left_cells[i];
+    std::size_t used = left_cells[i].size();
+    std::vector<std::string> lines = format_event_changes(timeline.events[i]);
+    for (const auto& reply : select_notable_replies(timeline.events[i])) {
+      lines.push_back(format_timeline_reply(reply));
+    }
+    if (lines.empty()) {
+      for (const sim::Note& note : timeline.events[i].notes)
+        lines.push_back("(" + sim::format_note(note) + ")");
+    }
+    for (const std::string& line : lines) {
+      if (used > left_columns) {
+        text += '\n';
+        used = 0;
+      }
+      text += fmt::format("{:{}}   {}", "", left_columns - used, line);
+      used = left_columns + 1;
+    }
+    text += '\n';
+  }
+  return text;
+}
+
+}  // namespace slotlab

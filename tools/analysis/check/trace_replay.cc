@@ -1,0 +1,176 @@
+#include "tools/analysis/check/trace_replay.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <fstream>
+#include <iterator>
+#include <map>
+
+#include "models/scenario/aliases.h"
+#include "sim/base/assert.h"
+#include "sim/base/input_error.h"
+#include "sim/base/suggestion.h"
+#include "sim/explain/shrink.h"
+#include "sim/search/run_path.h"
+#include "sim/trace/event_text.h"
+#include "sim/trace/trace_keywords.h"
+#include "tools/analysis/check/timeline.h"
+
+namespace slotlab {
+namespace {
+
+constexpr std::size_t kMaxListedEvents = 10;
+
+// Valid values of the `driver` header; see docs/reference/trace-format.md.
+const std::vector<std::string> kTraceDrivers = {
+    "exhaustive", "bounded",           "timed",           "random", "pct",
+    "replay",     sim::kSessionDriver, sim::kServerDriver};
+
+constexpr std::size_t kFilePrefixBytes = 4096;
+
+// Reads enough of a file to detect its type. Returns an empty string if it is unreadable.
+std::string read_file_prefix(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  std::string prefix(kFilePrefixBytes, '\0');
+  file.read(prefix.data(), static_cast<std::streamsize>(prefix.size()));
+  prefix.resize(static_cast<std::size_t>(file.gcount()));
+  return prefix;
+}
+
+std::optional<sim::Action> find_action_by_id(const sim::Space& space,
+                                             const std::vector<std::uint32_t>& state,
+                                             const sim::EventId& id) {
+  sim::Successors successors;
+  space.expand(state, space.fingerprint(state), successors);
+  for (const auto& entry : successors.entries) {
+    if (space.describe(state, entry.action).id == id) return entry.action;
+  }
+  return std::nullopt;
+}
+
+std::string format_enabled_events(const sim::Space& space,
+                                  const std::vector<std::uint32_t>& state) {
+  sim::Successors successors;
+  space.expand(state, space.fingerprint(state), successors);
+  std::string text;
+  for (std::size_t i = 0; i < successors.entries.size() && i < kMaxListedEvents; ++i) {
+    text += "\n  " + sim::format_event_id(space.describe(state, successors.entries[i].action).id);
+  }
+  if (successors.entries.size() > kMaxListedEvents) {
+    text += fmt::format("\n  and {} more", successors.entries.size() - kMaxListedEvents);
+  }
+  return text;
+}
+
+}  // namespace
+
+bool is_trace_file(const std::string& path) {
+  const std::string prefix = read_file_prefix(path);
+  return prefix.starts_with(sim::kTraceMagic);
+}
+
+sim::Trace read_trace_file(const std::string& path) {
+  sim::Trace trace = sim::read_trace(path);
+  if (std::find(kTraceDrivers.begin(), kTraceDrivers.end(), trace.driver) == kTraceDrivers.end()) {
+    throw InputError(fmt::format("{}: unknown driver '{}'{}", path, trace.driver,
+                                 format_name_hint(trace.driver, kTraceDrivers)));
+  }
+  return trace;
+}
+
+std::string locate_trace_event(const std::string& path, const sim::TraceEvent& event) {
+  if (event.position.line == 0) return path;
+  return fmt::format("{}:{}:{}", path, event.position.line, event.position.column);
+}
+
+CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
+  if (trace.driver == sim::kServerDriver) {
+    throw InputError("the model cannot replay a run on server binaries; use 'slotlab show'");
+  }
+  if (trace.driver == sim::kSessionDriver) {
+    throw InputError(
+        "traces recorded by 'slotlab serve' are not supported here; "
+        "replay them with 'slotlab show'");
+  }
+  const std::map<std::string, std::string> settings(trace.settings.begin(), trace.settings.end());
+  if (is_textbook(trace.scenario_path)) return load_target(trace.scenario_path, {}, search);
+  const auto dialect = settings.find("dialect");
+  CheckTarget target;
+  try {
+    target = parse_target(trace.scenario_path, trace.scenario_text,
+                          dialect == settings.end() ? std::nullopt : std::optional(dialect->second),
+                          search);
+  } catch (const InputError& error) {
+    // The error location refers to the embedded text, not to the original scenario file.
+    throw InputError(fmt::format("line {} of the scenario embedded in the trace: {}",
+                                 error.at().line, error.message()));
+  }
+  if (!trace.property.empty()) {
+    find_property_index(*target.space, trace.property, "property of the trace");
+  }
+  return target;
+}
+
+sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
+                               const std::string& path) {
+  sim::Run run;
+  std::vector<std::uint32_t> state = space.initial().front();
+  for (const sim::TraceEvent& event : trace.events) {
+    const auto action = find_action_by_id(space, state, event.id);
+    if (!action) {
+      throw InputError(fmt::format("{}: event {} is not enabled: {}\nenabled events:{}",
+                                   locate_trace_event(path, event), run.actions.size() + 1,
+                                   sim::format_event_id(event.id),
+                                   format_enabled_events(space, state)));
+    }
+    run.actions.push_back(*action);
+    state = successor(space, state, *action);
+  }
+  if (trace.cycle_start) run.cycle_start = *trace.cycle_start;
+  return run;
+}
+
+sim::Run project_trace(const sim::Space& reduced, const sim::Trace& trace) {
+  sim::Run run;
+  std::vector<std::uint32_t> state = reduced.initial().front();
+  for (const sim::TraceEvent& event : trace.events) {
+    const auto action = find_action_by_id(reduced, state, event.id);
+    if (!action) continue;  // Delivery of an inert message.
+    run.actions.push_back(*action);
+    state = successor(reduced, state, *action);
+  }
+  return run;
+}
+
+std::size_t find_property_index(const sim::Space& space, const std::string& name,
+                                const std::string& flag) {
+  std::vector<std::string> names;
+  for (std::size_t i = 0; i < space.property_count(); ++i) {
+    if (space.property_name(i) == scenario::resolve_property_name(name)) return i;
+    names.push_back(space.property_name(i));
+  }
+  throw InputError(fmt::format("{}: '{}' is not a checked property{}", flag, name,
+                               format_name_hint(name, names)));
+}
+
+std::size_t find_violated_property(const sim::Space& space, const sim::Run& run,
+                                   const sim::Trace& trace, const std::string& path) {
+  if (!trace.property.empty()) {
+    const std::size_t index = find_property_index(space, trace.property, path + ": property");
+    if (sim::extract_counterexample(space, run, index)) return index;
+    throw InputError(
+        fmt::format("{}: the trace does not violate its declared property '{}'; "
+                    "expected a counterexample",
+                    path, trace.property));
+  }
+  for (std::size_t i = 0; i < space.property_count(); ++i) {
+    if (sim::extract_counterexample(space, run, i)) return i;
+  }
+  throw InputError(
+      fmt::format("{}: the trace violates no property; expected a counterexample "
+                  "saved by check or fuzz",
+                  path));
+}
+
+}  // namespace slotlab

@@ -1,0 +1,152 @@
+#include "tools/analysis/check/validation.h"
+
+#include <algorithm>
+
+#include "models/protocol/packet.h"
+#include "sim/base/encoder.h"
+#include "sim/drive/replay.h"
+#include "sim/system/world.h"
+
+namespace slotlab {
+namespace {
+
+constexpr int kMaxFairRounds = 40;      // Rounds of fair actions allowed to reach quiescence.
+constexpr int kMaxCycleIterations = 4;  // Iterations allowed for a cycle to close.
+
+class CounterexampleValidator {
+ public:
+  CounterexampleValidator(const CheckTarget& target, std::size_t property)
+      : target_(target), property_(target.properties[property]), world_(target.system) {}
+
+  std::optional<sim::Run> validate(const Timeline& timeline) {
+    const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
+    if (!take(timeline, 0, stem)) return std::nullopt;
+    if (property_.modality == sim::Modality::always ||
+        property_.modality == sim::Modality::sometimes) {
+      while (!was_decided_ && !is_decided()) {
+        if (!step_pruned_nodes()) return std::nullopt;
+      }
+      return std::move(run_);
+    }
+    for (int i = 0; stem < timeline.events.size(); ++i) {
+      if (i == kMaxCycleIterations) return std::nullopt;
+      const std::string before = world_.encode_state();
+      run_.cycle_start = run_.actions.size();
+      if (!take(timeline, stem, timeline.events.size())) return std::nullopt;
+      if (world_.encode_state() == before) break;
+    }
+    if (!is_permanently_violated()) return std::nullopt;
+    return std::move(run_);
+  }
+
+ private:
+  // Whether the state violates the invariant, or reaches the `sometimes` property.
+  bool is_decided() const {
+    return property_.holds(world_) == (property_.modality == sim::Modality::sometimes);
+  }
+
+  void take(sim::Action action) {
+    was_decided_ = was_decided_ || is_decided();
+    world_.take(action);
+    run_.actions.push_back(action);
+  }
+
+  bool take(const Timeline& timeline, std::size_t from, std::size_t to) {
+    for (std::size_t i = from; i < to; ++i) {
+      const sim::EventId& id = timeline.events[i].label.id;
+      std::optional<sim::Action> action = sim::find_action(world_, id);
+      while (!action) {
+        if (!step_pruned_nodes()) return false;
+        action = sim::find_action(world_, id);
+      }
+      take(*action);
+    }
+    return true;
+  }
+
+  bool is_pruned(sim::ActorId id) const {
+    return std::ranges::find(target_.pruned_nodes, world_.system().name(id)) !=
+           target_.pruned_nodes.end();
+  }
+
+  // Executes one action that involves a pruned node and may unblock an operator: a command to that
+  // node, or a delivery outside the cluster bus. Returns false if none is enabled.
+  bool step_pruned_nodes() {
+    for (const sim::Action action : world_.enabled_actions()) {
+      if (action.kind() == sim::ActionKind::deliver) {
+        const sim::LinkSpec& link = world_.system().spec().links[action.a()];
+        const bool is_bus = link.stream == protocol::kOutbound || link.stream == protocol::kReplies;
+        if (is_bus || (!is_pruned(link.from) && !is_pruned(link.to))) continue;
+      } else {
+        const auto& operators = target_.roles->operators;
+        const sim::ActorId actor{static_cast<std::uint8_t>(action.a())};
+        if (action.kind() != sim::ActionKind::step ||
+            std::ranges::find(operators, actor) == operators.end() ||
+            std::ranges::find(target_.pruned_nodes, world_.identify(action).peer) ==
+                target_.pruned_nodes.end()) {
+          continue;
+        }
+      }
+      take(action);
+      return true;
+    }
+    return false;
+  }
+
+  bool is_fair(sim::Action action) const {
+    if (action.kind() != sim::ActionKind::step) {
+      return action.kind() == sim::ActionKind::deliver ||
+             action.kind() == sim::ActionKind::recovery;
+    }
+    const sim::ActorId actor{static_cast<std::uint8_t>(action.a())};
+    return std::ranges::any_of(world_.enabled_steps(actor), [&](const sim::EnabledStep& enabled) {
+      return enabled.code == action.b() && enabled.fair;
+    });
+  }
+
+  std::string encode_actors() const {
+    sim::Encoder out;
+    for (std::size_t i = 0; i < world_.system().actor_count(); ++i) {
+      world_.actor(sim::ActorId{static_cast<std::uint8_t>(i)}).encode(out);
+    }
+    return out.str();
+  }
+
+  bool is_violated() const {
+    return property_.modality == sim::Modality::leads_to ? !property_.then(world_)
+                                                         : !property_.holds(world_);
+  }
+
+  // Executes all fair actions until the actors reach a fixed point, then evaluates the property.
+  bool is_permanently_violated() {
+    std::string before = encode_actors();
+    for (int round = 0, stable_rounds = 0; round < kMaxFairRounds; ++round) {
+      for (const sim::Action action : world_.enabled_actions()) {
+        if (!world_.is_enabled(action) || !is_fair(action)) continue;
+        world_.take(action);
+        if (property_.modality == sim::Modality::leads_to && property_.then(world_)) return false;
+      }
+      std::string after = encode_actors();
+      stable_rounds = after == before ? stable_rounds + 1 : 0;
+      // Two rounds, because a message sent in one round is delivered in the next.
+      if (stable_rounds == 2) return is_violated();
+      before = std::move(after);
+    }
+    return false;
+  }
+
+  const CheckTarget& target_;
+  const sim::Property& property_;
+  sim::World world_;
+  sim::Run run_;
+  bool was_decided_ = false;  // In an earlier state: a run may continue past its violation.
+};
+
+}  // namespace
+
+std::optional<sim::Run> validate_counterexample(const CheckTarget& target, const Timeline& timeline,
+                                                std::size_t property) {
+  return CounterexampleValidator(target, property).validate(timeline);
+}
+
+}  // namespace slotlab

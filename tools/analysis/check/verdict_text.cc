@@ -1,0 +1,122 @@
+#include "tools/analysis/check/verdict_text.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+
+namespace slotlab {
+namespace {
+
+std::string format_event_depth(std::uint64_t events) {
+  return events == 0 ? "in the initial state" : "after " + format_count(events, "event");
+}
+
+std::string describe_property_result(const sim::PropertyResult& property,
+                                     const sim::ExploreResult& result) {
+  const bool sometimes = property.modality == sim::Modality::sometimes;
+  const bool has_explanation = !property.explanation.empty();
+  const std::string prefix = has_explanation ? property.explanation + " " : "";
+  switch (property.verdict) {
+    case sim::Verdict::holds:
+      if (sometimes) return prefix + format_event_depth(property.depth.value_or(0));
+      return fmt::format("in all {}{}", format_count(result.states, "state"),
+                         has_explanation ? ", " + property.explanation : "");
+    case sim::Verdict::violated:
+      if (sometimes)
+        return fmt::format("not reached in any of {}", format_count(result.states, "state"));
+      if (property.modality == sim::Modality::always) {
+        return prefix + format_event_depth(property.depth.value_or(0));
+      }
+      return (has_explanation ? property.explanation + "; " : "") + "this can persist forever";
+    case sim::Verdict::bounded:
+      return property.explanation;
+    case sim::Verdict::inconclusive:
+      if (has_explanation) return property.explanation;
+      return sometimes ? "not reached in the explored states"
+                       : "not violated in the explored states";
+  }
+  return "";
+}
+
+}  // namespace
+
+const char* verdict_label(sim::Modality modality, sim::Verdict verdict) {
+  const bool sometimes = modality == sim::Modality::sometimes;
+  switch (verdict) {
+    case sim::Verdict::holds:
+      return sometimes ? "reached" : "holds";
+    case sim::Verdict::violated:
+      return sometimes ? "UNREACHABLE" : "VIOLATED";
+    case sim::Verdict::inconclusive:
+      return "inconclusive";
+    case sim::Verdict::bounded:
+      return "bounded";
+  }
+  return "";
+}
+
+std::string describe_verdict(const CheckTarget& target, const CheckResult& result,
+                             std::size_t index) {
+  const sim::PropertyResult& property = result.search.properties[index];
+  std::string text = describe_property_result(property, result.search);
+  if (property.severity) text = fmt::format("{}: {}", severity_name(*property.severity), text);
+  if (!target.has_expectations) return text;
+  if (meets_expectation(target, result, index)) return text + " (as expected)";
+  return fmt::format("{} (EXPECTED: {})", text,
+                     to_lower(verdict_label(property.modality, target.expected[index])));
+}
+
+std::string describe_bounded_search(const sim::BoundedSummary& summary) {
+  std::string text = "no level complete";
+  if (!summary.level_states.empty()) {
+    text = fmt::format("all runs {} ({})", sim::format_delay_bound(summary),
+                       format_count(summary.level_states.back(), "state"));
+  }
+  return summary.walks == 0 ? text : text + "; " + format_count(summary.walks, "guided walk");
+}
+
+std::string describe_severity_search(const CheckResult& result) {
+  std::vector<std::string> parts;
+  if (result.bounded && !result.bounded->level_states.empty()) {
+    parts.push_back(sim::format_delay_bound(*result.bounded));
+  }
+  if (result.bounded && result.bounded->walks > 0) {
+    parts.push_back("in " + format_count(result.bounded->walks, "walk"));
+  }
+  if (parts.empty()) return "no search for a worse violation was completed";
+  return fmt::format("no worse violation found {}", fmt::join(parts, " or "));
+}
+
+bool depends_on_bounded_search(const CheckResult& result) {
+  for (const sim::PropertyResult& property : result.search.properties) {
+    if (property.verdict == sim::Verdict::bounded) return true;
+  }
+  return result.bounded && !result.search.complete;
+}
+
+bool is_shortest_run(const sim::PropertyResult& property) {
+  return property.found_by == sim::SearchStage::exhaustive &&
+         (property.modality != sim::Modality::always ||
+          property.depth == property.run->actions.size());
+}
+
+std::string format_counterexample(const CheckResult& result) {
+  const auto reported = find_reported_property(result);
+  if (!reported) return "";
+  const sim::PropertyResult& property = result.search.properties[*reported];
+  const Timeline& timeline = *result.timelines[*reported];
+  const bool violated = property.verdict == sim::Verdict::violated;
+  if (timeline.events.empty()) {
+    return fmt::format("{} is {} in the initial state\n", property.name,
+                       violated ? "violated" : "reached");
+  }
+  const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
+  return fmt::format(
+      "{} {} for {} ({}{}):\n{}", is_shortest_run(property) ? "Shortest" : "Shrunk",
+      violated ? "counterexample" : "witness", property.name, format_count(stem, "event"),
+      stem < timeline.events.size() ? ", then a cycle" : "", format_timeline(timeline));
+}
+
+}  // namespace slotlab

@@ -1,0 +1,34 @@
+// The wording of verdicts and counterexamples, shared by the command line and the public API.
+#pragma once
+
+#include <string>
+
+#include "tools/analysis/check/check.h"
+
+namespace slotlab {
+
+// Returns "holds", "VIOLATED", "reached", "UNREACHABLE", "bounded" or "inconclusive".
+const char* verdict_label(sim::Modality modality, sim::Verdict verdict);
+
+// Returns the text that follows the verdict of the property at `index`, such as "in all 2,691
+// states (as expected)".
+std::string describe_verdict(const CheckTarget& target, const CheckResult& result,
+                             std::size_t index);
+
+// Returns a text such as "all runs with up to 1 delay (64,000 states); 500 guided walks".
+std::string describe_bounded_search(const sim::BoundedSummary& summary);
+
+// Formats the counterexample or witness of find_reported_property(); empty if there is none.
+std::string format_counterexample(const CheckResult& result);
+
+// Describes how far the search went for a property whose violation is not permanent: "no worse
+// violation found with up to 1 delay".
+std::string describe_severity_search(const CheckResult& result);
+
+// Whether a verdict rests on levels or walks, which otherwise only looked for worse violations.
+bool depends_on_bounded_search(const CheckResult& result);
+
+// Whether no shorter counterexample or witness exists. REQUIRES: property.run is set.
+bool is_shortest_run(const sim::PropertyResult& property);
+
+}  // namespace slotlab

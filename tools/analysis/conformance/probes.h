@@ -1,0 +1,46 @@
+// Measures the version rules of a server binary. Each probe runs in the model with its rule on and
+// off, and both runs are replayed on the binary. See docs/internals/conformance.md.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "models/protocol/dialect.h"
+#include "tools/cluster/process/server_binary.h"
+
+namespace slotlab::conformance {
+
+// How the value of a rule is known. Unless it is measured, it is assumed from the version.
+enum class RuleEvidence : std::uint8_t {
+  measured,
+  no_probe,
+  no_effect,  // both runs agree with the binary, whose other rules hide this one
+  undecided,  // neither run agrees with the binary
+};
+
+struct RuleMeasurement {
+  protocol::Rule rule;
+  bool enabled = false;
+  bool in_table = false;  // the value that the built-in table has for the binary's version
+  RuleEvidence evidence = RuleEvidence::no_probe;
+  std::string problem = {};  // if undecided: why the run with the table's value fails; untrusted
+};
+
+struct MeasuredDialect {
+  // The binary's version, with a switch for each rule that differs from the table:
+  // "redis-7.2.9-failover-moves-slots". The version still selects commands and error texts.
+  std::string name;
+  std::vector<RuleMeasurement> rules;  // indexed by protocol::Rule
+
+  std::size_t count(RuleEvidence evidence) const;
+};
+
+// The result is deterministic, and takes a few CPU seconds. After an interrupt, the remaining rules
+// are undecided.
+// ERRORS: throws InputError if the binary cannot be simulated.
+MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
+                                const std::atomic<bool>* interrupt = nullptr);
+
+}  // namespace slotlab::conformance

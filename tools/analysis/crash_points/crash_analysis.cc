@@ -1,0 +1,372 @@
+// One search covers all crash points of a CrashSpec: the fault may be injected once, at any time,
+// and the crash point is derived from the state in which it was injected.
+#include "tools/analysis/crash_points/crash_analysis.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "models/scenario/build.h"
+#include "sim/base/quantities.h"
+#include "sim/base/suggestion.h"
+#include "sim/parallel/worker_pool.h"
+#include "tools/analysis/check/violation.h"
+#include "tools/analysis/crash_points/tools.h"
+
+namespace slotlab::crash_points {
+
+namespace {
+
+using protocol::Slot;
+
+struct CrashTarget {
+  scenario::Scenario scenario;  // Has no faults, clients, checks or tools.
+  std::string dialect;
+  RepairKind repair = RepairKind::fix;
+  bool runs_fix = false;  // The procedure or the repair uses `--cluster fix`.
+
+  const oper::Plan& steps() const { return scenario.operators.front().steps; }
+};
+
+CrashTarget make_crash_target(scenario::Scenario scenario, const std::string& dialect,
+                              RepairKind repair) {
+  if (scenario.operators.empty()) {
+    throw InputError(scenario.file, {1, 1},
+                     "the scenario has no operator; add one with 'steps' or a 'tool'");
+  }
+  if (repair == RepairKind::takeover && scenario.servers.max_migrate_timeouts > 0) {
+    throw InputError("the takeover repair needs a scenario without 'max-migrate-timeouts'");
+  }
+  scenario.clients = {};
+  scenario.faults.clear();
+  scenario.checks.clear();
+  scenario.expects.clear();
+  bool runs_fix = repair != RepairKind::none && repair != RepairKind::manual;
+  for (std::size_t i = 0; i < scenario.operators.size(); ++i) {
+    scenario::OperatorSpec& op = scenario.operators[i];
+    op.may_abort = false;
+    if (!op.tool) continue;
+    runs_fix = runs_fix || op.tool->kind == oper::ToolKind::fix;
+    expand_tool(scenario, dialect, i);
+  }
+  return {
+      .scenario = std::move(scenario), .dialect = dialect, .repair = repair, .runs_fix = runs_fix};
+}
+
+std::vector<Slot> list_affected_slots(const CrashTarget& target) {
+  std::set<Slot> slots;
+  for (const oper::Step& step : target.steps()) {
+    if (step.move) slots.insert(step.move->slot.value);
+    if (!step.send) continue;
+    for (const protocol::SlotRange& range : step.send->slots) slots.insert(range.first);
+  }
+  return {slots.begin(), slots.end()};
+}
+
+std::string describe_node_role(const CrashTarget& target, const scenario::NodeSpec& node) {
+  if (node.replica_of) return "replica of " + node.replica_of->value;
+  for (const oper::Step& step : target.steps()) {
+    if (!step.move) continue;
+    if (step.move->from.value == node.name.value) return "source";
+    if (step.move->to.value == node.name.value) return "destination";
+  }
+  return "bystander";
+}
+
+scenario::CompiledScenario compile_with_crash(const CrashTarget& target, const CrashSpec& crash) {
+  scenario::Scenario with_crash = target.scenario;
+  scenario::FaultSpec fault;
+  fault.kind = crash.kind == CrashKind::abort ? sim::FaultKind::abort : sim::FaultKind::crash;
+  fault.actors.push_back({.value = crash.process, .at = {}});
+  fault.recovers = crash.kind == CrashKind::restart;
+  with_crash.faults.push_back(std::move(fault));
+  // A real slot needs many MIGRATE batches, so an aborted tool leaves keys at both ends. The few
+  // keys of a scenario reach those states only with a batch size of one.
+  for (oper::Step& step : with_crash.operators.front().steps) {
+    if (step.move && crash.kind == CrashKind::abort) step.move->batch = 1;
+  }
+  return scenario::build(with_crash, {.dialect = target.dialect});
+}
+
+// Maps each state that is reachable without faults to its position in the procedure.
+class CrashPointIndex {
+ public:
+  CrashPointIndex(const QuiescenceSearch& search, sim::ActorId op, std::size_t steps)
+      : search_(search), graph_(search.graph()), op_(op), steps_(steps) {
+    flags_.assign(graph_.state_count(), 0);
+    std::vector<std::uint32_t> worklist;
+    const auto add_flags = [&](std::uint32_t state, std::uint8_t flags) {
+      if ((flags_[state] | flags) == flags_[state]) return;
+      flags_[state] |= flags;
+      worklist.push_back(state);
+    };
+    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) add_flags(s, kNotStarted);
+    while (!worklist.empty()) {
+      const std::uint32_t s = worklist.back();
+      worklist.pop_back();
+      for (std::uint32_t e = graph_.first_edge[s]; e < graph_.first_edge[s + 1]; ++e) {
+        if (graph_.fault[graph_.label[e]] == 0) add_flags(graph_.target[e], propagate_flags(s, e));
+      }
+    }
+  }
+
+  // Returns one point, or two if the same state occurs both before and during a step.
+  std::vector<CrashPoint> find_points(std::uint32_t state) {
+    const std::uint32_t phase = find_phase(state);
+    if (phase >= steps_) return {{.step = steps_ - 1, .timing = StepTiming::after}};
+    std::vector<CrashPoint> points;
+    if ((flags_[state] & kNotStarted) != 0)
+      points.push_back({.step = phase, .timing = StepTiming::before});
+    if ((flags_[state] & kStarted) != 0)
+      points.push_back({.step = phase, .timing = StepTiming::during});
+    return points;
+  }
+
+ private:
+  static constexpr std::uint8_t kNotStarted = 1, kStarted = 2;
+
+  std::uint8_t propagate_flags(std::uint32_t state, std::uint32_t edge) {
+    if (find_phase(graph_.target[edge]) != find_phase(state)) return kNotStarted;
+    const sim::Action action = graph_.action[edge];
+    const bool is_operator_step =
+        action.kind() == sim::ActionKind::step && action.a() == index(op_);
+    return is_operator_step ? kStarted : flags_[state];
+  }
+
+  std::uint32_t find_phase(std::uint32_t state) {
+    const std::uint32_t local = graph_.state(state)[1 + index(op_)];
+    const auto [entry, inserted] = phases_.try_emplace(local, 0);
+    if (inserted) {
+      search_.space().visit_state(
+          search_.system_state(state),
+          [&, phase = &entry->second](const auto& view) { *phase = view.actor(op_).phase(); });
+    }
+    return entry->second;
+  }
+
+  const QuiescenceSearch& search_;
+  const sim::EventGraph& graph_;
+  const sim::ActorId op_;
+  const std::size_t steps_;
+  std::vector<std::uint8_t> flags_;                // Indexed by state.
+  std::map<std::uint32_t, std::uint32_t> phases_;  // Keyed by the operator's local state.
+};
+
+// Returns the states immediately after the crash, grouped by crash point.
+std::map<CrashPoint, std::vector<std::uint32_t>> find_post_crash_states(
+    const QuiescenceSearch& search, CrashPointIndex& points) {
+  const sim::EventGraph& graph = search.graph();
+  std::map<CrashPoint, std::vector<std::uint32_t>> out;
+  for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
+    for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
+      if (graph.fault[graph.label[e]] == 0) continue;
+      for (const CrashPoint& point : points.find_points(s)) out[point].push_back(graph.target[e]);
+    }
+  }
+  return out;
+}
+
+std::string format_operator_statuses(const properties::ClusterSummary& summary) {
+  std::vector<std::string> parts;
+  for (const auto& [name, text] : summary.operators) parts.push_back(name + ": " + text);
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+// Adds `end` to `outcomes`, merging it with an outcome that has the same summary and violations.
+// Returns false if the search of the repair was incomplete.
+bool add_crash_outcome(QuiescentState end, RepairSimulator* repair,
+                       const sim::ExploreOptions& options, std::vector<CrashOutcome>& outcomes) {
+  std::set<RepairedState> repaired;
+  if (repair != nullptr) {
+    repaired = repair->simulate(end, options);
+    if (repaired.empty()) return false;
+  }
+  const std::string operators = format_operator_statuses(end.summary);
+  end.summary.operators.clear();
+  const auto existing =
+      std::find_if(outcomes.begin(), outcomes.end(), [&](const CrashOutcome& outcome) {
+        return outcome.summary == end.summary && outcome.violated == end.violated &&
+               outcome.undone_failover == end.undone_failover;
+      });
+  if (existing != outcomes.end()) {
+    existing->repaired.insert(repaired.begin(), repaired.end());
+    existing->operator_statuses.insert(operators);
+    existing->severity = std::max(existing->severity, end.severity);
+  } else {
+    outcomes.push_back({.summary = std::move(end.summary),
+                        .operator_statuses = {operators},
+                        .violated = std::move(end.violated),
+                        .severity = end.severity,
+                        .undone_failover = std::move(end.undone_failover),
+                        .repaired = std::move(repaired)});
+  }
+  return true;
+}
+
+std::vector<CrashSpec> list_crashes(const CrashTarget& target,
+                                    const std::optional<std::string>& process) {
+  std::vector<std::string> names = {target.scenario.operators.front().name.value};
+  std::vector<CrashSpec> crashes = {{names.front(), CrashKind::abort, "operator"}};
+  for (const scenario::NodeSpec& node : target.scenario.nodes) {
+    names.push_back(node.name.value);
+    for (const CrashKind kind : {CrashKind::permanent, CrashKind::restart}) {
+      crashes.push_back({node.name.value, kind, describe_node_role(target, node)});
+    }
+  }
+  if (!process) return crashes;
+  std::erase_if(crashes, [&](const CrashSpec& crash) { return crash.process != *process; });
+  if (crashes.empty()) {
+    throw InputError(fmt::format("unknown node or operator '{}'{}", *process,
+                                 format_name_hint(*process, names)));
+  }
+  return crashes;
+}
+
+CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
+                          const sim::ExploreOptions& options) {
+  CrashResult out{.crash = crash, .rows = {}, .complete = false};
+  const scenario::CompiledScenario compiled = compile_with_crash(target, crash);
+  QuiescenceSearch search(compiled.system, compiled.roles, target.scenario.max_delays);
+  if (!search.run(options)) return out;
+  out.has_blocked_states = search.has_blocked_states();
+  std::optional<RepairSimulator> repair;
+  if (target.repair != RepairKind::none) {
+    repair.emplace(target.scenario, target.dialect, target.repair, list_affected_slots(target));
+  }
+  CrashPointIndex points(search, compiled.roles->operators.front(), target.steps().size());
+  for (const auto& [point, states] : find_post_crash_states(search, points)) {
+    std::vector<CrashOutcome>& outcomes = out.rows[point];
+    for (QuiescentState& end : search.find_end_states(states)) {
+      if (!add_crash_outcome(std::move(end), repair ? &*repair : nullptr, options, outcomes)) {
+        out.rows.clear();
+        return out;
+      }
+    }
+    std::sort(outcomes.begin(), outcomes.end(), [](const CrashOutcome& a, const CrashOutcome& b) {
+      return std::tie(a.summary, a.violated, a.undone_failover) <
+             std::tie(b.summary, b.violated, b.undone_failover);
+    });
+  }
+  out.complete = true;
+  return out;
+}
+
+std::vector<std::string> list_crash_warnings(const CrashTarget& target,
+                                             const std::vector<CrashResult>& results) {
+  std::vector<std::string> warnings;
+  if (target.runs_fix) {
+    warnings.emplace_back(
+        "--cluster fix can delete keys, even on an idle cluster, if the destination holds more of "
+        "the slot's keys than the source (seen on Redis 8 and Valkey 9). Finish the migration "
+        "instead.");
+  }
+  if (std::ranges::any_of(results, &CrashResult::has_blocked_states)) {
+    warnings.emplace_back(
+        "some runs need more elections or timeouts than the scenario allows, and their end states "
+        "are not listed; raise 'max-elections'");
+  }
+  std::size_t reached = 0;
+  for (const CrashResult& result : results) {
+    if (!result.complete) return warnings;
+    if (!result.rows.empty()) reached = std::max(reached, result.rows.rbegin()->first.step + 1);
+  }
+  if (reached < target.steps().size()) {
+    warnings.push_back(
+        fmt::format("the procedure never reaches step {}, so no crash was checked from there on",
+                    target.steps()[reached].label.value));
+  }
+  return warnings;
+}
+
+std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& target) {
+  scenario::Scenario scenario = target.scenario;
+  scenario::FaultSpec& crash = scenario.faults.emplace_back();
+  crash.kind = sim::FaultKind::crash;
+  crash.any = true;
+  if (target.runs_fix) scenario.operators.emplace_back().tool.emplace().kind = oper::ToolKind::fix;
+  auto list = scenario::assumptions(scenario, target.dialect);
+  list.push_back({"single-crash", "one crash, no clients"});
+  return list;
+}
+
+}  // namespace
+
+CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& options,
+                              const AnalysisContext& context) {
+  CrashAnalysis analysis;
+  CrashTarget procedure = make_crash_target(*target.scenario, target.dialect, options.repair);
+  auto& max_delays = procedure.scenario.max_delays;
+  if (options.search.max_delays) max_delays = options.search.max_delays;
+  analysis.is_bound_requested = max_delays.has_value();
+  if (!max_delays && needs_delay_bound(procedure.scenario)) max_delays = 0;
+  analysis.max_delays = max_delays;
+  const std::vector<CrashSpec> crashes = list_crashes(procedure, options.process);
+  const sim::ExploreOptions explore = make_worker_options(options.search);
+  context.on_progress("checking " + format_count(crashes.size(), "crash case"));
+  analysis.crashes.resize(crashes.size());
+  sim::WorkerPool pool(options.search.threads);
+  pool.run(crashes.size(), [&](std::size_t i) {
+    analysis.crashes[i] = analyze_crash(procedure, crashes[i], explore);
+  });
+  const bool complete = std::ranges::all_of(analysis.crashes, &CrashResult::complete) &&
+                        std::ranges::none_of(analysis.crashes, &CrashResult::has_blocked_states);
+  if (complete && (!max_delays || analysis.is_bound_requested)) analysis.status = Status::passed;
+  analysis.steps = procedure.steps();
+  analysis.repair = options.repair;
+  analysis.warnings = list_crash_warnings(procedure, analysis.crashes);
+  analysis.assumptions = list_crash_assumptions(procedure);
+  return analysis;
+}
+
+UnsafePoints find_unsafe_points(const CrashResult& result) {
+  const auto has_loss = [](const auto& state) { return !list_losses(state.summary).empty(); };
+  const auto repair_causes_loss = [&](const CrashOutcome& outcome) {
+    return !has_loss(outcome) && std::ranges::any_of(outcome.repaired, has_loss);
+  };
+  const auto is_repaired = [](const CrashOutcome& outcome) {
+    return std::ranges::all_of(outcome.repaired,
+                               [](const RepairedState& state) { return state.violated.empty(); });
+  };
+  UnsafePoints points;
+  for (const auto& [point, outcomes] : result.rows) {
+    if (std::ranges::any_of(outcomes, has_loss)) points.crash_loses_data.push_back(point);
+    if (std::ranges::any_of(outcomes, repair_causes_loss)) {
+      points.repair_loses_data.push_back(point);
+    } else if (!std::ranges::all_of(outcomes, is_repaired)) {
+      points.unrepaired.push_back(point);
+    }
+  }
+  return points;
+}
+
+std::vector<std::string> list_losses(const properties::ClusterSummary& summary) {
+  std::vector<std::string> out;
+  for (const auto& slot : summary.slots) {
+    if (!slot.owned) out.push_back("slot " + slot.slot);
+  }
+  for (const auto& key : summary.keys) {
+    if (key.nodes.empty()) out.push_back("key " + key.key);
+  }
+  return out;
+}
+
+std::vector<properties::ClusterSummary::Key> list_misplaced_keys(
+    const properties::ClusterSummary& summary) {
+  std::vector<properties::ClusterSummary::Key> misplaced;
+  for (const auto& key : summary.keys) {
+    const auto slot =
+        std::ranges::find(summary.slots, key.slot, &properties::ClusterSummary::Ownership::slot);
+    const auto is_owner = [&](const std::string& node) {
+      return slot != summary.slots.end() && !slot->views.empty() &&
+             std::ranges::all_of(slot->views,
+                                 [&](const auto& view) { return view.second == node; });
+    };
+    if (!key.nodes.empty() && std::ranges::none_of(key.nodes, is_owner)) misplaced.push_back(key);
+  }
+  return misplaced;
+}
+
+}  // namespace slotlab::crash_points

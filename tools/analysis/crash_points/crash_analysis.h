@@ -1,0 +1,105 @@
+// Computes the outcomes of a procedure with a single crash, for each process, each kind of crash
+// and each crash point.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/check/target.h"
+#include "tools/analysis/context.h"
+#include "tools/analysis/crash_points/repair_simulator.h"
+
+namespace slotlab::crash_points {
+
+enum class CrashKind : std::uint8_t {
+  abort,      // The operator stops and does not resume.
+  permanent,  // A node crashes and stays down.
+  restart,    // A node crashes and restarts at any later time.
+};
+
+struct CrashSpec {
+  std::string process;  // The name of the operator or node.
+  CrashKind kind = CrashKind::abort;
+  // For display: "operator", "source", "destination", "bystander" or "replica of A".
+  std::string role;
+};
+
+enum class StepTiming : std::uint8_t {
+  before,  // The previous step is complete and this step has sent nothing.
+  during,  // The step has sent a command but is not complete.
+  after,   // The procedure is complete. Used only for the last step.
+};
+
+struct CrashPoint {
+  std::size_t step = 0;
+  StepTiming timing = StepTiming::before;
+  auto operator<=>(const CrashPoint&) const = default;
+};
+
+// One possible end state after a crash, with all outcomes of repairing it.
+struct CrashOutcome {
+  properties::ClusterSummary summary;       // Excludes operators.
+  std::set<std::string> operator_statuses;  // The operator statuses that occur with this state.
+  std::vector<std::string> violated;
+  std::optional<sim::Severity> severity;  // See QuiescentState.
+  std::string undone_failover;
+  std::set<RepairedState> repaired;  // Empty for RepairKind::none.
+  bool operator==(const CrashOutcome&) const = default;
+};
+
+// Omits the points at which the process cannot crash.
+using CrashRows = std::map<CrashPoint, std::vector<CrashOutcome>>;
+
+struct CrashResult {
+  CrashSpec crash;
+  CrashRows rows;
+  bool complete = false;            // If false, a search stopped early and `rows` is empty.
+  bool has_blocked_states = false;  // See QuiescenceSearch.
+};
+
+struct CrashOptions {
+  RepairKind repair = RepairKind::fix;
+  std::optional<std::string> process = {};  // The process to crash; if unset, each in turn.
+  SearchOptions search = {};  // The depth and state limits apply to each search separately.
+};
+
+struct CrashAnalysis {
+  // Passed if all searches completed, even with data loss, under no delay bound or a requested one.
+  Status status = Status::inconclusive;
+  std::optional<std::uint32_t> max_delays;  // nullopt if all interleavings were searched.
+  bool is_bound_requested = false;
+  oper::Plan steps;  // The procedure, indexed by CrashPoint::step.
+  RepairKind repair = RepairKind::fix;
+  // The operator's abort, followed by a permanent crash and a restart for each node.
+  std::vector<CrashResult> crashes;
+  std::vector<std::string> warnings;
+  std::vector<scenario::Assumption> assumptions;
+};
+
+// Analyzes the first operator's procedure. Ignores the scenario's faults, clients and checks.
+// REQUIRES: `target` is a scenario, not a textbook model.
+// ERRORS: throws InputError if there is no operator, a tool has no fixed plan, options.process is
+// unknown, or the repair is a takeover and the scenario allows MIGRATE timeouts.
+CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& options,
+                              const AnalysisContext& context = {});
+
+// The crash points of one CrashResult that lead to data loss or an unrepaired violation.
+struct UnsafePoints {
+  std::vector<CrashPoint> crash_loses_data;
+  std::vector<CrashPoint> repair_loses_data;  // The crash loses no data, but the repair does.
+  std::vector<CrashPoint>
+      unrepaired;  // Other points at which a violation remains after the repair.
+};
+UnsafePoints find_unsafe_points(const CrashResult& result);
+
+// Lists the slots without an owner and the keys that no node stores: "slot 7", "key k1".
+std::vector<std::string> list_losses(const properties::ClusterSummary& summary);
+// Lists the keys that exist, but not on a node that all live nodes regard as the slot's owner.
+std::vector<properties::ClusterSummary::Key> list_misplaced_keys(
+    const properties::ClusterSummary& summary);
+
+}  // namespace slotlab::crash_points

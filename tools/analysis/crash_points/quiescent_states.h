@@ -1,0 +1,80 @@
+// Finds the quiescent states of a system, in all its runs or within a delay bound. A state is
+// quiescent if only a further fault can leave its strongly connected component. The crash analysis
+// runs this search on the procedure with one crash, and then on each repair.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "models/properties/cluster_summary.h"
+#include "models/properties/damage.h"
+#include "models/scenario/build.h"
+#include "sim/explain/outcome.h"
+#include "sim/explorer.h"
+#include "sim/statespace/system_space.h"
+#include "tools/analysis/check/options.h"
+
+namespace slotlab::crash_points {
+
+// A quiescent state, with enough data to start another search from it.
+struct QuiescentState {
+  std::vector<std::shared_ptr<const sim::Actor>> actors;
+  sim::Environment environment;
+  properties::ClusterSummary summary;
+  std::vector<std::string> violated;      // The violated members of kEndStateProperties.
+  std::optional<sim::Severity> severity;  // nullopt if there is no violation and no damage.
+  std::string undone_failover;            // Its description, or empty.
+};
+
+// Registry names of the properties that are evaluated in every end state.
+extern const std::vector<std::string> kEndStateProperties;
+
+// Returns the options for one of many searches that run in parallel: one thread, and by default at
+// most one million states.
+sim::ExploreOptions make_worker_options(const SearchOptions& options);
+
+// Returns the reachable quiescent states of the subgraph that `allowed` selects.
+std::vector<std::uint32_t> find_quiescent_states(const sim::EventGraph& graph,
+                                                 const sim::LabelMask& allowed);
+
+// The state graph of one system: complete, or restricted to runs with up to `max_delays` delays.
+class QuiescenceSearch {
+ public:
+  QuiescenceSearch(std::shared_ptr<const sim::System> system, properties::ActorRolesPtr roles,
+                   std::optional<std::uint32_t> max_delays);
+  // Builds the graph. Returns false if a limit was reached or the search was interrupted.
+  bool run(const sim::ExploreOptions& options);
+
+  const sim::EventGraph& graph() const { return graph_; }
+  const sim::SystemSpace& space() const { return space_; }
+  // Converts a state of graph() to a state of space().
+  std::span<const std::uint32_t> system_state(std::uint32_t state) const {
+    return graph_.state(state).first(space_.width());
+  }
+  // Whether end states were omitted because they need more elections or timeouts than allowed.
+  bool has_blocked_states() const { return has_blocked_states_; }
+  // Returns the quiescent states that are reachable without faults from `from`, a list of states of
+  // graph(). A component is represented by its states without messages in flight, if it has any.
+  std::vector<QuiescentState> find_end_states(const std::vector<std::uint32_t>& from) const;
+
+ private:
+  bool is_blocked_by_bound(std::uint32_t state) const;
+  std::vector<properties::Damage> list_damage(std::uint32_t state) const;
+  void classify(std::uint32_t state, QuiescentState& out) const;
+  QuiescentState capture_state(std::uint32_t state) const;
+  std::vector<std::uint32_t> find_reachable(const std::vector<std::uint32_t>& from) const;
+  bool has_empty_channels(std::uint32_t state) const;
+
+  properties::ActorRolesPtr roles_;
+  std::vector<sim::Property> properties_;
+  sim::SystemSpace space_;
+  std::unique_ptr<sim::Space> scheduled_;  // Null without a delay bound.
+  sim::EventGraph graph_;
+  std::vector<std::uint32_t> parent_;  // Indexed by state.
+  bool has_blocked_states_ = false;
+  std::vector<std::uint8_t> is_end_state_;  // Indexed by state.
+};
+
+}  // namespace slotlab::crash_points

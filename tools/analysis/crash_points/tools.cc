@@ -1,0 +1,152 @@
+#include "tools/analysis/crash_points/tools.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "models/operator/operator.h"
+#include "models/scenario/build.h"
+#include "sim/system/world.h"
+
+namespace slotlab::crash_points {
+
+namespace {
+
+constexpr int kMaxPlanningQueries = 10'000;
+
+// A slot and a hash tag that maps to it.
+struct ExampleSlot {
+  protocol::Slot number;
+  const char* tag;
+};
+constexpr ExampleSlot kMigratedSlot = {7, "41432"};
+constexpr ExampleSlot kRebalancedSlot = {1, "22179"};
+
+scenario::NodeSpec make_master(const char* name, std::initializer_list<protocol::Slot> slots) {
+  scenario::NodeSpec node;
+  node.name.value = name;
+  for (const protocol::Slot slot : slots) node.slots.push_back({{slot, slot}, {}});
+  return node;
+}
+
+scenario::KeysInSlot make_keys(ExampleSlot slot, std::initializer_list<const char*> names) {
+  scenario::KeysInSlot keys{.slot = {slot.number, {}}, .names = {}};
+  for (const char* name : names)
+    keys.names.push_back({fmt::format("{}{{{}}}", name, slot.tag), {}});
+  return keys;
+}
+
+std::vector<scenario::NodeSpec> make_three_masters() {
+  std::vector nodes = {make_master("A", {kMigratedSlot.number}), make_master("B", {}),
+                       make_master("C", {})};
+  for (scenario::NodeSpec& node : nodes) node.anchor = true;
+  return nodes;
+}
+
+// With three keys, either node can hold the majority, which determines how a later fix behaves.
+void set_up_reshard(scenario::Scenario& scenario, scenario::ToolSpec& tool) {
+  scenario.nodes = make_three_masters();
+  scenario.nodes[0].keys = {make_keys(kMigratedSlot, {"k1", "k2", "k3"})};
+  tool.kind = oper::ToolKind::reshard;
+  tool.slot.value = kMigratedSlot.number;
+  tool.from.value = "A";
+  tool.to.value = "B";
+}
+
+// A migration from A to B was interrupted after one of two keys.
+void set_up_fix(scenario::Scenario& scenario, scenario::ToolSpec& tool) {
+  scenario.nodes = make_three_masters();
+  scenario.nodes[0].keys = {make_keys(kMigratedSlot, {"k1"})};
+  scenario.nodes[1].keys = {make_keys(kMigratedSlot, {"k2"})};
+  const auto slots = scenario.nodes[0].slots.front();
+  scenario::ViewSpec source, destination;
+  source.node.value = "A";
+  source.migrating.push_back({.slots = slots, .node = "B"});
+  destination.node.value = "B";
+  destination.importing.push_back({.slots = slots, .node = "A"});
+  scenario.views = {source, destination};
+  tool.kind = oper::ToolKind::fix;
+  tool.slot.value = kMigratedSlot.number;
+}
+
+// One slot must move from A to B.
+void set_up_rebalance(scenario::Scenario& scenario, scenario::ToolSpec& tool) {
+  scenario.nodes = {make_master("A", {kRebalancedSlot.number, 2, 3}), make_master("B", {4})};
+  scenario.nodes[0].keys = {make_keys(kRebalancedSlot, {"k1"})};
+  tool.kind = oper::ToolKind::rebalance;
+}
+
+// Returns the operator's first enabled step, if any.
+std::optional<sim::Action> find_next_step(const sim::World& world, sim::ActorId operator_id) {
+  const std::vector<sim::Action> enabled = world.enabled_actions();
+  const auto next = std::ranges::find_if(enabled, [&](sim::Action action) {
+    return action.kind() == sim::ActionKind::step && action.a() == index(operator_id);
+  });
+  return next == enabled.end() ? std::nullopt : std::optional(*next);
+}
+
+}  // namespace
+
+oper::ToolVersion select_tool_version(const std::string& dialect) {
+  if (dialect.starts_with("redis-3.0")) return oper::ToolVersion::redis_trib_3_0;
+  if (dialect.starts_with("valkey")) return oper::ToolVersion::valkey_cli_8_0;
+  return oper::ToolVersion::redis_cli_7_0;
+}
+
+std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
+                                                     const std::string& dialect) {
+  scenario::Scenario scenario;
+  scenario::OperatorSpec& op = scenario.operators.emplace_back();
+  op.name.value = "operator";
+  op.fair = true;
+  scenario::ToolSpec& tool = op.tool.emplace();
+  tool.version = select_tool_version(dialect);
+  if (name == "reshard") {
+    set_up_reshard(scenario, tool);
+  } else if (name == "fix") {
+    set_up_fix(scenario, tool);
+  } else if (name == "rebalance") {
+    set_up_rebalance(scenario, tool);
+  } else {
+    return std::nullopt;
+  }
+  static constexpr const char* kPrograms[] = {"redis-trib.rb", "redis-cli --cluster",
+                                              "valkey-cli --cluster"};
+  scenario.file = name;
+  scenario.title = fmt::format("{} {}", kPrograms[static_cast<std::size_t>(tool.version)], name);
+  scenario.dialects.push_back({dialect, {}});
+  for (const char* invariant : {"slot-has-owner", "no-key-loss"}) {
+    scenario.checks.push_back({.property = {invariant, {}}, .then = {}});
+    scenario.expects.push_back({.check = {invariant, {}}, .dialect = {}});
+  }
+  return scenario;
+}
+
+void expand_tool(scenario::Scenario& scenario, const std::string& dialect,
+                 std::size_t operator_index) {
+  scenario::OperatorSpec& spec = scenario.operators[operator_index];
+  const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
+  const sim::ActorId operator_id = compiled.roles->operators[operator_index];
+  sim::World world(compiled.system);
+  const auto tool = [&]() -> const oper::Operator& {
+    return dynamic_cast<const oper::Operator&>(world.actor(operator_id));
+  };
+  // No other actor takes steps here, so a tool that waits for one would poll forever.
+  for (int queries = 0; !tool().state().planned && queries < kMaxPlanningQueries; ++queries) {
+    const auto next = find_next_step(world, operator_id);
+    if (!next) break;
+    world.take(*next);
+  }
+  const bool has_fixed_plan = spec.tool->kind != oper::ToolKind::controller;
+  if (!has_fixed_plan || !tool().state().planned || !tool().is_running()) {
+    throw InputError(fmt::format("'{}' {}, expected a fixed sequence of steps", scenario.file,
+                                 has_fixed_plan
+                                     ? "has a tool that plans no steps or waits for another actor"
+                                     : "has a controller, which replans at each step"));
+  }
+  spec.steps = tool().plan();
+  spec.tool.reset();
+}
+
+}  // namespace slotlab::crash_points

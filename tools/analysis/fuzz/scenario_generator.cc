@@ -1,0 +1,350 @@
+#include "tools/analysis/fuzz/scenario_generator.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "sim/random/random.h"
+#include "tools/analysis/crash_points/tools.h"
+
+namespace slotlab::fuzz {
+namespace {
+
+using protocol::Release;
+
+struct TaggedSlot {
+  protocol::Slot number;
+  const char* tag;  // A hash tag that maps to this slot.
+};
+constexpr TaggedSlot kTaggedSlots[] = {{3300, "{b}"}, {7365, "{c}"}, {12182, "{foo}"}};
+
+constexpr const char* kOperators[] = {"first", "second", "third"};
+constexpr const char* kClients = "clients";  // The actor that runs all client sessions.
+const std::vector<std::string> kMasters = {"A", "B", "C"};
+constexpr const char* kNewMaster = "N";
+
+bool migrates_slot(ProcedureKind kind) {
+  return kind != ProcedureKind::failover && kind != ProcedureKind::takeover;
+}
+
+template <class T>
+const T& pick_random(const std::vector<T>& choices, sim::Random& random) {
+  return choices[random.below(choices.size())];
+}
+
+std::vector<ProcedureKind> list_supported_kinds(const protocol::Dialect& dialect) {
+  std::vector<ProcedureKind> kinds = {ProcedureKind::migration, ProcedureKind::aborted_migration,
+                                      ProcedureKind::reshard,   ProcedureKind::fix,
+                                      ProcedureKind::failover,  ProcedureKind::takeover};
+  if (dialect.descends_from(Release::valkey_9) || dialect.descends_from(Release::redis_8)) {
+    // Make atomic migrations as likely as manual migrations, aborted migrations and reshards
+    // together.
+    kinds.insert(kinds.end(), {ProcedureKind::atomic_migration, ProcedureKind::atomic_migration,
+                               ProcedureKind::cancelled_atomic_migration});
+  }
+  return kinds;
+}
+
+// Generates the procedures of one scenario in order. A procedure that waits for its predecessor
+// migrates a slot from its latest owner; a concurrent one migrates it from its initial owner.
+class ScenarioGenerator {
+ public:
+  ScenarioGenerator(sim::Random& random, const protocol::Dialect& dialect)
+      : random_(random), kinds_(list_supported_kinds(dialect)) {}
+
+  GeneratedProcedure next_procedure() {
+    GeneratedProcedure procedure{
+        .kind = pick_random(kinds_, random_), .slot_index = used_slots_, .from = {}, .to = {}};
+    procedure.waits_for_previous = has_previous_ && random_.bernoulli(1, 3);
+    has_previous_ = true;
+    if (!migrates_slot(procedure.kind)) {
+      procedure.from = pick_random(kMasters, random_);
+      procedure.to = procedure.from + "1";
+      return procedure;
+    }
+    // Reuse slots often: real tools pick the lowest slots of the source, so they tend to collide.
+    const bool reuse_slot =
+        used_slots_ > 0 && procedure.kind != ProcedureKind::fix && random_.bernoulli(1, 3);
+    if (reuse_slot) procedure.slot_index = random_.below(used_slots_);
+    if (!reuse_slot) {
+      initial_owners_.push_back(pick_random(kMasters, random_));
+      final_owners_.push_back(initial_owners_.back());
+      ++used_slots_;
+    }
+    procedure.from =
+        (procedure.waits_for_previous ? final_owners_ : initial_owners_)[procedure.slot_index];
+    std::vector<std::string> others = kMasters;
+    std::erase(others, procedure.from);
+    if (procedure.from != kNewMaster) others.emplace_back(kNewMaster);
+    procedure.to = pick_random(others, random_);
+    const bool changes_owner =
+        procedure.kind == ProcedureKind::migration || procedure.kind == ProcedureKind::reshard;
+    if (changes_owner) final_owners_[procedure.slot_index] = procedure.to;
+    return procedure;
+  }
+
+ private:
+  sim::Random& random_;
+  std::vector<ProcedureKind> kinds_;
+  std::vector<std::string> initial_owners_, final_owners_;  // Indexed like kTaggedSlots.
+  std::size_t used_slots_ = 0;
+  bool has_previous_ = false;
+};
+
+// Valkey starts and cancels an atomic migration at the source, Redis at the destination.
+oper::Plan make_atomic_plan(const GeneratedProcedure& procedure, const std::string& dialect) {
+  const oper::CommandArg slot = oper::slot_arg(kTaggedSlots[procedure.slot_index].number);
+  oper::Step start, cancel;
+  if (protocol::find_dialect(dialect)->descends_from(Release::valkey_9)) {
+    start = oper::make_command_step(procedure.from, {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot,
+                                                     slot, "NODE", oper::id_arg(procedure.to)});
+    cancel = oper::make_command_step(procedure.from, {"CLUSTER", "CANCELSLOTMIGRATIONS"});
+    cancel.error_policy.on_error = oper::OnError::proceed;
+  } else {
+    start = oper::make_command_step(procedure.to, {"CLUSTER", "MIGRATION", "IMPORT", slot, slot});
+    cancel = oper::make_command_step(procedure.to, {"CLUSTER", "MIGRATION", "CANCEL", "ALL"});
+  }
+  if (procedure.kind == ProcedureKind::atomic_migration) return {start};
+  return {start, cancel};
+}
+
+// Returns an empty plan for a tool, which computes its own.
+oper::Plan make_plan(const GeneratedProcedure& procedure, const std::string& dialect) {
+  const protocol::Slot slot = kTaggedSlots[procedure.slot_index].number;
+  const std::string &from = procedure.from, &to = procedure.to;
+  const oper::Step importing = oper::make_setslot_step(to, slot, "IMPORTING", from);
+  const oper::Step migrating = oper::make_setslot_step(from, slot, "MIGRATING", to);
+  switch (procedure.kind) {
+    case ProcedureKind::migration:
+      return {importing, migrating, oper::make_migrate_step(slot, from, to),
+              oper::make_setslot_step(to, slot, "NODE", to),
+              oper::make_setslot_step(from, slot, "NODE", to)};
+    case ProcedureKind::aborted_migration:
+      return {importing, migrating, oper::make_setslot_step(to, slot, "STABLE"),
+              oper::make_setslot_step(from, slot, "STABLE")};
+    case ProcedureKind::failover:
+      return {oper::make_command_step(to, {"CLUSTER", "FAILOVER"})};
+    case ProcedureKind::takeover:
+      return {oper::make_command_step(to, {"CLUSTER", "FAILOVER", "TAKEOVER"})};
+    case ProcedureKind::atomic_migration:
+    case ProcedureKind::cancelled_atomic_migration:
+      return make_atomic_plan(procedure, dialect);
+    case ProcedureKind::reshard:
+    case ProcedureKind::fix:
+      break;
+  }
+  return {};
+}
+
+scenario::OperatorSpec make_operator(const GeneratedScenario& generated, std::size_t index) {
+  const GeneratedProcedure& procedure = generated.procedures[index];
+  scenario::OperatorSpec op;
+  op.name.value = kOperators[index];
+  op.fair = true;
+  if (procedure.waits_for_previous) op.wait_for.emplace().value = kOperators[index - 1];
+  op.steps = make_plan(procedure, generated.dialect);
+  for (std::size_t i = 0; i < op.steps.size(); ++i) {
+    op.steps[i].label.value = fmt::format("{} {}", op.name.value, i + 1);
+  }
+  if (!op.steps.empty()) return op;
+  scenario::ToolSpec& tool = op.tool.emplace();
+  tool.kind = procedure.kind == ProcedureKind::fix ? oper::ToolKind::fix : oper::ToolKind::reshard;
+  tool.version = crash_points::select_tool_version(generated.dialect);
+  tool.slot.value = kTaggedSlots[procedure.slot_index].number;
+  if (tool.kind == oper::ToolKind::reshard) {
+    tool.from.value = procedure.from;
+    tool.to.value = procedure.to;
+  }
+  return op;
+}
+
+std::string make_key(const GeneratedProcedure& procedure, int number) {
+  return fmt::format("{}{}", kTaggedSlots[procedure.slot_index].tag, number);
+}
+
+// Adds a node. Each slot starts at the source of the first procedure that uses it. For `fix`, the
+// slot is open, and one of its three keys is already on the destination.
+scenario::NodeSpec& add_node(const GeneratedScenario& generated, const std::string& name,
+                             scenario::Scenario& scenario) {
+  scenario::NodeSpec& node = scenario.nodes.emplace_back();
+  scenario::ViewSpec view;
+  node.name.value = view.node.value = name;
+  std::set<std::size_t> seen;
+  for (const GeneratedProcedure& procedure : generated.procedures) {
+    if (!migrates_slot(procedure.kind) || !seen.insert(procedure.slot_index).second) continue;
+    const protocol::Slot slot = kTaggedSlots[procedure.slot_index].number;
+    const Sourced<protocol::SlotRange> range{{slot, slot}, {}};
+    scenario::KeysInSlot keys{.slot = {slot, {}}, .names = {}};
+    if (name == procedure.from) {
+      node.slots.push_back(range);
+      keys.names.push_back({make_key(procedure, 1), {}});
+    }
+    if (procedure.kind == ProcedureKind::fix && name == procedure.from) {
+      keys.names.push_back({make_key(procedure, 2), {}});
+      view.migrating.push_back({.slots = range, .node = procedure.to});
+    }
+    if (procedure.kind == ProcedureKind::fix && name == procedure.to) {
+      keys.names.push_back({make_key(procedure, 3), {}});
+      view.importing.push_back({.slots = range, .node = procedure.from});
+    }
+    if (!keys.names.empty()) node.keys.push_back(std::move(keys));
+  }
+  if (!view.migrating.empty() || !view.importing.empty()) scenario.views.push_back(std::move(view));
+  return node;
+}
+
+// Adds the three masters, followed by the replicas and the new master that the procedures need.
+void add_nodes(const GeneratedScenario& generated, scenario::Scenario& scenario) {
+  for (std::size_t i = 0; i < kMasters.size(); ++i) {
+    scenario::NodeSpec& master = add_node(generated, kMasters[i], scenario);
+    master.epoch.emplace().value = generated.epochs[i];
+    master.anchor = true;
+  }
+  std::map<std::string, std::string> master_by_replica;
+  bool needs_new_master = false;
+  for (const GeneratedProcedure& procedure : generated.procedures) {
+    if (!migrates_slot(procedure.kind)) master_by_replica[procedure.to] = procedure.from;
+    if (procedure.from == kNewMaster || procedure.to == kNewMaster) needs_new_master = true;
+  }
+  for (const auto& [replica, master] : master_by_replica) {
+    add_node(generated, replica, scenario).replica_of.emplace().value = master;
+  }
+  if (needs_new_master) add_node(generated, kNewMaster, scenario).epoch.emplace().value = 0;
+}
+
+void add_client(const GeneratedScenario& generated, scenario::Scenario& scenario) {
+  const auto first =
+      std::ranges::find_if(generated.procedures, migrates_slot, &GeneratedProcedure::kind);
+  if (first == generated.procedures.end()) return;
+  // In a partly migrated slot, use the key that is already on the destination.
+  const std::string key = make_key(*first, first->kind == ProcedureKind::fix ? 3 : 1);
+  const client::ProgramItem read{.commands = {client::Args{"GET", key}}};
+  const client::ProgramItem write{.commands = {client::Args{"SET", key, "new"}}};
+  scenario::SessionSpec& session = scenario.clients.sessions.emplace_back();
+  session.name.value = "client";
+  session.program = {read, write, read};
+  session.map.emplace_back(kTaggedSlots[first->slot_index].number, first->from);
+}
+
+const char* format_procedure_kind(ProcedureKind kind) {
+  switch (kind) {
+    case ProcedureKind::migration:
+      return "migration";
+    case ProcedureKind::aborted_migration:
+      return "aborted migration";
+    case ProcedureKind::reshard:
+      return "reshard";
+    case ProcedureKind::fix:
+      return "fix";
+    case ProcedureKind::failover:
+      return "failover";
+    case ProcedureKind::takeover:
+      return "takeover";
+    case ProcedureKind::atomic_migration:
+      return "atomic migration";
+    case ProcedureKind::cancelled_atomic_migration:
+      return "cancelled atomic migration";
+  }
+  return "";
+}
+
+// Example: "migration of slot 3300 from A to B, concurrently with failover from B to B1".
+std::string describe_procedures(const GeneratedScenario& generated) {
+  std::string text;
+  for (const GeneratedProcedure& procedure : generated.procedures) {
+    if (!text.empty()) text += procedure.waits_for_previous ? ", then " : ", concurrently with ";
+    text += format_procedure_kind(procedure.kind);
+    text +=
+        migrates_slot(procedure.kind)
+            ? fmt::format(" of slot {} from {} to {}", kTaggedSlots[procedure.slot_index].number,
+                          procedure.from, procedure.to)
+            : fmt::format(" from {} to {}", procedure.from, procedure.to);
+  }
+  return text;
+}
+
+}  // namespace
+
+GeneratedScenario generate_scenario(std::uint64_t seed, const std::string& dialect,
+                                    bool with_fault) {
+  // The stream names are part of the seed: changing them changes every scenario.
+  sim::Random random = sim::Random(seed).stream("situation");
+  sim::Random fault_random = sim::Random(seed).stream("fault");
+  GeneratedScenario generated;
+  generated.dialect = dialect;
+  for (std::size_t i = 2; i > 0; --i) {
+    std::swap(generated.epochs[i], generated.epochs[random.below(i + 1)]);
+  }
+  ScenarioGenerator generator(random, *protocol::find_dialect(dialect));
+  const std::size_t count = random.bernoulli(1, 4) ? 3 : 2;
+  while (generated.procedures.size() < count)
+    generated.procedures.push_back(generator.next_procedure());
+  generated.has_client = random.bernoulli(1, 3);
+  if (with_fault) {
+    using enum sim::FaultKind;
+    generated.fault =
+        pick_random<sim::FaultKind>({crash, partition, pause, drop_reply, abort}, fault_random);
+  }
+  return generated;
+}
+
+GeneratedScenario restrict_to_actors(const GeneratedScenario& generated,
+                                     const std::set<std::string>& active_actors) {
+  GeneratedScenario reduced = generated;
+  reduced.has_client = generated.has_client && active_actors.contains(kClients);
+  reduced.procedures.clear();
+  for (std::size_t i = 0; i < generated.procedures.size(); ++i) {
+    if (active_actors.contains(kOperators[i]))
+      reduced.procedures.push_back(generated.procedures[i]);
+  }
+  if (reduced.procedures.empty()) return generated;
+  reduced.procedures.front().waits_for_previous = false;
+  return reduced;
+}
+
+scenario::Scenario make_scenario(const GeneratedScenario& generated) {
+  scenario::Scenario scenario;
+  scenario.file = "generated";
+  scenario.title = describe_procedures(generated);
+  scenario.description = "A randomly generated combination of cluster operations.";
+  scenario.dialects.push_back({generated.dialect, {}});
+  add_nodes(generated, scenario);
+  for (std::size_t i = 0; i < generated.procedures.size(); ++i) {
+    scenario.operators.push_back(make_operator(generated, i));
+  }
+  if (generated.has_client) add_client(generated, scenario);
+  if (generated.fault) {
+    scenario::FaultSpec& fault = scenario.faults.emplace_back();
+    fault.kind = *generated.fault;
+    fault.any = true;
+  }
+  set_default_checks(scenario);
+  return scenario;
+}
+
+void set_default_checks(scenario::Scenario& scenario) {
+  scenario.checks.clear();
+  scenario.expects.clear();
+  const auto add_check = [&](const char* property, sim::Modality modality) {
+    scenario.checks.push_back({.property = {property, {}}, .then = {}, .modality = modality});
+    scenario.expects.push_back({.check = {property, {}}, .dialect = {}});
+  };
+  add_check("no-key-loss", sim::Modality::always);
+  add_check("slot-has-owner", sim::Modality::always);
+  if (!scenario.clients.sessions.empty()) add_check("no-lost-writes", sim::Modality::always);
+  add_check("views-agree", sim::Modality::eventually_always);
+  add_check("procedure-terminates", sim::Modality::eventually_always);
+}
+
+std::string describe_procedure_kinds(const GeneratedScenario& generated) {
+  std::string text;
+  for (const GeneratedProcedure& procedure : generated.procedures) {
+    if (!text.empty()) text += procedure.waits_for_previous ? ", then " : " + ";
+    text += format_procedure_kind(procedure.kind);
+  }
+  return text;
+}
+
+}  // namespace slotlab::fuzz

@@ -1,0 +1,91 @@
+#include "tools/analysis/fuzz/server/actor_group.h"
+
+#include <utility>
+
+#include "models/client/program.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+// An actor that takes more steps without progress is polling, and slows down.
+constexpr std::uint64_t kStepsBeforeBackoff = 8;
+constexpr sim::Duration kMaxBackoff = sim::milliseconds(500);
+
+std::map<sim::ActorId, sim::Process*> list_processes(const ActorGroup::Members& members) {
+  std::map<sim::ActorId, sim::Process*> processes;
+  for (const auto& [id, member] : members) processes[id] = member.actor.get();
+  return processes;
+}
+
+std::vector<std::string> list_written_keys(const protocol::Args& args) {
+  const bool is_write = args[0] == "SET" || args[0] == "MSET" || args[0] == "DEL";
+  return is_write && args.size() > 1 ? client::extract_keys(args) : std::vector<std::string>{};
+}
+
+}  // namespace
+
+ActorGroup::ActorGroup(RunContext& context, Members members, sim::Random random,
+                       sim::Duration max_pause, std::function<void()> on_reply)
+    : context_(context),
+      members_(std::move(members)),
+      random_(random),
+      max_pause_(max_pause),
+      on_reply_(std::move(on_reply)),
+      driver_(*this, list_processes(members_)) {}
+
+ActorGroup::Member& ActorGroup::find_member(const std::string& name) {
+  const auto entry =
+      std::ranges::find_if(members_, [&](const auto& each) { return each.second.name == name; });
+  SIM_ASSERT(entry != members_.end(), name);
+  return entry->second;
+}
+
+std::set<std::string> ActorGroup::find_writers(const std::string& key) const {
+  const auto entry = writers_.find(key);
+  return entry == writers_.end() ? std::set<std::string>{} : entry->second;
+}
+
+void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep&,
+                               std::function<void()> take) {
+  Member& member = members_.at(id);
+  if (std::exchange(member.phase, member.actor->phase()) != member.actor->phase()) {
+    member.steps_in_phase = 0;
+  }
+  const std::uint64_t doublings =
+      std::min<std::uint64_t>(++member.steps_in_phase / kStepsBeforeBackoff, 6);
+  const sim::Duration backoff = std::min(sim::microseconds(10u << (3 * doublings)), kMaxBackoff);
+  context_.loop.schedule(sample_duration(random_, backoff, backoff + max_pause_), std::move(take));
+}
+
+void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol::Command& command,
+                              cluster::ReplyHandler on_reply) {
+  Member& member = members_.at(id);
+  const std::string name = context_.cluster.endpoints()[sim::index(node)].name;
+  std::uint32_t& connection = member.connections[command.connection];
+  if (connection == 0) connection = context_.loop.allocate_connection();
+  const std::vector<std::string> keys = list_written_keys(command.args);
+  const auto on_result = [this, &member, name, keys, on_reply](const auto& reply) {
+    if (reply && !reply->is_error()) {
+      for (const std::string& key : keys) writers_[key].insert(name);
+    }
+    if (member.replies_to_drop > 0 || context_.is_partitioned(member.name, name)) {
+      if (member.replies_to_drop > 0) --member.replies_to_drop;
+      context_.record({sim::EventKind::drop_reply, member.name, name},
+                      member.name + " does not receive this reply");
+      on_reply(std::nullopt);
+    } else {
+      on_reply(reply);
+    }
+    on_reply_();
+  };
+  context_.call(member.name, name, command.args, connection, on_result);
+}
+
+bool ActorGroup::is_reachable(sim::ActorId id, sim::ActorId node) const {
+  // The migrations of a script act like a tool, which only notices that a command fails.
+  if (id == sim::kNoActor) return true;
+  const std::string& name = context_.cluster.endpoints()[sim::index(node)].name;
+  return context_.is_up(name) && !context_.is_partitioned(members_.at(id).name, name);
+}
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,54 @@
+// Runs operators and clients of the model in a run, with random pauses between their commands.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "tools/analysis/fuzz/server/run_context.h"
+
+namespace slotlab::fuzz::server {
+
+class ActorGroup final : private cluster::ActorHost {
+ public:
+  struct Member {
+    std::string name;
+    std::unique_ptr<sim::Actor> actor;
+    std::map<std::uint32_t, std::uint32_t> connections = {};  // from its numbers to the loop's
+    std::uint32_t phase = 0;
+    std::uint64_t steps_in_phase = 0;
+    unsigned replies_to_drop = 0;
+  };
+  using Members = std::map<sim::ActorId, Member>;
+
+  // `on_reply` is called after an actor has processed a reply or a failed call.
+  ActorGroup(RunContext& context, Members members, sim::Random random, sim::Duration max_pause,
+             std::function<void()> on_reply);
+
+  // Starts the actors. Call it again when reachability or an actor has changed.
+  void update() { driver_.schedule_enabled_steps(); }
+  bool is_idle() const { return driver_.is_idle(); }
+
+  const sim::Actor& actor(sim::ActorId id) const { return *members_.at(id).actor; }
+  Member& find_member(const std::string& name);  // REQUIRES: it exists
+  // Returns the nodes that have acknowledged or queued a client's write to `key`.
+  std::set<std::string> find_writers(const std::string& key) const;
+
+ private:
+  void schedule_step(sim::ActorId id, const sim::EnabledStep& step,
+                     std::function<void()> take) override;
+  void send_command(sim::ActorId id, sim::ActorId node, const protocol::Command& command,
+                    cluster::ReplyHandler on_reply) override;
+  bool is_reachable(sim::ActorId id, sim::ActorId node) const override;
+
+  RunContext& context_;
+  Members members_;
+  sim::Random random_;
+  sim::Duration max_pause_;
+  std::function<void()> on_reply_;
+  std::map<std::string, std::set<std::string>> writers_;  // by key
+  cluster::ActorDriver driver_;
+};
+
+}  // namespace slotlab::fuzz::server

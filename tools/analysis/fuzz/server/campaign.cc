@@ -1,0 +1,499 @@
+#include "tools/analysis/fuzz/server/campaign.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "models/scenario/script.h"
+#include "models/scenario/server_options.h"
+#include "models/scenario/write.h"
+#include "sim/base/quantities.h"
+#include "sim/os/clock.h"
+#include "sim/os/pinned_workers.h"
+#include "sim/trace/trace_keywords.h"
+#include "tools/analysis/fuzz/batch.h"
+#include "tools/analysis/fuzz/server/generator.h"
+#include "tools/analysis/fuzz/server/reduction.h"
+#include "tools/analysis/fuzz/server/scope.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+constexpr std::uint64_t kMaxGroupsPerWorker = 4;  // per batch
+// Shrinking budgets in runs. Server failures are rarer than other violations, and cheaper to
+// repeat.
+constexpr std::uint64_t kServerFailureShrinkRuns = 400;
+constexpr std::uint64_t kViolationShrinkRuns = 80;
+// If a server failure remains larger than this, other runs with the same signature are shrunk too.
+constexpr std::size_t kTargetOperations = 6;
+constexpr std::size_t kMaxShrinkAttempts = 3;
+constexpr std::size_t kMaxUncheckedReasons = 20;
+// Generated migrations may fail, but not this many in a row.
+constexpr std::uint64_t kMaxFailedMigrations = 20;
+
+// Runs each task on a thread that stays on one core, as simulations require.
+struct PinnedPool {
+  unsigned threads = 1;
+
+  void run(std::size_t count, const std::function<void(std::size_t)>& task) const {
+    std::atomic<std::size_t> next = 0;
+    os::run_pinned_workers(threads, [&](unsigned) {
+      for (std::size_t i = next++; i < count; i = next++) task(i);
+    });
+  }
+};
+
+// The result of a worker's task. Errors are values, so that all ranks stop together.
+template <class Value>
+struct TaskResult {
+  Value value = {};
+  std::optional<sim::StopCause> stopped_by = {};
+  std::string error = {};
+  auto members() { return std::tie(value, stopped_by, error); }
+};
+
+struct FailingRun {
+  std::uint64_t seed = 0;
+  Violation violation;
+  Signature signature;
+  auto members() { return std::tie(seed, violation, signature); }
+};
+
+struct StepError {
+  std::size_t index = 0;  // of the script step
+  std::string text;
+  auto members() { return std::tie(index, text); }
+};
+
+struct RunSummary {
+  std::uint64_t seed = 0;
+  sim::Duration duration;
+  std::vector<FailingRun> failures;
+  std::vector<std::string> operations, unchecked, covered;
+  std::vector<StepError> ignored_errors;
+  bool has_verdict = false;
+  auto members() {
+    return std::tie(seed, duration, failures, operations, unchecked, covered, ignored_errors,
+                    has_verdict);
+  }
+};
+
+struct ShrunkRun {
+  FailingRun original;
+  Reduction reduction;
+  Signature signature;
+  auto members() { return std::tie(original, reduction, signature); }
+};
+
+// Fails before the first run, because a restart that cannot be injected would only be skipped.
+void require_bound_binaries(const scenario::Scenario& scenario,
+                            const cluster::ServerBinaries& binaries) {
+  for (const auto& name : scenario::list_binary_names(scenario)) {
+    try {
+      cluster::find_binary(binaries, name.value);
+    } catch (const InputError& error) {
+      throw InputError(scenario.file, name.at, error.message());
+    }
+  }
+}
+
+class Campaign {
+ public:
+  Campaign(const CampaignOptions& options, const AnalysisContext& context)
+      : options_(options), context_(context), pool_{context.communicator ? 1 : options.threads} {}
+
+  CampaignResult run() {
+    describe();
+    if (options_.breakpoint) run_to_breakpoint();
+    search();
+    compare_frequencies();
+    while (shrink_unexplained_failures()) merge_shrunk_runs();
+    collect_findings();
+    if (result_.findings.empty()) report_failing_steps();
+    if (result_.runs > 0) result_.coverage_gap = find_coverage_gap();
+    if (!result_.findings.empty()) {
+      result_.status = Status::failed;
+      result_.coverage_gap.clear();
+    } else if (result_.runs > 0 && result_.coverage_gap.empty() && !is_interrupted()) {
+      result_.status = Status::passed;
+    }
+    return std::move(result_);
+  }
+
+ private:
+  struct FailureClass {
+    std::vector<FailingRun> examples;  // the first ones
+    std::uint64_t runs = 0;
+
+    void add(const FailingRun& failure) {
+      if (++runs <= kMaxShrinkAttempts) examples.push_back(failure);
+    }
+  };
+
+  bool is_interrupted() const { return result_.stopped_by == sim::StopCause::interrupt; }
+  scenario::Scenario make_scenario(std::uint64_t seed) const {
+    return options_.scenario ? *options_.scenario : generate_scenario(seed, options_.binaries);
+  }
+  RunRequest make_request(std::uint64_t seed) const {
+    return {.seed = seed, .samples_every_run = options_.fail_on == sim::Severity::transient};
+  }
+  const Signature* find_known(const Signature& signature) const {
+    const std::vector<Signature>& list = options_.known.signatures;
+    const auto entry =
+        std::ranges::find_if(list, [&](const Signature& known) { return known.covers(signature); });
+    return entry == list.end() ? nullptr : &*entry;
+  }
+  bool is_new(const FailingRun& failure) const {
+    return failure.signature.severity >= options_.fail_on && !find_known(failure.signature);
+  }
+
+  std::string find_coverage_gap() const {
+    const bool is_generated = !options_.scenario;
+    for (const auto& goal : list_coverage_goals(make_scenario(options_.seed), is_generated)) {
+      if (!covered_.contains(goal)) return "no run " + goal;
+    }
+    for (const auto& [kind, count] : result_.operations) {
+      const std::string goal = make_operation_goal(kind);
+      if (!kind.ends_with("migration") || covered_.contains(goal)) continue;
+      if (is_generated && count >= kMaxFailedMigrations) return "no run " + goal;
+    }
+    if (is_generated || runs_without_verdict_ == 0) return "";
+    return format_count(runs_without_verdict_, "run") + " did not reach the final state";
+  }
+
+  void report_failing_steps() {
+    for (const auto& [index, error] : ignored_errors_) {
+      if (covered_.contains(make_step_goal(index))) continue;
+      result_.unchecked[fmt::format("step {} never succeeded ({})", index + 1, error)] = {
+          result_.runs, options_.seed};
+    }
+  }
+
+  void run_to_breakpoint() const {
+    RunRequest request = make_request(options_.seed);
+    request.records = true;
+    request.breakpoint = options_.breakpoint;
+    const scenario::Scenario scenario = make_scenario(request.seed);
+    const RunOutcome outcome = Runner(scenario, options_.binaries, request.seed / kSeedsPerGroup,
+                                      options_.budget.interrupt, /*debuggable=*/true)
+                                   .run(scenario, request);
+    if (outcome.events.size() >= request.breakpoint->event) return;
+    throw InputError(fmt::format("cannot stop at event {}: the run has {}",
+                                 request.breakpoint->event,
+                                 format_count(outcome.events.size(), "event")));
+  }
+
+  void describe() {
+    result_.title = options_.scenario ? options_.scenario->title : "Random cluster operations";
+    for (const auto& [name, binary] : options_.binaries) {
+      result_.server += (name.empty() ? "" : ", " + name + " = ") + binary.description();
+    }
+    const scenario::Scenario scenario = make_scenario(options_.seed);
+    require_bound_binaries(scenario, options_.binaries);
+    result_.checks = list_checks(scenario, !options_.scenario);
+    result_.assumptions = list_assumptions(options_);
+  }
+
+  Signature make_signature(const Violation& violation, const RunOutcome& outcome) const {
+    Signature signature{violation.check, violation.severity, violation.detail, {}};
+    if (!violation.detail.empty() || violation.severity < options_.fail_on) return signature;
+    std::set<std::string> kinds;
+    for (const auto& [kind, count] : outcome.operations) {
+      const bool delays_messages =
+          kind == "partition" || kind == "pause" || kind == "delay" || kind == "reset";
+      kinds.insert(delays_messages ? "message-delay" : kind);
+    }
+    if (options_.scenario) kinds.insert("scenario '" + options_.scenario->title + "'");
+    if (options_.scenario && !violation.other_checks.empty()) {
+      signature.detail = fmt::format("also violates {}", fmt::join(violation.other_checks, ", "));
+    }
+    signature.operations.assign(kinds.begin(), kinds.end());
+    return signature;
+  }
+
+  // A task that stops early keeps the value that it has produced so far.
+  template <class Value>
+  std::vector<TaskResult<Value>> run_tasks(std::size_t count,
+                                           const std::function<void(std::size_t, Value&)>& task) {
+    return run_batch<TaskResult<Value>>(count, pool_, context_.communicator, [&](std::size_t i) {
+      TaskResult<Value> result;
+      try {
+        task(i, result.value);
+      } catch (const os::Interrupted&) {
+        result.stopped_by = sim::StopCause::interrupt;
+      } catch (const sim::BudgetExceeded& exceeded) {
+        result.stopped_by = exceeded.reason;
+      } catch (const InputError& error) {
+        result.error = error.what();
+      }
+      return result;
+    });
+  }
+  template <class Value>
+  void check_completion(const TaskResult<Value>& task) {
+    if (!task.error.empty()) throw InputError(task.error);
+    if (task.stopped_by && !is_interrupted()) result_.stopped_by = task.stopped_by;
+  }
+
+  RunSummary run_seed(Runner& runner, std::uint64_t seed) const try {
+    RunOutcome outcome = runner.run(make_scenario(seed), make_request(seed));
+    RunSummary summary;
+    summary.seed = seed;
+    summary.duration = outcome.duration;
+    for (const Violation& violation : outcome.violations) {
+      summary.failures.push_back({seed, violation, make_signature(violation, outcome)});
+    }
+    for (const auto& [kind, count] : outcome.operations) {
+      summary.operations.insert(summary.operations.end(), count, kind);
+    }
+    summary.has_verdict = outcome.has_final_state || !outcome.violations.empty();
+    if (options_.scenario) {
+      outcome.unchecked.merge(outcome.background_errors);
+      for (const auto& [index, text] : outcome.ignored_errors) {
+        summary.ignored_errors.push_back({index, text});
+      }
+    }
+    summary.unchecked.assign(outcome.unchecked.begin(), outcome.unchecked.end());
+    summary.covered.assign(outcome.covered.begin(), outcome.covered.end());
+    return summary;
+  } catch (const InputError& error) {
+    throw InputError(fmt::format("run with seed {}: {}", seed, error.what()));
+  }
+
+  void run_group(std::uint64_t group, std::vector<RunSummary>& runs) const {
+    options_.budget.check();
+    std::uint64_t seed = std::max(options_.seed, group * kSeedsPerGroup);
+    Runner runner(make_scenario(seed), options_.binaries, group, options_.budget.interrupt);
+    for (; seed / kSeedsPerGroup == group && seed - options_.seed < options_.runs; ++seed) {
+      options_.budget.check();
+      runs.push_back(run_seed(runner, seed));
+      const auto is_new_failure = [&](const FailingRun& failure) { return is_new(failure); };
+      if (options_.scenario && std::ranges::any_of(runs.back().failures, is_new_failure)) return;
+    }
+  }
+
+  void add_run(const RunSummary& run) {
+    ++result_.runs;
+    if (!run.has_verdict) ++runs_without_verdict_;
+    result_.virtual_time = result_.virtual_time + run.duration;
+    for (const std::string& kind : run.operations) ++result_.operations[kind];
+    for (const std::string& reason : run.unchecked) {
+      auto& reasons = result_.unchecked;
+      const bool fits = reasons.size() < kMaxUncheckedReasons || reasons.contains(reason);
+      reasons[fits ? reason : "further checks"].add(run.seed);
+    }
+    covered_.insert(run.covered.begin(), run.covered.end());
+    for (const StepError& error : run.ignored_errors)
+      ignored_errors_.emplace(error.index, error.text);
+    std::set<std::string> failed_checks;
+    for (const FailingRun& failure : run.failures) {
+      const Signature& signature = failure.signature;
+      if (signature.severity == sim::Severity::permanent) failed_checks.insert(signature.check);
+      if (is_new(failure)) {
+        failures_[signature].add(failure);
+      } else if (const Signature* known = find_known(signature)) {
+        result_.known[*known].add(run.seed);
+        if (!known->operations.empty()) hidden_failures_[signature].add(failure);
+      } else {
+        result_.tolerated[signature].add(run.seed);
+      }
+    }
+    if (options_.scenario) return;
+    ++result_.counts.runs;
+    for (const std::string& check : failed_checks) ++result_.counts.failing_runs[check];
+  }
+
+  // Treats the known failures of a check as new if it fails more often than in the baseline.
+  void compare_frequencies() {
+    result_.known_counts = options_.known.counts;
+    std::set<std::string> checks;
+    for (auto& [signature, failures] : hidden_failures_) {
+      if (!is_more_frequent(signature.check, result_.counts, result_.known_counts)) continue;
+      checks.insert(signature.check);
+      result_.known.erase(*find_known(signature));
+      failures_[signature] = std::move(failures);
+    }
+    result_.more_frequent.assign(checks.begin(), checks.end());
+  }
+
+  void search() {
+    const std::uint64_t first = options_.seed / kSeedsPerGroup;
+    const std::uint64_t last_seed =
+        options_.seed + std::min(options_.runs - 1, UINT64_MAX - options_.seed);
+    const std::uint64_t groups = last_seed / kSeedsPerGroup - first + 1;
+    const std::uint64_t workers =
+        context_.communicator ? context_.communicator->size() : pool_.threads;
+    for (std::uint64_t done = 0; done < groups && !result_.stopped_by;) {
+      context_.on_progress(fmt::format("{}, {} before shrinking", format_count(result_.runs, "run"),
+                                       format_count(failures_.size(), "distinct failure")));
+      const std::uint64_t size =
+          std::min(std::clamp(done, workers, workers * kMaxGroupsPerWorker), groups - done);
+      const auto batch = run_tasks<std::vector<RunSummary>>(
+          size, [&](std::size_t i, auto& runs) { run_group(first + done + i, runs); });
+      for (const auto& task : batch) {
+        for (const RunSummary& run : task.value) add_run(run);
+        check_completion(task);
+        if (options_.scenario && !failures_.empty()) return;
+      }
+      done += size;
+    }
+  }
+
+  ShrunkRun shrink_run(const FailingRun& failure) const {
+    const scenario::Scenario scenario = make_scenario(failure.seed);
+    Runner runner(scenario, options_.binaries, failure.seed / kSeedsPerGroup,
+                  options_.budget.interrupt);
+    const bool is_server_failure = failure.violation.is_server_failure();
+    Signature signature = failure.signature;
+    RunRequest request = make_request(failure.seed);
+    const auto fails = [&](const scenario::Scenario& candidate, std::uint64_t seed) {
+      request.seed = seed;
+      const RunOutcome outcome = runner.run(candidate, request);
+      for (const Violation& violation : outcome.violations) {
+        const Signature reduced = make_signature(violation, outcome);
+        if (!reduced.covers(failure.signature)) continue;
+        signature = reduced;
+        if (is_server_failure) request.horizon = outcome.duration + sim::seconds(3);
+        return true;
+      }
+      return false;
+    };
+    const ReductionOptions limits{
+        .keeps_script = options_.scenario && !is_server_failure,
+        .max_runs = is_server_failure ? kServerFailureShrinkRuns : kViolationShrinkRuns};
+    request.is_provisional = !is_server_failure;
+    Reduction reduction = reduce_scenario(scenario, failure.seed, limits, fails);
+    if (std::exchange(request.is_provisional, false) &&
+        !fails(apply_reduction(scenario, reduction), reduction.seed)) {
+      signature = failure.signature;
+      reduction = reduce_scenario(scenario, failure.seed, limits, fails);
+    }
+    return {failure, reduction, signature};
+  }
+
+  void shrink(const FailingRun& first, ShrunkRun& best) const {
+    best = {first, make_identity_reduction(make_scenario(first.seed), first.seed), first.signature};
+    const bool has_only_script = options_.scenario && options_.scenario->faults.empty();
+    if (is_interrupted() || (has_only_script && !first.violation.is_server_failure())) return;
+    for (const FailingRun& example : failures_.at(first.signature).examples) {
+      ShrunkRun shrunk = shrink_run(example);
+      const std::size_t size = shrunk.reduction.operations.size();
+      if (size <= best.reduction.operations.size()) best = std::move(shrunk);
+      if (size <= kTargetOperations || !first.violation.is_server_failure()) return;
+    }
+  }
+
+  // For each violation, shrinks the run with the fewest kinds of operation among those that no
+  // shrunk run explains. Returns false if there is none.
+  bool shrink_unexplained_failures() {
+    std::vector<const FailingRun*> round;
+    for (const auto& entry : failures_) {
+      const FailingRun& failure = entry.second.examples.front();
+      if (find_candidate(failure.signature) < candidates_.size()) continue;
+      if (round.empty() || !round.back()->violation.is_like(failure.violation)) {
+        round.push_back(&failure);
+      } else if (failure.signature.operations.size() < round.back()->signature.operations.size()) {
+        round.back() = &failure;
+      }
+    }
+    if (round.empty()) return false;
+    context_.on_progress(
+        fmt::format("shrinking, {} done", format_count(candidates_.size(), "failure")));
+    const auto batch = run_tasks<ShrunkRun>(
+        round.size(), [&](std::size_t i, ShrunkRun& shrunk) { shrink(*round[i], shrunk); });
+    for (const auto& task : batch) {
+      check_completion(task);
+      candidates_.push_back(task.value);
+    }
+    return true;
+  }
+
+  // Returns candidates_.size() if no candidate covers the signature.
+  std::size_t find_candidate(const Signature& signature) const {
+    const auto covers = [&](const ShrunkRun& each) { return each.signature.covers(signature); };
+    return static_cast<std::size_t>(std::ranges::find_if(candidates_, covers) -
+                                    candidates_.begin());
+  }
+
+  // Sorts the candidates, and removes those that a simpler one explains.
+  void merge_shrunk_runs() {
+    std::ranges::stable_sort(candidates_, {}, [](const ShrunkRun& each) {
+      return std::tuple(!each.original.violation.is_server_failure(), each.signature.check,
+                        each.signature.operations.size());
+    });
+    for (ShrunkRun& each : std::exchange(candidates_, {})) {
+      if (find_candidate(each.signature) == candidates_.size()) {
+        candidates_.push_back(std::move(each));
+      }
+    }
+  }
+
+  // Repeats the shrunk run on new servers, as the user will. An interrupt does not cancel this.
+  Finding record(const ShrunkRun& candidate) const {
+    const Reduction& reduction = candidate.reduction;
+    const Signature& signature = candidate.signature;
+    const scenario::Scenario original = make_scenario(candidate.original.seed);
+    Finding finding;
+    finding.signature = signature;
+    finding.occurrences.seed = candidate.original.seed;
+    finding.operations_before = make_identity_reduction(original, 0).operations.size();
+    finding.operations_after = reduction.operations.size();
+    finding.scenario = apply_reduction(original, reduction);
+    RunRequest request = make_request(reduction.seed);
+    request.records = true;
+    RunOutcome outcome =
+        Runner(original, options_.binaries, reduction.seed / kSeedsPerGroup, nullptr)
+            .run(finding.scenario, request);
+    const auto violation = std::ranges::find_if(outcome.violations, [&](const Violation& each) {
+      return each.is_like(candidate.original.violation);
+    });
+    finding.explanation = violation != outcome.violations.end()
+                              ? violation->explanation
+                              : candidate.original.violation.explanation +
+                                    " (this did not recur when the run was repeated)";
+    finding.logs = std::move(outcome.logs);
+    sim::Trace& trace = finding.trace;
+    trace.driver = sim::kServerDriver;
+    trace.seed = reduction.seed;
+    trace.property = signature.check;
+    trace.settings = {{"server", result_.server},
+                      {"severity", sim::severity_name(signature.severity)},
+                      {"outcome", finding.explanation}};
+    trace.events = std::move(outcome.events);
+    trace.scenario_text = scenario::to_yaml(finding.scenario);
+    return finding;
+  }
+
+  void collect_findings() {
+    result_.findings.resize(candidates_.size());
+    pool_.run(candidates_.size(),
+              [&](std::size_t i) { result_.findings[i] = record(candidates_[i]); });
+    for (const auto& [signature, failure] : failures_) {
+      std::size_t position = find_candidate(signature);
+      for (std::size_t i = 0; i < candidates_.size(); ++i) {
+        if (candidates_[i].original.signature == signature) position = i;  // shrunk from these runs
+      }
+      result_.findings[position].occurrences.runs += failure.runs;
+    }
+  }
+
+  const CampaignOptions& options_;
+  const AnalysisContext& context_;
+  PinnedPool pool_;
+  CampaignResult result_;
+  std::set<std::string> covered_;
+  std::map<std::size_t, std::string> ignored_errors_;  // the first one of each script step
+  std::uint64_t runs_without_verdict_ = 0;
+  std::map<Signature, FailureClass> failures_;  // the new ones, by their signature before shrinking
+  std::map<Signature, FailureClass> hidden_failures_;  // known only by their operations
+  std::vector<ShrunkRun> candidates_;
+};
+
+}  // namespace
+
+CampaignResult fuzz_servers(const CampaignOptions& options, const AnalysisContext& context) {
+  return Campaign(options, context).run();
+}
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,75 @@
+// Fuzzes server binaries: executes random runs, then groups, shrinks and records the failures.
+// Unless a time limit or an interrupt stops it, the result does not depend on the number of threads
+// or MPI ranks. See docs/reference/fuzz-server.md.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/scenario/assumptions.h"
+#include "tools/analysis/context.h"
+#include "tools/analysis/fuzz/server/baseline.h"
+#include "tools/analysis/fuzz/server/run.h"
+
+namespace slotlab::fuzz::server {
+
+struct CampaignOptions {
+  cluster::ServerBinaries binaries;
+  // If set, the search stops at the first new failure. Otherwise each seed generates a scenario.
+  std::optional<scenario::Scenario> scenario = {};
+  std::uint64_t seed = 1;  // the first one
+  std::uint64_t runs = 1000;
+  sim::Severity fail_on = sim::Severity::permanent;  // lesser violations are only counted
+  Baseline known = {};                               // likewise
+  std::optional<Breakpoint> breakpoint = {};         // in the run of `seed`
+  unsigned threads = 1;                              // ignored under MPI
+  sim::Budget budget = {};                           // its time limit does not apply to shrinking
+};
+
+struct Occurrences {
+  std::uint64_t runs = 0;
+  std::uint64_t seed = 0;  // the first
+
+  void add(std::uint64_t run_seed) {
+    if (runs++ == 0) seed = run_seed;
+  }
+};
+
+struct Finding {
+  Signature signature;
+  Occurrences occurrences;  // `seed` is that of the run that was shrunk
+  std::size_t operations_before = 0, operations_after = 0;  // script steps and fault rules
+  // The shrunk run, which trace.seed repeats.
+  scenario::Scenario scenario;
+  std::string explanation;
+  sim::Trace trace;                         // with the settings "server", "severity" and "outcome"
+  std::map<std::string, std::string> logs;  // by node or tool; untrusted
+};
+
+struct CampaignResult {
+  Status status = Status::inconclusive;
+  std::string title;
+  std::string server;        // "redis 8.8.0"
+  std::string coverage_gap;  // why runs without a finding do not pass, or ""
+  std::optional<sim::StopCause> stopped_by;
+  std::vector<Finding> findings;               // crashes and hangs first
+  std::map<Signature, Occurrences> known;      // by the entry of CampaignOptions::known
+  std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
+  FailureCounts counts;                        // empty with a scenario
+  FailureCounts known_counts;                  // those of CampaignOptions::known
+  std::vector<std::string> more_frequent;      // the checks for which is_more_frequent() holds
+  std::uint64_t runs = 0;
+  sim::Duration virtual_time;
+  std::map<std::string, std::uint64_t> operations;  // by kind
+  std::map<std::string, Occurrences> unchecked;     // see RunOutcome::unchecked
+  std::vector<std::string> checks;
+  std::vector<scenario::Assumption> assumptions;
+};
+
+// ERRORS: throws InputError if the scenario names an unknown binary, a server cannot be
+// simulated, or the run ends before the breakpoint.
+CampaignResult fuzz_servers(const CampaignOptions& options, const AnalysisContext& context = {});
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,92 @@
+#include "tools/analysis/fuzz/server/migration_plan.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+// Shorter than the 60 s of redis-cli, because simulating a blocked node takes CPU time.
+constexpr std::uint32_t kMigrateTimeoutMs = 12'000;
+
+std::string find_node_name(const RunContext& context, const std::string& id) {
+  const protocol::NodeId node = context.binding.nodes.by_id(id);
+  return node == protocol::kNoNode ? "" : context.binding.nodes[node].name;
+}
+
+std::optional<properties::LocalView> query_view(RunContext& context, const std::string& node) {
+  if (!context.is_node(node) || !context.is_up(node)) return std::nullopt;
+  return context.cluster.snapshot_node(node).view;
+}
+
+oper::Step make_atomic_step(const RunContext& context, protocol::SlotRange slots,
+                            const std::string& from, const std::string& to) {
+  const oper::CommandArg first = oper::slot_arg(slots.first), last = oper::slot_arg(slots.last);
+  if (context.cluster.binary(from).product == "valkey") {
+    return oper::make_command_step(
+        from, {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", oper::id_arg(to)});
+  }
+  return oper::make_command_step(to, {"CLUSTER", "MIGRATION", "IMPORT", first, last});
+}
+
+// SOURCE: Redis documentation, CLUSTER SETSLOT, "Redis Cluster live resharding explained".
+oper::Plan make_documented_plan(const RunContext& context, const scenario::MigrateAction& migrate,
+                                const properties::LocalView& view, const std::string& from,
+                                const std::string& to) {
+  const protocol::Slot slot = migrate.slots.first;
+  oper::Plan plan = {oper::make_setslot_step(to, slot, "IMPORTING", from),
+                     oper::make_setslot_step(from, slot, "MIGRATING", to),
+                     oper::make_migrate_step(slot, from, to),
+                     oper::make_setslot_step(to, slot, "NODE", to),
+                     oper::make_setslot_step(from, slot, "NODE", to)};
+  plan[2].move->timeout_ms = kMigrateTimeoutMs;
+  // A source that has lost its last slot may already be a replica.
+  plan[4].ignored_errors = {"ERR Please use SETSLOT only with"};
+  for (oper::Step& step : plan) step.error_policy = oper::kStopOnFailure;
+  if (migrate.last_step <= plan.size()) {
+    plan.resize(migrate.last_step);
+    return plan;
+  }
+  for (const std::string& name : context.scenario.node_names()) {
+    const node::NodeLine* line = view.find_node(context.binding.find_node(name).id);
+    if (line == nullptr || !line->master || name == from || name == to) continue;
+    plan.push_back(oper::make_setslot_step(name, slot, "NODE", to));
+    plan.back().error_policy = oper::kContinueOnFailure;
+  }
+  return plan;
+}
+
+bool is_slot_open(const properties::LocalView& view, protocol::Slot slot) {
+  return std::ranges::count(view.myself().migrating, slot, &node::OpenSlot::slot) > 0 ||
+         std::ranges::count(view.myself().importing, slot, &node::OpenSlot::slot) > 0;
+}
+
+}  // namespace
+
+oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction& migrate) {
+  std::string to = migrate.to;
+  std::optional<properties::LocalView> view = query_view(context, to);
+  if (view && view->myself().replica) {
+    to = find_node_name(context, view->myself().master_id);
+    view = query_view(context, to);
+  }
+  if (!view) return {{}, "the destination is unavailable"};
+  const node::NodeLine* owner = view->find_owner(migrate.slots.first);
+  const std::string from = owner == nullptr ? "" : find_node_name(context, owner->id);
+  if (!context.is_node(from)) return {{}, to + " knows no owner of the slot"};
+  if (from == to) return {{}, to + " already owns the slot"};
+  oper::Plan plan;
+  if (migrate.atomic) {
+    plan = {make_atomic_step(context, migrate.slots, from, to)};
+    plan.front().error_policy = oper::kStopOnFailure;
+  } else {
+    if (!context.is_up(from)) return {{}, "the source is unavailable"};
+    for (const std::string& name : context.scenario.node_names()) {
+      const std::optional<properties::LocalView> other = query_view(context, name);
+      if (other && is_slot_open(*other, migrate.slots.first))
+        return {{}, "the slot is open on " + name};
+    }
+    plan = make_documented_plan(context, migrate, *view, from, to);
+  }
+  oper::number_steps(plan);
+  return {std::move(plan), {}};
+}
+
+}  // namespace slotlab::fuzz::server

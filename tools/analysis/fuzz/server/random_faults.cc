@@ -1,0 +1,180 @@
+#include "tools/analysis/fuzz/server/random_faults.h"
+
+#include "models/scenario/fault_syntax.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+std::uint64_t estimate_step_count(const scenario::Scenario& scenario) {
+  std::size_t count = scenario::script_steps(scenario).size();
+  for (const scenario::OperatorSpec& spec : scenario.operators) {
+    count += spec.tool ? 3 * scenario.nodes.size() + 6 : spec.steps.size() + 2;
+  }
+  for (const scenario::SessionSpec& session : scenario.clients.sessions) {
+    count += 2 * session.program.size();
+  }
+  return count;
+}
+
+sim::Window resolve_window(const scenario::Scenario& scenario, const scenario::WindowSpec& spec) {
+  const auto owner = std::ranges::find(scenario.operators, Sourced<std::string>{spec.operator_name},
+                                       &scenario::OperatorSpec::name);
+  const oper::Plan& steps = owner->steps;
+  const auto find_step = [&](const Sourced<std::string>& label) {
+    return static_cast<std::uint32_t>(std::ranges::find(steps, label, &oper::Step::label) -
+                                      steps.begin());
+  };
+  return {.first = spec.after ? find_step(*spec.after) + 1 : 0,
+          .last = spec.before ? find_step(*spec.before) : static_cast<std::uint32_t>(steps.size())};
+}
+
+std::vector<std::string> list_targets(const scenario::Scenario& scenario,
+                                      const scenario::FaultSpec& rule) {
+  std::vector<std::string> names;
+  for (const auto& actor : rule.actors) names.push_back(actor.value);
+  if (!rule.any) return names;
+  if (!scenario::fault_syntax(rule.kind).targets_operators()) return scenario.node_names();
+  for (const scenario::OperatorSpec& spec : scenario.operators) names.push_back(spec.name.value);
+  return names;
+}
+
+}  // namespace
+
+std::vector<scenario::FaultSpec> list_fault_rules(const scenario::Scenario& scenario) {
+  std::vector<scenario::FaultSpec> rules = scenario.faults;
+  for (const scenario::OperatorSpec& spec : scenario.operators) {
+    if (!spec.may_abort) continue;
+    rules.emplace_back().kind = sim::FaultKind::abort;
+    rules.back().actors = {spec.name};
+  }
+  return rules;
+}
+
+std::string make_fault_goal(const scenario::FaultSpec& rule) {
+  return "injected the " + scenario::format_fault_name(rule);
+}
+
+RandomFaults::RandomFaults(RunContext& context, ActorGroup& actors)
+    : context_(context), actors_(actors) {
+  std::map<std::string, unsigned> rules_by_name;
+  for (const scenario::FaultSpec& rule : list_fault_rules(context.scenario)) {
+    const std::string name = scenario::format_fault_name(rule);
+    sim::Random random = context.make_random(name + std::to_string(rules_by_name[name]++));
+    const std::uint64_t count = random.bernoulli(1, 3) ? 0 : random.between(1, rule.max_count);
+    for (std::uint64_t i = 0; i < count; ++i) plan(rule, sim::Random(random.bits()));
+  }
+}
+
+void RandomFaults::plan(const scenario::FaultSpec& rule, sim::Random random) {
+  Injection injection{rule, random};
+  if (rule.window) injection.window = resolve_window(context_.scenario, *rule.window);
+  const std::uint64_t last =
+      rule.window ? injection.window.last : estimate_step_count(context_.scenario);
+  if (injection.window.first > last) return;
+  injection.trigger = injection.random.between(injection.window.first, last);
+  injections_.push_back(std::move(injection));
+}
+
+std::uint32_t RandomFaults::get_phase(const Injection& injection) const {
+  return actors_.find_member(injection.rule.window->operator_name).actor->phase();
+}
+
+void RandomFaults::on_step() {
+  for (Injection& injection : injections_) {
+    const std::uint64_t progress = injection.rule.window ? get_phase(injection) : steps_;
+    if (progress >= injection.trigger) trigger(injection);
+  }
+  ++steps_;
+}
+
+void RandomFaults::trigger_remaining() {
+  for (Injection& injection : injections_) trigger(injection);
+}
+
+bool RandomFaults::is_permanent(const sim::Fault& fault) const {
+  return std::ranges::count(permanent_, fault) > 0;
+}
+
+void RandomFaults::schedule(sim::Duration delay, std::function<void()> task) {
+  ++scheduled_;
+  context_.loop.schedule(delay, [this, task] {
+    --scheduled_;
+    task();
+  });
+}
+
+void RandomFaults::trigger(Injection& injection) {
+  if (std::exchange(injection.triggered, true)) return;
+  const sim::Duration limit =
+      sample<sim::Duration>(injection.random, {{}, sim::milliseconds(1), context_.node_timeout()});
+  schedule(sample_duration(injection.random, sim::microseconds(20), limit),
+           [this, &injection] { inject(injection); });
+}
+
+std::vector<sim::Fault> RandomFaults::choose_faults(Injection& injection) const {
+  const scenario::FaultSpec& rule = injection.rule;
+  std::vector<std::string> targets = list_targets(context_.scenario, rule);
+  if (targets.empty()) return {};
+  sim::Fault fault{.kind = rule.kind,
+                   .actor = sample(injection.random, targets),
+                   .one_way = !rule.symmetric,
+                   .power_loss = rule.power_loss,
+                   .binary = rule.restart_binary.value};
+  if (scenario::fault_syntax(rule.kind).target_kind != scenario::FaultSyntax::TargetKind::pairs) {
+    return {fault};
+  }
+  fault.delay = sample_duration(injection.random, sim::milliseconds(1), rule.max_delay);
+  if (rule.any) {
+    std::erase(targets, fault.actor);
+    if (targets.empty()) return {};
+    fault.peer = sample(injection.random, targets);
+    return {fault};
+  }
+  std::vector<sim::Fault> faults;
+  for (std::size_t i = 0; i < rule.first_side_size; ++i) {
+    for (std::size_t j = rule.first_side_size; j < targets.size(); ++j) {
+      fault.actor = targets[i];
+      fault.peer = targets[j];
+      faults.push_back(fault);
+    }
+  }
+  return faults;
+}
+
+bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
+  ActorGroup::Member& member = actors_.find_member(fault.actor);
+  if (fault.kind == sim::FaultKind::drop_reply) {
+    std::vector<sim::EnabledStep> steps;
+    member.actor->enabled_steps(steps);
+    if (!steps.empty()) ++member.replies_to_drop;
+    return !steps.empty();
+  }
+  if (!member.actor->can_abort()) return false;
+  member.actor->abort();
+  context_.record({sim::EventKind::abort, fault.actor}, "abort " + fault.actor);
+  actors_.update();
+  return true;
+}
+
+void RandomFaults::inject(Injection& injection) {
+  const scenario::FaultSpec& rule = injection.rule;
+  if (rule.window && !injection.window.contains(get_phase(injection))) return;
+  const bool targets_actor = scenario::fault_syntax(rule.kind).targets_operators();
+  // Half of the faults last long enough for a failover.
+  const sim::Duration timeout = context_.node_timeout();
+  const sim::Duration shortest = injection.random.bernoulli(1, 2) ? timeout : sim::milliseconds(1);
+  const sim::Duration duration = sample_duration(injection.random, shortest, {3 * timeout.us});
+  for (const sim::Fault& fault : choose_faults(injection)) {
+    if (!(targets_actor ? inject_into_actor(fault) : context_.inject(fault))) continue;
+    context_.outcome.covered.insert(make_fault_goal(rule));
+    ++context_.outcome.operations[scenario::script_fault_key(fault)];
+    if (targets_actor) continue;
+    if (rule.recovers) {
+      schedule(duration, [this, fault] { context_.recover(fault); });
+    } else {
+      permanent_.push_back(fault);
+    }
+  }
+}
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,54 @@
+// Injects the faults that a scenario permits, at random points of a run.
+#pragma once
+
+#include <list>
+#include <vector>
+
+#include "tools/analysis/fuzz/server/actor_group.h"
+
+namespace slotlab::fuzz::server {
+
+// Returns the scenario's faults, including the aborts that `may-abort` permits.
+std::vector<scenario::FaultSpec> list_fault_rules(const scenario::Scenario& scenario);
+// Returns the coverage goal of a fault rule.
+std::string make_fault_goal(const scenario::FaultSpec& rule);
+
+class RandomFaults {
+ public:
+  // Plans up to `max_count` injections per rule. The plan of a rule does not depend on the others.
+  RandomFaults(RunContext& context, ActorGroup& actors);
+
+  // Call at the start of the run and after each step.
+  void on_step();
+  // Triggers the injections that were planned for a step that the run has not reached.
+  void trigger_remaining();
+  // Returns true if no injection or recovery is scheduled.
+  bool is_idle() const { return scheduled_ == 0; }
+  bool is_permanent(const sim::Fault& fault) const;
+
+ private:
+  struct Injection {
+    scenario::FaultSpec rule;
+    sim::Random random;
+    sim::Window window = {};
+    std::uint64_t trigger = 0;  // a phase of the window's operator, or else a number of steps
+    bool triggered = false;
+  };
+
+  void plan(const scenario::FaultSpec& rule, sim::Random random);
+  std::uint32_t get_phase(const Injection& injection) const;
+  void trigger(Injection& injection);
+  void schedule(sim::Duration delay, std::function<void()> task);
+  void inject(Injection& injection);
+  std::vector<sim::Fault> choose_faults(Injection& injection) const;
+  bool inject_into_actor(const sim::Fault& fault);
+
+  RunContext& context_;
+  ActorGroup& actors_;
+  std::list<Injection> injections_;
+  std::vector<sim::Fault> permanent_;
+  std::uint64_t steps_ = 0;
+  std::size_t scheduled_ = 0;
+};
+
+}  // namespace slotlab::fuzz::server

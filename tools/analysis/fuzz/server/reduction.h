@@ -1,0 +1,40 @@
+// Reduces the scenario of a failing run by delta debugging. A run on binaries has no list of events
+// to edit, so the units are script steps and fault rules, and every candidate is executed.
+// SOURCE: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002.
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "tools/analysis/fuzz/server/run.h"
+
+namespace slotlab::fuzz::server {
+
+struct Reduction {
+  struct Operation {
+    std::size_t index = 0;     // into the script's steps, followed by the fault rules
+    sim::Duration after = {};  // replaces ScriptStep::after
+  };
+  std::uint64_t seed = 0;
+  std::vector<Operation> operations;  // those that remain, in order
+
+  auto members() { return std::tie(seed, operations); }
+};
+
+// Returns the reduction that removes nothing.
+Reduction make_identity_reduction(const scenario::Scenario& scenario, std::uint64_t seed);
+scenario::Scenario apply_reduction(scenario::Scenario scenario, const Reduction& reduction);
+
+struct ReductionOptions {
+  // Removing a step of a hand-written procedure would make it fail for another reason.
+  bool keeps_script = false;
+  std::uint64_t max_runs = 0;
+};
+
+// Returns a reduction for which `fails` holds, possibly with another seed of the same profile.
+// REQUIRES: fails(scenario, seed).
+Reduction reduce_scenario(
+    const scenario::Scenario& scenario, std::uint64_t seed, const ReductionOptions& options,
+    const std::function<bool(const scenario::Scenario&, std::uint64_t)>& fails);
+
+}  // namespace slotlab::fuzz::server

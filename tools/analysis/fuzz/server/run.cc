@@ -1,0 +1,195 @@
+#include "tools/analysis/fuzz/server/run.h"
+
+#include "models/operator/operator.h"
+#include "models/scenario/server_options.h"
+#include "tools/analysis/fuzz/server/end_state.h"
+#include "tools/analysis/fuzz/server/random_faults.h"
+#include "tools/analysis/fuzz/server/script_runner.h"
+#include "tools/analysis/fuzz/server/server_checks.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+// The model supplies only the initial state, the operators and the clients.
+scenario::Scenario remove_script_and_faults(scenario::Scenario scenario) {
+  scenario.script.reset();
+  scenario.faults.clear();
+  return scenario;
+}
+
+std::string make_operator_goal(const std::string& name) { return "finished the steps of " + name; }
+
+// Most races need a fast network, and some need outliers, so the profile varies between runs.
+sim::process::LatencyProfile sample_latency(sim::Random& random) {
+  sim::process::LatencyProfile profile;
+  if (random.bernoulli(1, 4))
+    profile.max = sample_duration(random, profile.max, sim::milliseconds(5));
+  if (random.bernoulli(1, 4)) {
+    profile.slow_per_mille = sample<std::uint32_t>(random, {10, 100});
+    profile.slow_max = sample_duration(random, sim::milliseconds(1), sim::milliseconds(50));
+  }
+  return profile;
+}
+
+bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& cluster) {
+  return scenario.views.empty() &&
+         properties::evaluate_property("unique-epochs", cluster.snapshot()).verdict ==
+             sim::Verdict::holds;
+}
+
+ActorGroup::Members clone_actors(const scenario::CompiledScenario& compiled) {
+  const sim::SystemSpec& spec = compiled.system->spec();
+  ActorGroup::Members members;
+  for (std::size_t i = compiled.roles->nodes.size(); i < spec.actors.size(); ++i) {
+    members[sim::ActorId{static_cast<std::uint8_t>(i)}] = {spec.names[i], spec.actors[i]->clone()};
+  }
+  return members;
+}
+
+// The participants of one run.
+class Execution {
+ public:
+  Execution(RunContext& context, sim::Duration max_pause)
+      : context_(context),
+        actors_(context, clone_actors(context.compiled), context.make_random("pauses"), max_pause,
+                [this] { on_step(); }),
+        script_(context),
+        faults_(context, actors_),
+        properties_(context, actors_) {
+    context.on_step = [this] { on_step(); };
+    context.on_fault = [this] { actors_.update(); };
+  }
+
+  void run() {
+    faults_.on_step();
+    actors_.update();
+    script_.start();
+    wait_until_idle();
+    faults_.trigger_remaining();
+    wait_until_idle();
+    if (context_.must_stop()) return;
+    if (!script_.error().empty()) {
+      context_.outcome.unchecked.insert("the final state: " + script_.error());
+      return;
+    }
+    // A node that the script crashed stays down. Its other faults end with it.
+    for (const sim::Fault& fault : std::vector(context_.active_faults())) {
+      if (fault.kind != sim::FaultKind::crash && !faults_.is_permanent(fault)) {
+        context_.recover(fault);
+      }
+    }
+    check_end_state(context_, properties_);
+    note_finished_operators();
+  }
+
+ private:
+  void on_step() {
+    faults_.on_step();
+    const RunRequest& request = context_.request;
+    if (request.samples_every_run || request.seed % kSeedsPerGroup == 1) {
+      properties_.sample_invariants();
+    }
+  }
+
+  // Script steps and faults always end. An operator may poll or retry forever.
+  void wait_until_idle() {
+    const auto has_ended = [&] { return script_.is_idle() && faults_.is_idle(); };
+    const sim::Duration limit = sim::Duration{4 * context_.node_timeout().us} + sim::seconds(70);
+    do {
+      context_.advance(limit, [&] { return has_ended() && actors_.is_idle(); });
+    } while (!has_ended() && !context_.must_stop());
+  }
+
+  void note_finished_operators() {
+    for (const sim::ActorId id : context_.compiled.roles->operators) {
+      const auto& actor = dynamic_cast<const oper::Operator&>(actors_.actor(id));
+      const std::string& name = context_.compiled.system->name(id);
+      if (actor.is_done()) context_.outcome.covered.insert(make_operator_goal(name));
+      if (!actor.is_refused()) continue;
+      context_.outcome.unchecked.insert("the last steps of " + name + ": " +
+                                        context_.summarize(actor.format_error()));
+    }
+  }
+
+  RunContext& context_;
+  ActorGroup actors_;
+  ScriptRunner script_;
+  RandomFaults faults_;
+  PropertyChecks properties_;
+};
+
+}  // namespace
+
+std::string make_check_goal(const std::string& check) { return "evaluated " + check; }
+std::string make_operation_goal(const std::string& kind) {
+  return "completed a step of kind " + kind;
+}
+std::string make_step_goal(std::size_t index) {
+  return "completed step " + std::to_string(index + 1);
+}
+
+std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
+                                             bool is_generated) {
+  std::vector<std::string> goals;
+  if (scenario.script) goals.emplace_back(kScriptGoal);
+  for (const auto& spec : scenario.operators) goals.push_back(make_operator_goal(spec.name.value));
+  for (const auto& rule : list_fault_rules(scenario)) goals.push_back(make_fault_goal(rule));
+  for (const scenario::CheckSpec& check : scenario.checks) {
+    if (check.modality != sim::Modality::sometimes) goals.push_back(make_check_goal(check.name()));
+  }
+  goals.push_back(make_check_goal(kTopologyRepliesAgree));
+  if (is_generated) return goals;
+  const std::vector<scenario::ScriptStep>& steps = scenario::script_steps(scenario);
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (!steps[i].ignores_errors) goals.push_back(make_step_goal(i));
+  }
+  goals.push_back(make_check_goal(kWorkloadValues));
+  return goals;
+}
+
+Runner::Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries& binaries,
+               std::uint64_t group, const std::atomic<bool>* interrupt, bool debuggable)
+    : compiled_(scenario::build(
+          scenario::replace_dialects_with_binaries(remove_script_and_faults(scenario)))),
+      cluster_(remove_script_and_faults(scenario),
+               {.binaries = binaries,
+                .simulation = {.seed = group, .debuggable = debuggable, .interrupt = interrupt}}) {
+  // Vary the age of the heartbeats, unless gossip would change the initial state.
+  if (has_stable_start(scenario, cluster_)) {
+    cluster_.advance({sim::Random(group).stream("age").below(sim::seconds(4).us)});
+    may_idle_ = true;
+  }
+  for (const std::string& node : scenario.node_names()) {
+    replication_ids_[node] = query_replication_id(cluster_, node);
+  }
+  start_ = cluster_.save();
+}
+
+RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& request) {
+  const std::uint64_t group_start = request.seed / kSeedsPerGroup * kSeedsPerGroup;
+  sim::Random profile =
+      sim::Random(group_start + request.seed % kProfilesPerGroup).stream("profile");
+  cluster_.restore(*start_);
+  cluster_.simulation().reseed(request.seed, sample_latency(profile));
+  // Each candidate of a shrinking pass that hangs costs this time. The result is confirmed later.
+  cluster_.simulation().set_hang_cpu_time(sim::milliseconds(request.horizon ? 250 : 1000));
+  if (request.breakpoint) cluster_.simulation().set_hang_cpu_time(sim::seconds(3600));
+  if (may_idle_) cluster_.advance({profile.below(sim::milliseconds(300).us)});
+  RunContext context(scenario, compiled_, cluster_, request);
+  context.initial_replication_ids = replication_ids_;
+  const auto max_pause_us = sample<std::uint64_t>(profile, {100, 500, 2000, 20'000, 500'000});
+  Execution(context, sim::microseconds(max_pause_us)).run();
+  if (!cluster_.failures().empty()) {
+    // Whatever else went wrong is likely to be a consequence.
+    context.outcome.violations.clear();
+    context.outcome.unchecked.clear();
+    context.report(describe_server_failure(cluster_.failures().front()));
+  }
+  context.outcome.duration = context.elapsed();
+  for (const std::string& node : scenario.node_names()) {
+    if (request.records) context.outcome.logs[node] = cluster_.log(node);
+  }
+  return std::move(context.outcome);
+}
+
+}  // namespace slotlab::fuzz::server

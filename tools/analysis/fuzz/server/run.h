@@ -1,0 +1,110 @@
+// Executes random runs of a scenario on server binaries. A scenario and a seed determine a run.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "models/scenario/build.h"
+#include "models/scenario/script.h"
+#include "sim/property/severity.h"
+#include "sim/trace/trace.h"
+#include "tools/analysis/replay/replay.h"
+#include "tools/cluster/process/process_cluster.h"
+
+namespace slotlab::fuzz::server {
+
+// The checks that apply to every run, in addition to the scenario's properties.
+inline constexpr const char* kNoServerCrash = "no-server-crash";
+inline constexpr const char* kNoServerHang = "no-server-hang";
+using scenario::kFailuresDetected;
+using scenario::kTopologyRepliesAgree;
+using scenario::kValidRedirections;
+// The checks of script steps.
+inline constexpr const char* kScriptAssertion = "script-assertion";
+inline constexpr const char* kWorkloadValues = "workload-values";
+
+// Consecutive seeds form a group, whose runs branch from one snapshot of the started servers.
+inline constexpr std::uint64_t kSeedsPerGroup = 32;
+// Within a group, seeds that differ by a multiple of this have the same latency profile and start
+// time, and differ in the individual latencies.
+inline constexpr std::uint64_t kProfilesPerGroup = 8;
+
+struct Violation {
+  std::string check = {};  // a property, or one of the names above
+  // Identifies the defect regardless of the run, as the text of an assertion does. May be empty.
+  std::string detail = {};
+  std::string explanation = {};
+  sim::Severity severity = sim::Severity::permanent;
+  std::vector<std::string> other_checks = {};  // violated as severely, but not reported
+
+  bool is_server_failure() const { return check == kNoServerCrash || check == kNoServerHang; }
+  bool is_like(const Violation& other) const {
+    return check == other.check && detail == other.detail && severity == other.severity;
+  }
+  auto members() { return std::tie(check, detail, explanation, severity, other_checks); }
+};
+
+// Pauses a run once it has recorded an event, so that a debugger can attach to the servers.
+struct Breakpoint {
+  std::size_t event = 1;  // 1-based
+  // Receives the event's label. The servers wait until it returns.
+  std::function<void(const std::string&, const std::vector<replay::DebugTarget>&)> on_stop = {};
+};
+
+struct RunRequest {
+  std::uint64_t seed = 1;
+  // Evaluate invariants after each step of every run. Otherwise only one seed per group does.
+  bool samples_every_run = false;
+  bool records = false;                       // fill RunOutcome::events and logs
+  std::optional<sim::Duration> horizon = {};  // abandon the run after this time
+  // Wait only briefly for a violation to disappear. Such a result needs confirmation.
+  bool is_provisional = false;
+  std::optional<Breakpoint> breakpoint = {};  // REQUIRES: `records`
+};
+
+struct RunOutcome {
+  std::vector<Violation> violations;  // no two are alike
+  std::set<std::string> unchecked;    // the checks without a result, each with the reason
+  std::set<std::string> covered;      // a subset of list_coverage_goals()
+  std::map<std::string, std::uint64_t> operations;  // the number started, by kind
+  sim::Duration duration;                           // virtual time
+  std::vector<sim::TraceEvent> events;
+  std::map<std::string, std::string> logs;            // by node
+  std::set<std::string> background_errors;            // of script steps
+  std::map<std::size_t, std::string> ignored_errors;  // by the index of the script step
+  bool has_final_state = false;                       // it was reached and checked
+};
+
+// Returns what some run must achieve for a search to pass, such as "completed the script".
+// The steps of a generated scenario need not succeed.
+std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario, bool is_generated);
+std::string make_check_goal(const std::string& check);
+std::string make_step_goal(std::size_t index);
+std::string make_operation_goal(const std::string& kind);
+
+// The servers of one group of seeds. The threading rules and errors of ProcessCluster apply.
+class Runner {
+ public:
+  Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries& binaries,
+         std::uint64_t group, const std::atomic<bool>* interrupt, bool debuggable = false);
+
+  // REQUIRES: the seed is in the group, and `scenario` differs from the constructor's at most in
+  // its script and faults.
+  RunOutcome run(const scenario::Scenario& scenario, const RunRequest& request);
+
+ private:
+  scenario::CompiledScenario compiled_;
+  cluster::ProcessCluster cluster_;
+  bool may_idle_ = false;  // time can pass before a run without changing the initial state
+  std::map<std::string, std::string> replication_ids_;  // by node, at the start
+  std::shared_ptr<const cluster::ProcessCluster::SavedState> start_;
+};
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,91 @@
+// The state that the participants of one run share. Private to this directory.
+#pragma once
+
+#include <functional>
+#include <list>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "models/operator/binding.h"
+#include "tools/analysis/fuzz/server/run.h"
+#include "tools/analysis/fuzz/server/sampling.h"
+#include "tools/cluster/workload/workload.h"
+
+namespace slotlab::fuzz::server {
+
+class RunContext {
+ public:
+  RunContext(const scenario::Scenario& run_scenario, const scenario::CompiledScenario& model,
+             cluster::ProcessCluster& servers, const RunRequest& run_request);
+
+  sim::Duration elapsed() const { return cluster.now() - start_; }
+  sim::Duration node_timeout() const { return node_timeout_; }  // the longest on any node so far
+  sim::Random make_random(std::string_view purpose) const;
+  bool is_node(const std::string& name) const { return scenario.node(name) != nullptr; }
+  bool is_up(const std::string& node) const { return cluster.status(node) == sim::Status::up; }
+
+  // Returns true if a server has failed or the horizon is reached.
+  bool must_stop() const;
+  // Runs the loop for `time`, until `until` holds, or until must_stop().
+  void advance(sim::Duration time, const std::function<bool()>& until = {});
+
+  // Sends a command, records it and checks its reply against the specification.
+  void call(const std::string& caller, const std::string& node, const protocol::Args& args,
+            std::uint32_t connection, cluster::ReplyHandler on_reply);
+
+  // Injects a fault or a recovery. Returns false if it is impossible in the current state. A
+  // network fault without a peer applies to all peers.
+  bool inject(const sim::Fault& fault);
+  void recover(sim::Fault fault);
+  const std::vector<sim::Fault>& active_faults() const { return active_faults_; }
+  bool is_partitioned(const std::string& a, const std::string& b) const;  // in either direction
+
+  void record(sim::EventId id, const std::string& label);
+  bool is_skipped(const std::string& check) const;
+  void report(Violation violation);
+  // Replaces node IDs and addresses with names, and makes the text one short printable line.
+  std::string summarize(const std::string& text) const;
+
+  const scenario::Scenario& scenario;
+  const scenario::CompiledScenario& compiled;
+  cluster::ProcessCluster& cluster;
+  const RunRequest request;
+  cluster::EventLoop loop;
+  oper::Binding binding;
+  std::list<cluster::Workload> workloads;
+  RunOutcome outcome;
+
+  std::function<void()> on_step;   // an operator's or client's command, or a script step, ended
+  std::function<void()> on_fault;  // reachability may have changed
+
+  // The history that decides how long to wait, and whether a loss is documented.
+  bool has_forgotten_node = false;
+  std::set<std::string> deleted_ids;  // the arguments of --cluster del-node
+  bool was_disrupted = false;         // by a fault or a forced failover
+  struct Crash {
+    std::string node;
+    std::optional<std::set<std::string>> keys = {};  // that it stored; nullopt if unknown
+    std::optional<properties::LocalView> view = {};  // its last one, if `keys` is unknown
+  };
+  std::vector<Crash> crashes;
+  std::map<std::string, std::string> initial_replication_ids;  // by node
+
+ private:
+  void observe_command(const std::string& node, const protocol::Args& args);
+  void observe_option(const std::string& name, const std::string& value);
+  void mark_replicated_writes();
+  void record_crash(Crash crash);
+  bool apply(const sim::Fault& fault);
+
+  sim::Instant start_;
+  sim::Duration node_timeout_;
+  bool syncs_every_write_;
+  std::vector<sim::Fault> active_faults_;
+};
+
+// Returns an ID that changes when a node restarts, changes its role, or follows a new master.
+// Returns "" if the node does not reply.
+std::string query_replication_id(cluster::ProcessCluster& cluster, const std::string& node);
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,75 @@
+#include "tools/analysis/fuzz/server/scope.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "models/scenario/server_options.h"
+
+namespace slotlab::fuzz::server {
+
+std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is_generated) {
+  std::set<std::string> checks = {kNoServerCrash, kNoServerHang, kTopologyRepliesAgree,
+                                  kFailuresDetected, kValidRedirections};
+  for (const scenario::CheckSpec& check : scenario.checks) {
+    if (check.modality != sim::Modality::sometimes) checks.insert(check.name());
+  }
+  for (const scenario::ScriptStep& step : scenario::script_steps(scenario)) {
+    const auto* send = std::get_if<scenario::SendAction>(&step.action);
+    if (send != nullptr && send->assertion) checks.insert(kScriptAssertion);
+    if (is_generated || std::holds_alternative<scenario::WorkloadAction>(step.action)) {
+      checks.insert(kWorkloadValues);
+    }
+  }
+  for (const std::string& check : scenario::skipped_checks(scenario)) checks.erase(check);
+  return {checks.begin(), checks.end()};
+}
+
+std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& options) {
+  const std::string sampled = options.fail_on == sim::Severity::transient
+                                  ? "every run"
+                                  : fmt::format("1 of {} runs", kSeedsPerGroup);
+  std::vector<scenario::Assumption> list = {
+      {"sampled-runs", "sampled runs (not exhaustive)"},
+      {"simulated-host", "simulated network and disk, no thread races, computing takes no time"},
+      {"sampled-states",
+       "properties evaluated in the final state, invariants also after each step of " + sampled}};
+  if (options.scenario) {
+    list.push_back({"model-settings-ignored",
+                    "'sometimes', 'expect' and the model's rules and bounds do not apply"});
+    const bool has_keys = std::ranges::any_of(
+        options.scenario->nodes, [](const scenario::NodeSpec& node) { return !node.keys.empty(); });
+    const std::vector<std::string> checks = list_checks(*options.scenario, false);
+    if (std::ranges::count(checks, "no-key-loss") > 0) {
+      list.push_back({has_keys ? "untracked-keys" : "no-keys",
+                      fmt::format("no-key-loss covers only the initial keys{}",
+                                  has_keys ? "" : ", and there are none")});
+    }
+    if (options.scenario->clients.sessions.empty() && std::ranges::count(checks, "linearizable")) {
+      list.push_back({"no-clients", "no clients exist"});
+    }
+    const auto used =
+        scenario::list_binary_names(scenario::replace_dialects_with_binaries(*options.scenario));
+    for (const auto& [name, binary] : options.binaries) {
+      if (name.empty() || std::ranges::count(used, name, &Sourced<std::string>::value)) continue;
+      list.push_back({"unused-" + name, "NO NODE RUNS the binary " + name});
+    }
+    for (const std::string& check : scenario::skipped_checks(*options.scenario)) {
+      list.push_back({"skipped-" + check, check + " skipped by the scenario"});
+    }
+  } else if (options.binaries.at("").cli_path.empty()) {
+    list.push_back({"no-cli", "no fix or del-node, because there is no CLI beside the server"});
+  }
+  const auto is_coarse = [](const Signature& known) { return !known.operations.empty(); };
+  if (std::ranges::any_of(options.known.signatures, is_coarse)) {
+    const bool compares = !options.scenario && options.known.counts.runs > 0;
+    list.push_back({"known-by-operations",
+                    fmt::format("a known violation hides new ones of its check that include its "
+                                "operations{}",
+                                compares ? " unless they double its frequency" : "")});
+  }
+  return list;
+}
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,15 @@
+// Describes the scope of a campaign for its report. Private to this directory.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/analysis/fuzz/server/campaign.h"
+
+namespace slotlab::fuzz::server {
+
+// Returns the names of the checks that runs of `scenario` evaluate, sorted.
+std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is_generated);
+std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& options);
+
+}  // namespace slotlab::fuzz::server

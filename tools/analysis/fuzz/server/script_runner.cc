@@ -1,0 +1,266 @@
+#include "tools/analysis/fuzz/server/script_runner.h"
+
+#include <fmt/format.h>
+
+#include "models/operator/operator.h"
+#include "sim/base/text.h"
+#include "tools/analysis/fuzz/server/migration_plan.h"
+#include "tools/analysis/fuzz/server/server_checks.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+constexpr sim::Duration kAssertionInterval = sim::milliseconds(50);
+constexpr sim::Duration kToolPollInterval = sim::milliseconds(5);
+constexpr sim::Duration kToolTimeout = sim::seconds(70);
+
+// Returns the kind of operation that a command counts as.
+std::string classify_command(const oper::Command& command) {
+  if (command.args.size() < 2 || !equals_ignore_case(command.args[0].text, "CLUSTER")) {
+    return "command";
+  }
+  const std::string name = to_lower(command.args[1].text);
+  if (name == "failover") return name;
+  if (name == "meet" || name == "forget" || name == "replicate" || name == "reset") {
+    return "membership";
+  }
+  const bool cancels = to_lower(command.command_text.value).find("cancel") != std::string::npos;
+  return cancels ? "cancel" : "command";
+}
+
+std::string find_last_line(const std::string& output) {
+  std::vector<std::string_view> lines = split(output, '\n');
+  std::erase(lines, "");
+  return std::string(lines.empty() ? "no output" : lines.back());
+}
+
+}  // namespace
+
+ScriptRunner::ScriptRunner(RunContext& context)
+    : context_(context),
+      steps_(scenario::script_steps(context.scenario)),
+      connection_(context.loop.allocate_connection()) {}
+
+void ScriptRunner::schedule_step(std::size_t index) {
+  if (index == steps_.size()) {
+    context_.outcome.covered.insert(kScriptGoal);
+    return;
+  }
+  ++active_steps_;
+  context_.loop.schedule(steps_[index].after, [this, index] { start_step(index); });
+}
+
+void ScriptRunner::start_step(std::size_t index) {
+  const scenario::ScriptStep& step = steps_[index];
+  tasks_.push_back(
+      {.index = index,
+       .name = fmt::format("step {}", index + 1),
+       .connection = step.background ? context_.loop.allocate_connection() : connection_,
+       .start = context_.cluster.now()});
+  std::visit([&](const auto& action) { execute(tasks_.back(), action); }, step.action);
+  if (step.background) schedule_step(index + 1);
+}
+
+void ScriptRunner::finish_part(Task& task, const std::string& error) {
+  if (task.error.empty()) task.error = error;
+  if (--task.open_parts > 0) return;
+  --active_steps_;
+  context_.on_step();
+  const scenario::ScriptStep& step = steps_[task.index];
+  const auto* migrate = std::get_if<scenario::MigrateAction>(&step.action);
+  if (task.error.empty() && migrate != nullptr && migrate->atomic) {
+    watch_migration(task, *migrate);
+  } else if (task.error.empty()) {
+    context_.outcome.covered.insert(make_step_goal(task.index));
+    if (migrate != nullptr) context_.outcome.covered.insert(make_operation_goal("migration"));
+  } else if (step.ignores_errors) {
+    context_.outcome.ignored_errors[task.index] = context_.summarize(task.error);
+  } else if (step.background) {
+    context_.outcome.background_errors.insert(task.name + ": " + context_.summarize(task.error));
+  }
+  if (step.background) return;
+  if (task.error.empty() || step.ignores_errors) return schedule_step(task.index + 1);
+  error_ = fmt::format("the script stopped at {}: {}", task.name, context_.summarize(task.error));
+}
+
+void ScriptRunner::watch_migration(const Task& task, const scenario::MigrateAction& migrate) {
+  const auto view =
+      context_.is_up(migrate.to) ? context_.cluster.snapshot_node(migrate.to).view : std::nullopt;
+  const node::NodeLine* owner = view ? view->find_owner(migrate.slots.first) : nullptr;
+  if (owner != nullptr && (owner->myself || owner->id == view->myself().master_id)) {
+    context_.outcome.covered.insert(make_step_goal(task.index));
+    context_.outcome.covered.insert(make_operation_goal("atomic-migration"));
+    return;
+  }
+  context_.outcome.ignored_errors[task.index] = migrate.to + " did not take over the slot";
+  const sim::Duration age = context_.cluster.now() - task.start;
+  if (age > kToolTimeout) return;
+  context_.loop.schedule(std::clamp(age, kToolPollInterval, sim::seconds(1)),
+                         [this, &task, &migrate] { watch_migration(task, migrate); });
+}
+
+void ScriptRunner::skip(Task& task, const std::string& reason) {
+  context_.record({sim::EventKind::step, task.name}, task.name + " has no effect: " + reason);
+  finish_part(task, reason);
+}
+
+std::string ScriptRunner::expand_placeholders(std::string text) const {
+  if (text.find('<') == std::string::npos) return text;
+  for (const protocol::Identity& node : context_.binding.nodes.identities) {
+    replace_all(text, "<" + node.name + ".id>", node.id);
+    replace_all(text, "<" + node.name + ".host>", node.ip);
+    replace_all(text, "<" + node.name + ".port>", std::to_string(node.port));
+  }
+  return text;
+}
+
+void ScriptRunner::execute(Task& task, const scenario::SendAction& send) {
+  count(classify_command(send.command));
+  task.open_parts = send.nodes.size();
+  for (const std::string& node : send.nodes) send_to(task, send, node);
+}
+
+void ScriptRunner::send_to(Task& task, const scenario::SendAction& send, const std::string& node) {
+  protocol::Args args = context_.binding.resolve(send.command.args);
+  for (std::string& arg : args) arg = expand_placeholders(arg);
+  context_.call(
+      task.name, node, args, task.connection,
+      [this, &task, &send, node](const auto& reply) { on_reply(task, send, node, reply); });
+}
+
+void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
+                            const std::optional<protocol::Reply>& reply) {
+  using Status = oper::StepResult::Status;
+  oper::StepResult result;
+  if (reply) {
+    result = {reply->is_error() ? Status::error : Status::ok,
+              context_.binding.replace_ids_with_names(oper::flatten_reply(*reply))};
+  }
+  const std::string outcome = node + (reply ? " replied " + result.text : " did not reply");
+  oper::record_reported_epoch(result.text, epochs_);
+  if (!send.assertion) return finish_part(task, result.status == Status::ok ? "" : outcome);
+  oper::Condition condition = *send.assertion;
+  condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
+  const bool matches = oper::matches(result, condition, epochs_);
+  // A redirection or a rejected command would satisfy any negative condition.
+  using Test = oper::Condition::Test;
+  const bool is_vacuous = result.status == Status::error &&
+                          (condition.test == Test::lacks || condition.test == Test::is_not);
+  if (matches && !is_vacuous) return finish_part(task);
+  if (context_.cluster.now() < task.start + send.within) {
+    context_.loop.schedule(kAssertionInterval,
+                           [this, &task, &send, node] { send_to(task, send, node); });
+    return;
+  }
+  if (matches) return finish_part(task, outcome);
+  const std::string assertion = fmt::format("{}: {}", send.command.command_text.value,
+                                            oper::format_condition(*send.assertion));
+  context_.report(
+      {kScriptAssertion, assertion,
+       fmt::format("{} asserts '{}', but {}", task.name, assertion, context_.summarize(outcome))});
+  finish_part(task, "its assertion failed");
+}
+
+void ScriptRunner::execute(Task& task, const scenario::FaultAction& action) {
+  const sim::Fault& fault = action.fault;
+  const char* const key = scenario::script_fault_key(fault);
+  if (!context_.inject(fault)) {
+    return skip(task, fmt::format("cannot {} {} in its current state", key, fault.actor));
+  }
+  if (!fault.recovery) count(key);
+  if (!action.duration) return finish_part(task);
+  context_.loop.schedule(*action.duration, [this, &task, &fault] {
+    context_.recover(fault);
+    finish_part(task);
+  });
+}
+
+void ScriptRunner::execute(Task& task, const scenario::MigrateAction& migrate) {
+  // Two tools that move the same slot key by key would lose it through no fault of the servers.
+  for (const Task& other : tasks_) {
+    if (migrate.atomic || !other.procedure || other.open_parts == 0) continue;
+    const auto& running = std::get<scenario::MigrateAction>(steps_[other.index].action);
+    if (!running.atomic && running.slots == migrate.slots) {
+      return skip(task, other.name + " is migrating the slot");
+    }
+  }
+  oper::ToolPlan plan = plan_migration(context_, migrate);
+  if (!plan.error.empty()) return skip(task, plan.error);
+  count(migrate.atomic ? "atomic-migration" : "migration");
+  run_plan(task, std::move(plan.steps), fmt::format("{} {}", migrate.slots.first, migrate.to));
+}
+
+// Random streams are named by the step's contents, so that removing other steps keeps them.
+void ScriptRunner::run_plan(Task& task, oper::Plan plan, const std::string& purpose) {
+  oper::OperatorConfig config;
+  config.binding = context_.binding;
+  auto owned = std::make_unique<oper::Operator>(std::move(plan), std::move(config));
+  const auto on_step = [this, &task, actor = owned.get()] {
+    if (actor->is_running()) return;
+    finish_part(task, actor->is_aborted() ? "a node did not reply" : actor->format_error());
+  };
+  ActorGroup::Members members;
+  members[sim::kNoActor] = {task.name, std::move(owned)};
+  task.procedure = std::make_unique<ActorGroup>(
+      context_, std::move(members), context_.make_random(purpose), sim::microseconds(200), on_step);
+  task.procedure->update();
+}
+
+void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
+  std::vector<std::string> args = {"--cluster"};
+  for (const std::string& arg : cli.args) {
+    args.push_back(expand_placeholders(
+        context_.is_node(arg) ? fmt::format("<{0}.host>:<{0}.port>", arg) : arg));
+  }
+  const std::string& subcommand = cli.args.front();
+  if (subcommand == "del-node") {
+    context_.has_forgotten_node = true;
+    context_.deleted_ids.insert(args.back());
+  }
+  args.emplace_back("--cluster-yes");
+  count(subcommand.ends_with("-node") ? "membership" : subcommand);
+  context_.record({.kind = sim::EventKind::step, .actor = task.name, .args = args},
+                  task.name + " starts --cluster " + join_with_spaces(cli.args));
+  // `fix` prompts despite --cluster-yes, once for each of three kinds of uncovered slot.
+  context_.cluster.start_tool(task.name, args, "yes\nyes\nyes\n");
+  wait_for_tool(task);
+}
+
+void ScriptRunner::wait_for_tool(Task& task) {
+  const bool is_running = context_.is_up(task.name);
+  if (is_running && context_.cluster.now() < task.start + kToolTimeout) {
+    context_.loop.schedule(kToolPollInterval, [this, &task] { wait_for_tool(task); });
+    return;
+  }
+  if (is_running) context_.cluster.inject({.kind = sim::FaultKind::crash, .actor = task.name});
+  const cluster::ToolStatus status = context_.cluster.tool_status(task.name);
+  const std::string outcome =
+      is_running
+          ? "the tool timed out"
+          : fmt::format("the tool exited with status {}: {}", status.exit_status.value_or(-1),
+                        context_.summarize(find_last_line(status.output)));
+  context_.record({sim::EventKind::step, task.name}, task.name + " ends, " + outcome);
+  if (context_.request.records) {
+    context_.outcome.logs[fmt::format("step.{}", task.index + 1)] = status.output;
+  }
+  finish_part(task, status.exit_status == 0 ? "" : outcome);
+}
+
+void ScriptRunner::execute(Task& task, const scenario::WorkloadAction& spec) {
+  count("workload");
+  const auto observer = [this](const cluster::Exchange& exchange) {
+    if (const auto found = check_redirection(context_.cluster, exchange)) context_.report(*found);
+  };
+  cluster::Workload& workload = context_.workloads.emplace_back(
+      context_.loop, spec, std::to_string(context_.workloads.size() + 1),
+      context_.make_random(fmt::format("workload {}", spec.duration.us)), observer);
+  context_.record({sim::EventKind::step, task.name}, task.name + " starts a workload");
+  workload.start([this, &task, &workload] {
+    const std::size_t writes = workload.acknowledged_writes();
+    context_.record({sim::EventKind::step, task.name},
+                    fmt::format("{} ends, acknowledged writes: {}", task.name, writes));
+    finish_part(task, writes == 0 ? "no write was acknowledged" : "");
+  });
+}
+
+}  // namespace slotlab::fuzz::server

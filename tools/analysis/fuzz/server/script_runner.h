@@ -1,0 +1,65 @@
+// Executes the script of a scenario.
+#pragma once
+
+#include <list>
+#include <string>
+
+#include "tools/analysis/fuzz/server/actor_group.h"
+
+namespace slotlab::fuzz::server {
+
+inline constexpr const char* kScriptGoal = "completed the script";
+
+class ScriptRunner {
+ public:
+  explicit ScriptRunner(RunContext& context);
+
+  void start() { schedule_step(0); }
+  bool is_idle() const { return active_steps_ == 0; }  // including those in the background
+  // Returns why the script stopped at a step, or "" if it did not.
+  const std::string& error() const { return error_; }
+
+ private:
+  // One execution of a step.
+  struct Task {
+    std::size_t index = 0;
+    std::string name;  // "step 3"
+    std::uint32_t connection = 0;
+    sim::Instant start;
+    std::size_t open_parts = 1;
+    std::string error = {};
+    std::unique_ptr<ActorGroup> procedure = {};
+  };
+
+  void schedule_step(std::size_t index);
+  void start_step(std::size_t index);
+  void finish_part(Task& task, const std::string& error = {});
+  void skip(Task& task, const std::string& reason);
+  void count(const std::string& operation) { ++context_.outcome.operations[operation]; }
+
+  void execute(Task& task, const scenario::SleepAction&) { finish_part(task); }
+  void execute(Task& task, const scenario::SendAction& send);
+  void execute(Task& task, const scenario::FaultAction& action);
+  void execute(Task& task, const scenario::MigrateAction& migrate);
+  void execute(Task& task, const scenario::CliAction& cli);
+  void execute(Task& task, const scenario::WorkloadAction& spec);
+
+  void send_to(Task& task, const scenario::SendAction& send, const std::string& node);
+  void on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
+                const std::optional<protocol::Reply>& reply);
+  void run_plan(Task& task, oper::Plan plan, const std::string& purpose);
+  void wait_for_tool(Task& task);
+  // Counts an atomic migration as completed once the destination's shard claims the slot.
+  void watch_migration(const Task& task, const scenario::MigrateAction& migrate);
+  std::string expand_placeholders(std::string text) const;
+
+  RunContext& context_;
+  const std::vector<scenario::ScriptStep>& steps_;
+  std::uint32_t connection_;  // shared by the steps in the foreground
+  std::list<Task> tasks_;
+  oper::ReportedEpochs epochs_;
+  std::size_t active_steps_ = 0;
+  std::string error_;
+};
+
+}  // namespace slotlab::fuzz::server

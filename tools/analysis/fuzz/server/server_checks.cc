@@ -1,0 +1,232 @@
+#include "tools/analysis/fuzz/server/server_checks.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/protocol/key_slot.h"
+#include "sim/base/text.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+using protocol::Reply;
+
+// Removes the line number from "cluster.c:123", so that a baseline survives edits of the source.
+std::string remove_line_number(std::string text) {
+  const std::size_t suffix = text.find(".c:");
+  if (suffix == std::string::npos) return text;
+  const std::size_t end = std::min(text.find_first_not_of("0123456789", suffix + 3), text.size());
+  return text.erase(suffix + 2, end - suffix - 2);
+}
+
+// Returns true if the node serves some of the keys and redirects others with ASK.
+bool has_only_some_keys(cluster::ProcessCluster& cluster, const std::string& node,
+                        const std::vector<Reply>& keys) {
+  bool has_key = false, lacks_key = false;
+  for (const Reply& key : keys) {
+    const auto reply = cluster.query(node, {"EXISTS", key.text});
+    if (!reply) return false;
+    has_key = has_key || reply->number == 1;
+    lacks_key = lacks_key || reply->text.starts_with("ASK ");
+  }
+  return has_key && lacks_key;
+}
+
+// Inclusive ranges. The bounds come from a reply, so they need not be slots.
+using ReportedRanges = std::set<std::pair<std::int64_t, std::int64_t>>;
+
+ReportedRanges to_reported_ranges(const node::NodeLine& line) {
+  ReportedRanges ranges;
+  for (const protocol::SlotRange range : line.slots) ranges.emplace(range.first, range.last);
+  return ranges;
+}
+
+// Joins adjacent ranges, so that equal sets of slots have equal texts.
+std::string format_reported_ranges(const ReportedRanges& ranges) {
+  std::string text;
+  for (auto range = ranges.begin(); range != ranges.end();) {
+    auto [first, last] = *range;
+    while (++range != ranges.end() && range->first > last && range->first - 1 == last) {
+      last = range->second;
+    }
+    text += fmt::format("{}{}-{}", text.empty() ? "" : ",", first, last);
+  }
+  return text.empty() ? "no slots" : text;
+}
+
+const Reply& find_field(const Reply& map, std::string_view name) {
+  static const Reply kMissing = Reply::nil();
+  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {
+    if (map.items[i].text == name) return map.items[i + 1];
+  }
+  return kMissing;
+}
+
+// Redis 7.0.0 returns the slots of CLUSTER SHARDS as strings.
+std::int64_t to_slot_number(const Reply& reply) {
+  return read_number<std::int64_t>(reply.text).value_or(reply.number);
+}
+
+// Keeps the first difference between one reply and CLUSTER NODES.
+struct TopologyComparison {
+  const properties::NodeSnapshot& node;
+  const char* command;
+  std::optional<Violation> violation = {};
+
+  void compare(const char* aspect, const std::string& id, const std::string& actual,
+               const std::string& expected) {
+    if (violation || actual == expected) return;
+    violation = {kTopologyRepliesAgree, fmt::format("{} in CLUSTER {}", aspect, command),
+                 fmt::format("on {}, CLUSTER {} lists {} with {}, but CLUSTER NODES with {}",
+                             node.name, command, id, actual, expected)};
+  }
+  const node::NodeLine* find_node(const std::string& id) {
+    const node::NodeLine* line = node.view->find_node(id);
+    if (line == nullptr) compare("unknown node", id, "an entry", "none");
+    return line;
+  }
+  void compare_slots(const std::string& id, const ReportedRanges& actual,
+                     const ReportedRanges& expected) {
+    compare("slots", id, format_reported_ranges(actual), format_reported_ranges(expected));
+  }
+};
+
+void compare_shard(TopologyComparison& comparison, const Reply& shard,
+                   std::set<std::string>& listed) {
+  ReportedRanges actual, expected;
+  const std::vector<Reply>& bounds = find_field(shard, "slots").items;
+  for (std::size_t i = 0; i + 1 < bounds.size(); i += 2) {
+    actual.emplace(to_slot_number(bounds[i]), to_slot_number(bounds[i + 1]));
+  }
+  std::vector<std::string> members;
+  for (const Reply& member : find_field(shard, "nodes").items) {
+    const node::NodeLine* line = comparison.find_node(find_field(member, "id").text);
+    if (line == nullptr) return;
+    members.push_back(line->id);
+    listed.insert(line->id);
+    expected.merge(to_reported_ranges(*line));
+    comparison.compare("role", line->id, "role " + find_field(member, "role").text,
+                       line->replica ? "role replica" : "role master");
+    const bool is_failed = find_field(member, "health").text.starts_with("fail");
+    comparison.compare("health", line->id, is_failed ? "a failure" : "no failure",
+                       line->fail ? "a failure" : "no failure");
+  }
+  comparison.compare_slots("the shard [" + join_with_spaces(members) + "]", actual, expected);
+}
+
+using NodesById = std::map<std::string, const properties::NodeSnapshot*>;
+
+// Only masters that know the failed node can report it.
+bool has_failure_quorum(const properties::LocalView& view, const NodesById& nodes,
+                        const std::string& failed_id) {
+  std::size_t voters = 0, reports = 0;
+  for (const node::NodeLine& line : view.nodes) {
+    if (!line.master || line.slots.empty()) continue;
+    ++voters;
+    const auto voter = nodes.find(line.id);
+    if (voter == nodes.end() || voter->second->status != sim::Status::up) continue;
+    if (voter->second->view->find_node(failed_id) != nullptr) ++reports;
+  }
+  return 2 * reports > voters;
+}
+
+}  // namespace
+
+Violation describe_server_failure(const cluster::ServerFailure& failure) {
+  const std::string explanation = failure.node + ": " + failure.summary;
+  if (failure.kind == cluster::ServerFailure::Kind::hang) return {kNoServerHang, "", explanation};
+  return {kNoServerCrash, remove_line_number(failure.summary), explanation};
+}
+
+std::optional<Violation> check_redirection(cluster::ProcessCluster& cluster,
+                                           const cluster::Exchange& exchange) {
+  const auto redirection =
+      exchange.reply ? cluster::parse_redirection(*exchange.reply) : std::nullopt;
+  if (!redirection) return std::nullopt;
+  const auto make_violation = [&](const char* detail) {
+    return Violation{kValidRedirections, detail,
+                     fmt::format("{}: {} replied {} to {}", detail, exchange.node,
+                                 exchange.reply->text, join_with_spaces(exchange.args))};
+  };
+  const cluster::Endpoint& sender = cluster.endpoints()[cluster.find_fault_target(exchange.node)];
+  if (redirection->address == sender.address()) return make_violation("redirection to itself");
+  protocol::Args query = {"COMMAND", "GETKEYS"};
+  query.insert(query.end(), exchange.args.begin(), exchange.args.end());
+  const auto keys = cluster.query(exchange.node, query);
+  if (!keys || keys->items.empty()) return std::nullopt;
+  if (protocol::key_slot(keys->items.front().text) != redirection->slot) {
+    return make_violation("redirection for another slot");
+  }
+  if (redirection->is_ask && keys->items.size() > 1 &&
+      has_only_some_keys(cluster, exchange.node, keys->items)) {
+    return make_violation("ASK instead of TRYAGAIN while some of the keys are on the source");
+  }
+  return std::nullopt;
+}
+
+std::optional<Violation> check_slots_reply(const properties::NodeSnapshot& node,
+                                           const Reply& reply) {
+  TopologyComparison comparison{node, "SLOTS"};
+  std::map<std::string, ReportedRanges> slots;
+  // An entry is [first, last, master, replica...], and a node is [host, port, ID, ...].
+  const auto get_id = [](const Reply& item) {
+    return item.items.size() > 2 ? item.items[2].text : "";
+  };
+  for (const Reply& entry : reply.items) {
+    if (entry.items.size() < 3) continue;
+    const std::string master = get_id(entry.items[2]);
+    comparison.find_node(master);
+    slots[master].emplace(entry.items[0].number, entry.items[1].number);
+    for (std::size_t i = 3; i < entry.items.size(); ++i) {
+      const node::NodeLine* replica = comparison.find_node(get_id(entry.items[i]));
+      if (replica == nullptr) continue;
+      comparison.compare("replicas", replica->id, "master " + master,
+                         replica->master_id.empty() ? "none" : "master " + replica->master_id);
+      if (replica->fail) comparison.compare("health", replica->id, "no failure", "a failure");
+    }
+  }
+  for (const node::NodeLine& line : node.view->nodes) {
+    comparison.compare_slots(line.id, slots[line.id], to_reported_ranges(line));
+  }
+  return comparison.violation;
+}
+
+std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node,
+                                            const Reply& reply) {
+  TopologyComparison comparison{node, "SHARDS"};
+  std::set<std::string> listed;
+  for (const Reply& shard : reply.items) compare_shard(comparison, shard, listed);
+  for (const node::NodeLine& line : node.view->nodes) {
+    if (!listed.contains(line.id)) comparison.compare_slots(line.id, {}, to_reported_ranges(line));
+  }
+  return comparison.violation;
+}
+
+std::optional<Violation> check_failure_flags(const properties::ClusterSnapshot& snapshot) {
+  NodesById nodes;
+  for (const properties::NodeSnapshot& node : snapshot.nodes) {
+    if (node.view) nodes[node.view->myself().id] = &node;
+  }
+  for (const auto& [id, observer] : nodes) {
+    if (observer->status != sim::Status::up) continue;
+    for (const node::NodeLine& line : observer->view->nodes) {
+      if (line.no_addr || !nodes.contains(line.id)) continue;
+      const properties::NodeSnapshot& peer = *nodes.at(line.id);
+      const bool is_up = peer.status == sim::Status::up;
+      if (is_up && (line.fail || line.pfail)) {
+        return Violation{kFailuresDetected, "a running node stays flagged",
+                         fmt::format("{} is running, but {} flags it as {}", peer.name,
+                                     observer->name, line.fail ? "fail" : "fail?")};
+      }
+      if (!is_up && !line.fail && has_failure_quorum(*observer->view, nodes, line.id)) {
+        return Violation{
+            kFailuresDetected, "a node that is down is not flagged",
+            fmt::format("{} is down, but {} does not flag it as fail", peer.name, observer->name)};
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,106 @@
+#include "tools/analysis/repair/evidence/info_text.h"
+
+#include <algorithm>
+
+#include "sim/base/text.h"
+
+namespace slotlab::repair {
+namespace {
+
+// Each database with keys costs the probe 16,384 queries.
+constexpr std::size_t kMaxDatabases = 1024;
+
+// "db0", "keys=5,expires=0"
+bool read_database(std::string_view name, std::string_view value, NodeFacts& facts) {
+  if (!value.starts_with("keys=")) return false;
+  const auto database = read_digits<std::uint32_t>(name.substr(2));
+  const auto count = read_digits<std::int64_t>(split(value.substr(5), ',').front());
+  if (!database || !count || *count < 0 || *count > kMaxKeyCount) return false;
+  if (!facts.databases) facts.databases.emplace();
+  (*facts.databases)[*database] = *count;
+  return facts.databases->size() <= kMaxDatabases;
+}
+
+void read_memory_limit(std::string_view name, std::string_view value, NodeFacts& facts) {
+  MemoryUse& memory = *facts.memory;
+  const std::uint64_t bytes = read_digits<std::uint64_t>(value).value_or(0);
+  if (name == "maxmemory") memory.evicts_above = bytes;
+  if (name == "maxmemory_policy" && value == "noeviction")
+    std::swap(memory.refuses_above, memory.evicts_above);
+  if (name == "mem_not_counted_for_evict" && memory.refuses_above > 0 &&
+      memory.used > memory.refuses_above + bytes) {
+    facts.refuses_writes = "is above maxmemory";
+  }
+}
+
+// Removes the longest prefix that consists of `characters` from `text`, and returns it.
+std::string_view take_prefix(std::string_view& text, std::string_view characters) {
+  const std::string_view prefix = text.substr(0, text.find_first_not_of(characters));
+  text.remove_prefix(prefix.size());
+  return prefix;
+}
+
+}  // namespace
+
+bool read_info_line(std::string_view line, NodeFacts& facts) {
+  if (line.ends_with('\r')) line.remove_suffix(1);
+  if (line == "# Keyspace") facts.databases.emplace();
+  const std::string_view name = line.substr(0, line.find(':'));
+  const std::string_view value = line.substr(std::min(name.size() + 1, line.size()));
+  // Redis 8 also has fields such as db0_distrib_strings_sizes.
+  if (name.starts_with("db") && name.find('_') == name.npos)
+    return read_database(name, value, facts);
+  const auto number = read_digits<std::uint64_t>(value);
+  if (name.ends_with("_version")) {
+    for (const std::string& version : parse_versions(line)) {
+      facts.version = std::max(facts.version, version);  // prefers valkey_version
+    }
+  }
+  if (name == "run_id") facts.run_id = value;
+  if (name == "loading") facts.loading = value == "1";
+  if (name == "role") facts.reports_replica = value == "slave" || value == "replica";
+  if (name == "master_link_status") facts.master_link_down = value == "down";
+  if (name == "master_link_down_since_seconds") facts.link_down_seconds = number;
+  if (name == "slave_repl_offset") facts.replication_offset = number;
+  if (name == "used_memory" && number) facts.memory = MemoryUse{.used = *number};
+  if (facts.memory) read_memory_limit(name, value, facts);
+  if (name == "paused_actions") facts.paused = value != "none";
+  if (line == "rdb_last_bgsave_status:err" || line == "aof_last_write_status:err")
+    facts.cannot_persist = true;
+  if (line == "min_slaves_good_slaves:0")
+    facts.refuses_writes = "has too few replicas for min-replicas-to-write";
+  return true;
+}
+
+std::set<std::string> parse_versions(std::string_view info) {
+  // Valkey also reports a fixed redis_version, for old clients.
+  for (const std::string product : {"valkey", "redis"}) {
+    const std::string field = product + "_version:";
+    std::set<std::string> versions;
+    for (const std::string_view token : split_whitespace(info)) {
+      if (!token.starts_with(field)) continue;
+      const std::string_view rest = token.substr(field.size(), 16);
+      const std::string_view number = rest.substr(0, rest.find_first_not_of("0123456789."));
+      if (!number.empty()) versions.insert(product + "-" + std::string(number));
+    }
+    if (!versions.empty()) return versions;
+  }
+  return {};
+}
+
+std::map<std::string, std::string> parse_cluster_fields(std::string_view text) {
+  constexpr std::string_view kPrefix = "cluster_";
+  constexpr std::string_view kWord = "abcdefghijklmnopqrstuvwxyz0123456789_";
+  std::map<std::string, std::string> fields;
+  for (auto at = text.find(kPrefix); at != text.npos; at = text.find(kPrefix)) {
+    text.remove_prefix(at + kPrefix.size());
+    const std::string name(take_prefix(text, kWord));
+    const bool assigned = take_prefix(text, "\"' :=>\\").find_first_of(":=") != text.npos;
+    if (!assigned || text.starts_with(kPrefix)) continue;
+    const std::string_view value = take_prefix(text, kWord);
+    if (!value.empty() && fields[name] != "fail") fields[name] = value;
+  }
+  return fields;
+}
+
+}  // namespace slotlab::repair

@@ -1,0 +1,89 @@
+// Repairs a running cluster: diagnoses it, executes one verified plan with oper::Operator, and
+// repeats until the diagnosis is clean. It keeps no state between calls, so an interrupted repair
+// is resumed by calling it again. See docs/reference/repair.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "models/operator/step_cursor.h"
+#include "tools/analysis/repair/evidence/cluster_probe.h"
+#include "tools/analysis/repair/plan/planner.h"
+
+namespace slotlab::repair {
+
+// One diagnosis of the cluster, with its plans.
+struct Assessment {
+  Evidence evidence = {};
+  Diagnosis diagnosis = {};
+  RepairPlans plans = {};
+};
+
+// The copy of a duplicate key that is about to be deleted, or a key that MIGRATE has sent to a
+// server outside the cluster.
+struct LosingCopy {
+  std::string node;
+  std::uint32_t database = 0;
+  std::string key;
+  std::uint64_t ttl_ms = 0;  // 0: no expiry
+  std::string payload = {};  // the reply to DUMP
+};
+
+// No argument contains a password. A function that throws InputError stops the repair before its
+// next command, and the exception propagates.
+class RepairObserver {
+ public:
+  virtual ~RepairObserver() = default;
+  // Returns whether the plans may be executed. Called before the first change, and again before a
+  // plan that was not among those confirmed.
+  virtual bool confirm(const Assessment& assessment) = 0;
+  // Must not return before the copy is durable.
+  virtual void save(const LosingCopy& copy) = 0;
+  // The repair at RepairPlans::next starts.
+  virtual void on_plan_start(const Assessment&) {}
+  virtual void on_plan_end(std::size_t /*completed_slots*/) {}
+  // Called before each command that can change a node, and with its printable reply if one arrives.
+  virtual void on_command(const oper::Request&) {}
+  virtual void on_reply(const std::string& /*reply*/) {}
+};
+
+struct RepairOptions {
+  ProbeOptions probe = {};
+  PlanOptions plan = {};                        // its budget also interrupts the execution
+  std::string dialect = {};                     // empty: as reported
+  sim::Duration max_wait = sim::seconds(30);    // for gossip, at each point that needs it
+  sim::Duration stall_time = sim::seconds(10);  // without progress, before a migration is cancelled
+  sim::Duration batch_pause = {};               // after each MIGRATE
+  unsigned max_retries = 3;  // new diagnoses after a temporary error or a missing reply
+};
+
+enum class RepairOutcome : std::uint8_t {
+  verified,    // the last diagnosis is clean, and all nodes agree on the slot owners
+  unverified,  // it has no problem, but some facts are unknown
+  unrepaired,  // a problem remains, and has no plan that may be executed
+  declined,    // RepairObserver::confirm() returned false
+  drift,       // the cluster differs from the diagnosis, or another tool is changing it
+  failed,      // an error reply or a missing reply
+  interrupted,
+};
+
+struct RepairResult {
+  RepairOutcome outcome = RepairOutcome::unverified;
+  std::string reason = {};       // printable, without a final period; may be empty
+  Assessment last = {};          // describes the final state only for the first three outcomes
+  std::uint64_t commands = 0;    // sent that can change a node
+  std::uint64_t duplicates = 0;  // copies saved
+  SlotSet slots = {};            // for which a plan was started
+  // The keys of `slots` on all masters and in all databases. Clients and expiry also change them.
+  std::uint64_t keys_before = 0;
+  std::optional<std::uint64_t> keys_after = {};
+
+  Status status() const;
+};
+
+// ERRORS: throws InputError if the first diagnosis fails; see probe_cluster().
+RepairResult repair_cluster(Transport& transport, const RepairOptions& options,
+                            RepairObserver& observer, const AnalysisContext& context = {});
+
+}  // namespace slotlab::repair

@@ -1,0 +1,257 @@
+#include "tools/analysis/replay/bus_packet.h"
+
+#include <fmt/format.h>
+
+#include <stdexcept>
+
+#include "sim/base/text.h"
+
+namespace slotlab::replay {
+namespace {
+
+using protocol::PacketType;
+
+// The position of a field, in bytes. Numbers are big-endian.
+struct WireField {
+  std::size_t offset, size;
+};
+constexpr std::size_t kHeaderSize = 2256;
+constexpr WireField kLength{4, 4};
+constexpr WireField kVersion{8, 2};
+constexpr WireField kPort{10, 2};
+constexpr WireField kType{12, 2};
+constexpr WireField kGossipCount{14, 2};
+constexpr WireField kCurrentEpoch{16, 8};
+constexpr WireField kConfigEpoch{24, 8};
+constexpr WireField kReplicationOffset{32, 8};
+constexpr WireField kSender{40, 40};
+constexpr WireField kClaimedSlots{80, 2048};
+constexpr WireField kMaster{2128, 40};
+constexpr WireField kExtensionCount{2214, 2};
+constexpr WireField kBusPort{2248, 2};
+constexpr WireField kNodeFlags{2250, 2};
+constexpr WireField kMessageFlags{2253, 1};
+constexpr WireField kFailedNode{kHeaderSize, 40};
+constexpr WireField kUpdateEpoch{kHeaderSize, 8};
+constexpr WireField kUpdateNode{kHeaderSize + 8, 40};
+constexpr WireField kUpdateSlots{kHeaderSize + 48, 2048};
+// Within a gossip entry.
+constexpr std::size_t kGossipSize = 104;
+constexpr WireField kGossipNode{0, 40};
+constexpr WireField kGossipFlags{98, 2};
+// Within an extension.
+constexpr WireField kExtensionLength{0, 4};
+constexpr WireField kExtensionType{4, 2};
+constexpr WireField kForgottenTtl{48, 8};
+constexpr std::uint64_t kForgottenNodeExtension = 2, kBlacklistTtlSeconds = 60;
+
+constexpr std::uint64_t kPausedFlag = 1, kForceAckFlag = 2, kExtensionsFlag = 4;
+constexpr std::uint64_t kPfailOrFailFlags = 4 | 8, kNoFailoverFlag = 512;
+constexpr std::uint64_t kCapabilityFlags = 0x1c00;
+constexpr std::uint64_t kPingCode = 0, kPongCode = 1, kPublishCode = 4;
+constexpr std::pair<std::uint64_t, PacketType> kTypeCodes[] = {
+    {kPingCode, PacketType::ping}, {kPongCode, PacketType::pong}, {2, PacketType::meet},
+    {3, PacketType::fail},         {5, PacketType::auth_request}, {6, PacketType::auth_ack},
+    {7, PacketType::update},       {8, PacketType::mfstart}};
+
+std::string_view read_field(std::string_view bytes, WireField field) {
+  if (bytes.size() < field.offset + field.size) throw std::out_of_range("truncated bus packet");
+  return bytes.substr(field.offset, field.size);
+}
+
+std::uint64_t read_integer(std::string_view bytes, WireField field) {
+  std::uint64_t value = 0;
+  for (const char byte : read_field(bytes, field)) {
+    value = value << 8 | static_cast<unsigned char>(byte);
+  }
+  return value;
+}
+
+void write_integer(std::string& bytes, WireField field, std::uint64_t value) {
+  for (std::size_t i = field.size; i-- > 0; value >>= 8) {
+    bytes[field.offset + i] = static_cast<char>(value & 0xff);
+  }
+}
+
+std::string read_slots(std::string_view bytes, WireField field) {
+  std::vector<protocol::SlotRange> ranges;
+  unsigned first = 0;
+  for (const char byte : read_field(bytes, field)) {
+    for (unsigned bit = 0; byte != 0 && bit < 8; ++bit) {
+      const auto slot = static_cast<protocol::Slot>(first + bit);
+      if ((static_cast<unsigned char>(byte) >> bit & 1) != 0) ranges.push_back({slot, slot});
+    }
+    first += 8;
+  }
+  return format_slot_ranges(ranges);
+}
+
+PacketFields read_packet_fields(PacketType type, std::string_view bytes) {
+  const std::uint64_t flags = read_integer(bytes, kMessageFlags);
+  PacketFields fields{.current_epoch = read_integer(bytes, kCurrentEpoch),
+                      .config_epoch = read_integer(bytes, kConfigEpoch),
+                      .slots = read_slots(bytes, kClaimedSlots),
+                      .paused = (flags & kPausedFlag) != 0,
+                      .force_ack = (flags & kForceAckFlag) != 0};
+  if (bytes[kMaster.offset] != '\0') fields.master = read_field(bytes, kMaster);
+  if (type == PacketType::fail) fields.subject = read_field(bytes, kFailedNode);
+  if (type == PacketType::update) {
+    fields.subject = read_field(bytes, kUpdateNode);
+    fields.subject_epoch = read_integer(bytes, kUpdateEpoch);
+    fields.subject_slots = read_slots(bytes, kUpdateSlots);
+  }
+  return fields;
+}
+
+BusPacket read_packet(PacketType type, const std::string& bytes) {
+  BusPacket packet{.type = type,
+                   .fields = read_packet_fields(type, bytes),
+                   .has_extensions = read_integer(bytes, kExtensionCount) > 0,
+                   .capabilities = read_integer(bytes, kNodeFlags) & kCapabilityFlags,
+                   .bytes = bytes};
+  for (std::size_t i = 0; i < read_integer(bytes, kGossipCount); ++i) {
+    const std::string_view entry = read_field(bytes, {kHeaderSize + i * kGossipSize, kGossipSize});
+    packet.gossip.emplace(read_field(entry, kGossipNode),
+                          (read_integer(entry, kGossipFlags) & kPfailOrFailFlags) != 0);
+  }
+  return packet;
+}
+
+std::string format_slot_set(const protocol::SlotSet& set, const protocol::SlotClasses& classes) {
+  std::vector<protocol::SlotRange> ranges;
+  for (std::size_t c = set.next(0); c != protocol::SlotSet::kNone; c = set.next(c + 1)) {
+    ranges.push_back(classes.range(static_cast<protocol::SlotClass>(c)));
+  }
+  return format_slot_ranges(ranges);
+}
+
+std::string make_packet(std::uint64_t type_code, const std::string& sender, std::size_t body_size) {
+  std::string bytes = "RCmb";
+  bytes.resize(kHeaderSize + body_size);
+  write_integer(bytes, kLength, bytes.size());
+  write_integer(bytes, kVersion, 1);
+  write_integer(bytes, kType, type_code);
+  write_integer(bytes, kMessageFlags, kExtensionsFlag);
+  return bytes.replace(kSender.offset, kSender.size, sender);
+}
+
+}  // namespace
+
+std::vector<BusPacket> take_bus_packets(std::string& input) {
+  std::vector<BusPacket> packets;
+  while (input.size() >= kVersion.offset && input.size() >= read_integer(input, kLength)) {
+    const std::string bytes = input.substr(0, read_integer(input, kLength));
+    input.erase(0, bytes.size());
+    for (const auto& [code, type] : kTypeCodes) {
+      if (code == read_integer(bytes, kType)) packets.push_back(read_packet(type, bytes));
+    }
+  }
+  return packets;
+}
+
+BusPacket to_bus_packet(const protocol::Packet& packet, const node::NodeSettings& settings) {
+  const protocol::Header& header = packet.header;
+  const protocol::Directory& directory = settings.directory;
+  BusPacket result{.type = header.type, .has_extensions = !packet.forgotten.empty()};
+  result.fields = {.current_epoch = header.current_epoch,
+                   .config_epoch = header.config_epoch,
+                   .slots = format_slot_set(header.slots, settings.slots),
+                   .paused = header.paused,
+                   .force_ack = header.force_ack && header.type == PacketType::auth_request,
+                   .subject_epoch = packet.subject_epoch,
+                   .subject_slots = format_slot_set(packet.subject_slots, settings.slots)};
+  if (header.replica_of != protocol::kNoNode)
+    result.fields.master = directory[header.replica_of].id;
+  if (header.type == PacketType::fail || header.type == PacketType::update) {
+    result.fields.subject = directory[packet.subject].id;
+  }
+  for (const protocol::GossipEntry& entry : packet.gossip) {
+    result.gossip[directory[entry.node].id] = entry.pfail || entry.fail;
+  }
+  return result;
+}
+
+std::string format_bus_packet(const BusPacket& packet, const protocol::Directory& directory) {
+  const PacketFields& fields = packet.fields;
+  std::string text = fmt::format("{} currentEpoch {} configEpoch {} slots {{{}}}",
+                                 protocol::packet_name(packet.type), fields.current_epoch,
+                                 fields.config_epoch, fields.slots);
+  if (!fields.master.empty()) text += ", replica of " + fields.master;
+  if (fields.paused) text += ", paused";
+  if (fields.force_ack) text += ", FORCEACK";
+  if (!fields.subject.empty()) text += ", about " + fields.subject;
+  if (packet.type == PacketType::update) {
+    text += fmt::format(" configEpoch {} slots {{{}}}", fields.subject_epoch, fields.subject_slots);
+  }
+  for (const protocol::Identity& each : directory.identities) replace_all(text, each.id, each.name);
+  return text;
+}
+
+std::string make_probe_packet() {
+  return make_packet(kPingCode, "5107ab5107ab5107ab5107ab5107ab5107ab5107", 0);
+}
+
+std::string convert_to_pong(std::string ping) {
+  write_integer(ping, kType, kPongCode);
+  return ping;
+}
+
+BusPacket replace_gossip(BusPacket heartbeat, const BusPacket& sample) {
+  std::string& bytes = heartbeat.bytes;
+  const std::size_t count = read_integer(sample.bytes, kGossipCount);
+  bytes.replace(kHeaderSize, read_integer(bytes, kGossipCount) * kGossipSize, sample.bytes,
+                kHeaderSize, count * kGossipSize);
+  write_integer(bytes, kGossipCount, count);
+  write_integer(bytes, kLength, bytes.size());
+  heartbeat.gossip = sample.gossip;
+  return heartbeat;
+}
+
+void clear_no_failover(std::string& packet) {
+  write_integer(packet, kNodeFlags, read_integer(packet, kNodeFlags) & ~kNoFailoverFlag);
+}
+
+void reset_blacklist_ttls(std::string& heartbeat) {
+  std::size_t at = kHeaderSize + read_integer(heartbeat, kGossipCount) * kGossipSize;
+  for (std::size_t left = read_integer(heartbeat, kExtensionCount); left > 0; --left) {
+    const WireField ttl{at + kForgottenTtl.offset, kForgottenTtl.size};
+    if (ttl.offset + ttl.size > heartbeat.size()) return;
+    const std::string_view extension = std::string_view(heartbeat).substr(at);
+    if (read_integer(extension, kExtensionType) == kForgottenNodeExtension) {
+      write_integer(heartbeat, ttl, kBlacklistTtlSeconds);
+    }
+    at += read_integer(extension, kExtensionLength);
+  }
+}
+
+std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,
+                                  std::uint64_t capabilities) {
+  constexpr std::size_t kEmptyPublishSize = 8;  // the lengths of the channel and the message
+  std::string bytes = make_packet(kPublishCode, sender_id, kEmptyPublishSize);
+  write_integer(bytes, kConfigEpoch, config_epoch);
+  write_integer(bytes, kNodeFlags, capabilities);
+  write_integer(bytes, kReplicationOffset, 1);  // 0 would mean that a replica has never synced
+  return bytes;
+}
+
+std::string make_handshake_reply(const std::string& sender_id, std::uint16_t port,
+                                 std::uint16_t bus_port, std::uint64_t capabilities) {
+  std::string bytes = make_packet(kPongCode, sender_id, 0);
+  write_integer(bytes, kPort, port);
+  write_integer(bytes, kBusPort, bus_port);
+  write_integer(bytes, kNodeFlags, capabilities);
+  return bytes;
+}
+
+std::string format_slot_ranges(const std::vector<protocol::SlotRange>& ranges) {
+  std::vector<std::string> parts;
+  for (std::size_t i = 0; i < ranges.size(); ++i) {
+    const protocol::Slot first = ranges[i].first;
+    while (i + 1 < ranges.size() && ranges[i + 1].first == ranges[i].last + 1) ++i;
+    const protocol::Slot last = ranges[i].last;
+    parts.push_back(first == last ? std::to_string(first) : fmt::format("{}-{}", first, last));
+  }
+  return join_with_spaces(parts);
+}
+
+}  // namespace slotlab::replay

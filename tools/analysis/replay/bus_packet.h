@@ -1,0 +1,69 @@
+// The wire format of the cluster bus, as far as a replay reads or writes it.
+// SOURCE: Redis 7.0.15, clusterMsg in src/cluster.h. Later versions keep these offsets.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "models/node/config.h"
+#include "models/protocol/packet.h"
+
+namespace slotlab::replay {
+
+// The fields that must be equal in a server's packet and the model's. Nodes are given by their IDs.
+struct PacketFields {
+  protocol::Epoch current_epoch = 0, config_epoch = 0;
+  std::string slots = {};   // "7 9-12"
+  std::string master = {};  // empty unless the sender is a replica
+  bool paused = false;
+  bool force_ack = false;             // AUTH_REQUEST
+  std::string subject = {};           // FAIL, UPDATE
+  protocol::Epoch subject_epoch = 0;  // UPDATE
+  std::string subject_slots = {};     // UPDATE
+  bool operator==(const PacketFields&) const = default;
+};
+
+struct BusPacket {
+  protocol::PacketType type = protocol::PacketType::pong;
+  PacketFields fields = {};
+  std::map<std::string, bool> gossip = {};  // by node ID: whether it is flagged PFAIL or FAIL
+  bool has_extensions = false;
+  std::uint64_t capabilities = 0;  // node flags that Valkey reads from every packet
+  std::string bytes = {};          // empty for a packet of the model
+};
+
+// Removes the complete packets from the start of `input`. Skips the types that the model lacks.
+// ERRORS: throws std::out_of_range if a packet is shorter than its contents.
+std::vector<BusPacket> take_bus_packets(std::string& input);
+
+BusPacket to_bus_packet(const protocol::Packet& packet, const node::NodeSettings& settings);
+
+// Formats a packet on one line, without its gossip.
+std::string format_bus_packet(const BusPacket& packet, const protocol::Directory& directory);
+
+// Returns a PING from an unknown node. A server replies with a PONG and otherwise ignores it.
+std::string make_probe_packet();
+
+// Returns a PING with only its type changed.
+std::string convert_to_pong(std::string ping);
+// Returns `heartbeat` with the gossip section of `sample`.
+BusPacket replace_gossip(BusPacket heartbeat, const BusPacket& sample);
+// Removes the sender's NOFAILOVER flag from the header.
+void clear_no_failover(std::string& packet);
+// Gives each forgotten node the full blacklist time, as in the model, instead of the remaining one.
+void reset_blacklist_ttls(std::string& heartbeat);
+
+// Returns an empty PUBLISH from `sender_id`. It counts as traffic from that node, and raises its
+// recorded config epoch to `config_epoch`, but carries no slots, role or gossip.
+std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,
+                                  std::uint64_t capabilities);
+
+// Returns a PONG that only identifies its sender. It ends a handshake with a node that is known.
+std::string make_handshake_reply(const std::string& sender_id, std::uint16_t port,
+                                 std::uint16_t bus_port, std::uint64_t capabilities);
+
+// Formats ascending ranges as in CLUSTER NODES, joining adjacent ones: "7 9-12".
+std::string format_slot_ranges(const std::vector<protocol::SlotRange>& ranges);
+
+}  // namespace slotlab::replay

@@ -1,0 +1,340 @@
+#include "tools/analysis/replay/bus_proxy.h"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include "models/node/heartbeat.h"
+
+namespace slotlab::replay {
+namespace {
+
+using protocol::PacketType;
+
+constexpr int kMaxSamples = 200;  // of the gossip section, for one packet
+
+bool is_heartbeat(PacketType type) {
+  return type == PacketType::ping || type == PacketType::pong || type == PacketType::meet ||
+         type == PacketType::heartbeat;
+}
+
+// A merged heartbeat is a PONG, except that a master replies to MFSTART with a PING.
+bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
+  if (wanted.type != PacketType::heartbeat) return sent.type == wanted.type;
+  return sent.type == PacketType::pong || (sent.type == PacketType::ping && sent.fields.paused);
+}
+
+// Whether a server sends the activation's heartbeat to `peer` on a timer of its own, so that the
+// replay has to request it. It must send all other packets by itself.
+bool is_sent_by_timer(const Activation& activation, ActorId peer, const ModelRun& model) {
+  using node::StepKind;
+  // The server opens its link to a new peer at the next tick.
+  const bool is_new = std::ranges::any_of(activation.after.config.nodes, [&](auto& entry) {
+    return model.actor_of(entry.first) == peer &&
+           (entry.second.handshake || !activation.before.config.nodes.contains(entry.first));
+  });
+  return is_new || activation.kind == Activation::Kind::restart ||
+         activation.is_step(StepKind::heartbeat) || activation.is_step(StepKind::ping) ||
+         (activation.is_step(StepKind::election_scheduled) &&
+          !activation.after.memory.election.sent) ||
+         activation.is_step(StepKind::manual_failover_timeout) ||
+         activation.is_step(StepKind::membership_timeout);
+}
+
+}  // namespace
+
+std::vector<BusPacket> BusProxy::read_packets(Socket& socket) {
+  std::vector<BusPacket> packets;
+  try {
+    packets = take_bus_packets(servers_.receive(socket));
+  } catch (const std::out_of_range&) {
+    throw Divergence{socket.node, "bus packet", "well-formed", "malformed"};
+  }
+  for (BusPacket& packet : packets) {
+    capabilities_ = packet.capabilities;
+    packet.fields.master = servers_.to_model_ids(packet.fields.master);
+    packet.fields.subject = servers_.to_model_ids(packet.fields.subject);
+    for (const auto& [id, failing] : std::exchange(packet.gossip, {})) {
+      packet.gossip[servers_.to_model_ids(id)] = failing;
+    }
+  }
+  return packets;
+}
+
+void BusProxy::poll(ActorId node) {
+  const auto read = [&](Link& link, Socket& socket) {
+    for (BusPacket& packet : read_packets(socket)) {
+      if (packet.type == PacketType::meet) link.last_meet = packet;
+      link.unpaired.push_back(std::move(packet));
+    }
+  };
+  for (InterceptedConnection& connection : servers_.accept(Port::bus)) {
+    Link& link = links_[{connection.socket.node, connection.destination}];
+    read(link, link.outbound);
+    // A second link to one address belongs to a redundant handshake, which the model omits.
+    if (servers_.is_open(link.outbound)) continue;
+    servers_.close(link.outbound);
+    link.outbound = std::move(connection.socket);
+  }
+  for (const ActorId peer : model_.nodes()) {
+    Link& link = links_[{node, peer}];
+    read(link, link.outbound);
+    for (auto& [identity, socket] : link.inbound) read(link, socket);
+  }
+}
+
+void BusProxy::open_links(ActorId node, const node::NodeState& state) {
+  poll(node);
+  for (const auto& [id, record] : state.config.nodes) {
+    const ActorId peer = model_.actor_of(id);
+    if (peer == node || record.no_addr || servers_.is_open(links_[{node, peer}].outbound)) continue;
+    servers_.advance(node);
+    poll(node);
+  }
+}
+
+void BusProxy::end_redundant_handshakes(const Activation& activation) {
+  for (const auto& [id, record] : activation.before.config.nodes) {
+    const ActorId peer = model_.actor_of(id);
+    const auto after = activation.after.config.nodes.find(id);
+    if (!record.handshake || peer == activation.from ||
+        after == activation.after.config.nodes.end() || after->second.handshake) {
+      continue;
+    }
+    const std::string sender = servers_.to_server_ids(model_.settings().directory[id].id);
+    servers_.send(links_[{activation.node, peer}].outbound,
+                  make_handshake_reply(sender, servers_.port_number(peer, Port::client),
+                                       servers_.port_number(peer, Port::bus), capabilities_));
+  }
+}
+
+void BusProxy::close_outbound(ActorId node, ActorId peer) {
+  poll(node);
+  servers_.close(links_[{node, peer}].outbound);
+}
+
+void BusProxy::reconnect(ActorId node, ActorId peer) {
+  close_outbound(node, peer);
+  servers_.advance(node);
+  poll(node);
+}
+
+void BusProxy::close_inbound(ActorId node, protocol::NodeId peer) {
+  Link& link = links_[{node, model_.actor_of(peer)}];
+  servers_.close(link.inbound[peer]);
+  const std::string sender = servers_.to_server_ids(model_.settings().directory[peer].id);
+  servers_.send(link.outbound, make_keepalive_packet(sender, 0, capabilities_));
+}
+
+void BusProxy::expect_meet(ActorId from, ActorId to) {
+  std::optional<BusPacket>& meet = links_[{from, to}].last_meet;
+  meet.reset();
+  poll(from);
+  if (!meet) throw Divergence{from, "packet to " + model_.name(to), "MEET", "none"};
+}
+
+void BusProxy::send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes) {
+  Socket& socket = links_[{node, model_.actor_of(sender)}].inbound[sender];
+  if (!servers_.is_open(socket)) {
+    servers_.close(socket);
+    socket = servers_.connect(node, Port::bus);
+  }
+  servers_.send(socket, bytes);
+}
+
+void BusProxy::send_keepalives(ActorId node, const node::NodeState& state,
+                               protocol::NodeId except) {
+  for (const auto& [id, record] : state.config.nodes) {
+    if (id == state.config.me || id == except || record.handshake) continue;
+    const std::string sender = servers_.to_server_ids(model_.settings().directory[id].id);
+    send_inbound(node, id, make_keepalive_packet(sender, 0, capabilities_));
+  }
+}
+
+void BusProxy::set_initial_epochs(ActorId node) {
+  const node::DurableState& config = model_.state(node).config;
+  for (const auto& [id, record] : config.nodes) {
+    if (id == config.me || !record.replica) continue;
+    const std::string& sender = model_.settings().directory[id].id;
+    send_inbound(node, id, make_keepalive_packet(sender, record.config_epoch, capabilities_));
+  }
+}
+
+Divergence BusProxy::make_divergence(ActorId from, ActorId to, const BusPacket* wanted,
+                                     const BusPacket* sent) const {
+  const auto format = [&](const BusPacket* packet) {
+    return packet == nullptr ? "none" : format_bus_packet(*packet, model_.settings().directory);
+  };
+  return {from, "packet to " + model_.name(to), format(wanted), format(sent)};
+}
+
+BusPacket BusProxy::take_sent(ActorId from, ActorId to, const BusPacket& wanted) {
+  std::vector<BusPacket>& unpaired = links_[{from, to}].unpaired;
+  const BusPacket* similar = nullptr;
+  for (auto sent = unpaired.begin(); sent != unpaired.end(); ++sent) {
+    if (!has_wanted_type(*sent, wanted)) continue;
+    similar = &*sent;
+    if (sent->fields != wanted.fields) continue;
+    BusPacket packet = std::move(*sent);
+    unpaired.erase(sent);
+    return packet;
+  }
+  throw make_divergence(from, to, &wanted, similar);
+}
+
+// Returns a heartbeat with the server's current header. A probe takes no time, but yields a PONG,
+// which some versions send without extensions.
+BusPacket BusProxy::request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted) {
+  const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
+  if (wanted.type == PacketType::pong || (is_merged && wanted.type != PacketType::ping)) {
+    Socket& probe = probes_[from];
+    if (!servers_.is_open(probe)) probe = servers_.connect(from, Port::bus);
+    servers_.send(probe, make_probe_packet());
+    const std::vector<BusPacket> replies = read_packets(probe);
+    if (replies.empty()) throw make_divergence(from, to, &wanted, nullptr);
+    if (replies.back().has_extensions || !wanted.has_extensions) return replies.back();
+  }
+  return request_ping(from, to, wanted);
+}
+
+BusPacket BusProxy::request_ping(ActorId from, ActorId to, const BusPacket& wanted) {
+  send_keepalives(from, model_.state(from));  // without an inbound link, Valkey reconnects slowly
+  reconnect(from, to);
+  const std::vector<BusPacket>& unpaired = links_[{from, to}].unpaired;
+  if (unpaired.empty()) throw make_divergence(from, to, &wanted, nullptr);
+  return unpaired.back();
+}
+
+// Returns 0 if the two gossip sections have the same effect on the receiver, and otherwise a number
+// that grows with the difference.
+std::size_t BusProxy::measure_gossip_distance(ActorId from, ActorId to, const BusPacket& wanted,
+                                              const BusPacket& sent,
+                                              const protocol::NodeSet& learnable) {
+  const protocol::Directory& directory = model_.settings().directory;
+  const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
+  std::set<std::string>& reported = links_[{from, to}].reported;
+  std::size_t distance = 0;
+  for (const protocol::Identity& identity : directory.identities) {
+    if (identity.actor == from || identity.actor == to) continue;
+    const bool is_wanted = wanted.gossip.contains(identity.id);
+    const bool is_sent = sent.gossip.contains(identity.id);
+    if (is_wanted && wanted.gossip.at(identity.id)) reported.insert(identity.id);
+    if (learnable.contains(directory.by_id(identity.id))) {
+      if (is_sent != is_wanted) ++distance;
+    } else if (reported.contains(identity.id)) {
+      // A merged heartbeat withdraws a failure report by omitting the node.
+      if (is_sent != (is_wanted || is_merged)) ++distance;
+    }
+  }
+  return distance;
+}
+
+// A server gossips about a random sample of nodes, so this requests further heartbeats until
+// the sample is equivalent to the model's.
+BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output,
+                                const BusPacket& wanted) {
+  const ActorId from = activation.node, to = activation.outputs[output].to;
+  if (!is_heartbeat(wanted.type) || is_blocked(activation.after))
+    return take_sent(from, to, wanted);
+  BusPacket best = is_sent_by_timer(activation, to, model_) ? request_heartbeat(from, to, wanted)
+                                                            : take_sent(from, to, wanted);
+  if (best.fields != wanted.fields) throw make_divergence(from, to, &wanted, &best);
+  const auto learnable = learnable_.find({activation.number, output});
+  if (learnable == learnable_.end()) return best;  // it is never delivered
+  std::size_t best_distance = measure_gossip_distance(from, to, wanted, best, learnable->second);
+  const auto consider = [&](const BusPacket& other) {
+    const std::size_t distance =
+        measure_gossip_distance(from, to, wanted, other, learnable->second);
+    if (distance < best_distance) best = replace_gossip(std::move(best), other);
+    best_distance = std::min(best_distance, distance);
+  };
+  std::ranges::for_each(earlier_samples_, consider);
+  for (int samples = 0; best_distance > 0 && samples < kMaxSamples; ++samples) {
+    // The samples for a probe can depend on the hash table so much that they never contain a node.
+    const bool uses_link =
+        samples >= kMaxSamples / 2 && servers_.is_open(links_[{from, to}].outbound);
+    // Only the gossip of a sample is used, so it needs no extensions, and no link to the receiver.
+    consider(uses_link ? request_ping(from, to, wanted)
+                       : request_heartbeat(from, to, {.type = wanted.type}));
+  }
+  return best;
+}
+
+void BusProxy::anticipate(const Activation& activation) {
+  for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
+    const sim::Output& output = activation.outputs[i];
+    anticipated_[{output.message, output.to}] = {activation.number, i};
+  }
+  if (message_as<protocol::Packet>(activation.message) == nullptr) return;
+  protocol::NodeSet& learnable = learnable_[anticipated_.at({activation.message, activation.node})];
+  const protocol::Directory& directory = model_.settings().directory;
+  const node::NodeState& state = activation.before;
+  for (const protocol::Identity& identity : directory.identities) {
+    const protocol::NodeId id = directory.by_id(identity.id);
+    const auto record = state.config.nodes.find(id);
+    const bool is_known = record != state.config.nodes.end() && !record->second.handshake;
+    if (!is_known && !state.memory.blacklist.contains(id)) learnable.insert(id);
+  }
+}
+
+std::size_t BusProxy::collect(const Activation& activation) {
+  poll(activation.node);
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
+    const sim::Output& output = activation.outputs[i];
+    const auto* packet = message_as<protocol::Packet>(output.message);
+    if (packet == nullptr || output.to == activation.node) continue;
+    in_flight_[{output.message, output.to}] =
+        pair_packet(activation, i, to_bus_packet(*packet, model_.settings()));
+    ++count;
+  }
+  earlier_samples_.clear();
+  // The proxy opens a link at once, but the model only with its next heartbeat.
+  std::set<ActorId> unlinked;
+  for (const auto& [id, record] : activation.after.config.nodes) {
+    if (!node::has_link(activation.after, id)) unlinked.insert(model_.actor_of(id));
+  }
+  for (const ActorId peer : model_.nodes()) {
+    for (const BusPacket& sent : std::exchange(links_[{activation.node, peer}].unpaired, {})) {
+      if (!is_heartbeat(sent.type) && !unlinked.contains(peer))
+        throw make_divergence(activation.node, peer, nullptr, &sent);
+    }
+  }
+  return count;
+}
+
+void BusProxy::deliver(const Activation& activation, const protocol::Packet& packet) {
+  const node::NodeSettings& settings = model_.settings();
+  const protocol::NodeId sender = packet.header.sender;
+  // The reply to a PING can gossip about a node that the same PING makes the server forget.
+  if (packet.header.type == PacketType::ping &&
+      activation.after.memory.blacklist != activation.before.memory.blacklist) {
+    const BusPacket any_pong{.type = PacketType::pong};
+    while (earlier_samples_.size() < kMaxSamples / 4) {
+      earlier_samples_.push_back(request_heartbeat(activation.node, activation.from, any_pong));
+    }
+  }
+  // The model repeats MEET during a handshake, and then treats it as a heartbeat. A server sends it
+  // once.
+  const std::optional<BusPacket>& meet = links_[{activation.from, activation.node}].last_meet;
+  const bool is_repeated = activation.before.config.nodes.contains(sender);
+  const BusPacket& sent = in_flight_.at({activation.message, activation.node});
+  if (packet.header.type == PacketType::meet && !is_repeated && meet) {
+    return send_inbound(activation.node, sender, replace_gossip(*meet, sent).bytes);
+  }
+  // A merged heartbeat has the effects of a PONG, but the server may have sent it as a PING.
+  const bool is_merged_ping = packet.header.type == PacketType::heartbeat &&
+                              sent.type == PacketType::ping &&
+                              activation.before.config.nodes.contains(sender);
+  std::string bytes = is_merged_ping ? convert_to_pong(sent.bytes) : sent.bytes;
+  if (!packet.header.no_failover) clear_no_failover(bytes);  // see TimerDriver::hold_election()
+  if (is_heartbeat(sent.type)) reset_blacklist_ttls(bytes);
+  // Only a PONG on the receiver's own link completes a handshake or clears a failure flag.
+  const bool is_reply = (sent.type == PacketType::pong || is_merged_ping) &&
+                        (settings.streams == 1 || activation.stream == protocol::kReplies);
+  const Socket& outbound = links_[{activation.node, activation.from}].outbound;
+  if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, bytes);
+  send_inbound(activation.node, sender, bytes);
+}
+
+}  // namespace slotlab::replay

@@ -1,0 +1,84 @@
+// Carries cluster bus packets between the servers. Each packet that a model node sends is paired
+// with an equal one from its server, which is delivered when the model delivers its own.
+// The servers' other PINGs and PONGs are dropped; any other unpaired packet is a divergence.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "tools/analysis/replay/bus_packet.h"
+#include "tools/analysis/replay/server_group.h"
+
+namespace slotlab::replay {
+
+class BusProxy {
+ public:
+  BusProxy(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
+
+  // Call this for each activation of the run before the replay starts.
+  void anticipate(const Activation& activation);
+  // Pairs the packets of an activation that the server has executed, and returns their number.
+  // ERRORS: throws Divergence.
+  std::size_t collect(const Activation& activation);
+  // Delivers the counterpart of the packet that the model node receives.
+  void deliver(const Activation& activation, const protocol::Packet& packet);
+
+  // Ends the server's handshakes with the nodes that the activation has added by gossip. The model
+  // keeps one record of such a node, and a server two until the node replies.
+  void end_redundant_handshakes(const Activation& activation);
+
+  // Lets the server connect to each node in `state` to which it has no link.
+  void open_links(ActorId node, const node::NodeState& state);
+  // Closes the server's link to `peer` until its next tick.
+  void close_outbound(ActorId node, ActorId peer);
+  // Resets the server's link to `peer`. It reconnects and sends a PING.
+  void reconnect(ActorId node, ActorId peer);
+  // Closes the server's inbound link from `peer`, and restarts its node timeout for that peer.
+  void close_inbound(ActorId node, protocol::NodeId peer);
+  // ERRORS: throws Divergence unless the server has sent MEET since it was last polled.
+  void expect_meet(ActorId from, ActorId to);
+  // Restarts the server's node timeout for each peer in `state` other than `except`.
+  void send_keepalives(ActorId node, const node::NodeState& state,
+                       protocol::NodeId except = protocol::kNoNode);
+  // Gives the server the initial config epochs of replicas, which nodes.conf does not store.
+  void set_initial_epochs(ActorId node);
+
+ private:
+  // The traffic between one server and the proxy's stand-in for one of its peers.
+  struct Link {
+    Socket outbound;                             // opened by the server
+    std::map<protocol::NodeId, Socket> inbound;  // opened by the proxy, per identity of the peer
+    std::vector<BusPacket> unpaired;             // sent by the server, oldest first
+    std::optional<BusPacket> last_meet;
+    std::set<std::string> reported;  // the nodes that the server has ever gossiped as failing
+  };
+
+  void poll(ActorId node);
+  std::vector<BusPacket> read_packets(Socket& socket);
+  void send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes);
+  BusPacket pair_packet(const Activation& activation, std::size_t output, const BusPacket& wanted);
+  BusPacket take_sent(ActorId from, ActorId to, const BusPacket& wanted);
+  BusPacket request_ping(ActorId from, ActorId to, const BusPacket& wanted);
+  BusPacket request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted);
+  std::size_t measure_gossip_distance(ActorId from, ActorId to, const BusPacket& wanted,
+                                      const BusPacket& sent, const protocol::NodeSet& learnable);
+  Divergence make_divergence(ActorId from, ActorId to, const BusPacket* wanted,
+                             const BusPacket* sent) const;
+
+  const ModelRun& model_;
+  ServerGroup& servers_;
+  std::map<std::pair<ActorId, ActorId>, Link> links_;  // by server and peer
+  std::map<ActorId, Socket> probes_;
+  std::map<MessageKey, BusPacket> in_flight_;
+  std::vector<BusPacket> earlier_samples_;  // heartbeats from before the current activation
+  // A packet's sender's Activation::number, and its index in the outputs.
+  using Origin = std::pair<std::size_t, std::size_t>;
+  std::map<MessageKey, Origin> anticipated_;
+  // For each packet that will be delivered, the nodes that its gossip would add to the receiver.
+  std::map<Origin, protocol::NodeSet> learnable_;
+  std::uint64_t capabilities_ = 0;  // of the binary, as seen in its packets
+};
+
+}  // namespace slotlab::replay

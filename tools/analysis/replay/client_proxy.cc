@@ -1,0 +1,94 @@
+#include "tools/analysis/replay/client_proxy.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace slotlab::replay {
+
+void ClientProxy::connect(Session& session, ActorId node) {
+  if (!session.socket.stream) session.socket = servers_.connect(node, Port::client);
+}
+
+void ClientProxy::enqueue(const Activation& activation, const protocol::Command& command) {
+  if (format_command_name(command.args).starts_with("RESTORE")) {
+    throw UnsupportedEvent{"a server cannot read the model's DUMP payloads"};
+  }
+  NodeClients& clients = clients_[activation.node];
+  Session& session = clients.sessions[{activation.from, command.connection}];
+  connect(session, activation.node);
+  session.pending.push_back(command.args);
+  clients.queue.emplace_back(&session, command.args);
+}
+
+bool ClientProxy::withdraw_migrate(const Activation& activation) {
+  const node::VolatileState& after = activation.after.memory;
+  if (is_blocked(activation.before) || !after.migration ||
+      std::ranges::count(activation.before.memory.waiting, after.migration->caller,
+                         &node::WaitingCommand::caller) == 0) {
+    return false;
+  }
+  NodeClients& clients = clients_[activation.node];
+  std::vector<node::Caller> callers = {after.migration->caller};
+  for (const node::WaitingCommand& waiting : after.waiting) {
+    const bool is_new = std::ranges::count(callers, waiting.caller) == 0;
+    if (is_new && !waiting.caller.is_node) callers.push_back(waiting.caller);
+  }
+  for (const node::Caller& caller : callers) {
+    Session& session = clients.sessions.at({caller.actor, caller.connection});
+    servers_.close(session.socket);
+    connect(session, activation.node);
+    for (const Args& args : session.pending) clients.queue.emplace_back(&session, args);
+  }
+  return true;
+}
+
+void ClientProxy::flush(const Activation& activation) {
+  auto& queue = clients_[activation.node].queue;
+  const std::size_t postponed =
+      is_blocked(activation.after) ? activation.after.memory.waiting.size() : 0;
+  for (; queue.size() > postponed; queue.pop_front()) {
+    std::string request;
+    protocol::append_request(request, queue.front().second);
+    servers_.send(queue.front().first->socket, servers_.to_server_ids(request));
+  }
+}
+
+// `expected` is null if the model sends no further reply.
+void ClientProxy::compare_next_reply(Session& session, const protocol::ReplyMessage* expected) {
+  session.reader.feed(std::exchange(servers_.receive(session.socket), {}));
+  const std::optional<Reply> reply = session.reader.next();
+  if (!reply && expected == nullptr) return;
+  Args command = {"SUBSCRIBE"};  // the only source of unsolicited replies
+  if (!session.pending.empty() && (expected == nullptr || expected->solicited)) {
+    command = std::move(session.pending.front());
+    session.pending.pop_front();
+  }
+  const ActorId node = session.socket.node;
+  if (!reply || expected == nullptr) {
+    throw Divergence{node, "reply to " + format_command_name(command),
+                     expected == nullptr ? "none yet" : protocol::to_text(expected->reply),
+                     reply ? protocol::to_text(*reply) : "none yet"};
+  }
+  if (auto found = comparator_.compare_replies(node, command, expected->reply, *reply))
+    throw *found;
+}
+
+std::size_t ClientProxy::collect(const Activation& activation) {
+  auto& sessions = clients_[activation.node].sessions;
+  std::size_t count = 0;
+  for (const sim::Output& output : activation.outputs) {
+    const auto* reply = message_as<protocol::ReplyMessage>(output.message);
+    if (reply == nullptr || model_.is_node(output.to)) continue;
+    compare_next_reply(sessions.at({output.to, reply->connection}), reply);
+    ++count;
+  }
+  for (auto& [caller, session] : sessions) compare_next_reply(session, nullptr);
+  return count;
+}
+
+void ClientProxy::disconnect(ActorId node) {
+  for (auto& [caller, session] : clients_[node].sessions) servers_.close(session.socket);
+  clients_.erase(node);
+}
+
+}  // namespace slotlab::replay

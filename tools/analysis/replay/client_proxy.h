@@ -1,0 +1,52 @@
+// Sends the commands of the model's operators and clients to the servers. A server must reply in
+// the same event as its model node, and with an equivalent value.
+#pragma once
+
+#include <deque>
+#include <map>
+
+#include "tools/analysis/replay/comparison.h"
+#include "tools/cluster/reply_reader.h"
+
+namespace slotlab::replay {
+
+class ClientProxy {
+ public:
+  ClientProxy(const ModelRun& model, ServerGroup& servers, Comparator& comparator)
+      : model_(model), servers_(servers), comparator_(comparator) {}
+
+  // Queues the command that the model node receives.
+  void enqueue(const Activation& activation, const protocol::Command& command);
+  // If the activation starts a MIGRATE that a pause has postponed, takes it and the commands behind
+  // it back into the queue, and returns true. The server would otherwise block before it has
+  // written the output of the commands that precede it.
+  bool withdraw_migrate(const Activation& activation);
+  // Sends the queued commands, except those that wait for a MIGRATE to end. A server would read
+  // these in the order of its sockets, not in the order of their arrival.
+  void flush(const Activation& activation);
+  // Compares the replies of an activation, and returns their number. ERRORS: throws Divergence.
+  std::size_t collect(const Activation& activation);
+  // Discards the connections to a server that has crashed.
+  void disconnect(ActorId node);
+
+ private:
+  struct Session {
+    Socket socket;
+    cluster::ReplyReader reader;
+    std::deque<Args> pending;  // commands without a reply, oldest first
+  };
+  struct NodeClients {
+    std::map<std::pair<ActorId, std::uint32_t>, Session> sessions;  // by caller and connection
+    std::deque<std::pair<Session*, Args>> queue;
+  };
+
+  void connect(Session& session, ActorId node);
+  void compare_next_reply(Session& session, const protocol::ReplyMessage* expected);
+
+  const ModelRun& model_;
+  ServerGroup& servers_;
+  Comparator& comparator_;
+  std::map<ActorId, NodeClients> clients_;
+};
+
+}  // namespace slotlab::replay

@@ -1,0 +1,294 @@
+// SOURCE: Redis 7.0.15, clusterCron, clusterHandleSlaveFailover and clusterUpdateState in
+// src/cluster.c.
+#include "tools/analysis/replay/clock_plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "models/node/failover/cluster_state.h"
+#include "models/node/failover/peer_state.h"
+#include "models/node/modules.h"
+#include "models/protocol/rules.h"
+#include "tools/analysis/replay/comparison.h"
+
+namespace slotlab::replay {
+namespace {
+
+using node::StepKind;
+
+// Constants of the servers, under kShortTimeout.
+constexpr WallTime kHandshakeTimeout = 1000;
+constexpr WallTime kRejoinDelay = 500;
+constexpr WallTime kElectionRetryTime = 4000;
+constexpr WallTime kElectionDelayPerRank = 1000;
+constexpr WallTime kPauseAfterGrant = 2000;  // Valkey pauses at least this long for a handoff
+
+constexpr WallTime kMargin = 1;
+
+// Returns the duration of a timer that fires. A longer one would expire the replay's own timeouts.
+WallTime check_duration(std::uint64_t ms) {
+  if (ms > kLongTimeout) throw UnsupportedEvent{"the timeout is longer than a day"};
+  return static_cast<WallTime>(ms);
+}
+
+bool is_replica(const node::NodeState& state) {
+  return state.config.nodes.at(state.config.me).replica;
+}
+
+// Whether the replica of a manual failover reports its end in a packet that gets a reply.
+bool is_ping_without_force_ack(const Activation& activation) {
+  const auto* packet = message_as<protocol::Packet>(activation.message);
+  return packet != nullptr && packet->header.type == protocol::PacketType::ping &&
+         packet->header.sender == activation.before.memory.manual.replica &&
+         !packet->header.force_ack && activation.settings->replica_signals_failover_end();
+}
+
+bool sends_setslot(const Activation& activation) {
+  const auto* command = message_as<protocol::Command>(activation.message);
+  return command != nullptr && format_command_name(command->args) == "CLUSTER SETSLOT";
+}
+
+bool is_membership_timer(sim::StepCode code, std::uint32_t which) {
+  return node::step_kind(code) == StepKind::membership_timeout && node::step_b(code) == which;
+}
+
+// Returns the server's duration for a timer whose start the plan can move.
+std::optional<WallTime> find_duration(const sim::EnabledStep& step) {
+  switch (node::step_kind(step.code)) {
+    case StepKind::membership_timeout:
+      if (node::step_b(step.code) == node::kUnknownNode) return std::nullopt;
+      if (node::step_b(step.code) == node::kHandshake) return kHandshakeTimeout;
+      [[fallthrough]];
+    case StepKind::manual_failover_timeout:
+    case StepKind::setslot_timeout:
+    case StepKind::wait_timeout:
+    case StepKind::unpause:
+    case StepKind::job_pause_timeout:
+      return static_cast<WallTime>(step.delay_min.us / 1000);
+    case StepKind::report_timeout:
+      return 0;
+    default:
+      return std::nullopt;
+  }
+}
+
+// Returns the time that must pass for an activation, apart from the timers of find_duration().
+WallTime find_delay(const Activation& activation) {
+  const node::NodeState& state = activation.before;
+  if (activation.kind == Activation::Kind::restart) return kWritableDelay;
+  if (has_packet_timer_elapsed(activation).value_or(false)) return 2 * kShortTimeout + kMargin;
+  if (activation.kind != Activation::Kind::step) return 0;
+  switch (node::step_kind(activation.step)) {
+    case StepKind::suspect:
+      return kShortTimeout + kMargin;
+    case StepKind::membership_timeout:  // MEET is sent at most once per handshake timeout
+      return node::step_b(activation.step) == node::kUnknownNode ? kHandshakeTimeout + kMargin : 0;
+    case StepKind::election_due: {
+      // The rank counts the other replicas of the master, and on Valkey the other failed masters.
+      const node::NodeId master = state.config.nodes.at(state.config.me).master;
+      return kElectionDelayPerRank * std::ranges::count_if(state.config.nodes, [&](auto& entry) {
+               return entry.second.master == master || entry.second.fail;
+             });
+    }
+    case StepKind::election_timeout:
+      return kElectionRetryTime + kMargin;
+    case StepKind::job_pause_timeout:
+      return kPauseAfterGrant;
+    case StepKind::key_expiry: {
+      if (node::step_b(activation.step) != node::kKeyExpires) return 0;
+      const auto position = static_cast<std::ptrdiff_t>(node::step_node(activation.step));
+      return check_duration(std::next(state.expires.begin(), position)->second.ttl_ms) + kMargin;
+    }
+    case StepKind::migrate_connect_timeout:
+    case StepKind::migrate_read_timeout:
+    case StepKind::migrate_slow_target:
+      return static_cast<WallTime>(state.memory.migration->timeout_ms);
+    default:
+      return 0;
+  }
+}
+
+// Whether a master's cluster state becomes ok, which a server delays after it was in a minority.
+bool rejoins_cluster(const Activation& activation) {
+  return !activation.before.memory.state_ok && activation.after.memory.state_ok &&
+         activation.kind != Activation::Kind::restart && !is_replica(activation.after);
+}
+
+// Whether the server may count the failure reports about `subject` under a short node timeout.
+bool counts_reports(const Activation& activation, const Timing& timing, node::NodeId subject) {
+  if (activation.before.config.nodes.at(subject).fail) return false;
+  if (activation.is_step(StepKind::suspect)) {
+    return node::step_node(activation.step) == subject &&
+           (activation.settings->dialect.has(protocol::Rule::suspicion_counts_reports) ||
+            activation.after.config.nodes.at(subject).fail);
+  }
+  if (activation.is_step(StepKind::report_timeout)) {
+    return node::step_node(activation.step) == subject;
+  }
+  const auto* packet = message_as<protocol::Packet>(activation.message);
+  return (timing.retries_election || has_packet_timer_elapsed(activation).value_or(false)) &&
+         packet != nullptr && std::ranges::any_of(packet->gossip, [&](const auto& entry) {
+           return entry.node == subject && (entry.pfail || entry.fail);
+         });
+}
+
+}  // namespace
+
+bool ends_manual_failover(const Activation& activation) {
+  return activation.before.memory.manual.replica != protocol::kNoNode &&
+         !activation.after.memory.manual.running && activation.kind == Activation::Kind::receive &&
+         (!is_replica(activation.after) || is_ping_without_force_ack(activation));
+}
+
+bool schedules_election(const Activation& activation) {
+  return !activation.before.memory.election.scheduled && activation.after.memory.election.scheduled;
+}
+
+std::optional<bool> has_packet_timer_elapsed(const Activation& activation) {
+  const auto* packet = message_as<protocol::Packet>(activation.message);
+  if (packet == nullptr) return std::nullopt;
+  const node::DurableState& config = activation.before.config;
+  const auto sender = config.nodes.find(packet->header.sender);
+  if (sender == config.nodes.end()) return std::nullopt;
+  if (packet->header.type == protocol::PacketType::auth_request && config.last_vote_epoch > 0 &&
+      activation.settings->dialect.has(protocol::Rule::votes_rate_limited)) {
+    return !node::peer_state(activation.before, sender->second.master).voted_recently;
+  }
+  // Only a heartbeat clears the flag. A short timeout would expire the election that a vote is for.
+  if (!sender->second.fail || packet->header.type == protocol::PacketType::auth_ack)
+    return std::nullopt;
+  return node::peer_state(activation.before, sender->first).fail_undo_elapsed;
+}
+
+// Moves the clock past the timer's deadline, and the timer's start so that this is a short step.
+void ClockPlan::expire(Clock& clock, sim::StepCode code) {
+  if (!clock.timers.contains(code)) return;
+  const Timer timer = clock.timers.extract(code).mapped();
+  check_duration(static_cast<std::uint64_t>(timer.duration));
+  Entry& entry = entries_[timer.started_in];
+  if (!std::exchange(entry.is_fixed, true) && timer.has_deadline) {
+    entry.timing.start = std::max(entry.earliest_start, clock.now + kMargin - timer.duration);
+  }
+  // The blacklist, and Valkey's failure reports, have a resolution of one second.
+  const bool is_coarse = !timer.has_deadline || is_membership_timer(code, node::kBlacklist);
+  clock.now = std::max(clock.now, entry.timing.start + timer.duration) +
+              (is_coarse ? 1000 + 2 * kShortTimeout + kMargin : kMargin);
+  if (entry.setslot) entry.setslot->expires_in = entries_.size();
+}
+
+// Postpones the timer's start, unless that is fixed.
+void ClockPlan::keep_running(const Timer& timer, WallTime until) {
+  Entry& entry = entries_[timer.started_in];
+  if (entry.setslot) {
+    // A start in the future would expire other timers. resolve_conflicts() avoids the need.
+    entry.setslot->outlasts.push_back(entries_.size() - 1);
+    until = std::min(until, entry.timing.now + timer.duration - kMargin);
+  }
+  if (entry.is_fixed) return;
+  const WallTime earliest = until - timer.duration + (timer.has_deadline ? kMargin : 0);
+  entry.earliest_start = std::max(entry.earliest_start, earliest);
+  entry.timing.start = std::max(entry.timing.start, earliest);
+}
+
+void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
+  node::EnabledSteps enabled;
+  if (activation.kind != Activation::Kind::crash) {
+    // These timers keep running, although a blocked node enables none of them, and a manual
+    // failover disables the end of a client pause.
+    node::NodeState unblocked = activation.after;
+    unblocked.memory.migration.reset();
+    unblocked.memory.manual.replica = protocol::kNoNode;
+    node::append_enabled_steps(unblocked, *activation.settings, enabled);
+  }
+  for (const sim::StepCode code : activation.rearmed) clock.timers.erase(code);
+  // Forgetting a node again restarts its blacklist time; see reset_blacklist_ttls().
+  for (const auto& [id, record] : activation.before.config.nodes) {
+    if (record.handshake || activation.after.config.nodes.contains(id)) continue;
+    clock.timers.erase(node::make_step(StepKind::membership_timeout, id, node::kBlacklist));
+  }
+  // See TimerDriver::prepare_election().
+  if (entries_.back().timing.retries_election && activation.before.memory.manual.can_start) {
+    clock.timers.erase(kManualFailoverTimer);
+  }
+  std::map<sim::StepCode, Timer> running;
+  for (const sim::EnabledStep& step : enabled) {
+    const std::optional<WallTime> duration = find_duration(step);
+    if (!duration) continue;
+    running.insert(clock.timers.extract(step.code));
+    const bool is_report = node::step_kind(step.code) == StepKind::report_timeout;
+    const bool is_new =
+        running.emplace(step.code, Timer{activation.number, *duration, !is_report}).second;
+    if (is_new && node::step_kind(step.code) == StepKind::setslot_timeout &&
+        sends_setslot(activation)) {
+      entries_.back().setslot = SetslotWait{*duration, {activation.number}};
+    }
+  }
+  clock.timers = std::move(running);
+}
+
+WallTime ClockPlan::find_latest_time(const std::vector<std::size_t>& activations) const {
+  WallTime latest = 0;
+  for (const std::size_t number : activations) {
+    latest = std::max({latest, entries_[number].timing.start, entries_[number].timing.end});
+  }
+  return latest;
+}
+
+void ClockPlan::resolve_conflicts() {
+  std::vector<Entry*> waits;
+  for (Entry& entry : entries_) {
+    if (entry.setslot) waits.push_back(&entry);
+    if (entry.outage.empty()) continue;
+    entry.timing.end =
+        std::max(entry.timing.end, find_latest_time(entry.outage) + kRejoinDelay + kMargin);
+  }
+  // A wait that expires can postpone an activation, which the remaining waits must outlast.
+  std::ranges::stable_sort(
+      waits, {}, [](const Entry* entry) { return entry->setslot->expires_in.value_or(SIZE_MAX); });
+  for (Entry* entry : waits) {
+    const SetslotWait& wait = *entry->setslot;
+    const WallTime deadline = find_latest_time(wait.outlasts) + kMargin;
+    if (deadline - entry->timing.start <= wait.duration) continue;
+    entry->timing.setslot_timeout = deadline - entry->timing.start;
+    if (!wait.expires_in) continue;
+    WallTime& expiry = entries_[*wait.expires_in].timing.start;
+    expiry = std::max(expiry, deadline + kMargin);
+  }
+}
+
+void ClockPlan::append(const Activation& activation) {
+  Clock& clock = clocks_.try_emplace(activation.node, Clock{kWritableDelay}).first->second;
+  Entry entry{.timing = {.before = clock.now}};
+  clock.now += find_delay(activation);
+  if (activation.kind == Activation::Kind::step) expire(clock, activation.step);
+  if (ends_manual_failover(activation)) expire(clock, kManualFailoverTimer);
+  entry.timing.now = entry.timing.start = clock.now;
+  if (clock.now > entry.timing.before) entry.earliest_start = clock.now;
+  if (rejoins_cluster(activation)) clock.now += kRejoinDelay + kMargin;
+  entry.timing.end = clock.now;
+  if (activation.is_step(StepKind::election_timeout)) clock.has_expired_election = true;
+  if (activation.kind == Activation::Kind::crash) clock.has_expired_election = false;
+  entry.timing.retries_election =
+      schedules_election(activation) && std::exchange(clock.has_expired_election, false);
+  // An election counts no votes before its start, so a failure report must not postpone that.
+  entry.is_fixed = schedules_election(activation) && activation.kind == Activation::Kind::receive &&
+                   message_as<protocol::Packet>(activation.message) != nullptr;
+  if (rejoins_cluster(activation)) entry.outage = clock.outage;
+  if (activation.after.memory.state_ok) {
+    clock.outage.clear();
+  } else {
+    clock.outage.push_back(activation.number);
+  }
+  entries_.push_back(entry);
+
+  for (const auto& [code, timer] : clock.timers) {
+    if (timer.has_deadline) {
+      keep_running(timer, clock.now);
+    } else if (counts_reports(activation, entry.timing, node::step_node(code))) {
+      keep_running(timer, entry.timing.now);
+    }
+  }
+  update_timers(clock, activation);
+}
+
+}  // namespace slotlab::replay

@@ -1,0 +1,231 @@
+#include "tools/analysis/replay/comparison.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <openssl/sha.h>
+
+#include <algorithm>
+#include <array>
+
+#include "models/node/persistence/nodes_text.h"
+#include "sim/base/text.h"
+#include "tools/analysis/replay/bus_packet.h"
+
+namespace slotlab::replay {
+namespace {
+
+// The replies to these commands contain times, byte counts or random choices.
+const std::set<std::string> kVolatileCommands = {"CLIENT",
+                                                 "CLUSTER GETSLOTMIGRATIONS",
+                                                 "CLUSTER LINKS",
+                                                 "CLUSTER MIGRATION STATUS",
+                                                 "CLUSTER REPLICAS",
+                                                 "CLUSTER SHARDS",
+                                                 "CLUSTER SLAVES",
+                                                 "COMMAND",
+                                                 "CONFIG GET",
+                                                 "DUMP",
+                                                 "HELLO",
+                                                 "INFO",
+                                                 "PTTL",
+                                                 "RANDOMKEY",
+                                                 "ROLE",
+                                                 "SCAN",
+                                                 "TIME",
+                                                 "TTL"};
+
+constexpr const char* kClusterInfoFields[] = {
+    "cluster_state",       "cluster_slots_assigned", "cluster_slots_pfail",   "cluster_slots_fail",
+    "cluster_known_nodes", "cluster_size",           "cluster_current_epoch", "cluster_my_epoch"};
+
+// Returns what DEBUG DIGEST-VALUE replies for a string. That command is the only way to read a key
+// regardless of who owns its slot.
+// SOURCE: Redis 7.0.15, xorObjectDigest, mixDigest and xorDigest in src/debug.c.
+std::string compute_value_digest(const std::string& value, bool has_expiry) {
+  using Digest = std::array<unsigned char, SHA_DIGEST_LENGTH>;
+  const auto hash = [](const auto& bytes) {
+    Digest result{};
+    SHA1(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), result.data());
+    return result;
+  };
+  Digest digest{};
+  const auto add = [&](const std::string& bytes) {
+    std::ranges::transform(digest, hash(bytes), digest.begin(), std::bit_xor<unsigned char>());
+  };
+  const std::string string_type(4, '\0');
+  for (const std::string& part : {string_type, value}) {
+    add(part);
+    digest = hash(digest);
+  }
+  if (has_expiry) add("!!expire!!");
+  return fmt::format("{:02x}", fmt::join(digest, ""));
+}
+
+// A missing field has the value "none".
+std::optional<Divergence> compare_fields(ActorId node, std::map<std::string, std::string> model,
+                                         std::map<std::string, std::string> server) {
+  for (const auto& [field, value] : server) model.emplace(field, "none");
+  for (const auto& [field, value] : model) {
+    const std::string& other = server.emplace(field, "none").first->second;
+    if (value != other) return Divergence{node, field, value, other};
+  }
+  return std::nullopt;
+}
+
+// Keeps the range and the master's address and ID. Which replicas are listed depends on offsets.
+void trim_slots_entry(Reply& entry) {
+  entry.items.resize(3);
+  entry.items.back().items.resize(3);
+}
+
+}  // namespace
+
+std::string format_command_name(const Args& command) {
+  std::string name = to_upper(command.front());
+  for (std::size_t i = 1; i < command.size(); ++i) {
+    if (name != "CLUSTER" && name != "CONFIG" && name != "CLUSTER MIGRATION") break;
+    name += " " + to_upper(command[i]);
+  }
+  return name;
+}
+
+std::string find_info_field(const Reply& info, const std::string& name) {
+  const std::string prefix = name + ":";
+  for (const std::string_view line : split_whitespace(info.text)) {
+    if (line.starts_with(prefix)) return std::string(line.substr(prefix.size()));
+  }
+  return {};
+}
+
+Comparator::Comparator(const ModelRun& model, ServerGroup& servers)
+    : model_(model), servers_(servers) {
+  for (const ActorId node : model.nodes()) register_keys(model.state(node));
+}
+
+Comparator::Fields Comparator::read_node_table(ActorId node, const std::string& text) const {
+  std::vector<node::NodeLine> lines;
+  try {
+    lines = node::parse_nodes_text(text, "CLUSTER NODES").nodes;
+  } catch (const InputError& error) {
+    throw Divergence{node, "node table", "well-formed", error.what()};
+  }
+  Fields fields;
+  for (const node::NodeLine& line : lines) {
+    if (line.handshake) {
+      // Its ID is random. The model omits a handshake with an address that it already knows.
+      const bool is_new = std::ranges::count(lines, line.port, &node::NodeLine::port) == 1;
+      if (is_new) fields[fmt::format("handshake with port {}", line.port)] = "in progress";
+      continue;
+    }
+    const std::string name = servers_.name_of(line.id);
+    fields["config epoch of " + name] = std::to_string(line.epoch);
+    fields["role of " + name] = line.replica ? "replica" : "master";
+    if (!line.master_id.empty()) fields["master of " + name] = servers_.name_of(line.master_id);
+    if (!line.no_addr) fields["port of " + name] = std::to_string(line.port);
+    if (line.pfail || line.fail) fields["failure flag of " + name] = line.fail ? "FAIL" : "PFAIL";
+    if (!line.slots.empty()) fields["slots of " + name] = format_slot_ranges(line.slots);
+    for (const node::OpenSlot& open : line.migrating) {
+      fields[fmt::format("state of slot {}", open.slot)] =
+          "migrating to " + servers_.name_of(open.id);
+    }
+    for (const node::OpenSlot& open : line.importing) {
+      fields[fmt::format("state of slot {}", open.slot)] =
+          "importing from " + servers_.name_of(open.id);
+    }
+  }
+  return fields;
+}
+
+std::optional<Divergence> Comparator::compare_view(ActorId node, const node::NodeState& state) {
+  Fields model = read_node_table(node, node::format_nodes(state.config, model_.settings(node)));
+  Fields server = read_node_table(node, servers_.execute(node, {"CLUSTER", "NODES"}).text);
+  model["current epoch"] = std::to_string(state.config.current_epoch);
+  server["current epoch"] =
+      find_info_field(servers_.execute(node, {"CLUSTER", "INFO"}), "cluster_current_epoch");
+  return compare_fields(node, std::move(model), std::move(server));
+}
+
+std::optional<Divergence> Comparator::compare_cluster_state(ActorId node,
+                                                            const node::NodeState& state) {
+  const std::string model = state.memory.state_ok ? "ok" : "fail";
+  const std::string server =
+      find_info_field(servers_.execute(node, {"CLUSTER", "INFO"}), "cluster_state");
+  if (model == server) return std::nullopt;
+  return Divergence{node, "cluster state", model, server};
+}
+
+Comparator::Fields Comparator::register_keys(const node::NodeState& state) {
+  Fields fields;
+  for (const node::Keys& slot : state.keys) {
+    for (const auto& [key, value] : slot) {
+      const bool has_expiry = state.expires.contains(key);
+      const std::string text = fmt::format("\"{}\"{}", value, has_expiry ? " with an expiry" : "");
+      keys_.insert(key);
+      values_[compute_value_digest(value, has_expiry)] = text;
+      fields["key " + key] = text;
+    }
+  }
+  return fields;
+}
+
+std::optional<Divergence> Comparator::compare_keys(ActorId node, const node::NodeState& state) {
+  Fields model = register_keys(state);
+  for (const Reply& key : servers_.execute(node, {"KEYS", "*"}).items) keys_.insert(key.text);
+  if (keys_.empty()) return std::nullopt;
+  Args command = {"DEBUG", "DIGEST-VALUE"};
+  command.insert(command.end(), keys_.begin(), keys_.end());
+  std::vector<Reply> digests = servers_.execute(node, command).items;
+  digests.resize(keys_.size());
+  Fields server;
+  std::size_t position = 0;
+  for (const std::string& key : keys_) {
+    const std::string& digest = digests[position++].text;
+    if (digest == std::string(2 * SHA_DIGEST_LENGTH, '0')) continue;  // no such key
+    server["key " + key] =
+        values_.contains(digest) ? values_[digest] : "a value with digest " + digest;
+  }
+  return compare_fields(node, std::move(model), std::move(server));
+}
+
+// Returns a text that is equal for equivalent replies.
+std::string Comparator::format_comparable(const Args& command, Reply reply) {
+  const std::string name = format_command_name(command);
+  if (reply.is_error()) {
+    // Whether MIGRATE fails in connecting, writing or reading depends on its cached socket.
+    if (reply.text.starts_with("IOERR")) reply.text = "IOERR";
+  } else if (kVolatileCommands.contains(name)) {
+    uncompared_replies_.insert(name);
+    return reply.type == Reply::Type::nil ? "(nil)" : "a value";
+  } else if (name == "CLUSTER INFO") {
+    Args fields;
+    for (const std::string field : kClusterInfoFields) {
+      fields.push_back(field + ":" + find_info_field(reply, field));
+    }
+    return join_with_spaces(fields);
+  } else if (name == "CLUSTER SLOTS") {
+    std::ranges::for_each(reply.items, trim_slots_entry);
+    std::ranges::sort(reply.items, {}, [](const Reply& entry) { return entry.items[0].number; });
+  } else if (name == "CLUSTER GETKEYSINSLOT" &&
+             command.back() == std::to_string(reply.items.size())) {
+    return command.back() + " keys";  // an arbitrary subset
+  } else if (name == "CLUSTER GETKEYSINSLOT" || name == "KEYS") {
+    std::ranges::sort(reply.items, {}, &Reply::text);
+  }
+  return servers_.to_model_ids(protocol::to_text(reply));
+}
+
+std::optional<Divergence> Comparator::compare_replies(ActorId node, const Args& command,
+                                                      const Reply& model, const Reply& server) {
+  const std::string name = format_command_name(command);
+  if (model.type == Reply::Type::bulk && server.type == Reply::Type::bulk) {
+    if (name == "CLUSTER MIGRATION IMPORT") servers_.bind_id(model.text, server.text);
+    if (name == "CLUSTER NODES") {
+      return compare_fields(node, read_node_table(node, model.text),
+                            read_node_table(node, server.text));
+    }
+  }
+  return compare_fields(node, {{"reply to " + name, format_comparable(command, model)}},
+                        {{"reply to " + name, format_comparable(command, server)}});
+}
+
+}  // namespace slotlab::replay

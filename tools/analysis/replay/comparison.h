@@ -1,0 +1,50 @@
+// Compares the state and the replies of a server with those of its model node.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "tools/analysis/replay/server_group.h"
+
+namespace slotlab::replay {
+
+class Comparator {
+ public:
+  Comparator(const ModelRun& model, ServerGroup& servers);
+
+  // Compares the current epoch, the open slots, and the role, config epoch, failure flags and slots
+  // of every known node. REQUIRES (all three): the server is neither down nor blocked.
+  std::optional<Divergence> compare_view(ActorId node, const node::NodeState& state);
+  std::optional<Divergence> compare_cluster_state(ActorId node, const node::NodeState& state);
+  // Compares the keys, including hidden ones, with their values and whether they have an expiry.
+  std::optional<Divergence> compare_keys(ActorId node, const node::NodeState& state);
+
+  // Compares the replies to `command`, ignoring what the protocol leaves open, such as key order.
+  std::optional<Divergence> compare_replies(ActorId node, const Args& command, const Reply& model,
+                                            const Reply& server);
+  // See ReplayResult::uncompared_replies.
+  const std::set<std::string>& uncompared_replies() const { return uncompared_replies_; }
+
+ private:
+  using Fields = std::map<std::string, std::string>;
+
+  Fields read_node_table(ActorId node, const std::string& text) const;
+  Fields register_keys(const node::NodeState& state);
+  std::string format_comparable(const Args& command, Reply reply);
+
+  const ModelRun& model_;
+  ServerGroup& servers_;
+  std::set<std::string> keys_;                 // all keys that any node has had
+  std::map<std::string, std::string> values_;  // all their values in the model, by digest
+  std::set<std::string> uncompared_replies_;
+};
+
+// Returns "GET" or "CLUSTER NODES", in upper case. REQUIRES: `command` is not empty.
+std::string format_command_name(const Args& command);
+
+// Returns the value of a field of INFO or CLUSTER INFO, or an empty string.
+std::string find_info_field(const Reply& info, const std::string& name);
+
+}  // namespace slotlab::replay

@@ -1,0 +1,43 @@
+// Replays the counterexamples of a check, or a saved trace, on a server binary.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/trace/trace.h"
+#include "tools/analysis/check/check.h"
+#include "tools/analysis/replay/replay.h"
+
+namespace slotlab::replay {
+
+struct Confirmation {
+  std::string property;            // empty for a trace that violates none
+  bool is_counterexample = false;  // otherwise a witness or an arbitrary run
+  bool has_cycle = false;          // the run is a lasso; its cycle was replayed once
+  ReplayResult replay = {};
+};
+
+// ERRORS: throws InputError if the target is a textbook model, or names a binary but no dialect.
+void require_replayable(const CheckTarget& target);
+
+// Replays each counterexample, and the witness of `result.selected_property`, in the order of the
+// properties. `options.stop_at` applies only to the run of find_reported_property().
+// ERRORS: throws InputError as above, as replay_on_servers() does, or if there is no such event.
+std::vector<Confirmation> confirm_counterexamples(const CheckTarget& target,
+                                                  const CheckResult& result,
+                                                  const cluster::ServerBinary& binary,
+                                                  const ReplayOptions& options = {});
+
+struct TraceConfirmation {
+  Confirmation confirmation;
+  bool as_expected = true;  // false for a counterexample that the scenario does not expect
+};
+
+// Replays a trace in the dialect that it records. `path` is used in error messages.
+// REQUIRES: `target` is from load_trace_target().
+// ERRORS: throws InputError as above, or if the trace is not the run that it declares.
+TraceConfirmation confirm_trace(const CheckTarget& target, const sim::Trace& trace,
+                                const std::string& path, const cluster::ServerBinary& binary,
+                                const ReplayOptions& options = {});
+
+}  // namespace slotlab::replay

@@ -1,0 +1,392 @@
+#include "tools/analysis/replay/data_proxy.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "models/protocol/packet.h"
+#include "models/protocol/replication.h"
+#include "sim/base/text.h"
+#include "tools/analysis/replay/comparison.h"
+
+namespace slotlab::replay {
+namespace {
+
+// Removes up to `size` bytes and the CRLF after them.
+std::string_view take_terminated(std::string_view& bytes, std::size_t size) {
+  const std::string_view taken = bytes.substr(0, size);
+  bytes.remove_prefix(std::min(taken.size() + 2, bytes.size()));
+  return taken;
+}
+
+std::string_view take_line(std::string_view& bytes) {
+  return take_terminated(bytes, bytes.find("\r\n"));
+}
+
+// Parses "*3" or "$5". Returns 0 for any other line.
+std::size_t read_length(std::string_view line, char type) {
+  return line.starts_with(type) ? read_digits<std::size_t>(line.substr(1)).value_or(0) : 0;
+}
+
+// Whether the model has no message for this command. The target of a Valkey migration replicates
+// all commands of its source.
+bool is_bookkeeping(const Args& args, bool is_replicated) {
+  if (args.size() > 2 && args[1] == "SYNCSLOTS") {
+    return args[2] == "ACK" || args[2] == "SNAPSHOT-EOF" ||
+           (is_replicated && (args[2] == "PAUSED" || args[2] == "FAILOVER-GRANTED"));
+  }
+  return args == Args{"SELECT", "0"} || args[0] == "PING" || args[0] == "REPLCONF";
+}
+
+// Splits a stream into parts that each take effect at once: one command, reply or transaction,
+// followed by any bookkeeping. Returns at least one part.
+std::vector<std::string> split_effects(std::string_view bytes, bool is_replicated) {
+  std::vector<std::string> parts(1);
+  bool has_effect = false, in_transaction = false;
+  for (const Frame& frame : split_frames(bytes)) {
+    const bool begins_effect = !in_transaction && !is_bookkeeping(frame.args, is_replicated);
+    if (begins_effect && std::exchange(has_effect, true)) parts.emplace_back();
+    in_transaction = frame.args[0] == "MULTI" || (in_transaction && frame.args[0] != "EXEC");
+    parts.back() += frame.bytes;
+  }
+  return parts;
+}
+
+// A server deletes the keys of a lost slot in the order of its hash table. Moves the deletion of
+// each message's key to the position of that message.
+void order_deletions(std::vector<std::string>& parts, const std::vector<MessageKey>& messages) {
+  using Command = protocol::ReplicatedCommand;
+  for (std::size_t i = 0; i < messages.size(); ++i) {
+    const auto* command = message_as<Command>(messages[i].first);
+    if (command == nullptr || command->kind != Command::Kind::remove) continue;
+    const auto deletes_key = [&](const Frame& frame) {
+      return frame.args == Args{"DEL", to_upper(command->key)} ||
+             frame.args == Args{"UNLINK", to_upper(command->key)};
+    };
+    for (std::size_t j = i; j < parts.size(); ++j) {
+      if (std::ranges::none_of(split_frames(parts[j]), deletes_key)) continue;
+      std::swap(parts[i], parts[j]);
+      break;
+    }
+  }
+}
+
+std::vector<MessageKey> select_messages(const Activation& activation, ActorId to,
+                                        std::uint8_t stream) {
+  std::vector<MessageKey> messages;
+  for (const sim::Output& output : activation.outputs) {
+    if (output.to == to && output.stream == stream) messages.emplace_back(output.message, to);
+  }
+  return messages;
+}
+
+}  // namespace
+
+std::vector<Frame> split_frames(std::string_view bytes) {
+  std::vector<Frame> frames;
+  while (!bytes.empty()) {
+    const std::string_view start = bytes;
+    const std::string_view line = take_line(bytes);
+    Args args;
+    while (args.size() < read_length(line, '*') && !bytes.empty()) {
+      const std::size_t size = read_length(take_line(bytes), '$');
+      args.push_back(to_upper(take_terminated(bytes, size)));
+    }
+    if (args.empty()) args.push_back(to_upper(line));
+    frames.push_back({args, std::string(start.substr(0, start.size() - bytes.size()))});
+  }
+  return frames;
+}
+
+// Reads all connections. The first command on a new one reveals its purpose.
+void DataProxy::poll() {
+  for (InterceptedConnection& accepted : servers_.accept(Port::client)) {
+    connections_.push_back({std::move(accepted.socket), {.node = accepted.destination}});
+  }
+  for (Connection& connection : connections_) {
+    drop_early_replies(connection);
+    const std::string& input = servers_.receive(connection.initiator);
+    if (connection.purpose != Purpose::unknown || input.empty()) continue;
+    const Args first = split_frames(input).front().args;
+    const bool is_job =
+        first.size() > 1 && (first[1] == "SYNCSLOTS" || first[1] == "INTERNAL CONNECTION");
+    connection.purpose = is_job ? Purpose::job : Purpose::migrate;
+    if (first[0] == "PING") connection.purpose = Purpose::replication;
+  }
+}
+
+DataProxy::Connection* DataProxy::find(Purpose purpose, ActorId initiator, ActorId acceptor,
+                                       const std::function<bool(Connection&)>& accept) {
+  poll();
+  for (auto each = connections_.rbegin(); each != connections_.rend(); ++each) {
+    const bool has_ends = each->initiator.node == initiator && each->acceptor.node == acceptor;
+    if (has_ends && each->purpose == purpose && accept(*each)) return &*each;
+  }
+  return nullptr;
+}
+
+DataProxy::Connection* DataProxy::find_replication(ActorId replica, ActorId master) {
+  return find(Purpose::replication, replica, master, &Connection::established);
+}
+
+bool DataProxy::forward(Socket& from, const Socket& to) {
+  const std::string bytes = std::exchange(servers_.receive(from), {});
+  servers_.send(to, bytes);
+  return !bytes.empty();
+}
+
+bool DataProxy::awaits_remainder(ActorId node) const {
+  return std::ranges::any_of(awaiting_remainder_,
+                             [&](const auto& link) { return std::get<0>(link) == node; });
+}
+
+// A replica that has synchronized awaits nothing more from any of its masters.
+void DataProxy::forget_remainder(ActorId replica) {
+  for (const ActorId master : model_.nodes()) {
+    awaiting_remainder_.erase({replica, master, protocol::kReplication});
+  }
+}
+
+// A master counts a replica for SETSLOT from the tick after it has sent the snapshot, and the model
+// from the acknowledgement. It never counts an old version.
+void DataProxy::count_for_setslot(ActorId replica, ActorId master, bool counts) {
+  Connection* link = find_replication(replica, master);
+  if (link == nullptr) return;
+  std::string request;
+  protocol::append_request(request, {"CLIENT", "REPLY", "SKIP"});
+  protocol::append_request(request, {"REPLCONF", "VERSION", counts ? "8.0.0" : "7.2.0"});
+  servers_.send(link->acceptor, request);
+}
+
+// Distributes the sender's output over `messages`. If it has too few parts, the last message gets
+// them all. Surplus parts go to the first message.
+void DataProxy::assign(Connection& connection, ActorId sender, const Messages& messages) {
+  std::vector<std::string> parts =
+      split_effects(std::exchange(servers_.receive(connection.end_at(sender)), {}),
+                    connection.purpose == Purpose::replication);
+  if (parts.size() == messages.size()) order_deletions(parts, messages);
+  const bool is_combined = parts.size() < messages.size();
+  std::size_t next = 0;
+  for (std::size_t i = 0; i < messages.size(); ++i) {
+    const std::size_t later_messages = messages.size() - 1 - i;
+    Transfer& transfer = in_flight_[messages[i]];
+    transfer.is_partial = is_combined && later_messages > 0;
+    while (!transfer.is_partial && next + later_messages < parts.size()) {
+      transfer.chunks.emplace_back(&connection, parts[next++]);
+    }
+  }
+}
+
+void DataProxy::collect_replication(const Activation& activation, ActorId peer) {
+  Messages commands;
+  for (const MessageKey& key : select_messages(activation, peer, protocol::kReplication)) {
+    if (message_as<protocol::ReplicationAck>(key.first) != nullptr) {
+      Connection* upstream = find_replication(activation.node, peer);
+      if (upstream == nullptr) continue;
+      // Unless its master requests an ACK, a replica sends one each second.
+      servers_.tick_until(activation.node,
+                          [&] { return !servers_.receive(upstream->initiator).empty(); });
+      assign(*upstream, activation.node, {key});
+    } else if (message_as<protocol::ReplicaDetach>(key.first) == nullptr) {
+      commands.push_back(key);
+    }
+  }
+  Connection* downstream = commands.empty() ? nullptr : find_replication(peer, activation.node);
+  if (downstream == nullptr) return;
+  if (downstream->acceptor.input.empty() && !activation.after.memory.syncing.empty()) {
+    // A master withholds the stream until the replica acknowledges the snapshot.
+    std::string ack;
+    protocol::append_request(ack, {"REPLCONF", "ACK", "0"});
+    servers_.send(downstream->acceptor, ack);
+  }
+  assign(*downstream, activation.node, commands);
+}
+
+void DataProxy::collect_migrate(const Activation& activation, ActorId peer) {
+  const ActorId node = activation.node;
+  const auto has_output = [&](Connection& each) { return !each.end_at(node).input.empty(); };
+  if (const Messages commands = select_messages(activation, peer, protocol::kData);
+      !commands.empty()) {
+    Connection* connection = find(Purpose::migrate, node, peer, has_output);
+    if (connection == nullptr) {
+      throw Divergence{node, "command to " + model_.name(peer), "RESTORE-ASKING", "none"};
+    }
+    assign(*connection, node, commands);
+  } else if (activation.is_step(node::StepKind::migrate_connect) &&
+             activation.before.memory.migration->target == peer &&
+             find(Purpose::migrate, node, peer, has_output) != nullptr) {
+    throw Divergence{node, "command to " + model_.name(peer), "none", "RESTORE-ASKING"};
+  }
+  const Messages replies = select_messages(activation, peer, protocol::kDataReplies);
+  if (replies.empty()) return;
+  Connection* connection = find(Purpose::migrate, peer, node, has_output);
+  const Reply& last = message_as<protocol::ReplyMessage>(replies.back().first)->reply;
+  std::string expected;
+  protocol::append_reply(expected, last, 2);
+  const std::string sent =
+      connection == nullptr ? "none yet" : split_frames(connection->acceptor.input).back().bytes;
+  if (sent != expected) {
+    throw Divergence{node, "reply to RESTORE-ASKING", protocol::to_text(last),
+                     sent.substr(0, sent.find('\r'))};
+  }
+  assign(*connection, node, replies);
+}
+
+void DataProxy::collect(const Activation& activation) {
+  collect_jobs(activation);
+  for (const ActorId peer : model_.nodes()) {
+    collect_replication(activation, peer);
+    collect_migrate(activation, peer);
+  }
+  const node::VolatileState& after = activation.after.memory;
+  if (const auto* request = message_as<protocol::SyncRequest>(activation.message)) {
+    is_ahead_[activation.from] =
+        request->is_ahead && std::ranges::any_of(activation.outputs, [](const sim::Output& output) {
+          return message_as<protocol::SyncData>(output.message) != nullptr;
+        });
+  }
+  for (const protocol::NodeId replica : activation.before.memory.syncing) {
+    if (after.syncing.contains(replica) || after.without_setslot.contains(replica)) continue;
+    count_for_setslot(model_.actor_of(replica), activation.node, true);
+  }
+  for (const protocol::NodeId replica : activation.before.memory.attached) {
+    if (activation.after.memory.attached.contains(replica)) continue;
+    Connection* connection = find_replication(model_.actor_of(replica), activation.node);
+    if (connection != nullptr) servers_.close(connection->acceptor);
+  }
+}
+
+void DataProxy::deliver(const Activation& activation) {
+  const Transfer& transfer = in_flight_[{activation.message, activation.node}];
+  if (transfer.is_partial) {
+    awaiting_remainder_.insert({activation.node, activation.from, activation.stream});
+    return;
+  }
+  if (!transfer.chunks.empty()) {
+    awaiting_remainder_.erase({activation.node, activation.from, activation.stream});
+  }
+  if (const auto* job = message_as<protocol::JobMessage>(activation.message)) {
+    return deliver_job(activation, *job);
+  }
+  for (const auto& [connection, bytes] : transfer.chunks) {
+    Socket& socket = connection->end_at(activation.node);
+    if (activation.stream == protocol::kData && !servers_.is_open(socket)) {
+      socket = servers_.connect(activation.node, Port::client);
+    }
+    // TCP cannot skip bytes: the connection breaks if the model has lost an earlier command.
+    const bool is_replica =
+        connection->purpose == Purpose::replication && &socket == &connection->initiator;
+    if (is_replica && activation.after.memory.replicating_from == protocol::kNoNode) {
+      servers_.close(socket);
+    }
+    if (is_replica) servers_.receive(socket).clear();  // ACKs of earlier offsets
+    servers_.send(socket, bytes);
+  }
+}
+
+void DataProxy::request_snapshot(ActorId replica, ActorId master) {
+  if (Connection* previous = find_replication(replica, master)) {
+    servers_.close(previous->initiator);
+    servers_.close(previous->acceptor);
+  }
+  Connection* link = nullptr;
+  const auto has_connected = [&] {
+    link = find(Purpose::replication, replica, master,
+                [&](const Connection& each) { return servers_.is_open(each.initiator); });
+    return link != nullptr;
+  };
+  if (!servers_.tick_until(replica, has_connected)) {
+    throw Divergence{replica, "connection to " + model_.name(master), "opened", "none"};
+  }
+  link->established = true;
+  link->acceptor = servers_.connect(master, Port::client);
+  const auto requests_sync = [&] {
+    return servers_.receive(link->initiator).find("PSYNC") != std::string::npos;
+  };
+  while (!requests_sync() && forward(link->initiator, link->acceptor))
+    forward(link->acceptor, link->initiator);
+  if (is_ahead_[replica] || !model_.settings().partial_resync) {
+    link->initiator.input.clear();
+    protocol::append_request(link->initiator.input, {"PSYNC", "?", "-1"});
+  }
+  forward(link->initiator, link->acceptor);
+  // The master needs ticks only if it waits for an earlier child. A later one puts the replica
+  // online.
+  const auto has_accepted = [&] {
+    servers_.advance(master, sim::milliseconds(1));  // lets its child run
+    return servers_.receive(link->acceptor).find('+') != std::string::npos;
+  };
+  if (!servers_.tick_until(master, has_accepted)) {
+    throw Divergence{master, "reply to PSYNC", "a snapshot", link->acceptor.input};
+  }
+  link->snapshot = std::exchange(link->acceptor.input, {});
+  if (model_.state(master).memory.syncing.contains(model_.state(replica).config.me)) {
+    count_for_setslot(replica, master, false);
+  }
+}
+
+void DataProxy::load_snapshot(ActorId replica, ActorId master) {
+  Connection* link = find_replication(replica, master);
+  servers_.send(link->initiator, std::exchange(link->snapshot, {}));
+  const auto has_loaded = [&] {
+    // The keys survive a crash only once the replica has rewritten its AOF.
+    const Reply info = servers_.execute(replica, {"INFO", "persistence"});
+    return servers_.receive(link->initiator).find("ACK") != std::string::npos &&
+           find_info_field(info, "aof_rewrite_in_progress") == "0" &&
+           find_info_field(info, "aof_rewrite_scheduled") == "0";
+  };
+  if (!servers_.tick_until(replica, has_loaded)) {
+    throw Divergence{replica, "snapshot from " + model_.name(master), "loaded", "not loaded"};
+  }
+  forget_remainder(replica);
+}
+
+void DataProxy::reject_snapshot(ActorId replica, ActorId master) {
+  request_snapshot(replica, master);
+  Connection* link = find_replication(replica, master);
+  servers_.send(link->initiator, std::exchange(link->snapshot, {}));
+  const auto has_failed = [&] {
+    servers_.receive(link->initiator);
+    return !servers_.is_open(link->initiator);
+  };
+  if (!servers_.tick_until(replica, has_failed)) {
+    throw Divergence{replica, "snapshot from " + model_.name(master), "rejected", "loaded"};
+  }
+  servers_.close(link->acceptor);
+  forget_remainder(replica);
+}
+
+void DataProxy::acknowledge_snapshot(ActorId replica, ActorId master) {
+  servers_.advance(master);  // reaps its child
+  if (Connection* link = find_replication(replica, master))
+    forward(link->initiator, link->acceptor);
+}
+
+void DataProxy::resume_replication(ActorId replica, ActorId master) {
+  request_snapshot(replica, master);
+  Connection* link = find_replication(replica, master);
+  if (!link->snapshot.starts_with("+CONTINUE")) {
+    load_snapshot(replica, master);
+    return acknowledge_snapshot(replica, master);
+  }
+  servers_.send(link->initiator, std::exchange(link->snapshot, {}));
+  forget_remainder(replica);
+}
+
+bool DataProxy::flush_replication(ActorId replica) {
+  const node::NodeState& state = model_.state(replica);
+  if (state.memory.replicating_from == protocol::kNoNode) return false;
+  const ActorId master = model_.actor_of(state.memory.replicating_from);
+  const node::NodeState& upstream = model_.state(master);
+  const bool has_caught_up = upstream.memory.attached.contains(state.config.me) &&
+                             upstream.memory.offset == state.memory.offset &&
+                             upstream.jobs.pending_trims.empty();
+  Connection* link = has_caught_up ? find_replication(replica, master) : nullptr;
+  return link != nullptr && forward(link->acceptor, link->initiator);
+}
+
+void DataProxy::reset_migrate(ActorId source, ActorId target) {
+  Connection* connection = find(Purpose::migrate, source, target, [](Connection&) { return true; });
+  if (connection != nullptr) servers_.close(connection->initiator);
+}
+
+}  // namespace slotlab::replay

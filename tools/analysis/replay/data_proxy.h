@@ -1,0 +1,114 @@
+// Carries the traffic between the servers' client ports: replication, MIGRATE and atomic slot
+// migration. Each message of the model owns the bytes that its server wrote in the same event. They
+// are delivered with that message, or lost with it.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <set>
+#include <tuple>
+#include <vector>
+
+#include "tools/analysis/replay/server_group.h"
+
+namespace slotlab::replay {
+
+// One command or reply line of a byte stream.
+struct Frame {
+  Args args;  // in upper case; a line is a single argument
+  std::string bytes;
+};
+// The frames cover all of `bytes`; malformed input ends up in the last one.
+std::vector<Frame> split_frames(std::string_view bytes);
+
+// ERRORS: the functions throw Divergence if a server does not send what the model does.
+class DataProxy {
+ public:
+  DataProxy(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
+
+  // Assigns the server's output to the messages of an activation that it has executed.
+  void collect(const Activation& activation);
+  // Delivers the bytes of the message that the model node receives over a link.
+  void deliver(const Activation& activation);
+  // Whether the model node has received part of a command or transaction that its server
+  // applies at once. Their keys differ until the last part is delivered.
+  bool awaits_remainder(ActorId node) const;
+
+  // The three phases of a sync. First, the replica connects and its master writes the snapshot.
+  void request_snapshot(ActorId replica, ActorId master);
+  // The replica loads the snapshot.
+  void load_snapshot(ActorId replica, ActorId master);
+  // The replica receives a snapshot whose RDB version it cannot load, and closes the link.
+  void reject_snapshot(ActorId replica, ActorId master);
+  // The master learns that the replica has loaded it.
+  void acknowledge_snapshot(ActorId replica, ActorId master);
+  // A partial resync. The servers fall back to a full sync if their streams differ in commands that
+  // belong to no message; the comparison then shows whether that matters.
+  void resume_replication(ActorId replica, ActorId master);
+  // If the model's replica has caught up with its master, delivers the commands that belong to no
+  // message, such as PING. Returns true if there were any.
+  bool flush_replication(ActorId replica);
+
+  // Resets the connection of the MIGRATE in progress, and discards its unsent commands.
+  void reset_migrate(ActorId source, ActorId target);
+  // Closes one server's end of the connections of an atomic migration.
+  void disconnect_job(ActorId node, protocol::JobId job);
+
+ private:
+  enum class Purpose : std::uint8_t { unknown, replication, migrate, job };
+  struct Connection {
+    Socket initiator, acceptor;
+    Purpose purpose = Purpose::unknown;
+    bool established = false;   // it has been synchronized or assigned to a job
+    std::string snapshot = {};  // the reply to PSYNC, until the replica gets it
+    protocol::JobId job = {};
+    std::uint8_t attempt = 0;
+    std::size_t acknowledged_frames = 0;  // see acknowledge_handshake()
+    std::string early_replies = {};       // sent by the proxy; the acceptor has yet to repeat them
+
+    Socket& end_at(ActorId node) { return initiator.node == node ? initiator : acceptor; }
+  };
+  // The counterpart of one message.
+  struct Transfer {
+    std::vector<std::pair<Connection*, std::string>> chunks;
+    bool is_partial = false;  // a later message carries the bytes
+  };
+  using Messages = std::vector<MessageKey>;
+
+  void poll();
+  // Returns the newest connection that satisfies `accept`, or null.
+  Connection* find(Purpose purpose, ActorId initiator, ActorId acceptor,
+                   const std::function<bool(Connection&)>& accept);
+  Connection* find_replication(ActorId replica, ActorId master);
+  bool forward(Socket& from, const Socket& to);
+
+  void forget_remainder(ActorId replica);
+  void count_for_setslot(ActorId replica, ActorId master, bool counts);
+
+  void assign(Connection& connection, ActorId sender, const Messages& messages);
+  void collect_replication(const Activation& activation, ActorId peer);
+  void collect_migrate(const Activation& activation, ActorId peer);
+
+  // data_proxy_jobs.cc
+  std::vector<Connection*> find_job_connections(const protocol::JobMessage& message, ActorId sender,
+                                                ActorId receiver);
+  void open_job(const protocol::JobMessage& message, ActorId initiator, ActorId peer);
+  void acknowledge_handshake(Connection& connection);
+  void drop_early_replies(Connection& connection);
+  void await_job_message(const Activation& activation, const sim::Output& output);
+  void collect_jobs(const Activation& activation);
+  void deliver_job(const Activation& activation, const protocol::JobMessage& message);
+
+  const ModelRun& model_;
+  ServerGroup& servers_;
+  std::deque<Connection> connections_;  // oldest first; never removed
+  std::map<MessageKey, Transfer> in_flight_;
+  // The replicas that lost their link while the model loaded a snapshot. Their servers had loaded
+  // it, and must not resume from it.
+  // By receiver, sender and stream.
+  std::set<std::tuple<ActorId, ActorId, std::uint8_t>> awaiting_remainder_;
+  // By replica: whether its last request was refused for periodic PINGs, which the replay disables.
+  std::map<ActorId, bool> is_ahead_;
+};
+
+}  // namespace slotlab::replay

@@ -1,0 +1,83 @@
+// The model's side of a replay: executes events and records what each node received and sent.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "models/node/node.h"
+#include "models/node/step_codes.h"
+#include "sim/system/world.h"
+
+namespace slotlab::replay {
+
+using sim::ActorId;
+
+// One call of a node's handler. An event has none, such as a partition, or several, such as a full
+// sync or a pipeline of commands.
+struct Activation {
+  enum class Kind : std::uint8_t { step, receive, crash, restart };
+  Kind kind = Kind::step;
+  std::size_t number = 0;  // position among all activations of the run, from 0
+  ActorId node = sim::kNoActor;
+  sim::StepCode step = 0;                               // step
+  ActorId from = sim::kNoActor;                         // receive
+  std::uint8_t stream = 0;                              // receive
+  sim::MessagePtr message = {};                         // receive
+  sim::CrashKind crash = sim::CrashKind::process_kill;  // crash
+  node::NodeState before = {}, after = {};
+  std::vector<sim::Output> outputs = {};
+  std::vector<sim::StepCode> rearmed = {};       // timers that start again
+  const node::NodeSettings* settings = nullptr;  // valid until the next event
+
+  bool is_step(node::StepKind wanted) const {
+    return kind == Kind::step && node::step_kind(step) == wanted;
+  }
+};
+
+// Returns the message as a `Type`, or null.
+template <class Type>
+const Type* message_as(const sim::MessagePtr& message) {
+  return dynamic_cast<const Type*>(message.get());
+}
+
+// Identifies a message in flight by its object and its receiver. For lookups only: the order of the
+// keys is not deterministic.
+using MessageKey = std::pair<sim::MessagePtr, ActorId>;
+
+// A server in MIGRATE reads only the replies of its target.
+inline bool is_blocked(const node::NodeState& state) { return state.memory.migration.has_value(); }
+
+class ModelRun {
+ public:
+  // Allows all runs of `system`. In addition, any MIGRATE may time out, which ends a deadlock.
+  // REQUIRES: the first actors of `system` are nodes, and there is at least one.
+  explicit ModelRun(const sim::System& system);
+  ModelRun(const ModelRun&) = delete;
+  ModelRun& operator=(const ModelRun&) = delete;
+
+  // Executes an event and returns its activations in order. REQUIRES: `action` is enabled.
+  std::vector<Activation> take(sim::Action action);
+
+  const sim::World& world() const { return *world_; }
+  const std::vector<ActorId>& nodes() const { return ids_; }
+  const node::NodeState& state(ActorId id) const { return nodes_[index(id)]->state(); }
+  // All nodes have the same settings, except for the dialect.
+  const node::NodeSettings& settings() const { return nodes_.front()->settings(); }
+  const node::NodeSettings& settings(ActorId id) const { return nodes_[index(id)]->settings(); }
+  const std::string& name(ActorId id) const { return world_->system().name(id); }
+  ActorId actor_of(protocol::NodeId id) const { return settings().directory[id].actor; }
+  bool is_node(ActorId id) const { return index(id) < ids_.size(); }
+  bool is_alive(ActorId id) const { return world_->system().is_alive(world_->environment(), id); }
+
+ private:
+  class RecordingNode;
+
+  std::vector<ActorId> ids_;
+  std::vector<const node::Node*> nodes_;  // owned by `world_`
+  std::unique_ptr<sim::World> world_;
+  std::vector<Activation> activations_;
+  std::size_t activation_count_ = 0;
+  std::map<const sim::Message*, sim::MessagePtr> sent_;  // all messages that nodes have sent
+};
+
+}  // namespace slotlab::replay

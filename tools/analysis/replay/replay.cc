@@ -1,0 +1,288 @@
+#include "tools/analysis/replay/replay.h"
+
+#include <algorithm>
+
+#include "models/node/failover/manual.h"
+#include "models/node/replication.h"
+#include "models/node/replication_history.h"
+#include "models/protocol/replication.h"
+#include "models/protocol/rules.h"
+#include "sim/os/clock.h"
+#include "tools/analysis/replay/client_proxy.h"
+#include "tools/analysis/replay/timer_driver.h"
+
+namespace slotlab::replay {
+namespace {
+
+// Partitions and pauses need no counterpart: a server only ever receives what its model node does.
+class Replayer {
+ public:
+  Replayer(const scenario::Scenario& scenario, const sim::System& system,
+           const cluster::ServerBinary& binary, const ReplayOptions& options)
+      : options_(options),
+        system_(system),
+        model_(system),
+        servers_(scenario, model_, binary, options) {}
+
+  ReplayResult run(std::span<const sim::Action> actions) {
+    result_.run_length = actions.size();
+    try {
+      look_ahead(actions);
+      start_cluster();
+      for (const sim::Action action : actions) take(action);
+      complete_comparisons();
+      result_.status = ReplayStatus::confirmed;
+    } catch (const Divergence& found) {
+      result_.status = ReplayStatus::diverged;
+      result_.difference = {model_.name(found.node), found.field, found.model, found.server};
+      result_.log = servers_.log(found.node);
+    } catch (const UnsupportedEvent& unsupported) {
+      result_.reason = unsupported.reason;
+    } catch (const protocol::ProtocolError& error) {
+      result_.reason = std::string("a reply is not RESP2: ") + error.what();
+    } catch (const os::Interrupted&) {
+      result_.reason = "interrupted";
+    }
+    result_.uncompared_replies = comparator_.uncompared_replies();
+    return result_;
+  }
+
+  // Whether the run ended while a server chose an orphaned master.
+  bool depends_on_hash_order() const { return chooses_orphan_; }
+
+ private:
+  // Executes the run on the model alone, for the decisions that depend on later events.
+  void look_ahead(std::span<const sim::Action> actions) {
+    ModelRun model(system_);
+    for (const sim::Action action : actions) {
+      for (const Activation& activation : model.take(action)) {
+        plan_.append(activation);
+        bus_.anticipate(activation);
+      }
+    }
+    plan_.resolve_conflicts();
+  }
+
+  void start_cluster() {
+    for (const ActorId node : model_.nodes()) {
+      servers_.start(node);
+      timers_.warm_up(node, model_.state(node), kWritableDelay);
+      bus_.set_initial_epochs(node);
+    }
+    for (const ActorId node : model_.nodes()) attach_replicas(node);
+    for (const ActorId node : model_.nodes()) compare(node, model_.state(node));
+  }
+
+  void attach_replicas(ActorId master) {
+    const protocol::NodeSet& replicas = model_.state(master).memory.attached;
+    if (replicas.empty()) return;
+    for (const protocol::NodeId replica : replicas) {
+      const std::uint8_t own = model_.settings(model_.actor_of(replica)).dialect.rdb_version;
+      if (!protocol::can_load_rdb(own,
+                                  node::select_snapshot_version(model_.settings(master), own))) {
+        throw UnsupportedEvent{model_.name(model_.actor_of(replica)) +
+                               " cannot load the initial snapshot of its newer master"};
+      }
+      synchronize(model_.actor_of(replica), master, /*acknowledges_later=*/false);
+    }
+    // Servers treat a replica at offset 0 as new. Depending on the version, one of these commands
+    // is replicated; neither changes anything.
+    servers_.query(master, {"SCRIPT", "FLUSH"});
+    servers_.query(master, {"FUNCTION", "FLUSH"});
+    for (const protocol::NodeId replica : replicas)
+      data_.flush_replication(model_.actor_of(replica));
+  }
+
+  // Valkey 9.1 does not let a replica at offset 0 skip the election delay. A master's periodic PING
+  // soon advances its offset, but the replay disables that. Returns true if the offset was 0.
+  bool advance_zero_offset(ActorId master) {
+    if (!model_.settings(master).dialect.has(protocol::Rule::best_replica_skips_delay) ||
+        node::writes_are_paused(model_.state(master))) {
+      return false;
+    }
+    const Reply info = servers_.execute(master, {"INFO", "replication"});
+    if (find_info_field(info, "master_repl_offset") != "0") return false;
+    servers_.execute(master, {"FUNCTION", "FLUSH"});
+    return true;
+  }
+
+  // The model takes a restarted replica to be behind its master, if only by the periodic PING,
+  // which the replay disables. Redis 8.8 restores the replica's offset from its AOF.
+  void outdate_saved_offset(const node::NodeState& replica) {
+    const protocol::NodeId id = replica.config.nodes.at(replica.config.me).master;
+    if (id == protocol::kNoNode || !model_.is_alive(model_.actor_of(id))) return;
+    const node::NodeState& master = model_.state(model_.actor_of(id));
+    if (is_blocked(master) || node::writes_are_paused(master) || node::has_zero_offset(master)) {
+      return;
+    }
+    servers_.query(model_.actor_of(id), {"FUNCTION", "FLUSH"});
+  }
+
+  void synchronize(ActorId replica, ActorId master, bool acknowledges_later) {
+    data_.request_snapshot(replica, master);
+    if (acknowledges_later && advance_zero_offset(master)) data_.request_snapshot(replica, master);
+    data_.load_snapshot(replica, master);
+    if (!acknowledges_later) data_.acknowledge_snapshot(replica, master);
+  }
+
+  void take(sim::Action action) {
+    ++result_.event;
+    result_.label = model_.world().describe(action);
+    if (options_.stop_at == result_.event) {
+      options_.on_stop(result_.label, servers_.list_debug_targets());
+    }
+    for (const Activation& activation : model_.take(action)) execute(activation);
+    for (const ActorId node : model_.nodes()) {
+      if (data_.flush_replication(node)) compare(node, model_.state(node));
+    }
+  }
+
+  void execute(const Activation& activation) {
+    const ActorId node = activation.node;
+    chooses_orphan_ = activation.is_step(node::StepKind::migrate_replica);
+    if (activation.number == plan_.size()) plan_.append(activation);  // in complete_comparisons()
+    if (activation.kind == Activation::Kind::crash) {
+      servers_.crash(node, activation.crash);
+      clients_.disconnect(node);
+      return;
+    }
+    if (activation.kind == Activation::Kind::restart) {
+      servers_.start(node);
+      timers_.warm_up(node, activation.after, plan_[activation].now);
+      outdate_saved_offset(activation.after);
+    }
+    const bool resumes_migrate = clients_.withdraw_migrate(activation);
+    if (!is_blocked(activation.before)) timers_.prepare(activation);
+    if (activation.kind == Activation::Kind::step) timers_.fire(activation);
+    if (activation.kind == Activation::Kind::receive) deliver(activation);
+    if (resumes_migrate) timers_.finish(activation);
+    if (is_blocked(activation.before) && !is_blocked(activation.after)) {
+      timers_.prepare_commands(activation);
+    }
+    clients_.flush(activation);
+    // A replica in a manual failover has caught up only with the last byte.
+    if (activation.after.memory.manual.offset_known) data_.flush_replication(node);
+    if (!is_blocked(activation.after)) timers_.finish(activation);
+    if (activation.before.config.me != activation.after.config.me) {
+      servers_.bind_id(model_.settings().directory[activation.after.config.me].id,
+                       servers_.execute(node, {"CLUSTER", "MYID"}).text);
+    }
+    result_.replies += clients_.collect(activation);
+    compare(node, activation.after);
+    result_.packets += bus_.collect(activation);
+    data_.collect(activation);
+  }
+
+  void deliver(const Activation& activation) {
+    const sim::MessagePtr& message = activation.message;
+    const node::VolatileState& after = activation.after.memory;
+    if (const auto* packet = message_as<protocol::Packet>(message)) {
+      bus_.deliver(activation, *packet);
+      bus_.end_redundant_handshakes(activation);
+    } else if (activation.stream >= protocol::kReplication) {
+      data_.deliver(activation);
+    } else if (const auto* command = message_as<protocol::Command>(message)) {
+      protocol::Command sent = *command;
+      if (const std::optional<WallTime> timeout = plan_[activation].setslot_timeout) {
+        sent.args.insert(sent.args.end(), {"TIMEOUT", std::to_string(*timeout)});
+      }
+      clients_.enqueue(activation, sent);
+    } else if (const auto* snapshot = message_as<protocol::SyncData>(message)) {
+      const std::uint8_t own = model_.settings(activation.node).dialect.rdb_version;
+      if (!protocol::can_load_rdb(own, snapshot->rdb_version)) {
+        return data_.reject_snapshot(activation.node, activation.from);
+      }
+      synchronize(activation.node, activation.from, after.loading);
+    } else if (message_as<protocol::SyncContinue>(message) != nullptr) {
+      data_.resume_replication(activation.node, activation.from);
+    } else if (message_as<protocol::Disconnected>(message) != nullptr) {
+      if (activation.before.memory.migration == after.migration) return;
+      data_.reset_migrate(activation.node, activation.from);
+    } else if (message_as<protocol::SyncRequest>(message) == nullptr) {
+      throw UnsupportedEvent{"the message has no counterpart on a server"};
+    }
+  }
+
+  // The model takes several events for some changes of keys that a server makes at once.
+  bool has_keys_in_transition(ActorId node, const node::NodeState& state) const {
+    return data_.awaits_remainder(node) || !state.jobs.pending_trims.empty();
+  }
+
+  // What cannot be compared now is compared after a later event, or by complete_comparisons().
+  void compare(ActorId node, const node::NodeState& state, bool is_final = false) {
+    if (is_blocked(state)) {
+      if (is_final) throw UnsupportedEvent{model_.name(node) + " stays blocked in MIGRATE"};
+      return;
+    }
+    if (auto found = comparator_.compare_view(node, state)) throw *found;
+    if (auto found = comparator_.compare_cluster_state(node, state)) throw *found;
+    if (has_keys_in_transition(node, state) && !is_final) return;
+    if (auto found = comparator_.compare_keys(node, state)) throw *found;
+    ++result_.states;
+  }
+
+  // Whether the action brings a node closer to a state in which it can be compared.
+  bool enables_comparison(sim::Action action) const {
+    if (action.kind() == sim::ActionKind::recovery) {
+      return action.fault_kind() != sim::FaultKind::partition;
+    }
+    if (action.kind() == sim::ActionKind::deliver) {
+      const sim::LinkSpec& link = model_.world().system().spec().links[action.a()];
+      if (link.stream == protocol::kData) return is_blocked(model_.state(link.from));
+      return is_blocked(model_.state(link.to)) ||
+             (link.stream >= protocol::kReplication && data_.awaits_remainder(link.to));
+    }
+    const auto actor = static_cast<ActorId>(action.a());
+    if (action.kind() != sim::ActionKind::step || !model_.is_node(actor)) return false;
+    const node::StepKind step = node::step_kind(action.b());
+    return is_blocked(model_.state(actor)) || step == node::StepKind::load_snapshot;
+  }
+
+  // Continues the run until every node that can run again has been compared in full. This ends,
+  // because it sends no command and injects no fault.
+  void complete_comparisons() {
+    while (true) {
+      const std::vector<sim::Action> enabled = model_.world().enabled_actions();
+      const auto next =
+          std::ranges::find_if(enabled, [&](sim::Action each) { return enables_comparison(each); });
+      if (next == enabled.end()) break;
+      take(*next);
+    }
+    for (const ActorId node : model_.nodes()) {
+      if (model_.is_alive(node)) compare(node, model_.state(node), /*is_final=*/true);
+    }
+  }
+
+  const ReplayOptions& options_;
+  const sim::System& system_;
+  ModelRun model_;
+  ClockPlan plan_;
+  ServerGroup servers_;
+  Comparator comparator_{model_, servers_};
+  BusProxy bus_{model_, servers_};
+  DataProxy data_{model_, servers_};
+  ClientProxy clients_{model_, servers_, comparator_};
+  TimerDriver timers_{model_, plan_, servers_, bus_, data_, comparator_};
+  ReplayResult result_;
+  bool chooses_orphan_ = false;
+};
+
+}  // namespace
+
+ReplayResult replay_on_servers(const scenario::Scenario& scenario, const sim::System& system,
+                               std::span<const sim::Action> actions,
+                               const cluster::ServerBinary& binary, const ReplayOptions& options) {
+  // The order of a server's node table depends on its entropy, so another seed can give the order
+  // that the run needs. SOURCE: Redis 7.0.15, clusterHandleSlaveMigration.
+  constexpr std::uint64_t kMaxSeeds = 16;
+  for (ReplayOptions attempt = options;; ++attempt.seed) {
+    Replayer replayer(scenario, system, binary, attempt);
+    ReplayResult result = replayer.run(actions);
+    if (result.status != ReplayStatus::diverged || !replayer.depends_on_hash_order() ||
+        attempt.seed - options.seed + 1 == kMaxSeeds) {
+      return result;
+    }
+  }
+}
+
+}  // namespace slotlab::replay

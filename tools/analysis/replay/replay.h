@@ -1,0 +1,74 @@
+// Directed replay: executes a run of the model on server binaries, one event at a time, and
+// compares the two after each event. See docs/internals/directed-replay.md.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "models/scenario/scenario.h"
+#include "sim/system/system.h"
+#include "tools/cluster/process/server_binary.h"
+
+namespace slotlab::replay {
+
+enum class ReplayStatus : std::uint8_t {
+  confirmed,     // the servers executed every event, and every comparison agreed
+  diverged,      // a server differs from the model
+  inconclusive,  // the replay was interrupted, or cannot reproduce an event
+};
+
+// One value in which a server differs from the model. `server` is untrusted text.
+struct Difference {
+  std::string node = {};
+  std::string field = {};  // "config epoch of B", "key foo", "reply to GET foo", "packet to C"
+  std::string model = {};
+  std::string server = {};
+};
+
+struct ReplayResult {
+  ReplayStatus status = ReplayStatus::inconclusive;
+  std::size_t run_length = 0;
+  // The 1-based number of the last event that was started; 0 denotes the initial state. It exceeds
+  // `run_length` if the run was continued to compare nodes that were blocked or down at its end.
+  std::size_t event = 0;
+  sim::EventLabel label = {};  // of that event
+  Difference difference = {};  // if diverged
+  std::string log = {};        // if diverged: the output of that server; untrusted
+  std::string reason = {};     // if inconclusive
+  // The number of comparisons that agreed.
+  std::size_t states = 0, replies = 0, packets = 0;
+  // Commands whose replies depend on clocks or byte counts, so that only the type was compared.
+  std::set<std::string> uncompared_replies = {};
+};
+
+struct DebugTarget {
+  std::string node;
+  std::vector<std::string> command;  // attaches gdb to the node's process
+};
+
+struct ReplayOptions {
+  std::uint64_t seed = 1;                       // of the servers' entropy
+  cluster::ServerBinaries named_binaries = {};  // for the nodes that have a dialect of their own
+  const std::atomic<bool>* interrupt = nullptr;
+  // Calls `on_stop` before the event with this 1-based number. The servers wait until it returns.
+  std::optional<std::size_t> stop_at = {};
+  std::function<void(const sim::EventLabel&, const std::vector<DebugTarget>&)> on_stop = {};
+};
+
+// Replays any run of `system` on one process of `binary` per node. The result is deterministic. It
+// is computed faster inside os::run_pinned_workers().
+// REQUIRES: `system` was built from `scenario` without clock guards, and each action is enabled on
+// its turn.
+// ERRORS: throws InputError if the binary cannot be simulated or rejects the scenario's options.
+ReplayResult replay_on_servers(const scenario::Scenario& scenario, const sim::System& system,
+                               std::span<const sim::Action> actions,
+                               const cluster::ServerBinary& binary,
+                               const ReplayOptions& options = {});
+
+}  // namespace slotlab::replay

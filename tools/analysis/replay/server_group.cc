@@ -1,0 +1,226 @@
+#include "tools/analysis/replay/server_group.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "tools/cluster/process/process_cluster.h"
+#include "tools/cluster/reply_reader.h"
+
+namespace slotlab::replay {
+namespace {
+
+// Keeps periodic work and timeouts from happening between the model's events.
+cluster::ServerConfig make_replay_config() {
+  const std::string never = "1000000";  // seconds
+  return {{"cluster-node-timeout", std::to_string(kNodeTimeout.us / 1000)},
+          // A server starts in cluster state FAIL, and so applies TimerDriver::apply_coverage().
+          {"cluster-require-full-coverage", "yes"},
+          {"hz", "10"},
+          {"repl-diskless-sync", "yes"},
+          {"repl-diskless-sync-delay", "0"},
+          {"repl-ping-replica-period", never},
+          {"repl-timeout", never}};
+}
+
+std::string describe_termination(const sim::process::Termination& end) {
+  using Kind = sim::process::Termination::Kind;
+  if (end.kind == Kind::hang) return "hangs";
+  return end.kind == Kind::signal ? fmt::format("crashed with signal {}", end.code)
+                                  : fmt::format("exited with status {}", end.code);
+}
+
+}  // namespace
+
+ServerGroup::ServerGroup(const scenario::Scenario& scenario, const ModelRun& model,
+                         const cluster::ServerBinary& binary, const ReplayOptions& options)
+    : model_(model),
+      binaries_(options.named_binaries),
+      simulation_({.seed = options.seed,
+                   .debuggable = options.stop_at.has_value(),
+                   .interrupt = options.interrupt}) {
+  binaries_[""] = binary;
+  simulation_.set_directed(true);
+  simulation_.set_intercepting(true);
+  if (options.stop_at) simulation_.set_hang_cpu_time(sim::seconds(3600));  // for single-stepping
+  for (cluster::ServerSetup& setup :
+       cluster::make_server_setups(scenario, binaries_, make_replay_config())) {
+    const auto node = static_cast<ActorId>(servers_.size());
+    Server& server = servers_.emplace_back(Server{.setup = std::move(setup)});
+    server.host =
+        simulation_.add_host({port_number(node, Port::client), port_number(node, Port::bus)});
+    for (const auto& [path, contents] : server.setup.files) {
+      simulation_.write_file(server.host, path, contents);
+    }
+  }
+}
+
+std::uint16_t ServerGroup::port_number(ActorId node, Port port) const {
+  const int offset = port == Port::bus ? cluster::kBusPortOffset : 0;
+  return static_cast<std::uint16_t>(at(node).setup.endpoint.port + offset);
+}
+
+void ServerGroup::start(ActorId node) {
+  Server& server = at(node);
+  const bool is_first_start = !std::exchange(server.has_started, true);
+  if (!is_first_start && !model_.settings().persist_keys) remove_data_files(node);
+  if (!is_first_start && server.setup.upgrade) server.setup.binary.clear();
+  const cluster::ServerBinary& binary = cluster::find_binary(binaries_, server.setup.binary);
+  simulation_.start(server.host, cluster::make_server_program(binary, server.setup));
+  if (is_first_start && simulation_.status(server.host) != sim::Status::up) {
+    throw InputError(fmt::format("{} does not start as node {}; check the scenario's options:\n{}",
+                                 binary.path, model_.name(node), printable_lines(log(node))));
+  }
+  tick_until(node, [&] {  // some versions sleep before they listen
+    close(server.control);
+    server.control = connect(node, Port::client);
+    return is_open(server.control);
+  });
+  execute(node, {"DEBUG", "SET-ACTIVE-EXPIRE", "0"});
+  // A full sync must use one connection. Versions without these options reply with an error.
+  query(node, {"CONFIG", "SET", "repl-rdb-channel", "no"});
+  query(node, {"CONFIG", "SET", "dual-channel-replication-enabled", "no"});
+  if (!is_first_start) return;
+  for (const Args& command : server.setup.commands) execute(node, command);
+  execute(node, {"CLUSTER", "SAVECONFIG"});  // a restart must find a file that the server wrote
+}
+
+void ServerGroup::remove_data_files(ActorId node) {
+  if (model_.state(node).dump.id.is_set()) return;  // a full sync has replaced the initial keys
+  for (const std::string& path : simulation_.list_files(at(node).host)) {
+    if (path != "nodes.conf") simulation_.remove_file(at(node).host, path);
+  }
+}
+
+void ServerGroup::crash(ActorId node, sim::CrashKind kind) {
+  simulation_.crash(at(node).host, kind);
+  close(at(node).control);
+}
+
+std::vector<DebugTarget> ServerGroup::list_debug_targets() const {
+  std::vector<DebugTarget> targets;
+  for (const ActorId node : model_.nodes()) {
+    if (!model_.is_alive(node)) continue;
+    targets.push_back({model_.name(node), simulation_.debugger_command(at(node).host)});
+  }
+  return targets;
+}
+
+void ServerGroup::settle() {
+  simulation_.settle();
+  if (simulation_.terminations().empty()) return;
+  const sim::process::Termination& end = simulation_.terminations().front();
+  for (const ActorId node : model_.nodes()) {
+    if (at(node).host != end.host) continue;
+    throw Divergence{node, end.is_child ? "child process" : "process", "runs",
+                     describe_termination(end)};
+  }
+}
+
+void ServerGroup::advance(ActorId node, sim::Duration time) {
+  simulation_.advance_clock(at(node).host, time);
+  simulation_.step_wall_clock(at(node).host, -static_cast<std::int64_t>(time.us));
+  settle();
+}
+
+void ServerGroup::set_wall_clock(ActorId node, WallTime time) {
+  const WallTime step = time - std::exchange(at(node).wall_clock, time);
+  simulation_.step_wall_clock(at(node).host, step * 1000);
+}
+
+bool ServerGroup::tick_until(ActorId node, const std::function<bool()>& done) {
+  constexpr int kMaxTicks = 50;
+  for (int ticks = 0; !done(); ++ticks) {
+    if (ticks == kMaxTicks) return false;
+    advance(node);
+  }
+  return true;
+}
+
+Reply ServerGroup::query(ActorId node, const Args& args) {
+  std::string request;
+  protocol::append_request(request, args);
+  send(at(node).control, request);
+  cluster::ReplyReader reader;
+  reader.feed(std::exchange(receive(at(node).control), {}));
+  std::optional<Reply> reply = reader.next();
+  if (!reply) throw Divergence{node, "process", "accepts commands", "does not reply"};
+  return *std::move(reply);
+}
+
+Reply ServerGroup::execute(ActorId node, const Args& args) {
+  Reply reply = query(node, args);
+  if (!reply.is_error()) return reply;
+  throw UnsupportedEvent{fmt::format("{} rejects {}, which the replay needs: {}", model_.name(node),
+                                     protocol::format_quoted(args), reply.text)};
+}
+
+void ServerGroup::configure(ActorId node, const std::string& name, const std::string& value) {
+  execute(node, {"CONFIG", "SET", name, value});
+}
+
+Socket ServerGroup::connect(ActorId node, Port port) {
+  Socket socket{.node = node, .stream = simulation_.connect(port_number(node, port))};
+  settle();
+  return socket;
+}
+
+std::vector<InterceptedConnection> ServerGroup::accept(Port port) {
+  while (const auto accepted = simulation_.accept()) {
+    InterceptedConnection connection{{.stream = accepted->connection}, sim::kNoActor};
+    Port kind = Port::client;
+    for (const ActorId node : model_.nodes()) {
+      if (at(node).host == accepted->initiator) connection.socket.node = node;
+      if (accepted->port == port_number(node, Port::bus)) kind = Port::bus;
+      if (accepted->port == port_number(node, kind)) connection.destination = node;
+    }
+    intercepted_[kind].push_back(std::move(connection));
+  }
+  return std::exchange(intercepted_[port], {});
+}
+
+void ServerGroup::send(const Socket& socket, std::string_view bytes) {
+  if (bytes.empty() || !is_open(socket)) return;
+  simulation_.write(*socket.stream, bytes);
+  settle();
+}
+
+std::string& ServerGroup::receive(Socket& socket) {
+  if (socket.stream) socket.input += simulation_.read(*socket.stream);
+  return socket.input;
+}
+
+bool ServerGroup::is_open(const Socket& socket) const {
+  return socket.stream && simulation_.is_open(*socket.stream);
+}
+
+void ServerGroup::close(Socket& socket) {
+  if (!socket.stream) return;
+  simulation_.close(*std::exchange(socket.stream, std::nullopt));
+  socket.input.clear();
+  settle();
+}
+
+void ServerGroup::bind_id(const std::string& model_id, const std::string& server_id) {
+  if (!model_id.empty() && model_id.size() == server_id.size()) server_ids_[model_id] = server_id;
+}
+
+std::string ServerGroup::to_server_ids(std::string text) const {
+  for (const auto& [model_id, server_id] : server_ids_) replace_all(text, model_id, server_id);
+  return text;
+}
+
+std::string ServerGroup::to_model_ids(std::string text) const {
+  for (const auto& [model_id, server_id] : server_ids_) replace_all(text, server_id, model_id);
+  return text;
+}
+
+std::string ServerGroup::name_of(const std::string& id) const {
+  const protocol::Directory& directory = model_.settings().directory;
+  const protocol::NodeId known = directory.by_id(to_model_ids(id));
+  return known == protocol::kNoNode ? id : directory[known].name;
+}
+
+}  // namespace slotlab::replay

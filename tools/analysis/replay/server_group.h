@@ -1,0 +1,115 @@
+// The servers of a replay. They cannot reach each other: every connection that one of them opens
+// ends at the caller. Their clocks are stopped unless the caller advances them.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/process/simulation.h"
+#include "tools/analysis/replay/model_run.h"
+#include "tools/analysis/replay/replay.h"
+#include "tools/cluster/process/server_setup.h"
+
+namespace slotlab::replay {
+
+using protocol::Args;
+using protocol::Reply;
+
+// A reading of a server's wall clock, in ms since the start of the simulation. May be negative.
+using WallTime = std::int64_t;
+
+inline constexpr sim::Duration kCronPeriod = sim::milliseconds(100);
+// Long enough that no timer that derives from it fires unless the replay makes it fire.
+inline constexpr sim::Duration kNodeTimeout = sim::seconds(600);
+
+// Exceptions that end a replay.
+struct Divergence {
+  ActorId node;
+  std::string field, model, server;  // see Difference
+};
+struct UnsupportedEvent {
+  std::string reason;
+};
+
+enum class Port : std::uint8_t { client, bus };
+
+// The caller's end of a connection with a server.
+struct Socket {
+  ActorId node = sim::kNoActor;
+  std::optional<sim::process::StreamId> stream = {};  // nullopt if not connected
+  std::string input = {};                             // received but not yet consumed
+};
+
+struct InterceptedConnection {
+  Socket socket;
+  ActorId destination;  // kNoActor if no node has that address
+};
+
+// ERRORS: functions that run a server throw Divergence if it crashes, exits or hangs.
+class ServerGroup {
+ public:
+  ServerGroup(const scenario::Scenario& scenario, const ModelRun& model,
+              const cluster::ServerBinary& binary, const ReplayOptions& options);
+
+  void start(ActorId node);
+  void crash(ActorId node, sim::CrashKind kind);
+  const std::string& log(ActorId node) const { return simulation_.output(at(node).host); }
+  std::vector<DebugTarget> list_debug_targets() const;
+
+  // Moves the monotonic clock forward, but not the wall clock, from which all deadlines derive.
+  // serverCron runs once if `time` is at least its period.
+  void advance(ActorId node, sim::Duration time = kCronPeriod);
+  // The server does not run. It sees the new time with its next input or tick.
+  void set_wall_clock(ActorId node, WallTime time);
+  WallTime wall_clock(ActorId node) const { return at(node).wall_clock; }
+  // Runs serverCron until `done` holds, which is tested first. Returns false after five seconds.
+  bool tick_until(ActorId node, const std::function<bool()>& done);
+
+  // Executes a command in no time. ERRORS: throws Divergence if there is no reply.
+  Reply query(ActorId node, const Args& args);
+  // Like query(). ERRORS: also throws UnsupportedEvent for an error reply.
+  Reply execute(ActorId node, const Args& args);
+  void configure(ActorId node, const std::string& name, const std::string& value);
+
+  std::uint16_t port_number(ActorId node, Port port) const;
+  Socket connect(ActorId node, Port port);
+  // Returns the connections that servers have opened to such ports since the last call.
+  std::vector<InterceptedConnection> accept(Port port);
+  // Runs the server until it has handled the bytes. They are lost if the socket is closed.
+  void send(const Socket& socket, std::string_view bytes);
+  // Appends the bytes that have arrived to `socket.input`, and returns that.
+  std::string& receive(Socket& socket);
+  bool is_open(const Socket& socket) const;
+  void close(Socket& socket);
+
+  // Servers choose random IDs for a migration and after CLUSTER RESET HARD.
+  void bind_id(const std::string& model_id, const std::string& server_id);
+  std::string to_server_ids(std::string text) const;
+  std::string to_model_ids(std::string text) const;
+  // Returns the name of the node with this ID, in either form, or else the ID.
+  std::string name_of(const std::string& id) const;
+
+ private:
+  struct Server {
+    cluster::ServerSetup setup;
+    sim::process::HostId host = 0;
+    Socket control = {};
+    bool has_started = false;
+    WallTime wall_clock{};
+  };
+  Server& at(ActorId node) { return servers_[index(node)]; }
+  const Server& at(ActorId node) const { return servers_[index(node)]; }
+  void remove_data_files(ActorId node);
+  void settle();
+
+  const ModelRun& model_;
+  cluster::ServerBinaries binaries_;
+  sim::process::Simulation simulation_;
+  std::vector<Server> servers_;
+  std::map<Port, std::vector<InterceptedConnection>> intercepted_;
+  std::map<std::string, std::string> server_ids_;  // by model ID
+};
+
+}  // namespace slotlab::replay

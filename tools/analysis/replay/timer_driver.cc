@@ -1,0 +1,459 @@
+// SOURCE: Redis 7.0.15, clusterCron, clusterHandleSlaveFailover and clusterUpdateState in
+// src/cluster.c.
+#include "tools/analysis/replay/timer_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "models/node/failover/cluster_state.h"
+#include "models/node/modules.h"
+#include "models/protocol/rules.h"
+
+namespace slotlab::replay {
+namespace {
+
+using node::StepKind;
+
+constexpr WallTime kDefaultTimeout{kNodeTimeout.us / 1000};
+// The longest node timeout with the minimum retry time. Valkey derives its election delay from it.
+constexpr WallTime kRetryTimeout = 1000;
+// Longer than the server's fixed timers: manual failover, replica migration and handshake.
+constexpr WallTime kLongAgo = 10000;
+constexpr WallTime kManualFailoverTime = 5000;
+
+const node::NodeRecord& find_own_record(const node::NodeState& state) {
+  return state.config.nodes.at(state.config.me);
+}
+
+bool has_failed_master(const node::NodeState& state) {
+  const auto master = state.config.nodes.find(find_own_record(state).master);
+  return master != state.config.nodes.end() && master->second.fail;
+}
+
+// Whether a server could request votes, or win, although the model has not taken that step.
+bool awaits_election(const node::NodeState& state) {
+  const node::Election& election = state.memory.election;
+  return has_failed_master(state) && (!election.sent || election.votes >= node::quorum(state));
+}
+
+bool sends_packet(const Activation& activation) {
+  return std::ranges::any_of(activation.outputs, [](const sim::Output& output) {
+    return message_as<protocol::Packet>(output.message) != nullptr;
+  });
+}
+
+bool is_enabled(StepKind kind, const node::NodeState& state, const node::NodeSettings& settings) {
+  node::EnabledSteps steps;
+  node::append_enabled_steps(state, settings, steps);
+  return std::ranges::any_of(steps, [&](auto& step) { return node::step_kind(step.code) == kind; });
+}
+
+}  // namespace
+
+void TimerDriver::set_node_timeout(ActorId node, WallTime timeout) {
+  servers_.configure(node, "cluster-node-timeout", std::to_string(timeout));
+}
+
+// Lasts until finish(). No tick may run meanwhile.
+void TimerDriver::set_packet_timeout(ActorId node, WallTime timeout) {
+  set_node_timeout(node, timeout);
+  overrides_[node].has_packet_timeout = true;
+}
+
+void TimerDriver::hold_election(ActorId node, const node::NodeState& state, bool hold) {
+  if (!std::exchange(overrides_[node].holds_election, hold) && !hold) return;
+  const bool disabled = hold || find_own_record(state).no_failover;
+  servers_.configure(node, "cluster-replica-no-failover", disabled ? "yes" : "no");
+}
+
+void TimerDriver::hold_replica_migration(ActorId node, bool hold) {
+  servers_.configure(node, "cluster-migration-barrier", hold ? "1000" : "1");
+}
+
+// Only the slots that a scenario names exist in the model. A server would find all others
+// uncovered, so it may require full coverage only while one of the named slots is uncovered too.
+void TimerDriver::apply_coverage(ActorId node, const node::NodeState& state) {
+  const node::NodeSettings& settings = model_.settings(node);
+  std::uint32_t slots = 0;
+  for (protocol::SlotClass c = 0; c < settings.slots.count(); ++c) slots += settings.slots.size(c);
+  const bool required = slots == protocol::kSlots
+                            ? settings.full_coverage
+                            : !node::evaluate_cluster(state, settings).covered;
+  if (std::exchange(overrides_[node].requires_coverage, required) == required) return;
+  servers_.configure(node, "cluster-require-full-coverage", required ? "yes" : "no");
+}
+
+void TimerDriver::warm_up(ActorId node, const node::NodeState& state, WallTime end) {
+  overrides_[node] = {};
+  apply_coverage(node, state);
+  hold_election(node, state, awaits_election(state));
+  hold_replica_migration(node, true);
+  servers_.advance(node);
+  servers_.set_wall_clock(node, end);
+  servers_.advance(node);
+  bus_.open_links(node, state);
+  bus_.send_keepalives(node, state);
+}
+
+// Makes the next CLUSTER FAILOVER time out 5 s after `start`. A server that requests votes at once
+// gets a different timeout instead of a different time, which would also apply to its election.
+void TimerDriver::date_manual_failover(const Activation& activation, WallTime start) {
+  const ActorId node = activation.node;
+  const WallTime now = plan_[activation].now;
+  const bool has_timeout =
+      activation.settings->dialect.has(protocol::Rule::forced_failover_immediate) &&
+      set_manual_failover_timeout(
+          node, std::max(start + kManualFailoverTime - now, static_cast<WallTime>(1)));
+  servers_.set_wall_clock(node, has_timeout ? now : start);
+}
+
+// Returns false if the server lacks the option, as Redis does when a probe assumes Valkey's rule.
+bool TimerDriver::set_manual_failover_timeout(ActorId node, WallTime timeout) {
+  overrides_[node].has_manual_failover_timeout = timeout != kManualFailoverTime;
+  const std::string value = std::to_string(timeout);
+  return !servers_.query(node, {"CONFIG", "SET", "cluster-manual-failover-timeout", value})
+              .is_error();
+}
+
+// Starts a manual failover that may hold an election at once, and that times out 5 s after `start`.
+void TimerDriver::force_failover(const Activation& activation, WallTime start) {
+  date_manual_failover(activation, start);
+  servers_.execute(activation.node, {"CLUSTER", "FAILOVER", "FORCE"});
+}
+
+void TimerDriver::end_manual_failover(const Activation& activation) {
+  const ActorId node = activation.node;
+  const WallTime before = plan_[activation].before;
+  if (!activation.settings->dialect.has(protocol::Rule::forced_failover_immediate)) {
+    force_failover(activation, before - kLongAgo);
+    servers_.set_wall_clock(node, before);
+    return servers_.advance(node);
+  }
+  // FORCE would request votes, so one tick runs after the deadline instead. A PING sent at that
+  // time could not time out.
+  servers_.query(node, {"DEBUG", "DISABLE-CLUSTER-RANDOM-PING", "1"});
+  servers_.set_wall_clock(node, overrides_[node].manual_failover_start + kManualFailoverTime + 1);
+  servers_.advance(node);
+  servers_.set_wall_clock(node, before);
+}
+
+// In a manual failover, any tick would continue the election, and no option prevents that. The
+// driver therefore ends the server's manual failover, and starts it again when the model continues.
+// It also starts it again for a retry, which takes longer than one manual failover lasts.
+void TimerDriver::prepare_election(const Activation& activation) {
+  const ActorId node = activation.node;
+  const Timing& timing = plan_[activation];
+  const node::VolatileState& before = activation.before.memory;
+  Overrides& overrides = overrides_[node];
+  const bool continues = activation.is_step(StepKind::election_scheduled) ||
+                         before.election != activation.after.memory.election ||
+                         !find_own_record(activation.after).replica;
+  if (timing.retries_election) overrides.awaits_retry = true;
+  if (!before.manual.can_start || !find_own_record(activation.before).replica) {
+    overrides.suspends_manual_failover = false;
+  } else if (std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0) {
+    overrides.suspends_manual_failover = false;  // the input is another CLUSTER FAILOVER
+  } else if (continues) {
+    if (timing.retries_election) overrides.manual_failover_start = timing.start;
+    if (std::exchange(overrides.suspends_manual_failover, false) || timing.retries_election) {
+      force_failover(activation, overrides.manual_failover_start);
+    }
+  } else if (!overrides.suspends_manual_failover &&
+             is_enabled(StepKind::election_scheduled, activation.before, *activation.settings)) {
+    overrides.suspends_manual_failover = true;
+    end_manual_failover(activation);
+  }
+  if (std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0) {
+    overrides.manual_failover_start = timing.start;
+  }
+}
+
+// In the model, PFAIL also represents the missing link for which FAILOVER is refused.
+void TimerDriver::close_link_to_suspected_master(const Activation& activation) {
+  const node::DurableState& config = activation.before.config;
+  const auto master = config.nodes.find(find_own_record(activation.before).master);
+  const auto* command = message_as<protocol::Command>(activation.message);
+  if (master != config.nodes.end() && master->second.pfail && command != nullptr &&
+      format_command_name(command->args) == "CLUSTER FAILOVER" && command->args.size() == 2) {
+    bus_.close_outbound(activation.node, model_.actor_of(master->first));
+  }
+}
+
+// Makes the undo time of a FAIL flag, or a vote cooldown, elapse for a packet as in the model.
+void TimerDriver::prepare_packet_timer(const Activation& activation) {
+  const ActorId node = activation.node;
+  const Timing& timing = plan_[activation];
+  Overrides& overrides = overrides_[node];
+  WallTime start = timing.start;
+  if (const std::optional<bool> has_elapsed = has_packet_timer_elapsed(activation)) {
+    set_packet_timeout(node, *has_elapsed ? kShortTimeout : kLongTimeout);
+    // The activation that set the FAIL flag may have run at a later time.
+    const WallTime undo_time = overrides.last_failure + 2 * kShortTimeout + 1;
+    if (*has_elapsed && timing.start < undo_time && timing.start >= timing.now) {
+      start = undo_time;
+      servers_.set_wall_clock(node, start);
+    }
+  }
+  for (const auto& [id, record] : activation.before.config.nodes) {
+    const auto after = activation.after.config.nodes.find(id);
+    if (record.fail || after == activation.after.config.nodes.end() || !after->second.fail)
+      continue;
+    overrides.last_failure = std::max(overrides.last_failure, start);
+  }
+}
+
+void TimerDriver::prepare(const Activation& activation) {
+  const ActorId node = activation.node;
+  const Timing& timing = plan_[activation];
+  Overrides& overrides = overrides_[node];
+  prepare_election(activation);
+  const bool starts_by_force = timing.retries_election && activation.before.memory.manual.can_start;
+  servers_.set_wall_clock(node, starts_by_force ? timing.now : timing.start);
+  if (std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0 &&
+      find_own_record(activation.after).replica) {
+    date_manual_failover(activation, timing.start);
+  }
+  if (timing.now - overrides.last_keepalives > kDefaultTimeout / 4) {
+    overrides.last_keepalives = timing.now;
+    bus_.send_keepalives(node, activation.before);
+  }
+  // A packet shows whether the master is still paused.
+  if (ends_manual_failover(activation) && sends_packet(activation)) {
+    servers_.advance(node);
+  }
+  // Before 7.2, the blacklist expires by the time that the last command or tick has cached.
+  if (activation.after.config.nodes.size() > activation.before.config.nodes.size()) {
+    servers_.query(node, {"PING"});
+  }
+  close_link_to_suspected_master(activation);
+  prepare_packet_timer(activation);
+  if (activation.kind == Activation::Kind::receive && activation.after.memory.election.sent &&
+      std::exchange(overrides.awaits_retry, false) &&
+      comparator_.compare_view(node, activation.after)) {
+    set_packet_timeout(node, kRetryTimeout);
+  }
+  if (awaits_election(activation.after) || activation.after.memory.election.sent) {
+    // Late votes can make a majority before the request, which must still be sent.
+    const bool requests_votes =
+        activation.after.memory.election.sent && !activation.before.memory.election.sent;
+    hold_election(node, activation.after, awaits_election(activation.after) && !requests_votes);
+  }
+  apply_coverage(node, activation.after);
+}
+
+void TimerDriver::prepare_commands(const Activation& activation) {
+  servers_.set_wall_clock(activation.node, plan_[activation].start);
+  apply_coverage(activation.node, activation.after);
+}
+
+void TimerDriver::finish(const Activation& activation) {
+  const ActorId node = activation.node;
+  const Timing& timing = plan_[activation];
+  const node::VolatileState& after = activation.after.memory;
+  // Work that a server defers to its next event loop iterations belongs to this event.
+  for (int i = 0; i < 2; ++i) servers_.query(node, {"PING"});
+  if (std::exchange(overrides_[node].has_packet_timeout, false)) {
+    set_node_timeout(node, kDefaultTimeout);
+  }
+  if (overrides_[node].has_manual_failover_timeout) {
+    set_manual_failover_timeout(node, kManualFailoverTime);
+  }
+  servers_.set_wall_clock(node, timing.now);
+  hold_election(node, activation.after, awaits_election(activation.after));
+  if (ends_manual_failover(activation) && !sends_packet(activation)) {
+    servers_.advance(node);
+  }
+  // A server redirects a blocked client at its next tick.
+  for (const auto& [number, wait] : activation.before.memory.waits) {
+    if (wait.slot && !after.waits.contains(number)) servers_.advance(node);
+  }
+  // Valkey checks the owner of granted slots at its next tick.
+  if (model_.settings(node).migrations == node::AtomicMigration::by_source &&
+      node::pauses_writes(activation.before.jobs) && !node::pauses_writes(activation.after.jobs)) {
+    servers_.advance(node);
+  }
+  // The model has no rejoin delay.
+  servers_.set_wall_clock(node, timing.end);
+  if (timing.end > timing.now && comparator_.compare_cluster_state(node, activation.after)) {
+    tick_with_timeout(node, activation.after, kShortTimeout);
+  }
+  bus_.open_links(node, activation.after);
+  // The ticks that the proxies need for their messages may start this activation's timers.
+  if (timing.start < timing.now) servers_.set_wall_clock(node, timing.start);
+}
+
+// If the view does not change as expected, the caller's comparison fails.
+void TimerDriver::await_view(const Activation& activation) {
+  servers_.tick_until(activation.node,
+                      [&] { return !comparator_.compare_view(activation.node, activation.after); });
+}
+
+void TimerDriver::schedule_election(const Activation& activation) {
+  const ActorId node = activation.node;
+  hold_election(node, activation.after, false);
+  const bool is_retry = std::exchange(overrides_[node].awaits_retry, false);
+  if (activation.after.memory.election.sent && !comparator_.compare_view(node, activation.after)) {
+    return;  // force_failover() has started it
+  }
+  is_retry ? tick_with_timeout(node, activation.before, kRetryTimeout) : servers_.advance(node);
+}
+
+void TimerDriver::end_election_delay(const Activation& activation) {
+  // A replica that may skip the election delay has been held until now.
+  if (activation.settings->dialect.has(protocol::Rule::best_replica_skips_delay) &&
+      activation.after.memory.election.sent) {
+    servers_.set_wall_clock(activation.node, plan_[activation].before);
+    schedule_election(activation);
+    servers_.set_wall_clock(activation.node, plan_[activation].now);
+  }
+  await_view(activation);
+}
+
+// All peers but `silent` are kept from timing out.
+void TimerDriver::tick_with_timeout(ActorId node, const node::NodeState& state, WallTime timeout,
+                                    protocol::NodeId silent) {
+  // An automatic election must not restart. Holding it makes the server save nodes.conf.
+  if (state.memory.election.sent && has_failed_master(state)) hold_election(node, state, true);
+  bus_.send_keepalives(node, state, silent);
+  set_node_timeout(node, timeout);
+  servers_.advance(node);
+  set_node_timeout(node, kDefaultTimeout);
+}
+
+void TimerDriver::suspect(const Activation& activation) {
+  const ActorId node = activation.node;
+  const protocol::NodeId peer = node::step_node(activation.step);
+  servers_.set_wall_clock(node, plan_[activation].before);
+  bus_.send_keepalives(node, activation.before);  // Valkey reconnects slowly without inbound links
+  bus_.reconnect(node, model_.actor_of(peer));    // its PING gets no reply
+  bus_.send_keepalives(node, activation.before);
+  servers_.set_wall_clock(node, plan_[activation].now);
+  bus_.reconnect(node, model_.actor_of(peer));  // the server would close an old link
+  tick_with_timeout(node, activation.before, kShortTimeout, peer);
+  servers_.advance(node);  // gossip includes a suspect from the next tick on
+}
+
+// A server removes the expired reports about a node when it counts them.
+void TimerDriver::expire_report(const Activation& activation) {
+  const protocol::NodeId subject = node::step_node(activation.step);
+  const std::string id = servers_.to_server_ids(model_.settings().directory[subject].id);
+  set_packet_timeout(activation.node, kShortTimeout);
+  servers_.execute(activation.node, {"CLUSTER", "COUNT-FAILURE-REPORTS", id});
+}
+
+void TimerDriver::expire_key(const Activation& activation) {
+  const ActorId node = activation.node;
+  if (node::step_b(activation.step) == node::kKeyExpires) return servers_.advance(node);
+  servers_.execute(node, {"DEBUG", "SET-ACTIVE-EXPIRE", "1"});
+  servers_.tick_until(node, [&] { return !comparator_.compare_keys(node, activation.after); });
+  servers_.execute(node, {"DEBUG", "SET-ACTIVE-EXPIRE", "0"});
+}
+
+void TimerDriver::migrate_replica(const Activation& activation) {
+  const ActorId node = activation.node;
+  hold_replica_migration(node, false);
+  servers_.set_wall_clock(node, plan_[activation].now - kLongAgo);
+  servers_.advance(node);  // notices the orphaned master
+  servers_.set_wall_clock(node, plan_[activation].now);
+  servers_.advance(node);
+  hold_replica_migration(node, true);
+}
+
+// Valkey sends MEET to a peer from which it has had no inbound link for the handshake timeout.
+void TimerDriver::repeat_meet(const Activation& activation) {
+  const ActorId node = activation.node;
+  const protocol::NodeId peer = node::step_node(activation.step);
+  bus_.send_keepalives(node, activation.before);
+  servers_.set_wall_clock(node, plan_[activation].now - kLongAgo);
+  bus_.close_inbound(node, peer);
+  servers_.set_wall_clock(node, plan_[activation].now);
+  bus_.close_inbound(node, peer);
+  tick_with_timeout(node, activation.before, kShortTimeout, peer);
+  bus_.expect_meet(node, model_.actor_of(peer));
+  bus_.send_keepalives(node, activation.before);
+}
+
+void TimerDriver::fire_membership_timer(const Activation& activation) {
+  const std::uint8_t timer = node::step_b(activation.step);
+  if (timer == node::kUnknownNode) return repeat_meet(activation);
+  if (timer == node::kBlacklist) {
+    servers_.advance(activation.node);
+    // Since Redis 7.2 this removes the expired entries, which an earlier time would revive.
+    servers_.query(activation.node, {"CLUSTER", "FORGET", std::string(40, 'f')});
+    return;
+  }
+  tick_with_timeout(activation.node, activation.before, kShortTimeout);
+}
+
+void TimerDriver::fail_migrate(const Activation& activation) {
+  const node::Migration& migration = *activation.before.memory.migration;
+  const bool is_refused = activation.is_step(StepKind::migrate_refused);
+  if (!is_refused && !activation.is_step(StepKind::migrate_reset)) {
+    servers_.set_wall_clock(activation.node, plan_[activation].now);
+    servers_.advance(activation.node, sim::milliseconds(migration.timeout_ms));
+  }
+  data_.reset_migrate(activation.node, migration.target);
+  if (is_refused)
+    data_.reset_migrate(activation.node, migration.target);  // the server retries once
+}
+
+void TimerDriver::fire(const Activation& activation) {
+  switch (node::step_kind(activation.step)) {
+    // The proxies reproduce these steps from their outputs, and prepare() from the state.
+    case StepKind::heartbeat:
+    case StepKind::ping:
+    case StepKind::full_sync:
+    case StepKind::load_snapshot:
+    case StepKind::detached:
+    case StepKind::migrate_connect:
+    case StepKind::fail_undo_timeout:
+    case StepKind::vote_cooldown:
+    case StepKind::election_timeout:
+      return;
+    // These need only a tick at the planned time.
+    case StepKind::update_cluster_state:
+    case StepKind::job_resume:
+    case StepKind::manual_failover_timeout:
+    case StepKind::setslot_timeout:
+    case StepKind::wait_timeout:
+    case StepKind::unpause:
+    case StepKind::job_pause_timeout:
+      return servers_.advance(activation.node);
+    case StepKind::job_start:  // retried on every tenth tick
+      for (int i = 0; i < 10; ++i) servers_.advance(activation.node);
+      return;
+    case StepKind::suspect:
+      return suspect(activation);
+    case StepKind::report_timeout:
+      return expire_report(activation);
+    case StepKind::election_scheduled:
+      if (schedules_election(activation) &&
+          (activation.after.memory.election.sent ||
+           !activation.settings->dialect.has(protocol::Rule::best_replica_skips_delay))) {
+        schedule_election(activation);
+      }
+      return await_view(activation);
+    case StepKind::election_due:
+      return end_election_delay(activation);
+    case StepKind::migrate_replica:
+      return migrate_replica(activation);
+    case StepKind::membership_timeout:
+      return fire_membership_timer(activation);
+    case StepKind::validity_timeout:
+      throw UnsupportedEvent{"a replica's data does not age in a replay"};
+    case StepKind::key_expiry:
+      return expire_key(activation);
+    case StepKind::migrate_refused:
+    case StepKind::migrate_connect_timeout:
+    case StepKind::migrate_read_timeout:
+    case StepKind::migrate_slow_target:
+    case StepKind::migrate_reset:
+      return fail_migrate(activation);
+    case StepKind::job_disconnect:
+    case StepKind::job_timeout:
+      return data_.disconnect_job(
+          activation.node, {node::step_node(activation.step), node::step_b(activation.step)});
+  }
+}
+
+}  // namespace slotlab::replay

@@ -1,0 +1,84 @@
+// Makes a server's timers fire when the model's do. The driver keeps the node timeout long, sets
+// the wall clock as planned, and shortens the node timeout for a single tick or packet. Each effect
+// is still the server's own decision.
+#pragma once
+
+#include <map>
+
+#include "tools/analysis/replay/bus_proxy.h"
+#include "tools/analysis/replay/clock_plan.h"
+#include "tools/analysis/replay/comparison.h"
+#include "tools/analysis/replay/data_proxy.h"
+
+namespace slotlab::replay {
+
+class TimerDriver {
+ public:
+  TimerDriver(const ModelRun& model, const ClockPlan& plan, ServerGroup& servers, BusProxy& bus,
+              DataProxy& data, Comparator& comparator)
+      : model_(model),
+        plan_(plan),
+        servers_(servers),
+        bus_(bus),
+        data_(data),
+        comparator_(comparator) {}
+
+  // Lets a server that has just started open its links and pass its start-up delay by time `end`.
+  void warm_up(ActorId node, const node::NodeState& state, WallTime end);
+  // Call these before the server receives the input of an activation, before it receives the
+  // commands that waited for its MIGRATE, and at the end. REQUIRES: it is not blocked.
+  void prepare(const Activation& activation);
+  void prepare_commands(const Activation& activation);
+  void finish(const Activation& activation);
+  // Fires the timer that corresponds to a step. ERRORS: throws UnsupportedEvent.
+  void fire(const Activation& activation);
+
+ private:
+  // What the driver has changed on a server since it started.
+  struct Overrides {
+    bool holds_election = false;
+    bool has_packet_timeout = false;
+    bool has_manual_failover_timeout = false;
+    WallTime last_failure{};    // the latest time at which the server has set a FAIL flag
+    bool awaits_retry = false;  // only the model's election has been scheduled again
+    bool suspends_manual_failover = false;  // it runs only in the model
+    WallTime manual_failover_start{};
+    WallTime last_keepalives{};
+    std::optional<bool> requires_coverage;
+  };
+
+  void set_node_timeout(ActorId node, WallTime timeout);
+  void set_packet_timeout(ActorId node, WallTime timeout);
+  void hold_election(ActorId node, const node::NodeState& state, bool hold);
+  void hold_replica_migration(ActorId node, bool hold);
+  void apply_coverage(ActorId node, const node::NodeState& state);
+  bool set_manual_failover_timeout(ActorId node, WallTime timeout);
+  void date_manual_failover(const Activation& activation, WallTime start);
+  void force_failover(const Activation& activation, WallTime start);
+  void end_manual_failover(const Activation& activation);
+  void prepare_election(const Activation& activation);
+  void close_link_to_suspected_master(const Activation& activation);
+  void prepare_packet_timer(const Activation& activation);
+  void schedule_election(const Activation& activation);
+  void end_election_delay(const Activation& activation);
+  void await_view(const Activation& activation);
+  void tick_with_timeout(ActorId node, const node::NodeState& state, WallTime timeout,
+                         protocol::NodeId silent = protocol::kNoNode);
+  void repeat_meet(const Activation& activation);
+  void suspect(const Activation& activation);
+  void expire_report(const Activation& activation);
+  void expire_key(const Activation& activation);
+  void migrate_replica(const Activation& activation);
+  void fire_membership_timer(const Activation& activation);
+  void fail_migrate(const Activation& activation);
+
+  const ModelRun& model_;
+  const ClockPlan& plan_;
+  ServerGroup& servers_;
+  BusProxy& bus_;
+  DataProxy& data_;
+  Comparator& comparator_;
+  std::map<ActorId, Overrides> overrides_;
+};
+
+}  // namespace slotlab::replay

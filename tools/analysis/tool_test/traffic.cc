@@ -1,0 +1,192 @@
+#include "tools/analysis/tool_test/traffic.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "models/protocol/key_slot.h"
+#include "sim/base/printable.h"
+
+namespace slotlab::tool_test {
+namespace {
+
+constexpr std::uint32_t kFirstTrafficConnection = 0x40000000;  // above those of the sockets
+constexpr sim::Duration kReplyWait = sim::milliseconds(20);    // covers several redirections
+constexpr sim::Duration kFinalReplyWait = sim::seconds(200);   // exceeds the client's timeouts
+constexpr std::size_t kDefaultKeysPerSlot = 4;
+
+// Returns the distance between two keys among the arguments.
+std::size_t find_key_step(const protocol::Args& args) { return args[0].ends_with("SET") ? 2 : 1; }
+
+// Returns another key of the same slot, or nullopt if the key's braces prevent that.
+std::optional<std::string> derive_new_key(const std::string& key) {
+  for (const std::string& candidate : {key + ":new", "{" + key + "}:new"}) {
+    if (protocol::key_slot(candidate) == protocol::key_slot(key)) return candidate;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Traffic::Traffic(const ToolTestOptions& options, cluster::Cluster& cluster,
+                 const RunPosition& position)
+    : loop_(cluster, kFirstTrafficConnection), client_(loop_), position_(position) {
+  for (const scenario::NodeSpec& node : options.scenario.nodes) {
+    const cluster::Endpoint& endpoint =
+        cluster.endpoints()[cluster.find_fault_target(node.name.value)];
+    client_.add_address(fmt::format("{}:{}", node.hostname, endpoint.port), endpoint.name);
+    if (node.replica_of) continue;
+    for (const scenario::KeysInSlot& keys : node.keys) {
+      for (const auto& name : keys.names) keys_[name.value].value = client::kInitialValue;
+    }
+  }
+  if (options.traffic) add_default_client();
+  for (const scenario::SessionSpec& session : options.scenario.clients.sessions) {
+    for (const client::ProgramItem& item : session.program) {
+      for (const protocol::Args& args : item.commands) add_command(args);
+    }
+  }
+  std::set<protocol::Slot> slots;
+  for (const auto& [key, state] : keys_) slots.insert(protocol::key_slot(key));
+  key_slots_.assign(slots.begin(), slots.end());
+}
+
+// Writes a few keys of each slot, from its first to its last, and creates one more.
+void Traffic::add_default_client() {
+  if (keys_.empty()) {
+    throw InputError("the scenario has no keys for the traffic; add 'keys' to a slot that moves");
+  }
+  std::map<protocol::Slot, std::vector<std::string>> slots;
+  for (const auto& [key, state] : keys_) slots[protocol::key_slot(key)].push_back(key);
+  for (const auto& [slot, keys] : slots) {
+    std::set<std::string> selected;
+    for (std::size_t i = 0; i < kDefaultKeysPerSlot; ++i) {
+      selected.insert(keys[i * (keys.size() - 1) / (kDefaultKeysPerSlot - 1)]);
+    }
+    for (const std::string& key : selected) add_command({"SET", key, "v"});
+    if (const auto key = derive_new_key(keys.front())) {
+      add_command({"DEL", *key});
+      add_command({"SET", *key, "v"});
+    }
+  }
+}
+
+void Traffic::add_command(const protocol::Args& args) {
+  protocol::Args command = args;
+  command[0] = to_upper(command[0]);
+  for (std::size_t i = 1; i < command.size(); i += find_key_step(command)) {
+    keys_.try_emplace(command[i]);
+    commands_.push_back({"GET", command[i]});
+  }
+  if (!command[0].ends_with("GET")) commands_.push_back(std::move(command));
+}
+
+bool Traffic::await_reply(sim::Duration limit) {
+  return loop_.run(limit, [this] { return !is_pending_; });
+}
+
+void Traffic::run_round(std::optional<protocol::Slot> slot) {
+  if (!await_reply({})) return;
+  for (std::size_t count = 0; count < commands_.size(); ++count) {
+    const protocol::Args& args = commands_[next_command_++ % commands_.size()];
+    if (slot && protocol::key_slot(args[1]) != *slot) continue;
+    send(args);
+    if (!await_reply(kReplyWait)) return;
+  }
+}
+
+void Traffic::send(protocol::Args args) {
+  for (std::size_t i = 2; find_key_step(args) == 2 && i < args.size(); i += 2) {
+    args[i] += fmt::format("#{}", ++sent_values_);
+  }
+  is_pending_ = true;
+  client_.execute(std::move(args), [this](const cluster::Exchange& exchange) {
+    is_pending_ = false;
+    if (exchange.args[0] != "GET") {
+      record_write(exchange);
+    } else if (exchange.succeeded()) {
+      check_read(exchange.args[1], *exchange.reply);
+    }
+  });
+}
+
+void Traffic::record_write(const cluster::Exchange& exchange) {
+  const protocol::Args& args = exchange.args;
+  if (exchange.succeeded()) ++acknowledged_writes_;
+  for (std::size_t i = 1; i < args.size(); i += find_key_step(args)) {
+    KeyState& key = keys_.at(args[i]);
+    client::RegisterValue value;
+    if (args[0] != "DEL") value = args[i + 1];
+    if (exchange.succeeded()) {
+      key.value = value;
+      key.is_stored = true;
+      key.writes = {{exchange.node, loop_.cluster().now()}};
+    } else if (!exchange.reply) {
+      key.unconfirmed.insert(value);
+    }
+  }
+}
+
+void Traffic::locate_keys(const ClusterSnapshot& members) {
+  for (auto& [key, state] : keys_) state.is_stored = is_stored(key, members);
+}
+
+void Traffic::record_transfer(const std::string& key, KeyWrite write) {
+  if (keys_.contains(key)) keys_.at(key).writes.push_back(std::move(write));
+}
+
+void Traffic::check_read(const std::string& key, const protocol::Reply& reply) {
+  const KeyState& state = keys_.at(key);
+  client::RegisterValue value;
+  if (reply.type != protocol::Reply::Type::nil) value = reply.text;
+  if (value == state.value || state.unconfirmed.contains(value)) return;
+  const std::string text = fmt::format("GET {} returned {}, expected {}", printable(key),
+                                       value ? quote_input(*value) : "nil",
+                                       state.value ? quote_input(*state.value) : "nil");
+  wrong_reads_.push_back({.key = key,
+                          .violation = position_.make_violation(kNoLostWrites, text),
+                          .time = loop_.cluster().now(),
+                          .is_missing = !value,
+                          .is_stored = state.is_stored,
+                          .writes = state.writes});
+}
+
+// Neither the scenario nor its clients set a TTL.
+void Traffic::check_expiry(const std::string& key) {
+  const std::optional<protocol::Reply> ttl = client_.read({"PTTL", key});
+  if (!ttl || ttl->number == -1) return;
+  const std::string text = printable(key) + " will be lost, because it has been given a TTL";
+  wrong_reads_.push_back({.key = key,
+                          .violation = position_.make_violation(kNoKeyLoss, text),
+                          .time = loop_.cluster().now(),
+                          .writes = {}});
+}
+
+std::optional<std::string> Traffic::read_all_keys(const ClusterSnapshot& members) {
+  await_reply(kFinalReplyWait);
+  locate_keys(members);
+  std::optional<std::string> unserved;
+  for (const auto& [key, state] : keys_) {
+    if (const auto reply = client_.read({"GET", key})) {
+      check_read(key, *reply);
+      if (reply->type != protocol::Reply::Type::nil) check_expiry(key);
+    } else if (are_all_running(members) && !state.is_stored) {
+      check_read(key, protocol::Reply::nil());
+    } else if (!unserved && state.value) {
+      unserved = key;
+    }
+  }
+  return unserved;
+}
+
+std::optional<std::string> Traffic::find_missing_key(const ClusterSnapshot& snapshot) const {
+  for (const auto& [key, state] : keys_) {
+    if (!state.value || state.unconfirmed.contains(std::nullopt)) continue;
+    if (!is_stored(key, snapshot)) return key;
+  }
+  return std::nullopt;
+}
+
+std::vector<WrongRead> Traffic::take_wrong_reads() { return std::exchange(wrong_reads_, {}); }
+
+}  // namespace slotlab::tool_test

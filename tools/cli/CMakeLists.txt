@@ -1,0 +1,84 @@
+# The command line. It is built as a library so that tests can link it; the executable adds main().
+add_compile_definitions(SLOTLAB_VERSION="${PROJECT_VERSION}")
+
+# Embed the template for `slotlab show --format html`.
+file(GLOB page_parts CONFIGURE_DEPENDS web/assets/*)
+add_custom_command(
+  OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
+  COMMAND ${CMAKE_COMMAND} -DWEB=${CMAKE_CURRENT_SOURCE_DIR}/web/assets
+          -DOUTPUT=${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/web/embed_page.cmake
+  DEPENDS web/embed_page.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${page_parts}
+  VERBATIM)
+# Sources shared by the native and WebAssembly builds.
+set(portable_sources
+  commands/completion.cc
+  report/explanation_report.cc
+  web/playground.cc
+  web/page_data.cc
+  web/page_graph.cc
+  report/assumptions.cc
+  report/colour.cc
+  report/help_formatter.cc
+  report/itf.cc
+  report/initial_orders_report.cc
+  report/json_report.cc
+  report/output.cc
+  report/progress.cc
+  report/check_report.cc
+  report/suite_report.cc
+  report/wrap.cc
+  program.cc
+  mpi_context.cc
+  commands/check.cc
+  commands/options.cc
+  report/table.cc
+  report/test_reports.cc
+  report/verdicts.cc)
+
+if(SLOTLAB_WASM)
+  # Build only the WebAssembly modules.
+  slotlab_library(slotlab_cli COLD
+    SOURCES ${portable_sources} wasm/unsupported.cc
+    LINKS slotlab_check CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
+  add_executable(engine wasm/engine.cc wasm/memory.cc)
+  add_executable(command_line wasm/command_line.cc wasm/engine.cc wasm/memory.cc)
+  foreach(module engine command_line)
+    target_link_libraries(${module} PRIVATE slotlab_cli)
+    target_link_options(${module} PRIVATE -L${SLOTLAB_WASM_HOME}/lib -mexec-model=reactor -lunwind
+      -lwasi-emulated-signal -lwasi-emulated-process-clocks -lwasi-emulated-getpid
+      -Wl,-z,stack-size=8388608 -Wl,--max-memory=4294967296 -Wl,--strip-all)
+    set_target_properties(${module} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}
+                          SUFFIX .wasm)
+  endforeach()
+  return()
+endif()
+
+set(SLOTLAB_ENGINE "" CACHE FILEPATH "engine.wasm from the wasm preset, to include in HTML pages")
+add_custom_command(
+  OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page_engine.cc
+  COMMAND ${CMAKE_COMMAND} -DENGINE=${SLOTLAB_ENGINE}
+          -DOUTPUT=${CMAKE_CURRENT_BINARY_DIR}/page_engine.cc
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/web/embed_engine.cmake
+  DEPENDS web/embed_engine.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${SLOTLAB_ENGINE}
+  VERBATIM)
+# A change to the page or the engine rebuilds nothing else. Only mpi_context.cc depends on MPI, so
+# builds with and without it share all other cached objects.
+slotlab_library(slotlab_cli COLD
+  SOURCES *.cc EXCLUDE main.cc wasm/*.cc
+          SEPARATE mpi_context.cc ${CMAKE_CURRENT_BINARY_DIR}/page_engine.cc
+                   ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
+  LINKS slotlab_analysis slotlab_repair CLI11::CLI11)
+if(SLOTLAB_MPI)
+  set(MPI_CXX_SKIP_MPICXX ON)
+  find_package(MPI REQUIRED COMPONENTS CXX)
+  list(TRANSFORM MPI_CXX_INCLUDE_DIRS PREPEND -isystem OUTPUT_VARIABLE mpi_includes)
+  set_source_files_properties(mpi_context.cc PROPERTIES COMPILE_OPTIONS "${mpi_includes}"
+                              COMPILE_DEFINITIONS "SLOTLAB_MPI;${MPI_CXX_COMPILE_DEFINITIONS}")
+  target_link_libraries(slotlab_cli PRIVATE ${MPI_CXX_LIBRARIES})
+endif()
+
+add_executable(slotlab main.cc)
+target_link_libraries(slotlab PRIVATE slotlab_cli)
+# Put the executable at build/<preset>/slotlab.
+set_target_properties(slotlab PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

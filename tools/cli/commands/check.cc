@@ -1,0 +1,421 @@
+// `slotlab check`: model-checks scenarios. A single scenario or model gets a full report with the
+// shortest counterexample. Several files or a directory run as a regression suite, with one case
+// per scenario and listed dialect, and a counterexample for each failing case.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "sim/base/input_error.h"
+#include "tools/analysis/check/make_trace.h"
+#include "tools/analysis/check/scenario_files.h"
+#include "tools/analysis/check/trace_replay.h"
+#include "tools/cli/commands/command.h"
+#include "tools/cli/commands/options.h"
+#include "tools/cli/commands/server_check.h"
+#include "tools/cli/interrupt.h"
+#include "tools/cli/report/check_report.h"
+#include "tools/cli/report/explanation_report.h"
+#include "tools/cli/report/initial_orders_report.h"
+#include "tools/cli/report/json_report.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/report/progress.h"
+#include "tools/cli/report/shell_quote.h"
+#include "tools/cli/report/suite_report.h"
+
+namespace slotlab::cli {
+namespace {
+
+struct CheckOptions {
+  std::vector<std::string> paths;  // Scenario files, directories, textbook:SPEC or one trace.
+  SearchOptions search;
+  std::optional<std::string> dialect;       // Overrides the scenario's dialects.
+  std::optional<std::string> trace;         // Output path for the trace.
+  std::optional<std::string> property;      // Property whose trace to report.
+  std::optional<std::string> junit, sarif;  // Output paths.
+  bool explain = false;
+  bool all_orders = false;
+  bool json = false;
+  bool quiet = false;
+  bool verbose = false;
+  bool all_nodes = false;  // Disables the bystander reduction.
+  ServerCheckOptions server_options;
+  std::shared_ptr<const ServerCheck> server;  // Made from `server_options`; may be null.
+};
+
+// Returns a shell command that checks the same target.
+std::string make_check_command(const CheckOptions& options) {
+  std::string text = "slotlab check " + shell_quote(options.paths.front());
+  if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
+  if (options.property) text += " --property " + shell_quote(*options.property);
+  if (options.search.max_delays) text += fmt::format(" --delays {}", *options.search.max_delays);
+  if (options.all_orders) text += " --all-orders";
+  if (options.all_nodes) text += " --all-nodes";
+  return text;
+}
+
+// Formats the evidence and chooses the commands to suggest as next steps.
+ReportParts make_report_parts(const CheckOptions& options, const CheckTarget& target,
+                              const CheckResult& result,
+                              const explain::ExplanationReport& explanation) {
+  ReportParts parts;
+  parts.evidence = format_evidence(target, result, explanation, options.explain);
+  parts.verbose = options.verbose;
+  const std::string command = make_check_command(options);
+  const sim::ExploreResult& search = result.search;
+  const std::string higher_limit = fmt::format(" --max-states {}", 10 * search.states);
+  const bool has_bounded_verdict = std::ranges::count(search.properties, sim::Verdict::bounded,
+                                                      &sim::PropertyResult::verdict) > 0;
+  if (has_bounded_verdict && !result.max_delays) {
+    parts.accept_command =
+        fmt::format("{} --delays {}", command, result.bounded->level_states.size() - 1);
+  } else if (search.stopped_by == sim::StopCause::states && target.system) {
+    parts.retry_command = command + (options.explain ? " --explain" : "") + higher_limit;
+  }
+  const auto reported = find_reported_property(result);
+  if (!reported) return parts;
+  if (options.trace) {
+    parts.replay_command = "slotlab show " + shell_quote(*options.trace);
+  } else if (!options.explain) {
+    parts.replay_command = command + " --trace run.trace; slotlab show run.trace";
+  }
+  const bool is_large = search.states > explain::kDefaultMaxGraphStates;
+  const bool is_unexplained =
+      search.properties[*reported].verdict == sim::Verdict::violated && !explanation.explanation;
+  if (is_unexplained && search.complete && (is_large || !options.explain)) {
+    parts.explain_command = command + " --explain" + (is_large ? higher_limit : "");
+  }
+  return parts;
+}
+
+// Without --explain, a violation is explained only if that is cheap.
+explain::ExplainOptions make_explain_options(const CheckOptions& options, const sim::Trace* trace) {
+  const std::uint64_t limit = options.search.max_states.value_or(explain::kDefaultMaxGraphStates);
+  return {.trace = trace,
+          .max_states = options.explain ? limit : explain::kMaxCheapGraphStates,
+          .budget = options.search.budget};
+}
+
+void save_reported_trace(const std::string& path, const CheckTarget& target,
+                         const CheckResult& result) {
+  if (const auto trace = make_trace(target, result)) {
+    sim::write_trace(*trace, path);
+  } else {
+    write_err(fmt::format("slotlab: no counterexample; '{}' was not written\n", path));
+  }
+}
+
+// Returns the property named by --property, or else the one that `trace` violates.
+// ERRORS: throws InputError if `trace` is set and is not a run of the target.
+std::optional<std::size_t> select_checked_property(const CheckOptions& options,
+                                                   const CheckTarget& target,
+                                                   const sim::Trace* trace) {
+  std::optional<std::size_t> index;
+  if (options.property) index = find_property_index(*target.space, *options.property, "--property");
+  if (trace != nullptr) {
+    const std::string& path = options.paths.front();
+    const std::unique_ptr<sim::Space> full = target.full_space();
+    const sim::Run run = resolve_trace_actions(*full, *trace, path);
+    if (!index) index = find_violated_property(*full, run, *trace, path);
+  }
+  if (index && options.explain) explain::require_explainable(target, *index);
+  return index;
+}
+
+// Returns an empty report without --server.
+ServerReport replay_counterexamples(const CheckOptions& options, const CheckTarget& target,
+                                    const CheckResult& result) {
+  if (!options.server) return {};
+  const Interrupt interrupt;
+  return options.server->replay_counterexamples(target, result);
+}
+
+ExitStatus replay_trace_and_report(const CheckOptions& options) {
+  const Interrupt interrupt;
+  const CaseReport report = options.server->replay_trace(options.paths.front());
+  write_out(options.json ? format_json(report.json)
+                         : report.details + (options.quiet ? "" : report.server->method));
+  return to_exit_status(report.status);
+}
+
+// `trace` is the run to explain, or null.
+ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
+                            const sim::Trace* trace) {
+  const std::optional<std::size_t> selected = select_checked_property(options, target, trace);
+  CheckResult result;
+  explain::ExplanationReport explanation;
+  {
+    const Interrupt interrupt;
+    ProgressLine progress(!options.quiet);
+    AnalysisContext context = progress.make_context();
+    if (!options.quiet) {
+      context.on_violation = [&](const auto& property) { progress.print_violation(property); };
+    }
+    result = check_target(target, options.search, context);
+    result.selected_property = selected;
+    if (options.explain || (!options.quiet && !options.json)) {
+      explanation =
+          explain::explain_result(target, result, make_explain_options(options, trace), context);
+    }
+  }
+  if (options.property && !options.explain && !find_reported_property(result)) {
+    write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
+  }
+  if (options.trace) save_reported_trace(*options.trace, target, result);
+  const ServerReport server = replay_counterexamples(options, target, result);
+  if (options.json) {
+    Json json = check_result_to_json(target, result);
+    if (options.server) json["server"] = server.json;
+    if (options.explain) json["explanation"] = explanation_to_json(target, explanation);
+    write_out(format_json(json));
+  } else if (options.quiet) {
+    write_out(format_verdicts(target, result) + server.verdicts);
+  } else {
+    ReportParts parts = make_report_parts(options, target, result, explanation);
+    parts.server = server.verdicts + server.method;
+    write_out(format_check_report(target, result, parts));
+  }
+  return server.problem.empty() ? to_exit_status(result.status) : ExitStatus::inconclusive;
+}
+
+ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarget& original) {
+  const std::optional<std::size_t> selected = select_checked_property(options, original, nullptr);
+  InitialOrdersResult orders;
+  {
+    const Interrupt interrupt;
+    ProgressLine progress(!options.quiet);
+    orders = check_initial_orders(original, options.search, selected, progress.make_context());
+  }
+  const CheckTarget& target = orders.example_target;
+  CheckResult& result = orders.example;
+  result.selected_property = selected;
+  if (options.trace) save_reported_trace(*options.trace, target, result);
+  if (options.json) {
+    write_out(format_json(initial_orders_to_json(orders, check_result_to_json(target, result))));
+  } else {
+    ReportParts parts = make_report_parts(options, target, result, {});
+    parts.explain_command.clear();
+    write_out(format_initial_orders(orders));
+    write_out(options.quiet ? format_verdicts(target, result)
+                            : format_check_report(target, result, parts));
+  }
+  return to_exit_status(orders.status);
+}
+
+ExitStatus check_one(const CheckOptions& options) {
+  if (options.trace) require_writable("--trace", *options.trace);
+  if (options.search.checkpoint && options.search.checkpoint != options.search.resume) {
+    require_writable("--checkpoint", *options.search.checkpoint);
+  }
+  const std::string& path = options.paths.front();
+  if (options.server && is_trace_file(path)) return replay_trace_and_report(options);
+  if (options.explain && is_trace_file(path)) {
+    if (options.dialect) {
+      throw InputError("--dialect: a trace records its dialect; omit the option");
+    }
+    if (options.search.max_delays) {
+      throw InputError("--delays: explaining a trace needs the exhaustive search; omit the option");
+    }
+    // The trace may involve any node, so none is pruned.
+    const sim::Trace trace = read_trace_file(path);
+    CheckTarget target = load_trace_target(trace, SearchKind::exact);
+    // The trace may need more delays than its scenario's `max-delays`.
+    if (target.scenario) target.scenario->max_delays.reset();
+    return check_and_report(options, std::move(target), &trace);
+  }
+  CheckTarget target = load_target(path, options.dialect, options.search.kind);
+  if (options.all_orders) return check_orders_and_report(options, target);
+  if (!options.all_nodes) prune_bystanders(target);
+  return check_and_report(options, std::move(target), nullptr);
+}
+
+CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options) {
+  options.search.budget.stopwatch = {};  // The time limit applies per case.
+  ProgressLine progress(!options.quiet);
+  const AnalysisContext context = progress.make_context(test_case.file + ": ");
+  const CaseResult result = check_case(test_case, options.search, !options.all_nodes, context);
+  explain::ExplanationReport explanation;
+  if (result.target && (options.explain || result.status != CaseStatus::passed)) {
+    explanation = explain::explain_result(*result.target, result.check,
+                                          make_explain_options(options, nullptr), context);
+  }
+  CaseReport report = make_case_report(test_case, result, explanation, options.explain);
+  if (options.server && result.target) {
+    add_server_report(report, options.server->replay_counterexamples(*result.target, result.check));
+  }
+  return report;
+}
+
+CaseReport run_suite_case(const SuiteCase& test_case, const CheckOptions& options) {
+  try {
+    return options.server && is_trace_file(test_case.file)
+               ? options.server->replay_trace(test_case.file)
+               : check_suite_scenario(test_case, options);
+  } catch (const InputError& error) {
+    CaseResult result;
+    result.status = CaseStatus::bad_input;
+    result.error = error;
+    return make_case_report(test_case, result, {}, false);
+  }
+}
+
+// require_distinct_files() sees only the arguments, not the files in a directory.
+void validate_report_path(std::string_view flag, const std::string& path,
+                          const std::vector<std::string>& inputs) {
+  require_writable(flag, path);
+  std::error_code ignored;
+  if (!std::filesystem::exists(path, ignored)) return;
+  for (const std::string& file : find_scenario_files(inputs)) {
+    if (!std::filesystem::equivalent(path, file, ignored)) continue;
+    throw InputError(
+        fmt::format("{}: {}: this file is also an input; choose another path", flag, path));
+  }
+}
+
+void validate_suite_options(const CheckOptions& options) {
+  const SearchOptions& search = options.search;
+  for (const auto& [flag, given] :
+       {std::pair("--trace", options.trace), std::pair("--property", options.property),
+        std::pair("--checkpoint", search.checkpoint), std::pair("--resume", search.resume)}) {
+    if (!given) continue;
+    throw InputError(
+        fmt::format("check: {} requires a single scenario file and cannot be combined with "
+                    "--junit or --sarif",
+                    flag));
+  }
+  if (options.all_orders) {
+    throw InputError(
+        "check: --all-orders requires a single scenario file and cannot be combined with --junit "
+        "or --sarif");
+  }
+  if (options.junit) validate_report_path("--junit", *options.junit, options.paths);
+  if (options.sarif) validate_report_path("--sarif", *options.sarif, options.paths);
+}
+
+ExitStatus check_all(const CheckOptions& options) {
+  validate_suite_options(options);
+  const Interrupt interrupt;
+  const Suite suite = make_suite(options.paths, options.dialect);
+  std::size_t columns = 0;
+  for (const SuiteCase& test_case : suite.cases) columns = std::max(columns, test_case.file.size());
+
+  std::vector<CaseReport> reports;
+  CaseStatus worst = CaseStatus::passed;
+  for (const SuiteCase& test_case : suite.cases) {
+    const CaseReport& report = reports.emplace_back(run_suite_case(test_case, options));
+    worst = std::max(worst, report.status);
+    const bool should_print = !options.quiet || report.status != CaseStatus::passed;
+    if (should_print && !options.json) write_out(format_case_report(report, columns));
+  }
+  const std::vector<TestReportCase> cases = to_test_cases(reports);
+  if (options.junit) write_file("--junit", *options.junit, format_junit_xml(cases));
+  if (options.sarif) write_file("--sarif", *options.sarif, format_json(make_sarif_report(cases)));
+  write_out(options.json ? format_json(suite_to_json(suite, reports))
+                         : format_suite_totals(suite, reports));
+  // A known violation in one case must not hide that another one was not confirmed.
+  const bool has_unconfirmed = std::ranges::any_of(reports, [](const CaseReport& report) {
+    return report.server && !report.server->problem.empty();
+  });
+  if (has_unconfirmed && worst == CaseStatus::failed) worst = CaseStatus::inconclusive;
+  return to_exit_status(worst);
+}
+
+void validate_server_options(const CheckOptions& options, bool is_single) {
+  if (options.all_orders) {
+    throw InputError(
+        "--server cannot be combined with --all-orders; save the counterexample with --trace and "
+        "check that file with --server");
+  }
+  if (options.server_options.stop_at && !is_single) {
+    throw InputError(
+        "--stop-at requires a single file and cannot be combined with --junit or --sarif");
+  }
+  if (options.all_orders) {
+    throw InputError(
+        "--server cannot be combined with --all-orders; save the counterexample with --trace and "
+        "replay that file");
+  }
+  if (std::ranges::any_of(options.paths, is_textbook)) {
+    throw InputError("--server: a textbook model cannot run on a server; omit the option");
+  }
+  const bool selects_run = options.dialect || options.property || options.trace ||
+                           options.explain || options.search.max_delays;
+  if (selects_run && std::ranges::any_of(options.paths, is_trace_file)) {
+    throw InputError(
+        "--server: a trace is replayed as recorded; omit --dialect, --delays, "
+        "--explain, --property and --trace");
+  }
+}
+
+ExitStatus run_check(const CheckOptions& given) {
+  CheckOptions options = given;
+  options.search.allow_bounded = true;
+  if (options.explain) options.search.kind = SearchKind::exact;  // Also for textbook models.
+  const bool is_single = options.paths.size() == 1 && !options.junit && !options.sarif &&
+                         !is_scenario_directory(options.paths.front());
+  if (!options.server_options.servers.empty()) {
+    validate_server_options(options, is_single);
+    options.server_options.measures_dialect =
+        !options.dialect && !std::ranges::all_of(options.paths, is_trace_file);
+    options.server = make_server_check(options.server_options);
+    if (!options.dialect) options.dialect = options.server->dialect();
+  }
+  return is_single ? check_one(options) : check_all(options);
+}
+
+void declare(CLI::App& command, CheckOptions& options) {
+  command
+      .add_option("PATH", options.paths,
+                  "Scenario files, directories, built-in scenarios or textbook:NAME (example "
+                  "models, some with published state counts; see "
+                  "slotlab list); with --explain or --server, also a saved trace")
+      ->required();
+  add_dialect(command, options.dialect);
+  add_server_check(command, options.server_options);
+  command
+      .add_option("--delays", options.search.max_delays,
+                  "Delay-bounded search: delay a link, timer or node at most K times per run; "
+                  "finding no violation counts as success (verdict 'bounded')")
+      ->type_name("K")
+      ->transform(count_validator(0, sim::kMaxDelays));
+  auto* explain_flag =
+      command.add_flag("--explain", options.explain, "Explain the cause of a violation in detail");
+  add_trace(command, options.trace);
+  add_property(command, "--property", options.property,
+               "Property whose trace to print, explain and save (default: a violated property)");
+  auto* quiet = command.add_flag("--quiet", options.quiet, "Print only verdicts and assumptions");
+  command.add_flag("--verbose", options.verbose, "Also print bounds, settings and resource usage")
+      ->excludes(quiet);
+  add_json(command, options.json);
+  command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
+      ->type_name("FILE");
+  command.add_option("--sarif", options.sarif, "Write the failures to FILE as SARIF")
+      ->type_name("FILE");
+  add_search_kind(command, options.search);
+  explain_flag->excludes(quiet)->excludes("--search");
+  command
+      .add_flag("--all-orders", options.all_orders,
+                "Check every order of the initial config epochs and node IDs")
+      ->excludes(explain_flag);
+  command.add_flag("--all-nodes", options.all_nodes,
+                   "Do not prune masters uninvolved in the scenario");
+  add_threads(command, options.search.threads);
+  add_limits(command, options.search);
+  add_checkpoints(command, options.search);
+}
+
+}  // namespace
+
+void add_check(Program& program) {
+  program.add(
+      {.name = "check",
+       .group = kAnalysisGroup,
+       .description = "Model-check scenarios over all interleavings",
+       .examples = "  slotlab check scenarios/manual/wrong-order.yaml\n"
+                   "  slotlab check scenarios/manual/wrong-order.yaml --explain\n"
+                   "  slotlab check scenarios/manual/wrong-order.yaml --server redis-server\n"
+                   "  slotlab check scenarios/manual --junit results.xml"},
+      declare, run_check);
+}
+
+}  // namespace slotlab::cli

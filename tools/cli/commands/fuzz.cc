@@ -1,0 +1,382 @@
+// `slotlab fuzz`: searches random runs of a scenario or of generated scenarios, searches for a
+// goal, or shrinks a trace.
+#include "tools/analysis/fuzz/fuzz.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "models/scenario/load.h"
+#include "models/scenario/write.h"
+#include "sim/base/input_error.h"
+#include "tools/analysis/check/scenario_files.h"
+#include "tools/analysis/check/trace_replay.h"
+#include "tools/cli/commands/command.h"
+#include "tools/cli/commands/options.h"
+#include "tools/cli/commands/server_option.h"
+#include "tools/cli/interrupt.h"
+#include "tools/cli/mpi_context.h"
+#include "tools/cli/report/fuzz_report.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/report/progress.h"
+#include "tools/cli/report/server_fuzz_report.h"
+#include "tools/cli/report/shell_quote.h"
+
+namespace slotlab::cli {
+namespace {
+
+// Generated scenarios are small and numerous, so each gets fewer and shorter runs by default.
+constexpr std::uint64_t kRunsPerGeneratedScenario = 64;
+constexpr std::uint64_t kEventsPerGeneratedRun = 200;
+
+struct FuzzOptions {
+  std::optional<std::string> file;  // A scenario or a trace. If unset, scenarios are generated.
+  std::optional<std::string> goal, property, dialect, fail_on;
+  std::optional<std::uint64_t> runs, seed, steps, count;
+  std::vector<std::string> known;      // Scenario files and directories.
+  std::optional<std::string> trace;    // Output file.
+  std::optional<std::string> out;      // Output directory.
+  std::optional<std::string> junit;    // Output file.
+  std::vector<std::string> servers;    // If not empty, binaries run instead of the model.
+  std::optional<std::size_t> stop_at;  // 1-based number of an event.
+  SearchOptions search;
+  bool json = false;
+
+  bool has_random_options() const { return runs || seed || steps || fail_on; }
+};
+
+fuzz::RunOptions make_fuzz_run_options(const FuzzOptions& options) {
+  fuzz::RunOptions run{.threads = options.search.threads, .budget = options.search.budget};
+  run.seed = options.seed.value_or(run.seed);
+  run.runs = options.runs.value_or(options.file ? run.runs : kRunsPerGeneratedScenario);
+  run.max_events = options.steps.value_or(options.file ? run.max_events : kEventsPerGeneratedRun);
+  if (options.fail_on) run.fail_on = *sim::parse_severity(*options.fail_on);
+  return run;
+}
+
+// Returns "DIRECTORY/violation-N" for the lowest N that has neither a scenario nor a trace.
+std::string find_unused_stem(const std::string& directory) {
+  for (std::size_t number = 1;; ++number) {
+    std::string stem = fmt::format("{}/violation-{}", directory, number);
+    std::error_code ignored;
+    if (!std::filesystem::exists(stem + ".yaml", ignored) &&
+        !std::filesystem::exists(stem + ".trace", ignored)) {
+      return stem;
+    }
+  }
+}
+
+void create_output_directory(const std::string& directory) {
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  if (error) {
+    throw InputError(fmt::format("--out: cannot create '{}': {}; expected a writable directory",
+                                 directory, error.message()));
+  }
+  require_writable("--out", find_unused_stem(directory) + ".yaml");
+}
+
+fuzz::FuzzResult fuzz_without_file(const FuzzOptions& options, const AnalysisContext& context) {
+  fuzz::GeneratorOptions generator;
+  generator.dialect = options.dialect.value_or(generator.dialect);
+  generator.scenario_count = options.count.value_or(generator.scenario_count);
+  require_dialect(generator.dialect);
+  if (!options.known.empty()) {
+    for (const std::string& file : find_scenario_files(options.known)) {
+      generator.known.push_back(scenario::load_file(file));
+    }
+  }
+  if (options.out) create_output_directory(*options.out);
+  return fuzz::fuzz_generated_scenarios(generator, make_fuzz_run_options(options), context);
+}
+
+fuzz::FuzzResult shrink_trace_file(const FuzzOptions& options, const AnalysisContext& context) {
+  if (options.goal || options.dialect || options.has_random_options()) {
+    throw InputError(
+        fmt::format("fuzz: '{}' is a trace, which can only be shrunk; --goal, --dialect and "
+                    "the random search options require a scenario file",
+                    *options.file));
+  }
+  sim::Trace trace = read_trace_file(*options.file);
+  if (options.property) trace.property = *options.property;
+  return fuzz::shrink_trace(trace, *options.file, options.search.budget, context);
+}
+
+fuzz::FuzzResult fuzz_scenario_file(const FuzzOptions& options, const AnalysisContext& context) {
+  if (is_textbook(*options.file)) {
+    throw InputError(
+        fmt::format("fuzz: '{}' is a textbook model, expected a scenario file", *options.file));
+  }
+  CheckTarget target = load_target(*options.file, options.dialect, SearchKind::exact);
+  if (options.goal && !options.has_random_options()) {
+    return fuzz::search_for_goal(std::move(target), *options.goal, options.search, context);
+  }
+  fuzz::RunOptions run = make_fuzz_run_options(options);
+  if (options.property) {
+    run.property = find_property_index(*target.space, *options.property, "--property");
+  }
+  return fuzz::fuzz_scenario(std::move(target), options.goal, run, context);
+}
+
+fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options) {
+  const Interrupt interrupt;
+  ProgressLine progress_line(true);
+  const AnalysisContext context = progress_line.make_context();
+  if (!options.file) return fuzz_without_file(options, context);
+  if (is_trace_file(*options.file)) return shrink_trace_file(options, context);
+  return fuzz_scenario_file(options, context);
+}
+
+std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) {
+  std::string text = "slotlab fuzz";
+  if (options.file) {
+    text += fmt::format(" {} --seed {}", shell_quote(*options.file), seed);
+  } else {
+    text += fmt::format(" --seed {} --count 1", seed);
+  }
+  if (options.runs) text += fmt::format(" --runs {}", *options.runs);
+  if (options.steps) text += fmt::format(" --steps {}", *options.steps);
+  if (options.fail_on) text += " --fail-on " + *options.fail_on;
+  if (options.goal) text += " --goal " + shell_quote(*options.goal);
+  if (options.property) text += " --property " + shell_quote(*options.property);
+  if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
+  return text;
+}
+
+// Writes the files that --trace or --out requests, and returns the path of the trace.
+std::string save_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& finding) {
+  sim::Trace trace = finding.trace;
+  std::string path = options.trace.value_or("");
+  if (options.out) {
+    const std::string stem = find_unused_stem(*options.out);
+    path = stem + ".trace";
+    trace.scenario_path = stem + ".yaml";
+    write_file("--out", trace.scenario_path, scenario::to_yaml(*finding.scenario));
+  }
+  if (is_root_rank()) sim::write_trace(trace, path);
+  return path;
+}
+
+std::string get_baseline_path(const std::string& directory) { return directory + "/baseline.json"; }
+
+// Keeps the counts of the larger sample, because two samples may have the same seeds.
+void merge_baseline(fuzz::server::Baseline& into, const fuzz::server::Baseline& other) {
+  into.signatures.insert(into.signatures.end(), other.signatures.begin(), other.signatures.end());
+  if (other.counts.runs > into.counts.runs) into.counts = other.counts;
+}
+
+fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) {
+  fuzz::server::CampaignOptions campaign;
+  if (options.file && (is_textbook(*options.file) || is_trace_file(*options.file))) {
+    throw InputError(fmt::format("fuzz: --server requires a scenario file, but '{}' is a {}",
+                                 *options.file, is_textbook(*options.file) ? "model" : "trace"));
+  }
+  if (options.file) {
+    campaign.scenario = scenario::load_file(*options.file);
+  }
+  for (const std::string& path : options.known) {
+    std::error_code ignored;
+    const bool is_directory = std::filesystem::is_directory(path, ignored);
+    const std::string file = is_directory ? get_baseline_path(path) : path;
+    // The first of repeated commands with --known DIR --out DIR starts the baseline.
+    if (path == options.out && !std::filesystem::exists(file)) continue;
+    merge_baseline(campaign.known, read_baseline(file));
+  }
+  campaign.binaries = load_servers(options.servers);
+  campaign.seed = options.seed.value_or(campaign.seed);
+  const bool has_time_limit = options.search.budget.max_seconds > 0;
+  campaign.runs = options.runs.value_or(has_time_limit ? UINT64_MAX : campaign.runs);
+  if (options.fail_on) campaign.fail_on = *sim::parse_severity(*options.fail_on);
+  if (options.stop_at) {
+    if (options.runs != 1u) throw InputError("fuzz: --stop-at requires --runs 1");
+    campaign.breakpoint = {*options.stop_at, std::bind_front(wait_for_debugger, *options.stop_at)};
+  }
+  campaign.threads = options.search.threads;
+  campaign.budget = options.search.budget;
+  return campaign;
+}
+
+std::string format_server_command(const FuzzOptions& options,
+                                  const std::optional<std::string>& file, std::uint64_t seed) {
+  std::string text = "slotlab fuzz" + (file ? " " + shell_quote(*file) : "");
+  for (const std::string& server : options.servers) text += " --server " + shell_quote(server);
+  if (options.fail_on) text += " --fail-on " + *options.fail_on;
+  return fmt::format("{} --seed {} --runs 1", text, seed);
+}
+
+// Writes the scenario, the trace and the logs if --out requests them.
+FindingCommands save_server_finding(const FuzzOptions& options,
+                                    const fuzz::server::Finding& finding) {
+  if (!options.out) {
+    return {format_server_command(options, options.file, finding.occurrences.seed), ""};
+  }
+  const std::string stem = find_unused_stem(*options.out);
+  sim::Trace trace = finding.trace;
+  trace.scenario_path = stem + ".yaml";
+  const std::string reproduce = format_server_command(options, trace.scenario_path, *trace.seed);
+  trace.settings.emplace_back("reproduce", reproduce);
+  write_file("--out", trace.scenario_path, trace.scenario_text);
+  if (is_root_rank()) sim::write_trace(trace, stem + ".trace");
+  for (const auto& [name, log] : finding.logs) {
+    write_file("--out", fmt::format("{}.{}.log", stem, name), log);
+  }
+  return {reproduce, "slotlab show " + shell_quote(stem + ".trace")};
+}
+
+ExitStatus run_server_fuzz(const FuzzOptions& options) {
+  if (options.junit) require_writable("--junit", *options.junit);
+  const fuzz::server::CampaignOptions campaign = make_campaign_options(options);
+  fuzz::server::Baseline baseline;
+  if (options.out) {
+    create_output_directory(*options.out);
+    const std::string path = get_baseline_path(*options.out);
+    if (std::filesystem::exists(path)) baseline = read_baseline(path);
+  }
+  merge_baseline(baseline, campaign.known);
+  const fuzz::server::CampaignResult result = [&] {
+    const Interrupt interrupt;
+    return fuzz::server::fuzz_servers(campaign, ProgressLine(true).make_context());
+  }();
+  std::vector<FindingCommands> commands;
+  for (const fuzz::server::Finding& finding : result.findings) {
+    commands.push_back(save_server_finding(options, finding));
+    baseline.signatures.push_back(finding.signature);
+  }
+  merge_baseline(baseline, {.counts = result.counts});
+  if (options.out) write_file("--out", get_baseline_path(*options.out), format_baseline(baseline));
+  if (options.junit) write_file("--junit", *options.junit, format_campaign_junit(result, commands));
+  write_out(options.json ? format_json(campaign_to_json(options.file, result, commands))
+                         : format_campaign_report(result, commands));
+  return to_exit_status(result.status);
+}
+
+ExitStatus run_fuzz(const FuzzOptions& options) {
+  if (!options.servers.empty()) return run_server_fuzz(options);
+  if (options.file && (options.out || !options.known.empty())) {
+    throw InputError(fmt::format("fuzz: FILE excludes {} unless --server is given",
+                                 options.out ? "--out" : "--known"));
+  }
+  if (options.trace) require_writable("--trace", *options.trace);
+  const fuzz::FuzzResult result = compute_fuzz_result(options);
+  std::vector<FindingCommands> commands;
+  for (const fuzz::Finding& finding : result.findings) {
+    FindingCommands& entry = commands.emplace_back();
+    if (finding.seed) entry.reproduce = format_fuzz_command(options, *finding.seed);
+    if ((options.trace || options.out) && finding.known_file.empty()) {
+      entry.replay = "slotlab show " + shell_quote(save_fuzz_finding(options, finding));
+    }
+  }
+  if (options.trace && result.findings.empty()) {
+    write_err(fmt::format("slotlab: nothing was found, so '{}' was not written\n", *options.trace));
+  }
+  write_out(options.json ? format_json(fuzz_result_to_json(options.file, result, commands))
+                         : format_fuzz_report(result, commands));
+  return to_exit_status(result.status);
+}
+
+std::vector<CLI::Option*> declare_random_search_options(CLI::App& command, FuzzOptions& options) {
+  const std::vector<CLI::Option*> flags = {
+      command
+          .add_option("--runs", options.runs,
+                      "Runs per scenario (default: 10000; 64 without FILE); with --server, in "
+                      "total (default: 1000, or until --max-time)")
+          ->type_name("N")
+          ->transform(count_validator(1, 1'000'000'000'000)),
+      command.add_option("--seed", options.seed, "First seed (default: 1)")
+          ->type_name("N")
+          ->transform(count_validator(0)),
+      command
+          .add_option("--steps", options.steps,
+                      "Maximum random events per run (default: 600; 200 without FILE)")
+          ->type_name("N")
+          ->transform(count_validator(1, 1'000'000)),
+      command
+          .add_option("--fail-on", options.fail_on,
+                      "Mildest violation that fails: transient, documented or permanent (default)")
+          ->type_name("SEVERITY")
+          ->check(CLI::IsMember(
+              std::vector<std::string>(sim::kSeverityNames.begin(), sim::kSeverityNames.end())))};
+  for (CLI::Option* const flag : flags) flag->group("Random search");
+  return flags;
+}
+
+void declare_generator_options(CLI::App& command, FuzzOptions& options) {
+  command.add_option("--count", options.count, "Number of scenarios to generate (default: 300)")
+      ->type_name("N")
+      ->transform(count_validator(1, 1'000'000'000));
+  command
+      .add_option("--known", options.known,
+                  "Known violations, which are only counted: scenario files or directories; with "
+                  "--server, a baseline.json")
+      ->type_name("PATH");
+  command
+      .add_option("--out", options.out,
+                  "Write a scenario and a trace for each violation to DIR; with --server, also the "
+                  "logs and baseline.json")
+      ->type_name("DIR");
+  command.get_option("--count")->group("Generated scenarios (without FILE)")->excludes("FILE");
+  for (const char* const flag : {"--known", "--out"}) {
+    command.get_option(flag)->group("Violations (without FILE, or with --server)");
+  }
+}
+
+void declare_server_options(CLI::App& command, FuzzOptions& options) {
+  CLI::Option* const server =
+      add_server(command, options.servers, "Run this server binary instead of the model")
+          ->group("Server binaries");
+  for (const char* flag : {"--goal", "--property", "--dialect", "--trace", "--steps", "--count"}) {
+    server->excludes(flag);
+  }
+  command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
+      ->type_name("FILE")
+      ->group("Server binaries")
+      ->needs(server);
+  add_stop_at(command, options.stop_at)->group("Server binaries")->needs(server);
+}
+
+void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
+  command.add_option("FILE", options.file,
+                     "Scenario to search, or trace to shrink (default: generate scenarios with "
+                     "concurrent operations)");
+  command
+      .add_option("--goal", options.goal,
+                  "Search for a state, such as 'A.owner(7) = B and B.state = down'; exhaustive "
+                  "unless a random search option is given")
+      ->type_name("GOAL");
+  add_property(command, "--property", options.property, "Check only this property");
+  command.get_option("--property")->excludes("--goal");
+  add_dialect(command, options.dialect);
+  command.get_option("--dialect")
+      ->description("Server version to model (default: from the scenario, or redis-7.0)");
+  add_trace(command, options.trace);
+  add_json(command, options.json);
+  for (const char* const flag : {"--goal", "--property", "--trace"}) {
+    command.get_option(flag)->needs("FILE");
+  }
+  const std::vector<CLI::Option*> random_flags = declare_random_search_options(command, options);
+  declare_generator_options(command, options);
+  declare_server_options(command, options);
+  add_threads(command, options.search.threads);
+  add_limits(command, options.search);
+  for (const char* const limit : {"--max-depth", "--max-states", "--max-memory"}) {
+    command.get_option(limit)->needs("--goal");
+    for (CLI::Option* const flag : random_flags) command.get_option(limit)->excludes(flag);
+  }
+}
+
+}  // namespace
+
+void add_fuzz(Program& program) {
+  program.add(
+      {.name = "fuzz",
+       .group = kAnalysisGroup,
+       .description = "Search random schedules and concurrent operations for violations",
+       .examples = "  slotlab fuzz scenarios/manual/wrong-order.yaml\n"
+                   "  slotlab fuzz scenarios/manual/wrong-order.yaml --goal 'A.owner(7) = B'\n"
+                   "  slotlab fuzz --dialect redis-8 --count 10 --out violations\n"
+                   "  slotlab fuzz --server redis-server --runs 10 --out violations\n"
+                   "  slotlab fuzz big.trace --trace small.trace"},
+      declare_fuzz_options, run_fuzz);
+}
+
+}  // namespace slotlab::cli

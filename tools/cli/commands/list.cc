@@ -1,0 +1,198 @@
+// `slotlab list`: prints the available scenarios, properties, faults, dialects and textbook models.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <filesystem>
+#include <set>
+
+#include "models/properties/registry.h"
+#include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
+#include "models/scenario/builtin.h"
+#include "models/scenario/fault_syntax.h"
+#include "models/scenario/load.h"
+#include "models/textbook/textbook.h"
+#include "sim/base/input_error.h"
+#include "tools/analysis/check/check.h"
+#include "tools/cli/commands/command.h"
+#include "tools/cli/commands/options.h"
+#include "tools/cli/report/json_report.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/report/table.h"
+
+namespace slotlab::cli {
+namespace {
+
+struct ListOptions {
+  std::optional<std::string> topic;  // Default: all topics.
+  bool json = false;
+};
+
+struct Item {
+  std::string name;
+  std::string description;
+};
+using Items = std::vector<Item>;
+
+// Returns the paths of the built-in scenarios and of those under ./scenarios, if it exists.
+std::set<std::string> find_available_scenarios() {
+  const std::vector<std::string> builtin = scenario::list_builtins("scenarios");
+  std::set<std::string> files(builtin.begin(), builtin.end());
+  std::error_code error;
+  std::filesystem::recursive_directory_iterator it("scenarios", error);
+  for (; !error && it != std::filesystem::recursive_directory_iterator(); it.increment(error)) {
+    if (it->path().extension() == ".yaml") files.insert(it->path().string());
+  }
+  return files;
+}
+
+Items list_scenarios() {
+  Items items;
+  for (const std::string& file : find_available_scenarios()) {
+    try {
+      items.push_back({file, scenario::load_file(file).title});
+    } catch (const InputError& error) {
+      items.push_back({file, fmt::format("(cannot be read: {})", error.what())});
+    }
+  }
+  return items;
+}
+
+Items list_properties() {
+  Items items;
+  for (const properties::PropertyInfo& entry : properties::registry()) {
+    items.push_back(
+        {std::string(entry.name), fmt::format("{} (typically checked as: {})", entry.description,
+                                              modality_name(entry.modality))});
+  }
+  return items;
+}
+
+// Lists faults by their scenario key; see docs/reference/scenario-format.md.
+Items list_faults() {
+  Items items;
+  for (const scenario::FaultSyntax& syntax : scenario::fault_syntax_table()) {
+    items.push_back({std::string(syntax.key), std::string(syntax.description)});
+  }
+  return items;
+}
+
+Items list_textbook_models() {
+  Items items;
+  for (const textbook::TextbookModel& model : textbook::textbook_models()) {
+    const std::string parameters = model.parameters.empty() ? "" : "/" + model.parameters;
+    items.push_back({"textbook:" + model.name + parameters, model.description});
+  }
+  return items;
+}
+
+std::string format_items(const std::string& title, const Items& items) {
+  std::vector<TableRow> rows;
+  for (const Item& item : items) rows.push_back({item.name, item.description});
+  return title + ":\n" + format_table(rows, 2);
+}
+
+Json items_to_json(const Items& items) {
+  Json json = Json::array();
+  for (const Item& item : items)
+    json.push_back({{"name", item.name}, {"description", item.description}});
+  return json;
+}
+
+std::vector<protocol::Dialect> list_dialects() {
+  std::vector<protocol::Dialect> dialects;
+  for (const std::string& name : protocol::dialect_names()) {
+    dialects.push_back(*protocol::find_dialect(name));
+  }
+  return dialects;
+}
+
+protocol::Rule rule_at(std::size_t index) { return static_cast<protocol::Rule>(index); }
+
+// Formats one row per version rule and one column per dialect, followed by the description.
+std::string format_dialect_matrix() {
+  const std::vector<protocol::Dialect> dialects = list_dialects();
+  std::vector<TableRow> rows = {TableRow{"rule"}};
+  for (const protocol::Dialect& dialect : dialects) rows.front().push_back(dialect.name);
+  rows.front().emplace_back("description");
+  for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
+    TableRow& row = rows.emplace_back();
+    row.emplace_back(protocol::rule_name(rule_at(r)));
+    for (const protocol::Dialect& dialect : dialects) {
+      row.emplace_back(dialect.has(rule_at(r)) ? "yes" : "-");
+    }
+    row.emplace_back(protocol::rule_description(rule_at(r)));
+  }
+  return "Version-specific server rules:\n" + format_table(rows, 2);
+}
+
+Json dialects_to_json() {
+  const std::vector<protocol::Dialect> dialects = list_dialects();
+  Json json = Json::array();
+  for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
+    Json row{{"rule", protocol::rule_name(rule_at(r))},
+             {"description", protocol::rule_description(rule_at(r))},
+             {"decides_ownership", protocol::rule_affects_ownership(rule_at(r))}};
+    for (const protocol::Dialect& dialect : dialects)
+      row["dialects"][dialect.name] = dialect.has(rule_at(r));
+    json.push_back(row);
+  }
+  return json;
+}
+
+struct Topic {
+  const char* name;
+  const char* title;
+  Items (*items)();
+};
+
+constexpr Topic kTopics[] = {
+    {"scenarios", "Scenarios", list_scenarios},
+    {"properties", "Properties", list_properties},
+    {"faults", "Faults", list_faults},
+    {"textbook", "Textbook models (examples, some with published state counts)",
+     list_textbook_models}};
+
+ExitStatus list(const ListOptions& options) {
+  const auto is_selected = [&](const char* topic) {
+    return !options.topic || options.topic == topic;
+  };
+  Json json;
+  json["format"] = "slotlab-list/2";
+  std::vector<std::string> sections;
+  for (const Topic& topic : kTopics) {
+    if (!is_selected(topic.name)) continue;
+    const Items items = topic.items();
+    json[topic.name] = items_to_json(items);
+    sections.push_back(format_items(topic.title, items));
+  }
+  if (is_selected("dialects")) {
+    json["dialects"] = dialects_to_json();
+    // The matrix is wide, so the overview lists only the names.
+    sections.push_back(
+        !options.topic
+            ? fmt::format("Server versions (compare them with slotlab list dialects):\n  {}\n",
+                          fmt::join(protocol::dialect_names(), ", "))
+            : format_dialect_matrix());
+  }
+  write_out(options.json ? format_json(json) : fmt::format("{}", fmt::join(sections, "\n")));
+  return ExitStatus::success;
+}
+
+void declare(CLI::App& command, ListOptions& options) {
+  command.add_option("TOPIC", options.topic, "Topic to list (default: all)")
+      ->check(CLI::IsMember({"scenarios", "properties", "faults", "dialects", "textbook"}));
+  add_json(command, options.json);
+}
+
+}  // namespace
+
+void add_list(Program& program) {
+  program.add({.name = "list",
+               .group = kInspectionGroup,
+               .description = "List scenarios, properties, faults and server versions",
+               .examples = "  slotlab list properties"},
+              declare, list);
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,227 @@
+#include "tools/cli/commands/options.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "models/properties/registry.h"
+#include "models/protocol/dialect.h"
+#include "models/scenario/aliases.h"
+#include "sim/base/input_error.h"
+#include "sim/base/suggestion.h"
+
+namespace slotlab::cli {
+namespace {
+
+constexpr const char* kLargeSearchGroup = "Large searches";
+
+// Wraps a CLI11 number parser. CLI11 wraps "-1" around and reads "010" as octal, so both are
+// rejected here. The error message gives the invalid value and the expected form.
+CLI::Validator make_number_validator(const CLI::Validator& parser, const std::string& expected) {
+  const auto parse = [parser, expected](std::string& text) -> std::string {
+    const std::string input = text;
+    const bool is_decimal =
+        input == "0" || input.starts_with("0.") || (input[0] >= '1' && input[0] <= '9');
+    try {
+      if (is_decimal && parser(text).empty()) return "";
+    } catch (const CLI::ValidationError&) {
+    }
+    return fmt::format("invalid value '{}'; expected {}", input, expected);
+  };
+  return CLI::Validator(parse, "");
+}
+
+unsigned default_thread_count() {
+  return static_cast<unsigned>(std::clamp(::sysconf(_SC_NPROCESSORS_ONLN), 1L, 64L));
+}
+
+bool is_same_file(const std::string& a, const std::string& b) {
+  std::error_code ignored;
+  return std::filesystem::path(a).lexically_normal() ==
+             std::filesystem::path(b).lexically_normal() ||
+         std::filesystem::equivalent(a, b, ignored);
+}
+
+}  // namespace
+
+CLI::Validator count_validator(std::uint64_t low, std::uint64_t high) {
+  const std::map<std::string, std::uint64_t> units = {
+      {"K", 1'000}, {"M", 1'000'000}, {"G", 1'000'000'000}};
+  return make_number_validator(CLI::AsNumberWithUnit(units) & CLI::Range(low, high),
+                               fmt::format("an integer from {} to {}", low, high));
+}
+
+CLI::Validator size_validator() {
+  return make_number_validator(
+      CLI::AsSizeValue(false) & CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 60),
+      "a size such as 512M or 4G");
+}
+
+CLI::Validator duration_validator() {
+  const std::map<std::string, double> units = {
+      {"ms", 0.001}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}};
+  return make_number_validator(
+      CLI::AsNumberWithUnit(units, CLI::AsNumberWithUnit::UNIT_REQUIRED) & CLI::Range(0.001, 1e9),
+      "a duration such as 200ms, 90s, 5m or 2h");
+}
+
+CLI::Validator suggest_choices(const std::vector<std::string>& choices) {
+  return CLI::Validator([](std::string&) { return std::string(); },
+                        CLI::detail::generate_set(choices));
+}
+
+void add_threads(CLI::App& command, unsigned& threads) {
+  threads = default_thread_count();
+  command
+      .add_option("--threads", threads,
+                  "Number of search threads, 1 to 64; does not affect results "
+                  "(default: one per CPU)")
+      ->type_name("N")
+      ->transform(count_validator(1, 64))
+      ->group(kLargeSearchGroup);
+}
+
+void add_search_kind(CLI::App& command, SearchOptions& search) {
+  const auto store = [&search](const std::string& input) {
+    const auto it = std::ranges::find(kSearchKinds, input);
+    search.kind = static_cast<SearchKind>(it - kSearchKinds.begin());
+  };
+  command
+      .add_option_function<std::string>(
+          "--search", store,
+          "Search the reduced (exact) or unreduced (full) state space; verdicts are equal "
+          "(default: exact, full for textbook models)")
+      ->type_name("KIND")
+      ->check(CLI::IsMember(std::vector<std::string>(kSearchKinds.begin(), kSearchKinds.end())))
+      ->group(kLargeSearchGroup);
+}
+
+void add_limits(CLI::App& command, SearchOptions& search) {
+  command.add_option("--max-depth", search.max_depth, "Limit the search depth to N events")
+      ->type_name("N")
+      ->transform(count_validator(0, UINT32_MAX - 1))
+      ->group(kLargeSearchGroup);
+  command.add_option("--max-states", search.max_states, "Stop after N distinct states")
+      ->type_name("N")
+      ->transform(count_validator(1))
+      ->group(kLargeSearchGroup);
+  command
+      .add_option("--max-memory", search.budget.max_memory_bytes,
+                  "Memory limit, such as 512M or 4G")
+      ->type_name("SIZE")
+      ->transform(size_validator())
+      ->group(kLargeSearchGroup);
+  add_time(command, search.budget);
+}
+
+void add_time(CLI::App& command, sim::Budget& budget) {
+  budget.interrupt = &Interrupt::flag();
+  command.add_option("--max-time", budget.max_seconds, "Time limit, such as 60s, 5m or 2h")
+      ->type_name("TIME")
+      ->transform(duration_validator())
+      ->group(kLargeSearchGroup);
+}
+
+void add_checkpoints(CLI::App& command, SearchOptions& search) {
+  const auto require_file = [&command](const std::string&) -> std::string {
+    const bool has_file = command.count("--checkpoint") + command.count("--resume") > 0;
+    return has_file ? "" : "requires --checkpoint or --resume";
+  };
+  command
+      .add_option("--spill", search.spill,
+                  "Spill the search frontier to a temporary file in DIR when memory is low")
+      ->type_name("DIR")
+      ->needs("--max-memory")
+      ->group(kLargeSearchGroup);
+  command
+      .add_option("--resume", search.resume,
+                  "Resume from a checkpoint, and update it unless --checkpoint is given")
+      ->type_name("FILE")
+      ->group(kLargeSearchGroup);
+  command
+      .add_option("--checkpoint", search.checkpoint,
+                  "Save the search to FILE periodically, at a limit and on Ctrl-C")
+      ->type_name("FILE")
+      ->group(kLargeSearchGroup);
+  command
+      .add_option("--checkpoint-every", search.checkpoint_seconds,
+                  "Checkpoint interval (default: 60s)")
+      ->type_name("TIME")
+      ->transform(duration_validator())
+      ->check(require_file)
+      ->group(kLargeSearchGroup);
+}
+
+void add_dialect(CLI::App& command, std::optional<std::string>& dialect) {
+  const auto store = [&dialect](const std::string& name) {
+    dialect = scenario::resolve_dialect_name(name);
+  };
+  command
+      .add_option_function<std::string>("--dialect", store,
+                                        "Server version to model (default: from the scenario)")
+      ->type_name("NAME")
+      ->check(suggest_choices(protocol::version_names()));
+}
+
+void add_property(CLI::App& command, const std::string& flag, std::optional<std::string>& property,
+                  const std::string& description) {
+  std::vector<std::string> names;
+  for (const properties::PropertyInfo& entry : properties::registry())
+    names.emplace_back(entry.name);
+  command.add_option(flag, property, description)
+      ->type_name("PROPERTY")
+      ->check(suggest_choices(names));
+}
+
+void add_trace(CLI::App& command, std::optional<std::string>& trace) {
+  command.add_option("--trace", trace, "Save the trace to FILE, for replay with slotlab show")
+      ->type_name("FILE");
+}
+
+void add_out(CLI::App& command, std::optional<std::string>& out) {
+  command.add_option("-o,--out", out, "Write to FILE instead of standard output")
+      ->type_name("FILE");
+}
+
+void add_json(CLI::App& command, bool& json) {
+  command.add_flag("--json", json, "Print the result as JSON");
+}
+
+void require_distinct_files(const CLI::App& command) {
+  // A FILE option is an output unless it is listed here, so that a new option is safe by default.
+  const std::set<std::string> input_flags = {"--cacert", "--cert", "--key", "--nodes", "--resume"};
+  std::vector<std::pair<std::string, std::string>> used_paths;  // (usage, path)
+  std::vector<const CLI::Option*> outputs;
+  for (const CLI::Option* option : command.get_options()) {
+    if (option->get_positional() || input_flags.contains(option->get_name())) {
+      for (const std::string& path : option->results()) {
+        // A search may overwrite the checkpoint that it resumes.
+        if (option->get_name() == "--resume" && command.count("--checkpoint") > 0 &&
+            is_same_file(path, command.get_option("--checkpoint")->results().front())) {
+          continue;
+        }
+        used_paths.emplace_back("is also an input", path);
+      }
+    } else if (option->count() > 0 && option->get_type_name().starts_with("FILE")) {
+      outputs.push_back(option);
+    }
+  }
+  for (const CLI::Option* option : outputs) {
+    const std::string flag = option->get_name();
+    const std::string path = option->results().front();
+    for (const auto& [description, other] : used_paths) {
+      if (!is_same_file(path, other)) continue;
+      throw InputError(
+          fmt::format("{}: {}: this file {}; choose another path", flag, path, description));
+    }
+    used_paths.emplace_back(fmt::format("is also written by {}", flag), path);
+  }
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,217 @@
+// `slotlab repair`: shows the plans for a running cluster, asks for confirmation and executes them.
+#include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "sim/base/input_error.h"
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "tools/cli/commands/cluster_source.h"
+#include "tools/cli/commands/command.h"
+#include "tools/cli/commands/options.h"
+#include "tools/cli/interrupt.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/diagnosis_report.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/report/plan_report.h"
+#include "tools/cli/report/progress.h"
+#include "tools/cli/report/repair_report.h"
+
+namespace slotlab::cli {
+namespace {
+
+struct RepairArguments {
+  ClusterSource source;
+  bool yes = false, dry_run = false, allow_data_loss = false, explain = false, json = false;
+  bool include_warnings = false;
+  std::optional<std::string> journal;
+  std::uint16_t batch = repair::MigrateOptions().batch;
+  double pause = 0, migrate_timeout = 5, max_wait = 30, stall_time = 10;  // seconds
+};
+
+// Returns a line of standard input, or an empty string at its end or after Ctrl-C.
+std::string read_confirmation() {
+  constexpr std::size_t kMaxLength = 100;
+  constexpr int kPollMs = 200;
+  std::string line;
+  while (!Interrupt::flag() && line.size() < kMaxLength) {
+    pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+    if (poll(&input, 1, kPollMs) <= 0) continue;
+    char byte = 0;
+    if (read(STDIN_FILENO, &byte, 1) != 1 || byte == '\n') return line;
+    if (byte != '\r') line += byte;
+  }
+  return "";
+}
+
+class RepairConsole final : public repair::RepairObserver {
+ public:
+  RepairConsole(const RepairArguments& arguments, RepairJournal& journal)
+      : arguments_(arguments), journal_(journal) {}
+
+  AnalysisContext make_context() {
+    return {.on_progress = [this](const std::string& text) { progress_->show_text(text); },
+            .on_warning =
+                [this](const std::string& text) {
+                  print("Warning: " + text + ".\n");
+                  if (!journal_.path().empty()) journal_.record("warning", {{"reason", text}});
+                }};
+  }
+
+  // With --json, standard output has only the result.
+  void print(const std::string& text) {
+    progress_.emplace(true);  // clears the line
+    arguments_.json ? write_err(strip_colours(text)) : write_out(text);
+  }
+
+  void print_assessment(const repair::Assessment& assessment) {
+    // For a plan about slots or keys, the next step would be to run this command.
+    repair::Diagnosis diagnosis = assessment.diagnosis;
+    for (std::size_t i = 0; i < assessment.plans.repairs.size(); ++i) {
+      const repair::Repair& planned = assessment.plans.repairs[i];
+      if (planned.has_plan() && planned.kind != repair::RepairKind::node_commands)
+        diagnosis.findings[i].next_step.clear();
+    }
+    print(format_diagnosis(assessment.evidence, diagnosis, assessment.plans, arguments_.explain) +
+          "\n");
+  }
+
+  bool confirm(const repair::Assessment& assessment) override {
+    print_assessment(assessment);
+    if (arguments_.yes) return true;
+    write_err("Execute the plan? Type yes to continue: ");
+    const std::string reply = to_lower(read_confirmation());
+    write_err("\n");
+    return reply == "yes" || reply == "y";
+  }
+
+  void save(const repair::LosingCopy& copy) override { journal_.save(copy); }
+
+  void on_plan_start(const repair::Assessment& assessment) override {
+    const repair::Finding& finding = assessment.diagnosis.findings[*assessment.plans.next];
+    const repair::Repair& repair = assessment.plans.repairs[*assessment.plans.next];
+    Json plan = {{"slots", repair::format_slot_list(finding.slots, SIZE_MAX)},
+                 {"problem", finding.problem},
+                 {"keys", finding.keys}};
+    add_repair_json({assessment.evidence, assessment.diagnosis.topology, finding, repair}, plan);
+    journal_.record("plan", plan);
+    const std::string slots = finding.slots.empty()
+                                  ? ""
+                                  : fmt::format(" (slot{} {})", finding.slots.size() > 1 ? "s" : "",
+                                                repair::format_slot_list(finding.slots));
+    print(format_section("Executing:", repair.chosen.summary + slots + "."));
+  }
+
+  void on_plan_end(std::size_t slots) override { journal_.record("done", {{"slots", slots}}); }
+  void on_command(const oper::Request& request) override { journal_.record_command(request); }
+  void on_reply(const std::string& reply) override { journal_.record("reply", {{"reply", reply}}); }
+
+ private:
+  const RepairArguments& arguments_;
+  RepairJournal& journal_;
+  std::optional<ProgressLine> progress_{std::in_place, true};
+};
+
+repair::RepairOptions make_repair_options(const RepairArguments& arguments) {
+  const auto to_ms = [](double seconds) {
+    return static_cast<std::uint32_t>(std::min(seconds * 1000, double{INT32_MAX}));
+  };
+  return {.probe = make_probe_options(arguments.source),
+          .plan = {.migrate = {arguments.batch, std::max(to_ms(arguments.migrate_timeout), 1u)},
+                   .allow_data_loss = arguments.allow_data_loss,
+                   .include_warnings = arguments.include_warnings,
+                   .budget = {.interrupt = &Interrupt::flag()}},
+          .dialect = arguments.source.dialect.value_or(""),
+          .max_wait = sim::milliseconds(to_ms(arguments.max_wait)),
+          .stall_time = sim::milliseconds(to_ms(arguments.stall_time)),
+          .batch_pause = sim::milliseconds(to_ms(arguments.pause))};
+}
+
+ExitStatus show_plans(const RepairArguments& arguments, const repair::RepairOptions& options) {
+  const repair::Evidence evidence =
+      collect_evidence(arguments.source, options.probe.scope, options.plan.budget);
+  repair::Diagnosis diagnosis = repair::diagnose(evidence);
+  const repair::RepairPlans plans =
+      repair::plan_repairs(evidence, diagnosis, options.plan, ProgressLine(true).make_context());
+  write_out(arguments.json
+                ? format_json(diagnosis_to_json(evidence, diagnosis, plans, arguments.explain))
+                : format_diagnosis(evidence, diagnosis, plans, arguments.explain) +
+                      "\nDry run: nothing was changed.\n");
+  return to_exit_status(diagnosis.status());
+}
+
+ExitStatus run_repair(const RepairArguments& arguments) try {
+  validate_source(arguments.source);
+  if (arguments.journal) require_writable("--journal", *arguments.journal);
+  const Interrupt interrupt;
+  const repair::RepairOptions options = make_repair_options(arguments);
+  if (arguments.dry_run) return show_plans(arguments, options);
+  RepairJournal journal(
+      arguments.journal.value_or("slotlab-repair-" + os::format_utc_now() + ".jsonl"));
+  RepairConsole console(arguments, journal);
+  const repair::RepairResult result = repair::repair_cluster(
+      *make_transport(arguments.source), options, console, console.make_context());
+  journal.finish(result);
+  const repair::Assessment& last = result.last;
+  const bool is_final = result.outcome <= repair::RepairOutcome::unrepaired;
+  if (!journal.path().empty()) console.print("\n");
+  if (is_final && (result.status() != Status::passed || !last.diagnosis.findings.empty()))
+    console.print_assessment(last);
+  console.print(format_repair_result(result, journal));
+  if (arguments.json) {
+    Json json = repair_result_to_json(result, journal);
+    json["diagnosis"] =
+        is_final ? diagnosis_to_json(last.evidence, last.diagnosis, last.plans, arguments.explain)
+                 : Json();
+    write_out(format_json(json));
+  }
+  return to_exit_status(result.status());
+} catch (const InputError& error) {
+  throw InputError(printable(error.what()));
+}
+
+void declare(CLI::App& command, RepairArguments& arguments) {
+  add_connection_options(command, arguments.source);
+  command.get_option("--from")->required()->description("Repair the cluster of this node");
+  command.add_flag("--yes", arguments.yes, "Execute the plans without asking");
+  command.add_flag("--dry-run", arguments.dry_run, "Show the plans and change nothing");
+  command.add_flag("--allow-data-loss", arguments.allow_data_loss,
+                   "Permit plans that discard data, such as a takeover");
+  command.add_flag("--include-warnings", arguments.include_warnings,
+                   "Also execute the plans for warnings, such as stale entries");
+  command
+      .add_option("--journal", arguments.journal,
+                  "Journal file (default: slotlab-repair-TIME.jsonl)")
+      ->type_name("FILE");
+  command.add_option("--batch", arguments.batch, "Keys per MIGRATE (default: 100)")
+      ->type_name("N")
+      ->transform(count_validator(1, 1000));
+  const auto add_duration = [&](const char* flag, double& seconds, const char* description) {
+    command.add_option(flag, seconds, description)
+        ->type_name("TIME")
+        ->transform(duration_validator());
+  };
+  add_duration("--pause", arguments.pause, "Pause after each MIGRATE (default: none)");
+  add_duration("--migrate-timeout", arguments.migrate_timeout,
+               "Timeout argument of MIGRATE (default: 5s)");
+  add_duration("--max-wait", arguments.max_wait,
+               "Longest wait for nodes to converge (default: 30s)");
+  add_duration("--stall-time", arguments.stall_time,
+               "Cancel an atomic migration idle for this long (default: 10s)");
+  command.add_flag("--explain", arguments.explain,
+                   "Show the checks of each step, and counterexamples");
+  add_json(command, arguments.json);
+}
+
+}  // namespace
+
+void add_repair(Program& program) {
+  program.add({.name = "repair",
+               .group = kLiveClusterGroup,
+               .description = "Execute a model-checked repair plan and verify the result",
+               .examples = "  slotlab repair --from 10.0.0.1:6379 --dry-run\n"
+                           "  slotlab repair --from 10.0.0.1:6379 --yes --journal repair.jsonl"},
+              declare, run_repair);
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,78 @@
+// `slotlab route`: shows which node serves each key and how the other nodes reply.
+#include "models/scenario/load.h"
+#include "sim/base/input_error.h"
+#include "sim/base/printable.h"
+#include "tools/cli/commands/cluster_source.h"
+#include "tools/cli/commands/command.h"
+#include "tools/cli/commands/options.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/report/route_report.h"
+
+namespace slotlab::cli {
+namespace {
+
+struct RouteOptions {
+  std::vector<std::string> keys;
+  ClusterSource source;
+  bool multi_key = false;
+  std::string group_by;  // "slot" or "node"; empty for no grouping
+  bool json = false;
+};
+
+repair::RoutingResult compute_routes(const RouteOptions& options) {
+  std::vector<repair::RouteQuery> queries;
+  for (const std::string& key : options.keys) {
+    if (queries.empty() || !options.multi_key) queries.emplace_back();
+    queries.back().push_back(key);
+  }
+  const ClusterSource& source = options.source;
+  validate_source(source);
+  const std::string file = source.files.empty() ? "" : source.files.front();
+  if (!file.ends_with(".yaml") && !file.ends_with(".yml")) {
+    return repair::route_keys(collect_evidence(source, repair::ProbeScope::topology), queries);
+  }
+  if (source.files.size() > 1) throw InputError("--nodes: a scenario must be the only file");
+  const scenario::Scenario scenario = scenario::load_file(file);
+  return repair::route_keys(scenario, source.dialect.value_or(scenario.dialects.front().value),
+                            queries);
+}
+
+ExitStatus run_route(const RouteOptions& options) try {
+  const repair::RoutingResult result = compute_routes(options);
+  if (options.json) {
+    write_out(format_json(routes_to_json(result)));
+  } else if (options.group_by.empty()) {
+    write_out(format_routes(result));
+  } else {
+    write_out(format_key_groups(result, options.group_by == "slot"));
+  }
+  return to_exit_status(result.status());
+} catch (const InputError& error) {
+  throw InputError(printable(error.what()));
+}
+
+void declare(CLI::App& command, RouteOptions& options) {
+  command.add_option("KEY", options.keys, "Key names")->required();
+  add_source_options(
+      command, options.source, "--nodes",
+      "Files with CLUSTER NODES output (- for standard input), or one scenario file");
+  auto* multi_key =
+      command.add_flag("--multi-key", options.multi_key, "Route all keys as one multi-key command");
+  command.add_option("--by", options.group_by, "Group the keys by slot or by node")
+      ->check(CLI::IsMember({"slot", "node"}))
+      ->excludes(multi_key);
+  add_json(command, options.json);
+}
+
+}  // namespace
+
+void add_route(Program& program) {
+  program.add({.name = "route",
+               .group = kLiveClusterGroup,
+               .description = "Show which node serves a key and how the other nodes reply",
+               .examples = "  slotlab route user:1 user:2 --from 10.0.0.1:6379\n"
+                           "  slotlab route user:1 user:2 --nodes nodes.txt --by node"},
+              declare, run_route);
+}
+
+}  // namespace slotlab::cli

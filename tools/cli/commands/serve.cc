@@ -1,0 +1,156 @@
+// `slotlab serve`: exposes a scenario's nodes to real clients and tools on loopback ports. This
+// file starts the server (tools/cluster/serve/) and prints its addresses.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "models/scenario/load.h"
+#include "models/scenario/server_options.h"
+#include "models/scenario/tree.h"
+#include "sim/base/input_error.h"
+#include "sim/os/descriptors.h"
+#include "tools/cli/commands/command.h"
+#include "tools/cli/commands/options.h"
+#include "tools/cli/commands/server_option.h"
+#include "tools/cli/report/output.h"
+#include "tools/cluster/serve/session.h"
+#include "tools/cluster/serve/socket_frontend.h"
+
+namespace slotlab::cli {
+namespace {
+
+struct ServeOptions {
+  std::string file;
+  std::uint16_t port = 0;     // port of the first node; 0 selects free ports
+  std::uint16_t control = 0;  // control port; 0 selects a free port
+  std::string bind = "127.0.0.1";
+  std::uint64_t seed = 1;
+  bool manual_clock = false;
+  std::optional<std::string> dialect;
+  std::optional<std::string> trace;
+  std::vector<std::string> servers;
+};
+
+std::string format_loopback_address(std::uint16_t port) {
+  return fmt::format("127.0.0.1:{}", port);
+}
+
+// Returns two lines: the master addresses as a comma-separated seed list, and a JSON object with
+// all addresses and the dialect.
+std::string format_startup_info(const serve::SocketFrontend& frontend,
+                                const serve::ClusterServerOptions& options) {
+  std::vector<std::string> seeds;
+  serve::Json nodes = serve::Json::object();
+  const auto& specs = options.scenario.nodes;
+  const bool has_members = std::ranges::any_of(specs, &scenario::NodeSpec::joined);
+  for (std::size_t i = 0; i < specs.size(); ++i) {
+    const std::string node_address = frontend.server().cluster().endpoints()[i].address();
+    nodes[specs[i].name.value] = node_address;
+    if (!specs[i].replica_of && (specs[i].joined || !has_members)) seeds.push_back(node_address);
+  }
+  serve::Json info = {{"format", "slotlab-serve/2"},
+                      {"seeds", seeds},
+                      {"nodes", std::move(nodes)},
+                      {"control", format_loopback_address(frontend.control_port())},
+                      {"dialect", options.dialect}};
+  if (!options.binaries.empty()) info["server"] = options.binaries.at("").description();
+  return fmt::format("{}\n{}\n", fmt::join(seeds, ","), info.dump());
+}
+
+serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args,
+                                                        const std::string& text) {
+  serve::ClusterServerOptions options{
+      .scenario = serve::prepare_for_serving(scenario::load_for_serving(text, args.file)),
+      .seed = args.seed,
+      .record = args.trace.has_value(),
+      .manual_clock = args.manual_clock,
+      .wall_clock = os::unix_time_ms,
+      .binaries = load_servers(args.servers)};
+  if (!options.binaries.empty()) {
+    options.dialect = options.binaries.at("").dialect;
+    return options;
+  }
+  options.dialect = args.dialect.value_or(options.scenario.dialects.front().value);
+  const auto ignored = scenario::list_server_only_settings(options.scenario);
+  if (ignored.empty()) return options;
+  throw InputError(
+      args.file, {},
+      "model nodes cannot apply " + ignored.front() + "; remove it, or use --server PATH");
+}
+
+ExitStatus serve(const ServeOptions& args) {
+  if (args.bind != "127.0.0.1") {
+    throw InputError(
+        fmt::format("--bind: '{}' is not supported because the control port has no authentication; "
+                    "use 127.0.0.1",
+                    args.bind));
+  }
+  if (args.trace) require_writable("--trace", *args.trace);
+  const std::string text = scenario::read_file(args.file);
+  serve::ClusterServerOptions options = make_cluster_server_options(args, text);
+  bool server_failed = false;
+  options.on_failure = [&](const cluster::ServerFailure& failure) {
+    server_failed = true;
+    write_err(fmt::format("slotlab: server {} failed: {}\n", failure.node, failure.summary));
+  };
+  const bool is_stream = os::is_pipe_or_socket(STDIN_FILENO) || isatty(STDIN_FILENO) != 0;
+  serve::SocketFrontend frontend(
+      options, {.first_port = args.port,
+                .control_port = args.control,
+                .input = STDIN_FILENO,
+                .input_is_stream = is_stream,
+                .on_input_reply = [](const std::string& line) { write_out(line); }});
+  write_out(format_startup_info(frontend, options));
+  frontend.run();
+  if (args.trace) sim::write_trace(serve::make_session_trace(frontend.server(), text), *args.trace);
+  std::string problems;
+  for (const serve::UnfiredFault& fault : frontend.server().unfired_faults()) {
+    problems += fmt::format("slotlab: fault never fired: {}\n", fault.text);
+  }
+  if (frontend.server().session_truncated()) {
+    problems += "slotlab: the trace is incomplete: recording stopped at 48 MiB\n";
+  }
+  write_err(problems);
+  if (server_failed) return ExitStatus::failure;
+  return problems.empty() ? ExitStatus::success : ExitStatus::inconclusive;
+}
+
+void declare(CLI::App& command, ServeOptions& options) {
+  command.add_option("FILE", options.file, "Scenario file that defines the nodes")->required();
+  command
+      .add_option("--port", options.port,
+                  "First of the nodes' consecutive ports (default: any free ports)")
+      ->type_name("N")
+      ->transform(count_validator(1024, 55000));
+  command.add_option("--control-port", options.control, "Control port (default: any free port)")
+      ->type_name("N")
+      ->transform(count_validator(1024, 65535));
+  command.add_option("--bind", options.bind, "Listen address; must be 127.0.0.1")
+      ->type_name("ADDRESS");
+  command.add_flag("--manual-clock", options.manual_clock,
+                   "Start with the virtual clock stopped; control commands advance it");
+  command.add_option("--seed", options.seed, "Seed for latencies and timers (default: 1)")
+      ->type_name("N")
+      ->transform(count_validator(0));
+  add_dialect(command, options.dialect);
+  add_server(command, options.servers, "Run this Redis or Valkey binary instead of model nodes")
+      ->excludes("--dialect");
+  add_trace(command, options.trace);
+}
+
+}  // namespace
+
+void add_serve(Program& program) {
+  program.add(
+      {.name = "serve",
+       .group = kToolTestingGroup,
+       .description = "Serve a simulated cluster to real clients and tools",
+       .examples = "  slotlab serve scenarios/serve/six-nodes.yaml\n"
+                   "  slotlab serve scenarios/serve/six-nodes.yaml --server redis-server\n"
+                   "  slotlab serve scenarios/serve/three-nodes.yaml --manual-clock --port 7000"},
+      declare, serve);
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,89 @@
+#include "tools/cli/commands/server_check.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/trace_replay.h"
+#include "tools/cli/commands/server_option.h"
+#include "tools/cli/interrupt.h"
+#include "tools/cli/report/walk_report.h"
+
+namespace slotlab::cli {
+namespace {
+
+class BinaryCheck final : public ServerCheck {
+ public:
+  explicit BinaryCheck(const ServerCheckOptions& options) {
+    replay_.named_binaries = load_servers(options.servers);
+    binary_ = replay_.named_binaries.at("");
+    replay_.interrupt = &Interrupt::flag();
+    replay_.stop_at = options.stop_at;
+    replay_.on_stop = [event = options.stop_at](const sim::EventLabel& label, const auto& targets) {
+      wait_for_debugger(*event, label.text(), targets);
+    };
+    if (options.measures_dialect) {
+      measured_ = conformance::measure_dialect(binary_, &Interrupt::flag());
+    }
+  }
+
+  const std::string& dialect() const override {
+    return measured_ ? measured_->name : binary_.dialect;
+  }
+
+  ServerReport replay_counterexamples(const CheckTarget& target,
+                                      const CheckResult& result) const override {
+    const auto confirmations = replay::confirm_counterexamples(target, result, binary_, replay_);
+    std::vector<std::string> model_only;
+    for (const sim::PropertyResult& property : result.search.properties) {
+      if (std::ranges::count(confirmations, property.name, &replay::Confirmation::property) == 0) {
+        model_only.push_back(property.name);
+      }
+    }
+    ServerReport report =
+        make_server_report(binary_, replay_.named_binaries, target, confirmations, model_only);
+    if (!measured_) return report;
+    report.method += format_measured_dialect(*measured_);
+    report.json["rules"] = measured_rules_to_json(*measured_);
+    return report;
+  }
+
+  CaseReport replay_trace(const std::string& path) const override {
+    const sim::Trace trace = read_trace_file(path);
+    const CheckTarget target = load_trace_target(trace, SearchKind::full);
+    const auto result = replay::confirm_trace(target, trace, path, binary_, replay_);
+    CaseReport report;
+    report.test_case = {path, target.dialect};
+    report.status = result.as_expected ? CaseStatus::passed : CaseStatus::failed;
+    if (!result.as_expected) {
+      report.summary =
+          fmt::format("'{}' violated on {}", result.confirmation.property, binary_.description());
+    }
+    report.statistics = format_count(trace.events.size(), "event");
+    report.json = make_json_header(target, "slotlab-replay/1");
+    add_server_report(report, make_server_report(binary_, replay_.named_binaries, target,
+                                                 {result.confirmation}, {}));
+    return report;
+  }
+
+ private:
+  cluster::ServerBinary binary_;
+  replay::ReplayOptions replay_;
+  std::optional<conformance::MeasuredDialect> measured_;
+};
+
+}  // namespace
+
+void add_server_check(CLI::App& command, ServerCheckOptions& options) {
+  auto* server = add_server(
+      command, options.servers,
+      "Replay each counterexample on this server binary, whose measured rules are the dialect");
+  add_stop_at(command, options.stop_at)->needs(server);
+}
+
+std::shared_ptr<const ServerCheck> make_server_check(const ServerCheckOptions& options) {
+  return options.servers.empty() ? nullptr : std::make_shared<BinaryCheck>(options);
+}
+
+}  // namespace slotlab::cli

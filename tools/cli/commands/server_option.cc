@@ -1,0 +1,86 @@
+#include "tools/cli/commands/server_option.h"
+
+#include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "models/scenario/server_options.h"
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "tools/cli/commands/options.h"
+#include "tools/cli/interrupt.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/report/shell_quote.h"
+#include "tools/cli/report/table.h"
+
+namespace slotlab::cli {
+namespace {
+
+// Also returns at the end of the input, and on Ctrl-C, which another thread may receive.
+void wait_for_newline() {
+  constexpr int kPollMs = 100;
+  for (char byte = 0; byte != '\n' && !Interrupt::flag();) {
+    pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+    if (::poll(&input, 1, kPollMs) > 0 && ::read(STDIN_FILENO, &byte, 1) <= 0) return;
+  }
+}
+
+}  // namespace
+
+CLI::Option* add_stop_at(CLI::App& command, std::optional<std::size_t>& event) {
+  return command
+      .add_option("--stop-at", event,
+                  "Pause the run before event N, and print the commands that attach gdb")
+      ->type_name("N")
+      ->transform(count_validator(1, UINT32_MAX));
+}
+
+void wait_for_debugger(std::size_t event, const std::string& label,
+                       const std::vector<replay::DebugTarget>& targets) {
+  std::vector<TableRow> rows;
+  for (replay::DebugTarget target : targets) {
+    for (std::string& arg : target.command) arg = shell_quote(arg);
+    rows.push_back({target.node, join_with_spaces(target.command)});
+  }
+  write_err(
+      fmt::format("Stopped before event {}: {}\n"
+                  "In another terminal, attach to a node, set breakpoints and 'continue':\n{}"
+                  "Press Enter to resume the run.\n",
+                  event, printable(label), format_table(rows, 2)));
+  wait_for_newline();
+}
+
+CLI::Option* add_server(CLI::App& command, std::vector<std::string>& values,
+                        const std::string& purpose) {
+  return command
+      .add_option("--server", values,
+                  purpose + "; repeat with NAME= for each binary that the scenario names")
+      ->type_name("[NAME=]PATH")
+      ->allow_extra_args(false);
+}
+
+cluster::ServerBinaries load_servers(const std::vector<std::string>& values) {
+  std::map<std::string, std::string> paths;
+  for (const std::string& value : values) {
+    const std::string prefix = value.substr(0, value.find('='));
+    const bool has_name = prefix != value && scenario::is_binary_name(prefix);
+    const std::string name = has_name && prefix != "default" ? prefix : "";
+    const std::string path = has_name ? value.substr(prefix.size() + 1) : value;
+    if (path.empty()) throw InputError("--server: expected the path of a server binary");
+    if (!paths.emplace(name, path).second) {
+      throw InputError(
+          name.empty()
+              ? "--server: there can be only one default binary; give the others as NAME=PATH"
+              : "--server: " + quote_input(name) + " is given twice");
+    }
+  }
+  if (!paths.empty() && !paths.contains("")) {
+    throw InputError("--server: there is no default binary; add --server PATH without a name");
+  }
+  cluster::ServerBinaries binaries;
+  for (const auto& [name, path] : paths)
+    binaries[name] = cluster::validate_server(path, &Interrupt::flag());
+  return binaries;
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,287 @@
+// `slotlab show`: prints a trace as text, or exports it as HTML, a diagram or a state graph.
+#include <fmt/format.h>
+
+#include "sim/base/input_error.h"
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
+#include "sim/export/annotated_run.h"
+#include "sim/time/time_text.h"
+#include "sim/trace/trace_keywords.h"
+#include "tools/analysis/check/trace_replay.h"
+#include "tools/analysis/show/run_selection.h"
+#include "tools/analysis/show/state_graph.h"
+#include "tools/cli/commands/command.h"
+#include "tools/cli/commands/options.h"
+#include "tools/cli/commands/server_option.h"
+#include "tools/cli/report/assumptions.h"
+#include "tools/cli/report/itf.h"
+#include "tools/cli/report/json_report.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/report/progress.h"
+#include "tools/cli/report/server_fuzz_report.h"
+#include "tools/cli/report/verdicts.h"
+#include "tools/cli/web/page_data.h"
+#include "tools/cluster/serve/session.h"
+
+namespace slotlab::cli {
+namespace {
+
+struct ShowOptions {
+  std::string file;  // trace or scenario file
+  std::string format = "text";
+  std::optional<std::uint64_t> seed;  // if set, simulate in virtual time instead of searching
+  std::uint64_t steps = show::kDefaultTimedEvents;  // event limit of the simulation
+  std::optional<std::string> property;              // property to find a counterexample for
+  std::optional<std::string> dialect;
+  std::optional<std::string> out;    // default: standard output
+  std::optional<std::string> trace;  // file to save the trace to
+  std::vector<std::string> servers;
+  SearchOptions search;
+  bool json = false;
+  bool no_engine = false;
+};
+
+// Formats a timed trace. Consecutive events without an effect are collapsed into a count.
+std::string format_timed_trace(const Timeline& timeline) {
+  std::string text;
+  std::size_t no_ops = 0;
+  const auto flush = [&] {
+    if (no_ops > 0) {
+      text += fmt::format("         ({} without effect)\n", format_count(no_ops, "event"));
+    }
+    no_ops = 0;
+  };
+  for (std::size_t i = 0; i < timeline.events.size(); ++i) {
+    const TimelineEvent& event = timeline.events[i];
+    const std::vector<std::string> changes = format_event_changes(event);
+    if (changes.empty() && event.replies.empty()) {
+      ++no_ops;
+      continue;
+    }
+    flush();
+    text += fmt::format("{:>6}  {:>14}  {}\n", i + 1, sim::to_text(*event.at), event.label.text());
+    for (const std::string& line : changes) text += fmt::format("{:24}{}\n", "", line);
+    for (const auto& reply : select_notable_replies(event)) {
+      text += fmt::format("{:24}{}\n", "", format_timeline_reply(reply));
+    }
+  }
+  flush();
+  return text;
+}
+
+// The origin of the run, with the assumptions if it reports that there is no violation.
+std::string describe_origin(const CheckTarget& target, const show::SelectedRun& run) {
+  const bool is_clear = run.verdict == sim::Verdict::holds || run.verdict == sim::Verdict::bounded;
+  return run.origin + "\n" + (is_clear ? format_assumptions(target.assumptions) : "");
+}
+
+std::string format_shown_run(const CheckTarget& target, const show::SelectedRun& run,
+                             const show::EvaluatedRun& replayed) {
+  const Timeline& timeline = replayed.timeline;
+  const bool timed = !timeline.events.empty() && timeline.events.front().at;
+  return fmt::format("{}{}\n{}\n{}\n{}", target.title,
+                     target.dialect.empty() ? "" : ", " + target.dialect,
+                     describe_origin(target, run),
+                     timed ? format_timed_trace(timeline) : format_timeline(timeline),
+                     format_run_verdicts(replayed.properties));
+}
+
+Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
+                       const show::EvaluatedRun& replayed) {
+  Json json = make_json_header(target, "slotlab-show/3");
+  json["origin"] = run.origin;
+  json["assumptions"] = assumptions_to_json(target.assumptions);
+  json["driver"] = run.trace.driver;
+  json["seed"] = run.trace.seed ? Json(*run.trace.seed) : Json();
+  json["fingerprint"] = sim::to_hex(run.trace.fingerprint());
+  json["verdict"] = slotlab::verdict_name(replayed.verdict);
+  json["properties"] = run_verdicts_to_json(replayed.properties);
+  json["cycle_start"] = run.trace.cycle_start ? Json(*run.trace.cycle_start) : Json();
+  json["events"] = timeline_to_json(replayed.timeline);
+  return json;
+}
+
+std::string export_run(const CheckTarget& target, const show::SelectedRun& run,
+                       const ShowOptions& options) {
+  if (options.format == "html") return render_page(target, run, !options.no_engine);
+  const sim::AnnotatedRun annotated = sim::annotate_run(target.system, run.trace);
+  return options.format == "itf" ? format_json(trace_to_itf(run.trace, annotated))
+                                 : sim::to_mermaid(annotated, target.title);
+}
+
+ExitStatus show_graph(const CheckTarget& target, const sim::Trace* trace,
+                      const ShowOptions& options) {
+  // Throws if the trace does not replay.
+  if (trace != nullptr) resolve_trace_actions(*target.full_space(), *trace, options.file);
+  const Interrupt interrupt;
+  const show::StateGraph graph =
+      show::build_state_graph(target, trace, options.search, ProgressLine(true).make_context());
+  if (!graph.error.empty()) {
+    write_err(
+        fmt::format("slotlab: cannot build the graph: {}; raise --max-states\n", graph.error));
+    return ExitStatus::inconclusive;
+  }
+  write_result(options.out, graph.dot);
+  return ExitStatus::success;
+}
+
+show::SelectedRun select_shown_run(const CheckTarget& target,
+                                   const std::optional<sim::Trace>& saved,
+                                   const ShowOptions& options) {
+  if (options.seed) return show::simulate_timed_run(target, *options.seed, options.steps);
+  const Interrupt interrupt;
+  ProgressLine progress(true);
+  const AnalysisContext context = progress.make_context();
+  if (!saved) return show::select_run(target, options.property, options.search, context);
+  show::SelectedRun run = show::select_saved_run(target, *saved, options.file);
+  if (options.property) {
+    run.property = target.space->property_name(
+        find_property_index(*target.space, *options.property, "--property"));
+  }
+  if (options.format == "html" && !run.property.empty()) {
+    run.explanation = show::explain_trace(target, *saved, run.property, options.search, context);
+  }
+  return run;
+}
+
+// Replays a session recorded by `slotlab serve` and prints its commands and replies.
+ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
+  if (options.format != "text" || options.json) {
+    throw InputError(fmt::format("show: {} is a serve session, which supports only --format text",
+                                 options.file));
+  }
+  if (const auto mismatch =
+          serve::replay_session(trace, options.file, load_servers(options.servers))) {
+    throw InputError(
+        fmt::format("{}: replay diverges at event {}\nrecorded  {}\nreplayed  {}",
+                    mismatch->event < trace.events.size()
+                        ? locate_trace_event(options.file, trace.events[mismatch->event])
+                        : options.file,
+                    mismatch->event + 1, mismatch->saved, mismatch->replayed));
+  }
+  std::string text = fmt::format("serve session with {}; the replay produced the same replies\n\n",
+                                 format_count(trace.events.size(), "event"));
+  for (const sim::TraceEvent& event : trace.events) {
+    text += fmt::format("{:>14}  {}\n", sim::to_text(*event.at), printable(event.text()));
+  }
+  write_result(options.out, text);
+  return ExitStatus::success;
+}
+
+// Prints a run that `slotlab fuzz --server` has saved. It needs no binary, and replays nothing.
+ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) {
+  if ((options.format != "text" && options.format != "scenario") || options.trace ||
+      options.property) {
+    throw InputError(
+        fmt::format("show: {} is a run on server binaries, which supports only --format text, "
+                    "--format scenario, --json and --out",
+                    options.file));
+  }
+  if (options.format == "scenario") {
+    write_result(options.out, trace.scenario_text);
+  } else {
+    write_result(options.out, options.json ? format_json(server_trace_to_json(trace))
+                                           : format_server_trace(trace));
+  }
+  return ExitStatus::success;
+}
+
+ExitStatus run_show(const ShowOptions& options) {
+  if (options.no_engine && options.format != "html") {
+    throw InputError("show: --no-engine requires --format html");
+  }
+  if (options.dialect && options.format == "scenario") {
+    throw InputError("show: --format scenario prints the scenario unchanged; omit --dialect");
+  }
+  if (options.out) require_writable("--out", *options.out);
+  if (options.trace) require_writable("--trace", *options.trace);
+  std::optional<sim::Trace> saved;
+  if (is_trace_file(options.file)) saved = read_trace_file(options.file);
+  if (saved && (options.dialect || options.seed)) {
+    throw InputError("show: --dialect and --seed require a scenario file; a trace records its own");
+  }
+  if (saved && saved->driver == serve::kSessionDriver) return show_session(*saved, options);
+  if (!options.servers.empty()) {
+    throw InputError("show: --server applies only to a session of 'serve --server'; omit it");
+  }
+  if (saved && saved->driver == sim::kServerDriver) return show_server_run(*saved, options);
+  const CheckTarget target = saved ? slotlab::load_trace_target(*saved, SearchKind::exact)
+                                   : load_target(options.file, options.dialect, SearchKind::exact);
+  if (!target.system && options.format != "dot" && (!saved || options.format != "text")) {
+    throw InputError(
+        fmt::format("show: '{}' uses a textbook model, which has no nodes to show; "
+                    "expected a scenario, or --format dot",
+                    options.file));
+  }
+  if (options.format == "scenario") {
+    write_result(options.out, target.scenario_text);
+    return ExitStatus::success;
+  }
+  if (options.format == "dot") return show_graph(target, saved ? &*saved : nullptr, options);
+  show::SelectedRun run = select_shown_run(target, saved, options);
+  const show::EvaluatedRun replayed = show::evaluate_selected_run(target, run);
+  for (const RunVerdict& verdict : replayed.properties) {
+    if (verdict.violated && run.trace.property.empty()) run.trace.property = verdict.name;
+  }
+  if (run.property.empty()) run.property = run.trace.property;
+  if (options.trace) sim::write_trace(run.trace, *options.trace);
+  const ExitStatus status =
+      run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive : ExitStatus::success;
+  if (options.format != "text") {
+    write_result(options.out, export_run(target, run, options));
+    if (options.out) write_out(fmt::format("{}: {}", *options.out, describe_origin(target, run)));
+    return status;
+  }
+  write_result(options.out, options.json ? format_json(shown_run_to_json(target, run, replayed))
+                                         : format_shown_run(target, run, replayed));
+  return replayed.verdict == sim::Verdict::violated ? ExitStatus::failure : status;
+}
+
+void declare(CLI::App& command, ShowOptions& options) {
+  command
+      .add_option("FILE", options.file,
+                  "Trace file, or scenario file to search for a counterexample")
+      ->required();
+  CLI::Option* const format_option =
+      command.add_option("--format", options.format, "Output format (default: text)")
+          ->type_name("FORMAT")
+          ->check(CLI::IsMember({"text", "html", "mermaid", "itf", "dot", "scenario"}));
+  add_out(command, options.out);
+  command.add_flag("--no-engine", options.no_engine,
+                   "Omit the WebAssembly engine from the HTML page to make it smaller");
+  CLI::Option* const seed =
+      command.add_option("--seed", options.seed, "Simulate one run in virtual time with this seed")
+          ->type_name("N")
+          ->transform(count_validator(0));
+  command.add_option("--steps", options.steps, "Maximum events with --seed (default: 200)")
+      ->type_name("N")
+      ->transform(count_validator(1, 1'000'000'000))
+      ->needs(seed);
+  add_property(command, "--property", options.property,
+               "Property to show and explain (default: the first violated one)");
+  command.get_option("--property")->excludes(seed);
+  add_dialect(command, options.dialect);
+  add_server(command, options.servers, "Server binary on which to replay a serve session");
+  add_trace(command, options.trace);
+  add_json(command, options.json);
+  command.get_option("--json")->excludes(format_option);
+  add_threads(command, options.search.threads);
+  add_limits(command, options.search);
+}
+
+}  // namespace
+
+void add_show(Program& program) {
+  program.add({.name = "show",
+               .group = kInspectionGroup,
+               .description = "Show a trace as text, an interactive HTML page or a diagram",
+               .examples = "  slotlab show run.trace\n"
+                           "  slotlab show scenarios/manual/wrong-order.yaml --format html -o "
+                           "page.html\n"
+                           "  slotlab show scenarios/manual/wrong-order.yaml --seed 32\n"
+                           "  slotlab show scenarios/manual/wrong-order.yaml --format scenario -o "
+                           "mine.yaml"},
+              declare, run_show);
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,198 @@
+// `slotlab test`: runs a real resharding tool against a simulated cluster and injects faults at
+// each of its commands. The implementation is in tools/analysis/tool_test/.
+#include <fmt/format.h>
+
+#include "models/scenario/load.h"
+#include "models/scenario/tree.h"
+#include "sim/base/input_error.h"
+#include "sim/base/printable.h"
+#include "tools/analysis/tool_test/campaign.h"
+#include "tools/analysis/tool_test/scenario_export.h"
+#include "tools/cli/commands/command.h"
+#include "tools/cli/commands/options.h"
+#include "tools/cli/commands/server_option.h"
+#include "tools/cli/interrupt.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/report/progress.h"
+#include "tools/cli/report/tool_test_report.h"
+#include "tools/cluster/serve/control_syntax.h"
+
+namespace slotlab::cli {
+namespace {
+
+struct TestOptions {
+  std::string file;
+  tool_test::ToolTestOptions campaign;
+  std::vector<std::string> injected;  // --inject arguments
+  std::optional<std::string> record, junit, sarif;
+  std::vector<std::string> servers;
+  std::string fail_on = "permanent";
+  bool json = false;
+};
+
+// Parses an --inject argument such as "5 crash B".
+tool_test::TestFault parse_injected_fault(const std::string& arg,
+                                          const scenario::Scenario& scenario) {
+  std::vector<cluster::Endpoint> nodes;
+  for (const std::string& name : scenario.node_names()) nodes.push_back({.name = name, .ip = {}});
+  try {
+    return {.text = printable(arg), .triggers = {serve::parse_trigger(arg, nodes)}};
+  } catch (const InputError& error) {
+    throw InputError(printable(fmt::format("--inject '{}': {}", arg, error.what())));
+  }
+}
+
+tool_test::CampaignResult run_with_progress(tool_test::ToolTestOptions options) {
+  const Interrupt interrupt;
+  options.interrupt = &Interrupt::flag();
+  ProgressLine progress(true);
+  return tool_test::run_campaign(options, progress.make_context());
+}
+
+ExitStatus test(const TestOptions& options) {
+  if (options.record) require_writable("--record", *options.record);
+  if (options.junit) require_writable("--junit", *options.junit);
+  if (options.sarif) require_writable("--sarif", *options.sarif);
+  tool_test::ToolTestOptions campaign = options.campaign;
+  campaign.scenario = scenario::load_for_serving(scenario::read_file(options.file), options.file);
+  campaign.binaries = load_servers(options.servers);
+  campaign.fail_on = *sim::parse_severity(options.fail_on);
+  for (const std::string& arg : options.injected)
+    campaign.requested.push_back(parse_injected_fault(arg, campaign.scenario));
+  const tool_test::CampaignResult result = run_with_progress(campaign);
+  const std::vector<TestReportCase> cases = make_test_cases(campaign, result);
+  if (options.junit) write_file("--junit", *options.junit, format_junit_xml(cases));
+  if (options.sarif) write_file("--sarif", *options.sarif, format_json(make_sarif_report(cases)));
+  write_out(options.json ? format_json(campaign_to_json(campaign, result))
+                         : format_campaign(campaign, result));
+  const bool has_requested_run = !campaign.requested.empty() && !result.runs.empty();
+  const tool_test::TestRun& recorded = (has_requested_run ? result.runs : result.baselines).front();
+  if (options.record && recorded.commands.empty()) {
+    write_err("slotlab: --record: no commands were logged, so no scenario was written\n");
+  } else if (options.record) {
+    write_file("--record", *options.record, tool_test::export_scenario(campaign, recorded));
+  }
+  return to_exit_status(result.status);
+}
+
+void declare_requirements(CLI::App& command, TestOptions& options) {
+  tool_test::ToolTestOptions& campaign = options.campaign;
+  CLI::Option* const goal =
+      command
+          .add_option("--goal", campaign.goal,
+                      "State that the program must reach, such as 'owner(0-99) = B', 'slots(D) >= "
+                      "4096', 'joined(D)', 'left(A1)' or 'unchanged' (default: any change)")
+          ->type_name("GOAL");
+  CLI::Option* const rerun = command.add_flag(
+      "--rerun", campaign.rerun,
+      "Start the program a second time in each run, and require it to finish its task");
+  command
+      .add_flag("--controller", campaign.controller,
+                "The program does not exit: run it until the goal is reached and stable, and "
+                "require that after every fault")
+      ->needs(goal)
+      ->excludes(rerun);
+  command.add_flag("--traffic", campaign.traffic,
+                   "Add a client that reads and writes the scenario's keys during each run");
+  command
+      .add_option("--fail-on", options.fail_on,
+                  "Mildest violation that fails: transient, documented or permanent (default)")
+      ->type_name("SEVERITY")
+      ->check(CLI::IsMember(
+          std::vector<std::string>(sim::kSeverityNames.begin(), sim::kSeverityNames.end())));
+}
+
+void declare_faults(CLI::App& command, TestOptions& options) {
+  tool_test::ToolTestOptions& campaign = options.campaign;
+  command
+      .add_option("--faults", campaign.max_faults,
+                  "Maximum number of faults per run, 0 to 2 (default: 1)")
+      ->type_name("N")
+      ->transform(count_validator(0, 2));
+  command
+      .add_option("--inject", options.injected,
+                  "Inject only this fault: '5 crash B' crashes B at command 5 (repeatable)")
+      ->type_name("FAULT")
+      ->allow_extra_args(false);
+  command.add_flag("--inject-hangs", campaign.inject_hangs,
+                   "Also inject hangs: a node executes a command but never replies. Each such run "
+                   "lasts until the program times out");
+  command
+      .add_option("--seed", campaign.seed,
+                  "First seed, which sets latencies and the order of CLUSTER NODES (default: 1)")
+      ->type_name("N")
+      ->transform(count_validator(0));
+  command.add_option("--seeds", campaign.seed_count, "Maximum number of seeds (default: 8)")
+      ->type_name("N")
+      ->transform(count_validator(1, 10'000));
+}
+
+void declare_test_limits(CLI::App& command, tool_test::ToolTestOptions& campaign) {
+  command
+      .add_option("--budget", campaign.budget,
+                  "Sample the faults so that their runs have about N commands (default: 500K)")
+      ->type_name("N")
+      ->transform(count_validator(1));
+  command
+      .add_option("--timeout", campaign.timeout_seconds,
+                  "Stop the program after this wall-clock time without progress (default: 10s)")
+      ->type_name("TIME")
+      ->transform(duration_validator());
+  command
+      .add_option("--max-states", campaign.max_states,
+                  "State limit for each search of gossip interleavings (default: 50000)")
+      ->type_name("N")
+      ->transform(count_validator(1));
+}
+
+void declare(CLI::App& command, TestOptions& options) {
+  command
+      .add_option("FILE", options.file, "Scenario file that defines the nodes, keys and clients")
+      ->required();
+  command
+      .add_option("PROGRAM", options.campaign.program,
+                  "Program and arguments, after '--'. Placeholders: {A} (address of node A), "
+                  "{A.id}, {A.host}, {A.port}, {seeds} (master addresses), {directory} (a "
+                  "temporary directory, emptied before each run); {{x}} is a literal {x}")
+      ->required();
+  declare_requirements(command, options);
+  declare_faults(command, options);
+  declare_test_limits(command, options.campaign);
+  command
+      .add_option("--record", options.record,
+                  "Write the program's commands to FILE as a scenario for 'slotlab check'")
+      ->type_name("FILE");
+  add_threads(command, options.campaign.threads);
+  options.campaign.adds_threads = true;
+  command.get_option("--threads")
+      ->description(
+          "Number of parallel runs, 1 to 64 (default: one per CPU, or more for a program that "
+          "mostly waits)")
+      ->each([&options](const std::string&) { options.campaign.adds_threads = false; });
+  command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
+      ->type_name("FILE");
+  command.add_option("--sarif", options.sarif, "Write the violations to FILE as SARIF")
+      ->type_name("FILE");
+  add_dialect(command, options.campaign.dialect);
+  add_server(command, options.servers, "Run this server binary instead of model nodes")
+      ->excludes("--dialect");
+  add_json(command, options.json);
+}
+
+}  // namespace
+
+void add_test(Program& program) {
+  program.add(
+      {.name = "test",
+       .group = kToolTestingGroup,
+       .description = "Test a resharding tool against a simulated cluster with injected faults",
+       .examples = "  slotlab test scenarios/serve/three-nodes.yaml --goal 'owner(0) = B' -- \\\n"
+                   "    redis-cli --cluster reshard {A} \\\n"
+                   "    --cluster-from {A.id} --cluster-to {B.id} --cluster-slots 1 "
+                   "--cluster-yes\n"
+                   "  slotlab test scenarios/serve/six-nodes.yaml --server redis-server \\\n"
+                   "    --goal 'left(A1)' -- redis-cli --cluster del-node {A} {A1.id}"},
+      declare, test);
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,7 @@
+// Entry point of the `slotlab` executable.
+#include "tools/cli/program.h"
+
+int main(int argc, char** argv) {
+  const std::vector<std::string> args(argv + (argc > 0 ? 1 : 0), argv + argc);
+  return static_cast<int>(slotlab::cli::run_program(args));
+}

@@ -1,0 +1,156 @@
+// Parses the command line, dispatches to a command and maps exceptions to exit statuses: 2 for
+// invalid input, 3 for exhausted resources, 70 for internal errors. A property violation is an
+// ordinary result, not an exception.
+#include "tools/cli/program.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <csignal>
+#include <new>
+
+#include "sim/base/assert.h"
+#include "sim/base/input_error.h"
+#include "sim/base/suggestion.h"
+#include "sim/os/clock.h"
+#include "sim/parallel/budget.h"
+#include "tools/analysis/check/stop_text.h"
+#include "tools/cli/commands/command.h"
+#include "tools/cli/commands/completion.h"
+#include "tools/cli/commands/options.h"
+#include "tools/cli/mpi_context.h"
+#include "tools/cli/report/help_formatter.h"
+#include "tools/cli/report/output.h"
+
+namespace slotlab::cli {
+namespace {
+
+constexpr const char* kVersion = "slotlab " SLOTLAB_VERSION;
+constexpr const char* kAbout =
+    "A deterministic simulator and model checker for slot migration in Redis Cluster\n"
+    "and Valkey.";
+constexpr const char* kFooter =
+    "Run slotlab COMMAND --help for the options of a command.\n\n"
+    "Examples:\n"
+    "  slotlab list scenarios\n"
+    "  slotlab check manual/wrong-order\n\n"
+    "Exit status:\n"
+    "  0   all properties hold, or match the scenario's expectations\n"
+    "  1   a violation, a cluster problem or an unexpected verdict\n"
+    "  2   invalid file, trace, option or value\n"
+    "  3   inconclusive: a limit, a failed query or Ctrl-C prevented a verdict\n"
+    "  70  internal error\n";
+
+ExitStatus report_bad_input(const std::string& text) {
+  write_err(fmt::format("slotlab: error: {}\n", text));
+  return ExitStatus::bad_input;
+}
+
+std::vector<std::string> list_long_options(const CLI::App& app) {
+  std::vector<std::string> names;
+  for (const CLI::Option* option : app.get_options()) {
+    for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
+  }
+  return names;
+}
+
+// Formats a CLI11 error. An unknown argument takes precedence and gets a spelling hint, because a
+// required argument that appears to be missing is often just misspelled.
+std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error) {
+  const auto commands = app.get_subcommands();
+  const std::string prefix = commands.empty() ? "" : commands.front()->get_name() + ": ";
+  std::vector<std::string> unknown_args = app.remaining(true);
+  std::erase(unknown_args, "--");  // the separator before a program
+  if (unknown_args.empty() && commands.empty()) return "missing command; see 'slotlab --help'";
+  if (unknown_args.empty()) return prefix + error.what();
+  const std::string& arg = unknown_args.front();
+  if (arg.starts_with("-")) {
+    const std::string option = arg.substr(0, arg.find('='));
+    return fmt::format(
+        "{}unknown option '{}'{}", prefix, option,
+        format_name_hint(option, list_long_options(commands.empty() ? app : *commands.front())));
+  }
+  if (!commands.empty()) return fmt::format("{}unexpected argument '{}'", prefix, arg);
+  std::vector<std::string> names;
+  for (const CLI::App* command : app.get_subcommands({})) names.push_back(command->get_name());
+  return fmt::format("unknown command '{}'{}", arg, format_name_hint(arg, names));
+}
+
+// Recent versions of CLI11 treat an empty value, such as an unset shell variable, as no option.
+void require_nonempty_values(const CLI::App& command) {
+  for (const CLI::Option* option : command.get_options()) {
+    const bool takes_value = !option->get_positional() && option->get_expected_min() > 0;
+    if (takes_value && std::ranges::count(option->results(), "") > 0) {
+      throw InputError(fmt::format("{}: the value is empty", option->get_name()));
+    }
+  }
+}
+
+ExitStatus dispatch_command(const std::vector<std::string>& args) {
+  CLI::App app(kAbout, "slotlab");
+  app.formatter(std::make_shared<HelpFormatter>());
+  app.set_version_flag("--version", kVersion, "Print the version");
+  app.set_help_flag("-h,--help", "Print this help");
+  app.get_formatter()->label("SUBCOMMAND", "COMMAND");
+  app.footer(kFooter);
+  Program program(app);
+  for (const auto add : {add_check, add_fuzz, add_crash_points, add_show, add_step, add_list,
+                         add_test, add_serve, add_diagnose, add_repair, add_route, add_conform}) {
+    add(program);
+  }
+  if (!args.empty() && args.front() == "--complete") {
+    write_out(format_completions(app, {args.begin() + 1, args.end()}));
+    return ExitStatus::success;
+  }
+  // Runs after parsing and before the command.
+  app.parse_complete_callback([&app] {
+    for (const CLI::App* command : app.get_subcommands()) {
+      require_nonempty_values(*command);
+      require_distinct_files(*command);
+    }
+  });
+  try {
+    app.require_subcommand(1);
+    app.parse(std::vector<std::string>(args.rbegin(), args.rend()));
+  } catch (const CLI::CallForVersion&) {
+    write_out(fmt::format("{}\n", kVersion));
+  } catch (const CLI::CallForHelp& error) {
+    const bool is_unknown_command = app.get_subcommands().empty() && !app.remaining().empty();
+    if (is_unknown_command) return report_bad_input(format_parse_error(app, error));
+    write_out(app.help());
+  } catch (const CLI::ParseError& error) {
+    return report_bad_input(format_parse_error(app, error));
+  }
+  return program.status();
+}
+
+}  // namespace
+
+ExitStatus run_program(const std::vector<std::string>& args) {
+  // Turn a closed pipe into EPIPE, which write_out() handles.
+  std::signal(SIGPIPE, SIG_IGN);
+  try {
+    const MpiContext mpi;
+    return dispatch_command(args);
+  } catch (const InputError& error) {
+    return report_bad_input(error.what());
+  } catch (const sim::BudgetExceeded& exceeded) {
+    write_err(fmt::format("slotlab: stopped before any result was available ({})\n",
+                          format_stop_cause(exceeded.reason)));
+    return ExitStatus::inconclusive;
+  } catch (const os::Interrupted&) {
+    write_err("slotlab: interrupted before any result was available\n");
+    return ExitStatus::inconclusive;
+  } catch (const std::bad_alloc&) {
+    write_err("slotlab: out of memory; set --max-memory to stop earlier with partial results\n");
+    return ExitStatus::inconclusive;
+  } catch (const std::exception& error) {
+    write_err(
+        fmt::format("slotlab: internal error: {}\nThis is a bug in Slotlab; please "
+                    "report it with the command line.\n",
+                    error.what()));
+    return ExitStatus::internal;
+  }
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,116 @@
+#include "tools/cli/report/conformance_report.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace slotlab::cli {
+namespace {
+
+const char* conformance_verdict_name(conformance::Verdict verdict) {
+  switch (verdict) {
+    case conformance::Verdict::passed:
+      return "passed";
+    case conformance::Verdict::differs:
+      return "differs";
+    case conformance::Verdict::not_run:
+      return "not-run";
+  }
+  return "";
+}
+
+std::string format_compared_value(const Json& json) {
+  return json.is_null() ? "(missing)" : conformance::format_json_line(json);
+}
+
+std::string format_difference(const conformance::Difference& difference) {
+  const std::string where =
+      difference.step == 0 ? "final views"
+                           : fmt::format("step {} (line {})  {}", difference.step, difference.line,
+                                         format_compared_value(difference.script));
+  return fmt::format("  {}\n    {}\n      expected  {}\n      got       {}\n", where,
+                     difference.where, format_compared_value(difference.expected),
+                     format_compared_value(difference.got));
+}
+
+Json difference_to_json(const conformance::Difference& difference) {
+  Json out = Json::object();
+  if (difference.step > 0) {
+    out["step"] = difference.step;
+    out["line"] = difference.line;
+    out["script"] = difference.script;
+  } else {
+    out["step"] = "final";
+  }
+  out["where"] = difference.where;
+  out["expected"] = difference.expected;
+  out["got"] = difference.got;
+  return out;
+}
+
+}  // namespace
+
+std::string format_transcript_outcome(const conformance::Outcome& outcome) {
+  const std::string heading = fmt::format(
+      "{:<16} {}  ({})", conformance_verdict_name(outcome.verdict), outcome.file, outcome.dialect);
+  switch (outcome.verdict) {
+    case conformance::Verdict::passed:
+      return heading + "\n";
+    case conformance::Verdict::not_run:
+      if (outcome.unknown_commands.empty()) {
+        return fmt::format("{}: a wait timed out, so the remaining steps were skipped: {}\n",
+                           heading, outcome.wait_error.value_or(""));
+      }
+      return fmt::format("{}: the model does not implement {}\n", heading,
+                         fmt::join(outcome.unknown_commands, ", "));
+    case conformance::Verdict::differs:
+      break;
+  }
+  std::string text = heading + "\n";
+  for (const conformance::Difference& difference : outcome.differences)
+    text += format_difference(difference);
+  return text;
+}
+
+std::string format_conformance_totals(const conformance::ConformReport& report) {
+  std::size_t compared = 0;
+  for (const conformance::Outcome& outcome : report.outcomes) compared += outcome.compared;
+  std::string text = fmt::format("{} transcript{}: {} passed, {} differ{}", report.outcomes.size(),
+                                 report.outcomes.size() == 1 ? "" : "s",
+                                 report.count(conformance::Verdict::passed),
+                                 report.count(conformance::Verdict::differs),
+                                 report.count(conformance::Verdict::differs) == 1 ? "s" : "");
+  if (const std::size_t not_run = report.count(conformance::Verdict::not_run)) {
+    text += fmt::format(", {} incomplete", not_run);
+  }
+  return text +
+         fmt::format("; {} replies and views compared{}\n", compared,
+                     report.interrupted ? "; interrupted, remaining transcripts skipped" : "");
+}
+
+Json conformance_to_json(const conformance::ConformReport& report) {
+  Json out = {{"format", "slotlab-conform/2"}};
+  out["passed"] = report.count(conformance::Verdict::passed);
+  out["differ"] = report.count(conformance::Verdict::differs);
+  out["not_run"] = report.count(conformance::Verdict::not_run);
+  out["interrupted"] = report.interrupted;
+  Json& transcripts = out["transcripts"] = Json::array();
+  for (const conformance::Outcome& outcome : report.outcomes) {
+    Json entry = {{"file", outcome.file},
+                  {"name", outcome.name},
+                  {"server", outcome.server},
+                  {"dialect", outcome.dialect},
+                  {"verdict", conformance_verdict_name(outcome.verdict)}};
+    entry["compared"] = outcome.compared;
+    if (outcome.wait_error) entry["wait_error"] = *outcome.wait_error;
+    if (!outcome.unknown_commands.empty()) entry["unknown_commands"] = outcome.unknown_commands;
+    if (!outcome.differences.empty()) {
+      for (const conformance::Difference& difference : outcome.differences) {
+        entry["differences"].push_back(difference_to_json(difference));
+      }
+    }
+    transcripts.push_back(std::move(entry));
+  }
+  return out;
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,373 @@
+#include "tools/cli/report/explanation_report.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/verdict_text.h"
+#include "tools/cli/report/wrap.h"
+
+namespace slotlab::cli {
+
+using explain::ExplanationReport;
+
+namespace {
+
+constexpr std::ptrdiff_t kMaxOrderings = 2;  // Longer conditions are too hard to read.
+
+std::string format_labelled_paragraph(const std::string& label, const std::string& text) {
+  return wrap_text(fmt::format("{:<12}", label), text);
+}
+
+std::string format_graph_event(const ExplanationReport& report, sim::LabelId label) {
+  return format_event_clause(report.graph.event_labels[label], report.graph.kind[label]);
+}
+
+// Formats the event on an edge of the graph, with the command if it is an operator step.
+std::string format_graph_edge(const ExplanationReport& report, std::uint32_t edge) {
+  const sim::LabelId label = report.graph.label[edge];
+  return format_event_clause_with_command(report.graph.event_labels[label],
+                                          report.graph.kind[label]);
+}
+
+// Formats the faults and orderings of a case: "B crashes after step 5 reaches A and before step 4
+// reaches B".
+std::string format_fault_case(const ExplanationReport& report, const sim::FaultCase& fault_case) {
+  std::vector<sim::Ordering> orderings = fault_case.orderings;
+  orderings.insert(orderings.end(), fault_case.fault_window.begin(), fault_case.fault_window.end());
+  std::vector<std::string> parts;
+  for (const sim::LabelId fault : fault_case.faults) {
+    std::string text = format_graph_event(report, fault);
+    std::vector<std::string> constraints;
+    for (const sim::Ordering& ordering : orderings) {
+      if (ordering.after == fault)
+        constraints.push_back("after " + format_graph_event(report, ordering.before));
+    }
+    for (const sim::Ordering& ordering : orderings) {
+      if (ordering.before == fault && ordering.after != sim::kNoLabel)
+        constraints.push_back("before " + format_graph_event(report, ordering.after));
+    }
+    parts.push_back(
+        constraints.empty() ? text : fmt::format("{} {}", text, fmt::join(constraints, " and ")));
+  }
+  const auto is_fault = [&](sim::LabelId label) {
+    return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) !=
+           fault_case.faults.end();
+  };
+  for (const sim::Ordering& ordering : orderings) {
+    if (!is_fault(ordering.before) &&
+        (ordering.after == sim::kNoLabel || !is_fault(ordering.after)))
+      parts.push_back(format_ordering(report, ordering));
+  }
+  if (parts.empty()) parts.push_back("any interleaving: no run is safe");
+  return fmt::format("{}{}", fmt::join(parts, ", and "),
+                     fault_case.exact ? "" : " (not sufficient)");
+}
+
+// Names an event of the safe run that avoids the violation. Prefers the first view-changing event
+// at the receiver of the decisive event, and falls back to the first one at any actor.
+std::string format_safe_alternative(const ExplanationReport& report) {
+  const sim::Explanation& explanation = *report.explanation;
+  if (!explanation.safe_run) return "";
+  const std::size_t fork = explanation.point_of_no_return - 1;
+  const std::string& actor = report.run.events[fork].label.to;
+  std::optional<std::size_t> first;
+  for (std::size_t i = fork; i < explanation.safe_run->size(); ++i) {
+    const TimelineEvent& event = report.safe_run.events[i];
+    if (format_event_changes(event).empty()) continue;
+    if (!first || (event.label.to == actor && !actor.empty())) first = i;
+    if (event.label.to == actor) break;
+  }
+  return first ? ", for example if " + format_graph_edge(report, (*explanation.safe_run)[*first])
+               : "";
+}
+
+std::string format_point_of_no_return(const ExplanationReport& report) {
+  const sim::Explanation& explanation = *report.explanation;
+  if (explanation.point_of_no_return == 0) return "the initial state: no run is safe";
+  std::string text =
+      fmt::format("event {}: {}", explanation.point_of_no_return,
+                  format_graph_edge(report, explanation.run[explanation.point_of_no_return - 1]));
+  text += "; before it, the violation is avoidable" + format_safe_alternative(report);
+  if (!explanation.is_final) text += "; after it, only a further fault could make the run safe";
+  return text;
+}
+
+std::string format_first_violation(const ExplanationReport& report) {
+  const sim::Explanation& explanation = *report.explanation;
+  if (explanation.violation_kind == sim::ViolationKind::any_state || !explanation.first_violation)
+    return "";
+  if (*explanation.first_violation >= explanation.point_of_no_return) return "";
+  const std::string when = *explanation.first_violation == 0
+                               ? std::string("in the initial state")
+                               : fmt::format("after event {}", *explanation.first_violation);
+  return fmt::format("{} {}, but recovery is still possible", report.violation, when);
+}
+
+std::string format_safe_run(const ExplanationReport& report) {
+  const sim::Explanation& explanation = *report.explanation;
+  if (!explanation.safe_run) return "none";
+  const std::size_t fork = explanation.point_of_no_return - 1;
+  if (explanation.safe_run->size() <= fork) {
+    return fmt::format("identical up to event {}, where it ends", fork);
+  }
+  std::string text = fmt::format("identical up to event {}, then", fork);
+  for (std::size_t i = fork; i < explanation.safe_run->size(); ++i) {
+    text += fmt::format("{} {}", i == fork ? "" : ";",
+                        format_graph_event(report, report.graph.label[(*explanation.safe_run)[i]]));
+  }
+  return text;
+}
+
+Json event_to_json(const ExplanationReport& report, sim::LabelId label) {
+  return {{"event", report.graph.event_labels[label].text()},
+          {"text", format_graph_event(report, label)}};
+}
+
+Json orderings_to_json(const ExplanationReport& report,
+                       const std::vector<sim::Ordering>& orderings) {
+  Json json = Json::array();
+  for (const sim::Ordering& ordering : orderings) {
+    json.push_back({{"before", report.graph.event_labels[ordering.before].text()},
+                    {"after", ordering.after == sim::kNoLabel
+                                  ? Json()
+                                  : Json(report.graph.event_labels[ordering.after].text())},
+                    {"text", format_ordering(report, ordering)}});
+  }
+  return json;
+}
+
+Json fault_cases_to_json(const ExplanationReport& report) {
+  Json json = Json::array();
+  for (const sim::FaultCase& fault_case : report.explanation->cases) {
+    Json faults = Json::array();
+    for (const sim::LabelId fault : fault_case.faults) {
+      faults.push_back(report.graph.event_labels[fault].text());
+    }
+    json.push_back(
+        {{"faults", faults},
+         {"exact", fault_case.exact},
+         {"orderings", orderings_to_json(report, fault_case.orderings)},
+         {"also_in_every_violating_run", orderings_to_json(report, fault_case.fault_window)},
+         {"individually_decisive", orderings_to_json(report, fault_case.decisive)},
+         {"text", format_fault_case(report, fault_case)}});
+  }
+  return json;
+}
+
+Json point_of_no_return_to_json(const ExplanationReport& report) {
+  const sim::Explanation& explanation = *report.explanation;
+  Json json;
+  json["event"] = explanation.point_of_no_return;
+  json["label"] =
+      explanation.point_of_no_return == 0
+          ? Json()
+          : Json(report.graph
+                     .event_labels[report.graph
+                                       .label[explanation.run[explanation.point_of_no_return - 1]]]
+                     .text());
+  json["text"] = format_point_of_no_return(report);
+  return json;
+}
+
+Json safe_run_to_json(const ExplanationReport& report) {
+  const sim::Explanation& explanation = *report.explanation;
+  if (!explanation.safe_run) return Json();
+  const std::size_t fork = explanation.point_of_no_return - 1;
+  Json json;
+  json["first_difference"] = explanation.point_of_no_return;
+  json["instead_of"] = event_to_json(report, report.graph.label[explanation.run[fork]]);
+  json["alternative"] =
+      explanation.safe_run->size() > fork
+          ? event_to_json(report, report.graph.label[(*explanation.safe_run)[fork]])
+          : Json();
+  json["text"] = format_safe_run(report);
+  json["events"] = timeline_to_json(report.safe_run);
+  return json;
+}
+
+const char* violation_kind_name(sim::ViolationKind kind) {
+  switch (kind) {
+    case sim::ViolationKind::permanent:
+      return "permanent";
+    case sim::ViolationKind::any_state:
+      return "any-state";
+    case sim::ViolationKind::fair_cycle:
+      return "fair-cycle";
+  }
+  return "";
+}
+
+// For example "slot 7 has no owner (no recovery)".
+std::string format_violation_clause(const ExplanationReport& report) {
+  switch (report.explanation->violation_kind) {
+    case sim::ViolationKind::permanent:
+      return report.violation + " (no recovery)";
+    case sim::ViolationKind::any_state:
+      return report.violation + " in a reachable state";
+    case sim::ViolationKind::fair_cycle:
+      return report.violation + " (can persist forever)";
+  }
+  return report.violation;
+}
+
+// Formats the necessary and sufficient condition for the violation. Returns an empty string if no
+// concise condition is known.
+std::string format_exact_condition(const ExplanationReport& report) {
+  const sim::Explanation& explanation = *report.explanation;
+  const bool all_concise = std::all_of(
+      explanation.cases.begin(), explanation.cases.end(), [](const sim::FaultCase& fault_case) {
+        const auto is_fault = [&](sim::LabelId label) {
+          return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) !=
+                 fault_case.faults.end();
+        };
+        const auto others =
+            std::count_if(fault_case.orderings.begin(), fault_case.orderings.end(),
+                          [&](const sim::Ordering& ordering) {
+                            return !is_fault(ordering.before) && !is_fault(ordering.after);
+                          });
+        return fault_case.exact && !(fault_case.faults.empty() && fault_case.orderings.empty()) &&
+               others <= kMaxOrderings;
+      });
+  if (!all_concise) return "";
+  const bool is_exact = explanation.exact.value_or(explanation.cases.size() == 1);
+  std::string text = is_exact ? "" : "without other faults, ";
+  if (explanation.violation_kind == sim::ViolationKind::permanent) text += "permanently ";
+  text += "violated exactly when";
+  for (std::size_t i = 0; i < explanation.cases.size(); ++i) {
+    text += fmt::format("{}{}", i == 0 ? "\n" : "\nor ",
+                        format_fault_case(report, explanation.cases[i]));
+  }
+  return text;
+}
+
+std::string format_cause_section(const CheckTarget& target, const ExplanationReport& report) {
+  std::string text = format_labelled_paragraph("Cause:", report.cause.text);
+  if (!report.suggestion.empty())
+    text += format_labelled_paragraph("Suggestion:", report.suggestion);
+  std::vector<std::string> locations;
+  for (const auto& [step, line] : report.steps) {
+    locations.push_back(fmt::format("{}:{} step {}", target.name, line, step));
+  }
+  return locations.empty() ? text : text + wrap_list(fmt::format("{:<12}", "Location:"), locations);
+}
+
+std::string format_missing_explanation(const CheckTarget& target, const ExplanationReport& report) {
+  if (!report.inconclusive_reason.empty()) {
+    return wrap_text("",
+                     "The analysis of all runs was skipped: " + report.inconclusive_reason + ".");
+  }
+  if (!report.property) return "Nothing to explain: there is no counterexample.\n";
+  return fmt::format("Nothing to explain: {} is not violated.\n",
+                     target.space->property_name(*report.property));
+}
+
+std::string format_explained_run(const CheckTarget& target, const ExplanationReport& report) {
+  const sim::Explanation& explanation = *report.explanation;
+  std::string text = fmt::format(
+      "Counterexample for {} ({}):\n{}\n", target.space->property_name(*report.property),
+      format_count(explanation.run.size(), "event"), format_timeline(report.run));
+  const auto append = [&](const char* label, const std::string& paragraph) {
+    if (!paragraph.empty()) text += format_labelled_paragraph(label, paragraph);
+  };
+  append("Violation:", format_violation_clause(report));
+  if (explanation.given_length > 0 && explanation.given_length < explanation.run.size()) {
+    append("Extended:", fmt::format("the trace ends at event {}, where recovery is still "
+                                    "possible; the later events were appended",
+                                    explanation.given_length));
+  }
+  append("Onset:", format_first_violation(report));
+  append("Trigger:", format_point_of_no_return(report));
+  append("Condition:", format_exact_condition(report));
+  if (!explanation.cases_complete) {
+    append("Incomplete:",
+           "the analysis reached a limit; other faults may also cause the violation");
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string summarize_explanation(const ExplanationReport& report) {
+  return fmt::format("{}, because {}", format_violation_clause(report), report.cause.text);
+}
+
+std::string format_ordering(const ExplanationReport& report, const sim::Ordering& ordering) {
+  const std::string first = format_graph_event(report, ordering.before);
+  return ordering.after == sim::kNoLabel
+             ? first
+             : first + " before " + format_graph_event(report, ordering.after);
+}
+
+bool explains_reported_run(const CheckResult& result, const ExplanationReport& report) {
+  if (!report.explanation) return false;
+  const sim::PropertyResult& property = result.search.properties[*report.property];
+  if (property.found_by == sim::SearchStage::exhaustive) return true;
+  // The search went on for a worse run. The graph covers it if the violation itself is lasting.
+  return report.explanation->violation_kind == sim::ViolationKind::permanent &&
+         result.violations[*report.property]->outcome == report.violation;
+}
+
+std::string format_outcome(sim::Severity severity, const ViolationSummary& violation) {
+  const std::string delays = fmt::format("{}", fmt::join(violation.delays, ";\n"));
+  return format_labelled_paragraph(
+             "Outcome:", fmt::format("{} ({})", violation.outcome, severity_name(severity))) +
+         format_labelled_paragraph("Delays:", delays.empty() ? "none needed" : delays);
+}
+
+std::string format_evidence(const CheckTarget& target, const CheckResult& result,
+                            const ExplanationReport& report, bool in_full) {
+  if (report.explanation && in_full) {
+    return format_cause_section(target, report) + "\n" + format_explained_run(target, report);
+  }
+  std::string run = format_counterexample(result);
+  std::string heading = in_full ? format_missing_explanation(target, report) : "";
+  const auto reported = find_reported_property(result);
+  if (reported && result.violations[*reported]) {
+    const ViolationSummary& violation = *result.violations[*reported];
+    heading += explains_reported_run(result, report)
+                   ? format_cause_section(target, report)
+                   : format_labelled_paragraph("Cause:", violation.cause);
+    run += "\n" + format_outcome(*result.search.properties[*reported].severity, violation);
+  } else if (report.explanation) {
+    heading += format_cause_section(target, report);
+  }
+  return heading + (heading.empty() || run.empty() ? "" : "\n") + run;
+}
+
+Json explanation_to_json(const CheckTarget& target, const ExplanationReport& report) {
+  const bool inconclusive = !report.inconclusive_reason.empty();
+  Json json;
+  json["status"] = report.explanation ? "explained"
+                   : inconclusive     ? "inconclusive"
+                                      : "no-counterexample";
+  json["property"] = report.property ? Json(target.space->property_name(*report.property)) : Json();
+  json["inconclusive_reason"] = inconclusive ? Json(report.inconclusive_reason) : Json();
+  if (!report.explanation) return json;
+  const sim::Explanation& explanation = *report.explanation;
+  json["violation_kind"] = violation_kind_name(explanation.violation_kind);
+  json["violation"] = report.violation;
+  json["summary"] = summarize_explanation(report);
+  json["cause"] = report.cause.text;
+  json["suggestion"] = report.suggestion.empty() ? Json() : Json(report.suggestion);
+  json["steps"] = Json::array();
+  for (const auto& [step, line] : report.steps) {
+    json["steps"].push_back({{"step", step}, {"line", line}});
+  }
+  json["exact"] = explanation.exact ? Json(*explanation.exact) : Json();
+  json["all_fault_sets_tried"] = explanation.cases_complete;
+  json["events"] = timeline_to_json(report.run);
+  json["point_of_no_return"] = point_of_no_return_to_json(report);
+  json["deciding_orderings"] = fault_cases_to_json(report);
+  json["unavoidable_steps"] = Json::array();
+  for (const sim::LabelId label : explanation.unavoidable) {
+    json["unavoidable_steps"].push_back(event_to_json(report, label));
+  }
+  json["nearest_safe_run"] = safe_run_to_json(report);
+  return json;
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,31 @@
+// Text and JSON formats of the explanation of a violation.
+#pragma once
+
+#include <string>
+
+#include "tools/analysis/explain/explanation.h"
+#include "tools/cli/report/json_report.h"
+
+namespace slotlab::cli {
+
+// Formats the part of a check report that follows the verdicts. By default this is the cause, if
+// known, and the shortest counterexample. With `in_full` it is the whole explanation, or the reason
+// why there is none.
+std::string format_evidence(const CheckTarget& target, const CheckResult& result,
+                            const explain::ExplanationReport& report, bool in_full);
+// Returns the value of the key "explanation" in the output of `check --explain --json`.
+Json explanation_to_json(const CheckTarget& target, const explain::ExplanationReport& report);
+
+// Returns a one-line summary: "slot 7 has no owner (permanent), because ...".
+// REQUIRES: report.explanation is set.
+std::string summarize_explanation(const explain::ExplanationReport& report);
+// Formats an ordering of report.explanation: "step 5 reaches A before step 4 reaches B".
+std::string format_ordering(const explain::ExplanationReport& report,
+                            const sim::Ordering& ordering);
+
+// Whether the cause in `report`, which comes from the state graph, applies to the run in `result`.
+bool explains_reported_run(const CheckResult& result, const explain::ExplanationReport& report);
+// Formats the "Outcome" and "Delays" lines that follow a counterexample.
+std::string format_outcome(sim::Severity severity, const ViolationSummary& violation);
+
+}  // namespace slotlab::cli

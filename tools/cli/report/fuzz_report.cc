@@ -1,0 +1,264 @@
+#include "tools/cli/report/fuzz_report.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
+#include "models/scenario/write.h"
+#include "sim/base/quantities.h"
+#include "tools/cli/report/assumptions.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/wrap.h"
+
+namespace slotlab::cli {
+namespace {
+
+std::size_t count_new_findings(const fuzz::FuzzResult& result) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      result.findings, [](const fuzz::Finding& finding) { return finding.known_file.empty(); }));
+}
+
+// Counts the failing scenarios for each combination of operations.
+std::map<std::string, std::uint64_t> count_combinations(const fuzz::Finding& finding) {
+  std::map<std::string, std::uint64_t> counts;
+  for (const auto& [seed, operations] : finding.occurrences) ++counts[operations];
+  return counts;
+}
+
+// Lists the most frequent combinations with their counts.
+std::string format_combinations(const fuzz::Finding& finding) {
+  constexpr std::size_t kMaxShown = 8;
+  std::multimap<std::uint64_t, std::string, std::greater<>> by_count;
+  for (const auto& [operations, count] : count_combinations(finding)) {
+    by_count.emplace(count, operations);
+  }
+  std::string text = format_count(finding.occurrences.size(), "scenario");
+  std::size_t shown = 0;
+  for (const auto& [count, operations] : by_count) {
+    if (shown == kMaxShown) return fmt::format("{}; {} more", text, by_count.size() - shown);
+    text += fmt::format("{} {} ({})", shown++ == 0 ? ":" : ";", operations, count);
+  }
+  return text;
+}
+
+std::string format_run_cost(const sim::RunCost& cost) {
+  return fmt::format("{} and {}", format_count(cost.events, "event"),
+                     format_count(cost.faults, "fault"));
+}
+
+// Generated scenarios can have many findings, so their events appear only in traces and in JSON.
+std::string format_fuzz_finding(const fuzz::Finding& finding, const FindingCommands& commands) {
+  std::string text;
+  if (finding.scenario) {
+    text += wrap_text("Violation:  ", finding.property);
+    text += wrap_text("Scenario:   ", finding.scenario->title);
+    text += wrap_list("Signature:  ", finding.signature);
+    text += wrap_text("Found in:   ", format_combinations(finding));
+  } else {
+    text += format_timeline(finding.timeline) + (finding.shrunk ? "\n" : "");
+  }
+  if (const auto& found = finding.classification) {
+    text += wrap_text("Severity:   ",
+                      fmt::format("{}: {}", sim::severity_name(found->severity), found->outcome));
+    text += wrap_text("Cause:      ", finding.cause);
+    const std::string delays = fmt::format("{}", fmt::join(finding.delays, "; "));
+    text += wrap_text("Delays:     ", delays.empty() ? "none needed" : delays);
+  }
+  if (const auto& shrunk = finding.shrunk) {
+    static constexpr const char* kMinimality[] = {"shrinking stopped early", "locally minimal",
+                                                  "minimal"};
+    text += fmt::format("Shrunk:     from {} to {} ({})\n", format_run_cost(shrunk->before),
+                        format_run_cost(shrunk->after),
+                        kMinimality[static_cast<std::size_t>(shrunk->minimality)]);
+  }
+  if (!commands.reproduce.empty()) text += fmt::format("Reproduce:  {}\n", commands.reproduce);
+  if (!commands.replay.empty()) text += fmt::format("Replay:     {}\n", commands.replay);
+  return text + "\n";
+}
+
+std::string format_found_verdict(const fuzz::FuzzResult& result) {
+  const fuzz::Finding& finding = result.findings.front();
+  if (finding.scenario) {
+    return fmt::format("{}: {}", red("VIOLATED"),
+                       format_count(count_new_findings(result), "distinct violation"));
+  }
+  const std::size_t events = finding.timeline.events.size();
+  const std::string when =
+      events == 0 ? "in the initial state" : "after " + format_count(events, "event");
+  if (!result.goal) return fmt::format("{}: {}, {}", red("VIOLATED"), finding.property, when);
+  return fmt::format("{} {}{}", green("REACHED"), when, result.search ? " (shortest witness)" : "");
+}
+
+std::string format_fuzz_verdict(const fuzz::FuzzResult& result) {
+  if (count_new_findings(result) > 0) return format_found_verdict(result);
+  const bool passed = result.status == Status::passed;
+  if (result.goal && passed) return green("UNREACHABLE") + ": no state satisfies the goal";
+  std::string text = "the goal was not reached";
+  if (!result.goal) text = result.findings.empty() ? "no violation" : "no new violation";
+  if (!result.tolerated.empty()) {
+    const auto worst = std::ranges::max(result.tolerated, {}, &fuzz::ToleratedViolation::severity);
+    text += fmt::format(" worse than {}", sim::severity_name(worst.severity));
+  }
+  if (result.statistics) text += " in " + format_count(result.statistics->runs, "run");
+  if (!result.coverage_gap.empty()) text += ", but " + result.coverage_gap;
+  if (result.search && result.search->complete) {
+    text += ", but " + result.search->properties.front().explanation;
+  }
+  return fmt::format("{}: {}", passed ? green("PASSED") : yellow("INCONCLUSIVE"), text);
+}
+
+std::string format_run_statistics(const fuzz::RunStatistics& statistics, bool found) {
+  std::string text = "Explored:   ";
+  if (statistics.scenarios > 0) text += format_count(statistics.scenarios, "scenario") + ", ";
+  text += fmt::format("{}, {}\n", format_count(statistics.runs, "run"),
+                      format_count(statistics.events, "event"));
+  std::string warnings;
+  const char* label = "Faults:";
+  for (const fuzz::FaultCount& fault : statistics.faults) {
+    text += fmt::format("{:<12}{}: {}\n", label, fault.name, format_count(fault.injected, "run"));
+    label = "";
+    if (fault.injected == 0 && !found) {
+      warnings += wrap_text("Warning:    ", "never injected, so not tested: " + fault.name);
+    }
+  }
+  if (statistics.unsettled_runs > 0) {
+    warnings += fmt::format("Warning:    liveness was not checked in {}: no state repeated\n",
+                            format_count(statistics.unsettled_runs, "run"));
+  }
+  return text + warnings;
+}
+
+std::string format_goal_search(const sim::ExploreResult& search) {
+  std::vector<std::string> bounds;
+  for (const sim::Bound& bound : search.bounds) {
+    bounds.push_back(bound.name + (bound.hit ? " (reached)" : ""));
+  }
+  return fmt::format("Explored:   {}, {}\n{}", format_count(search.states, "state"),
+                     format_count(search.transitions, "transition"),
+                     wrap_list("Bounds:     ", bounds));
+}
+
+const char* fuzz_verdict_name(const fuzz::FuzzResult& result) {
+  if (result.status == Status::inconclusive) return "inconclusive";
+  if (count_new_findings(result) > 0) return result.goal ? "reached" : "violated";
+  return result.goal ? "unreachable" : "no-violation";
+}
+
+Json run_cost_to_json(const sim::RunCost& cost) {
+  return {{"faults", cost.faults}, {"events", cost.events}, {"switches", cost.switches}};
+}
+
+Json run_statistics_to_json(const fuzz::RunStatistics& statistics) {
+  Json json{{"scenarios", statistics.scenarios},
+            {"runs", statistics.runs},
+            {"unsettled_runs", statistics.unsettled_runs},
+            {"events", statistics.events},
+            {"faults", Json::array()}};
+  for (const fuzz::FaultCount& fault : statistics.faults) {
+    json["faults"].push_back({{"name", fault.name}, {"injected", fault.injected}});
+  }
+  return json;
+}
+
+Json goal_search_to_json(const sim::ExploreResult& search) {
+  Json json{{"states", search.states},
+            {"transitions", search.transitions},
+            {"complete", search.complete},
+            {"bounds", Json::array()}};
+  for (const sim::Bound& bound : search.bounds) {
+    json["bounds"].push_back({{"name", bound.name}, {"hit", bound.hit}});
+  }
+  return json;
+}
+
+Json fuzz_finding_to_json(const fuzz::Finding& finding, const FindingCommands& commands) {
+  const auto& shrunk = finding.shrunk;
+  const Timeline& timeline = finding.timeline;
+  Json json;
+  json["property"] = finding.property;
+  const auto& classification = finding.classification;
+  json["severity"] = classification ? Json(sim::severity_name(classification->severity)) : Json();
+  json["outcome"] = classification ? Json(classification->outcome) : Json();
+  json["cause"] = classification ? Json(finding.cause) : Json();
+  json["delays"] = classification ? Json(finding.delays) : Json();
+  json["seed"] = finding.seed ? Json(*finding.seed) : Json();
+  json["reproduce"] = finding.seed ? Json(commands.reproduce) : Json();
+  json["original"] = shrunk ? run_cost_to_json(shrunk->before) : Json();
+  json["shrunk"] = shrunk ? run_cost_to_json(shrunk->after) : Json();
+  json["minimal"] = shrunk ? Json(shrunk->minimality == fuzz::Minimality::global) : Json();
+  json["cycle_start"] = timeline.cycle_start ? Json(*timeline.cycle_start) : Json();
+  json["events"] = timeline_to_json(timeline);
+  if (!finding.scenario) return json;
+  json["signature"] = finding.signature;
+  json["known"] = finding.known_file.empty() ? Json() : Json(finding.known_file);
+  json["operations"] = count_combinations(finding);
+  json["scenario"] = scenario::to_yaml(*finding.scenario);
+  return json;
+}
+
+}  // namespace
+
+std::string format_fuzz_report(const fuzz::FuzzResult& result,
+                               const std::vector<FindingCommands>& commands) {
+  std::string text = result.title + (result.dialect.empty() ? "" : ", " + result.dialect) + "\n";
+  if (result.goal) text += fmt::format("Goal: {}\n", *result.goal);
+  text +=
+      fmt::format("\n{}{}\n\n", format_fuzz_verdict(result), format_early_stop(result.stopped_by));
+  std::string known;
+  for (std::size_t i = 0; i < result.findings.size(); ++i) {
+    const fuzz::Finding& finding = result.findings[i];
+    if (finding.known_file.empty()) {
+      text += format_fuzz_finding(finding, commands[i]);
+    } else {
+      known += fmt::format("Known:      {}, in {}\n", finding.known_file,
+                           format_count(finding.occurrences.size(), "scenario"));
+    }
+  }
+  text += known;
+  for (const fuzz::ToleratedViolation& violation : result.tolerated) {
+    text += wrap_text("Tolerated:  ",
+                      fmt::format("a {0} violation of {1} (see it with --fail-on {0})",
+                                  sim::severity_name(violation.severity), violation.property));
+  }
+  const bool found = count_new_findings(result) > 0;
+  if (result.statistics) text += format_run_statistics(*result.statistics, found);
+  if (result.search && !found) text += format_goal_search(*result.search);
+  return text + format_assumptions(result.assumptions);
+}
+
+Json fuzz_result_to_json(const std::optional<std::string>& file, const fuzz::FuzzResult& result,
+                         const std::vector<FindingCommands>& commands) {
+  const bool stopped = result.stopped_by.has_value();
+  Json json;
+  json["format"] = "slotlab-fuzz/1";
+  json["target"] = file ? Json(*file) : Json();
+  json["title"] = result.title;
+  json["dialect"] = result.dialect.empty() ? Json() : Json(result.dialect);
+  json["goal"] = result.goal ? Json(*result.goal) : Json();
+  json["verdict"] = fuzz_verdict_name(result);
+  json["coverage_gap"] = result.coverage_gap.empty() ? Json() : Json(result.coverage_gap);
+  json["stopped_by"] = stopped ? Json(sim::to_text(*result.stopped_by)) : Json();
+  json["assumptions"] = assumptions_to_json(result.assumptions);
+  json["statistics"] = result.statistics ? run_statistics_to_json(*result.statistics) : Json();
+  json["search"] = result.search ? goal_search_to_json(*result.search) : Json();
+  json["tolerated"] = Json::array();
+  for (const fuzz::ToleratedViolation& violation : result.tolerated) {
+    json["tolerated"].push_back(
+        {{"property", violation.property}, {"severity", sim::severity_name(violation.severity)}});
+  }
+  json["findings"] = Json::array();
+  for (std::size_t i = 0; i < result.findings.size(); ++i) {
+    json["findings"].push_back(fuzz_finding_to_json(result.findings[i], commands[i]));
+  }
+  return json;
+}
+
+std::string format_early_stop(std::optional<sim::StopCause> cause) {
+  if (!cause) return "";
+  if (cause == sim::StopCause::interrupt) return " (interrupted)";
+  return fmt::format(" (stopped by the limit on {})", sim::to_text(*cause));
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,23 @@
+// JSON output for --json. The keys are a public interface (docs/reference/json.md): any change that
+// is visible to consumers must raise the version in "format".
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "tools/analysis/check/check.h"
+
+namespace slotlab::cli {
+
+using Json = nlohmann::ordered_json;
+
+// Returns an object with the common keys: format, target, title and dialect.
+Json make_json_header(const CheckTarget& target, const char* format);
+// Returns a "slotlab-check/3" object.
+Json check_result_to_json(const CheckTarget& target, const CheckResult& result);
+// Returns one object per event, with the key `text` and, where present, `at_us`, `gained`, `lost`,
+// `notes` and `replies`.
+Json timeline_to_json(const Timeline& timeline);
+// Serializes `json` with indentation and a final newline. Invalid UTF-8 is replaced.
+std::string format_json(const Json& json);
+
+}  // namespace slotlab::cli

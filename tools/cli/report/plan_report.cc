@@ -1,0 +1,277 @@
+#include "tools/cli/report/plan_report.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "models/scenario/write.h"
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+#include "tools/analysis/repair/plan/steps.h"
+#include "tools/cli/report/wrap.h"
+
+namespace slotlab::cli {
+namespace {
+
+using repair::PlanViolation;
+using repair::VerificationResult;
+
+// An action of a plan, with the placeholders <slot>, <keys>, <db>, <user> and <password>.
+struct ActionText {
+  std::string node;
+  std::vector<std::string> command;
+  std::vector<std::string> keys_from;  // the command whose reply replaces <keys>, if any
+  std::vector<std::string> checks;     // one clause for each check that precedes it
+  std::string note;
+
+  std::string format() const {
+    return fmt::format("On {}: {}", node, oper::format_args({command.begin(), command.end()}));
+  }
+};
+
+bool repeats_for_slots(const PlanReport& report) {
+  return report.repair.kind == repair::RepairKind::locate_keys ||
+         (report.repair.is_per_slot() && report.finding.slots.size() > 1);
+}
+
+std::string describe_check(const oper::Step& step) {
+  std::vector<std::string> facts;
+  for (const oper::Condition& condition : step.expect) {
+    std::string fact = repair::describe_condition(step, condition);
+    if (facts.empty() || facts.back() != fact) facts.push_back(std::move(fact));
+  }
+  return fmt::format("{} {}{}", step.to.value, fmt::join(facts, ", "),
+                     step.each_database ? " in any database" : "");
+}
+
+std::string describe_move(const oper::Step& step, const std::vector<std::string>& keys_from) {
+  const bool keeps_source = step.move->duplicates == oper::OnDuplicate::keep_source;
+  return fmt::format(
+      "Repeat{} until {} returns no <keys>. If a key exists on both nodes, save and delete the "
+      "copy on {}.",
+      step.each_database ? " in each database" : "", join_with_spaces(keys_from),
+      keeps_source ? step.move->to.value : step.to.value);
+}
+
+std::vector<ActionText> list_actions(const PlanReport& report, const oper::Plan& plan) {
+  const auto resolve = [&](const oper::Step& step, std::vector<oper::CommandArg> args) {
+    for (oper::CommandArg& arg : args) {
+      if (arg.kind == oper::CommandArg::Kind::slot && repeats_for_slots(report)) arg = "<slot>";
+    }
+    return repair::bind_plan(report.topology, {step}).resolve(args);
+  };
+  std::vector<ActionText> actions(1);
+  for (const oper::Step& step : plan) {
+    ActionText& action = actions.back();
+    if (repair::is_check(step)) {
+      action.checks.push_back(describe_check(step));
+      if (step.until)
+        action.note = "First wait until it " + repair::describe_condition(step, *step.until) + ".";
+      continue;
+    }
+    action.node = step.to.value;
+    if (step.move) {
+      auto args = oper::make_migrate_args(*step.move, {"<keys>"}, report.evidence.migrate_auth);
+      if (step.each_database) args[3] = "<db>";
+      action.command = resolve(step, args);
+      action.keys_from = resolve(step, oper::make_getkeys_args(*step.move));
+      action.note = describe_move(step, action.keys_from);
+    } else {
+      action.command = resolve(step, step.send->args);
+    }
+    if (step.only_if) {
+      action.note += step.only_if->condition.tests_view() ? " Skip if it has closed the slot."
+                                                          : "Only if the count is not 0.";
+    }
+    actions.emplace_back();
+  }
+  actions.pop_back();
+  return actions;
+}
+
+std::string describe_search(const VerificationResult& result) {
+  const auto& delays = result.scenario.max_delays;
+  const std::string scope = !delays
+                                ? "all interleavings"
+                                : (*delays == 0 ? "" : "up to ") + format_count(*delays, "delay");
+  const bool only_transient = !result.violations.empty() &&
+                              std::ranges::all_of(result.violations, [](const PlanViolation& each) {
+                                return each.severity == sim::Severity::transient;
+                              });
+  const char* meaning = only_transient ? ", but only transiently" : "";
+  if (result.verdict == sim::Verdict::bounded) meaning = ", no violation found";
+  return fmt::format("{}{} ({}, {})", verdict_name(result.verdict), meaning, scope,
+                     format_count(result.states, "state"));
+}
+
+std::string describe_verification(const repair::Repair& repair) {
+  if (!repair.verification) return "no; these commands were not model-checked.";
+  const VerificationResult& first = repair.verification->fault_free;
+  const auto& nodes = first.scenario.nodes;
+  const auto replicas = static_cast<std::size_t>(
+      std::ranges::count_if(nodes, [](const auto& node) { return node.replica_of.has_value(); }));
+  std::string text =
+      fmt::format("on a model of {} and {}, with a stop at any step.\nWithout a further fault: {}.",
+                  format_count(nodes.size() - replicas, "master"),
+                  format_count(replicas, "replica"), describe_search(first));
+  if (const auto& crash = repair.verification->with_crash) {
+    text += fmt::format("\nWith one crash{} and restart: {}.", replicas > 0 ? ", failover" : "",
+                        describe_search(*crash));
+  }
+  return text;
+}
+
+// Returns the searches in the order in which they ran.
+std::vector<const VerificationResult*> list_searches(const repair::Repair& repair) {
+  if (!repair.verification) return {};
+  if (!repair.verification->with_crash) return {&repair.verification->fault_free};
+  return {&repair.verification->fault_free, &*repair.verification->with_crash};
+}
+
+std::vector<std::string> list_risks(const repair::Repair& repair) {
+  std::vector<std::string> risks = repair.risks;
+  const auto is_bounded = [](const auto* search) {
+    return search->scenario.max_delays.has_value();
+  };
+  if (repair.has_plan() && std::ranges::any_of(list_searches(repair), is_bounded)) {
+    risks.emplace_back("schedules with more delays or faults were not searched");
+  }
+  return risks;
+}
+
+std::string format_counterexamples(const PlanReport& report) {
+  std::string text;
+  for (const VerificationResult* search : list_searches(report.repair)) {
+    for (const PlanViolation& violation : search->violations) {
+      if (!report.explain || !violation.counterexample) continue;
+      text += fmt::format("Counterexample for {}:\n", violation.property) +
+              format_timeline(*violation.counterexample);
+    }
+  }
+  return text;
+}
+
+std::string format_actions(const PlanReport& report) {
+  std::string text;
+  std::size_t number = 0;
+  for (const ActionText& action : list_actions(report, report.repair.chosen.plan)) {
+    text += fmt::format("{:>3}. {}\n", ++number, action.format());
+    if (!action.note.empty()) text += wrap_text("     ", action.note);
+    if (!report.explain || action.checks.empty()) continue;
+    text += wrap_text("     Requires: ", fmt::format("{}", fmt::join(action.checks, "\n")));
+  }
+  return text;
+}
+
+void add_steps(const PlanReport& report, const oper::Plan& plan, Json& json) {
+  json["commands"] = Json::array();
+  json["steps"] = Json::array();
+  for (const ActionText& action : list_actions(report, plan)) {
+    json["commands"].push_back(action.format());
+    json["steps"].push_back({{"node", action.node},
+                             {"command", action.command},
+                             {"keys_from", action.keys_from},
+                             {"checks", action.checks},
+                             {"note", action.note}});
+  }
+}
+
+Json search_to_json(const VerificationResult& result, bool explain) {
+  Json violations = Json::array();
+  for (const PlanViolation& each : result.violations) {
+    violations.push_back(
+        {{"property", each.property},
+         {"severity", each.severity ? Json(sim::severity_name(*each.severity)) : Json()}});
+  }
+  const scenario::Scenario& setup = result.scenario;
+  return {{"verdict", verdict_name(result.verdict)},
+          {"crashes", setup.faults.size()},
+          {"max_delays", setup.max_delays ? Json(*setup.max_delays) : Json()},
+          {"nodes", setup.node_names()},
+          {"states", result.states},
+          {"violations", violations},
+          {"scenario", explain && result.error.empty() ? Json(scenario::to_yaml(setup)) : Json()}};
+}
+
+Json unsafe_action_to_json(const PlanReport& report, const repair::UnsafeAction& action) {
+  const PlanViolation& violation = action.violation;
+  Json json = {
+      {"command", action.name},
+      {"effect", action.effect},
+      {"certain", violation.certain},
+      {"trace", violation.counterexample ? timeline_to_json(*violation.counterexample) : Json()},
+      {"replay",
+       report.explain ? Json(violation.trace ? sim::format_trace(*violation.trace) : "") : Json()}};
+  add_steps(report, action.plan, json);
+  return json;
+}
+
+}  // namespace
+
+std::string format_section(const char* label, const std::string& text) {
+  return text.empty() ? "" : wrap_text(fmt::format("{:<13}", label), text);
+}
+
+std::string format_section_items(const char* label, const std::vector<std::string>& items) {
+  std::string text;
+  for (const std::string& item : items)
+    text += format_section(text.empty() ? label : "", item + ".");
+  return text;
+}
+
+std::string format_repair(const PlanReport& report) {
+  const repair::Repair& repair = report.repair;
+  if (!repair.has_plan()) {
+    if (repair.no_plan_reason.empty()) return "";
+    return format_section("Plan:", "none: " + repair.no_plan_reason + ".") +
+           format_counterexamples(report);
+  }
+  if (report.finding.warning) {
+    const std::string flags =
+        repair.discards.empty() ? "--include-warnings" : "--include-warnings and --allow-data-loss";
+    return format_section(
+               "Plan:",
+               "optional and not model-checked; slotlab repair executes it with " + flags + ".") +
+           format_actions(report);
+  }
+  std::string text =
+      format_section("Plan:", repair.chosen.summary +
+                                  (repeats_for_slots(report) ? ", one <slot> at a time." : ".") +
+                                  (repair.chosen.partial ? " A further plan follows." : ""));
+  text += format_actions(report);
+  if (!repair.discards.empty()) {
+    text += format_section("Discards:", repair.discards + ". The plan requires --allow-data-loss.");
+  }
+  return text + format_section("Verified:", describe_verification(repair)) +
+         format_section_items("Risk:", list_risks(repair)) + format_counterexamples(report);
+}
+
+std::string format_unsafe_actions(const PlanReport& report) {
+  std::string text;
+  for (const repair::UnsafeAction& action : report.repair.unsafe_actions) {
+    text += format_section("Unsafe:", action.name + ": " + action.effect);
+    if (report.explain && action.violation.counterexample)
+      text += format_timeline(*action.violation.counterexample);
+  }
+  return text;
+}
+
+void add_repair_json(const PlanReport& report, Json& json) {
+  const repair::Repair& repair = report.repair;
+  json["plan"] = repair.chosen.summary;
+  json["no_plan"] = repair.no_plan_reason;
+  json["discards"] = repair.discards;
+  json["risks"] = list_risks(repair);
+  add_steps(report, repair.chosen.plan, json);
+  json["verification"] = Json::array();
+  for (const VerificationResult* search : list_searches(repair)) {
+    json["verification"].push_back(search_to_json(*search, report.explain));
+  }
+  json["unsafe_actions"] = Json::array();
+  for (const repair::UnsafeAction& action : repair.unsafe_actions) {
+    json["unsafe_actions"].push_back(unsafe_action_to_json(report, action));
+  }
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,160 @@
+#include "tools/cli/report/repair_report.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "sim/base/input_error.h"
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/plan_report.h"
+#include "tools/cli/report/wrap.h"
+
+namespace slotlab::cli {
+namespace {
+
+using repair::RepairOutcome;
+using repair::RepairResult;
+
+constexpr const char* kDuplicatesSuffix = ".duplicates";
+
+// Indexed by RepairOutcome.
+constexpr std::array<const char*, 7> kOutcomeNames = {
+    "verified", "unverified", "unrepaired", "declined", "drift", "failed", "interrupted"};
+
+[[noreturn]] void fail_journal(const InputError& error) {
+  throw InputError(fmt::format(
+      "{}; the repair has stopped, and can be resumed with another --journal", error.what()));
+}
+
+bool needs_consent(const RepairResult& result) {
+  const repair::Assessment& last = result.last;
+  for (std::size_t i = 0; i < last.plans.repairs.size() && !last.plans.next; ++i) {
+    if (!last.plans.repairs[i].discards.empty() && !last.diagnosis.findings[i].warning) return true;
+  }
+  return false;
+}
+
+// Returns the headline, without a final period, and the next step.
+std::pair<std::string, std::string> summarize(const RepairResult& result) {
+  const auto reason_or = [&](const char* text) {
+    return ": " + (result.reason.empty() ? text : result.reason);
+  };
+  switch (result.outcome) {
+    case RepairOutcome::verified:
+      if (result.commands == 0) return {green("OK") + ": there is nothing to repair", ""};
+      return {
+          green("REPAIRED") +
+              ": all nodes agree on one owner per slot, no slot is open, and no keys are orphaned",
+          ""};
+    case RepairOutcome::unverified:
+      return {yellow("INCONCLUSIVE") + reason_or("the final state could not be verified"),
+              "Resolve what is listed above, then run slotlab diagnose."};
+    case RepairOutcome::unrepaired:
+      if (needs_consent(result)) {
+        return {red("NOT REPAIRED") + ": a plan can discard data",
+                "If the loss described above is acceptable, add --allow-data-loss."};
+      }
+      return {red("NOT REPAIRED") + reason_or("the remaining findings have no plan"),
+              "Follow the next steps above, then run slotlab repair again."};
+    case RepairOutcome::declined:
+      return {red("NOT REPAIRED") + ": the plan was not confirmed",
+              "Type yes at the prompt, or add --yes."};
+    case RepairOutcome::drift:
+      return {red("STOPPED") + reason_or("the cluster has changed"),
+              "Wait until no reshard, fix or failover is running, then run slotlab repair again."};
+    case RepairOutcome::failed:
+      return {red("STOPPED") + reason_or("a command failed"),
+              "Remove the cause, then run slotlab repair again to resume."};
+    case RepairOutcome::interrupted:
+      break;
+  }
+  return {yellow("STOPPED") + ": interrupted", "Run slotlab repair again to resume."};
+}
+
+std::string describe_key_counts(const RepairResult& result) {
+  if (result.slots.none() || !result.keys_after) return "";
+  const bool adds_up = result.keys_before == *result.keys_after + result.duplicates;
+  return fmt::format(
+      "{} before and {} after, in {}.{}", format_number(result.keys_before),
+      format_number(*result.keys_after), format_count(result.slots.count(), "slot"),
+      adds_up
+          ? ""
+          : " If client writes and expiry do not explain the difference, compare with a backup.");
+}
+
+}  // namespace
+
+void RepairJournal::record(const char* event, const Json& fields) try {
+  if (!journal_) journal_.emplace(path_);
+  Json line = {{"time", os::format_utc_now()}, {"event", event}};
+  line.update(fields);
+  journal_->append(line.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n");
+} catch (const InputError& error) {
+  fail_journal(error);
+}
+
+// Key names can be large, binary or confidential, so only their number is recorded.
+void RepairJournal::record_command(const oper::Request& request) {
+  std::vector<std::string> args;
+  for (const oper::CommandArg& arg : request.args) {
+    if (arg.kind != oper::CommandArg::Kind::key) args.push_back(arg.text);
+  }
+  record("command",
+         {{"node", request.node}, {"command", args}, {"keys", request.args.size() - args.size()}});
+}
+
+void RepairJournal::save(const repair::LosingCopy& copy) {
+  try {
+    if (!duplicates_) duplicates_.emplace(path_ + kDuplicatesSuffix);
+    duplicates_->append(fmt::format(
+        "SELECT {}\n{}\n", copy.database,
+        protocol::format_quoted({"RESTORE", copy.key, std::to_string(copy.ttl_ms), copy.payload})));
+    duplicates_->sync();
+  } catch (const InputError& error) {
+    fail_journal(error);
+  }
+  record("saved", {{"node", copy.node}, {"database", copy.database}});
+}
+
+void RepairJournal::finish(const RepairResult& result) {
+  if (!journal_) return;
+  record("result", repair_result_to_json(result, *this));
+  journal_->sync();
+}
+
+std::string RepairJournal::duplicates_path() const {
+  return duplicates_ ? path_ + kDuplicatesSuffix : "";
+}
+
+std::string format_repair_result(const RepairResult& result, const RepairJournal& journal) {
+  const auto [headline, next_step] = summarize(result);
+  const bool unchanged = result.commands == 0 && result.outcome != RepairOutcome::verified;
+  std::string text = wrap_text("", headline + (unchanged ? ". Nothing was changed." : ".")) +
+                     format_section("Keys:", describe_key_counts(result));
+  if (result.duplicates > 0) {
+    text += format_section(
+        "Duplicates:",
+        fmt::format("some keys existed on several nodes. The losing copies ({}) are in {}",
+                    format_number(result.duplicates), printable(journal.duplicates_path())));
+  }
+  return text + format_section("Journal:", printable(journal.path())) +
+         format_section("Next step:", next_step);
+}
+
+Json repair_result_to_json(const RepairResult& result, const RepairJournal& journal) {
+  return {{"format", "slotlab-repair/1"},
+          {"outcome", kOutcomeNames[static_cast<std::size_t>(result.outcome)]},
+          {"reason", result.reason},
+          {"commands", result.commands},
+          {"slots", result.slots.count()},
+          {"keys_before", result.keys_before},
+          {"keys_after", result.keys_after ? Json(*result.keys_after) : Json()},
+          {"duplicates", result.duplicates},
+          {"duplicates_file", printable(journal.duplicates_path())},
+          {"journal", printable(journal.path())}};
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,36 @@
+// The result and the files of `slotlab repair`. docs/reference/repair.md describes their formats.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "sim/os/append_file.h"
+#include "tools/analysis/repair/execute/executor.h"
+#include "tools/cli/report/json_report.h"
+
+namespace slotlab::cli {
+
+// Writes the journal and the file of losing copies. Each is created by its first record.
+// ERRORS: all functions throw InputError if a file cannot be written.
+class RepairJournal {
+ public:
+  explicit RepairJournal(std::string path) : path_(std::move(path)) {}
+
+  void record(const char* event, const Json& fields);
+  void record_command(const oper::Request& request);
+  void save(const repair::LosingCopy& copy);
+  void finish(const repair::RepairResult& result);
+
+  // Both are empty if the file was not written.
+  std::string path() const { return journal_ ? path_ : ""; }
+  std::string duplicates_path() const;
+
+ private:
+  std::string path_;
+  std::optional<os::AppendFile> journal_, duplicates_;
+};
+
+std::string format_repair_result(const repair::RepairResult& result, const RepairJournal& journal);
+Json repair_result_to_json(const repair::RepairResult& result, const RepairJournal& journal);
+
+}  // namespace slotlab::cli

@@ -1,0 +1,105 @@
+#include "tools/cli/report/route_report.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+
+namespace slotlab::cli {
+
+namespace {
+
+using repair::NodeReplies;
+
+std::string format_route_keys(const repair::Route& route) {
+  return printable(join_with_spaces(route.keys));
+}
+
+std::string format_unconfirmed(const repair::RoutingResult& result) {
+  std::string text;
+  for (const std::string& reason : result.unknown) text += "Unconfirmed: " + reason + "\n";
+  return text;
+}
+
+std::string format_node_replies(const NodeReplies& node_replies) {
+  const auto format_reply = [](const std::string& reply) {
+    return reply.empty() ? "served" : reply;
+  };
+  if (node_replies.is_uniform()) return format_reply(node_replies.all);
+  if (node_replies.first == node_replies.all) {
+    return fmt::format("{} if it has the key, else {}", format_reply(node_replies.all),
+                       format_reply(node_replies.none));
+  }
+  return fmt::format("{} if it has all keys; {} if some; {} if none",
+                     format_reply(node_replies.all), format_reply(node_replies.first),
+                     format_reply(node_replies.none));
+}
+
+std::string format_serving_nodes(const std::vector<NodeReplies>& replies) {
+  std::vector<std::string> nodes;
+  for (const NodeReplies& node_replies : replies) {
+    if (node_replies.serves()) nodes.push_back(node_replies.node);
+  }
+  return nodes.empty() ? "no node" : fmt::format("{}", fmt::join(nodes, " or "));
+}
+
+}  // namespace
+
+std::string format_key_groups(const repair::RoutingResult& result, bool by_slot) {
+  std::vector<std::pair<std::string, std::string>> groups;
+  for (const repair::Route& route : result.routes) {
+    std::string heading = format_serving_nodes(route.replies);
+    if (by_slot) heading += fmt::format("  slot {}", route.slots.front());
+    const auto it = std::ranges::find(groups, heading, &std::pair<std::string, std::string>::first);
+    if (it == groups.end()) {
+      groups.emplace_back(heading, format_route_keys(route));
+    } else {
+      it->second += " " + format_route_keys(route);
+    }
+  }
+  std::string text;
+  for (const auto& [heading, keys] : groups) text += fmt::format("{}  {}\n", heading, keys);
+  return text + format_unconfirmed(result);
+}
+
+std::string format_routes(const repair::RoutingResult& result) {
+  std::string text;
+  for (const repair::Route& route : result.routes) {
+    const std::string serving_nodes = format_serving_nodes(route.replies);
+    text += fmt::format("{}  slot{} {}  {}\n", format_route_keys(route),
+                        route.slots.size() > 1 ? "s" : "", fmt::join(route.slots, " and "),
+                        serving_nodes);
+    const bool consistent =
+        std::ranges::all_of(route.replies, [&](const NodeReplies& node_replies) {
+          return node_replies.is_uniform() &&
+                 (node_replies.serves() || node_replies.all.ends_with(" " + serving_nodes));
+        });
+    for (const NodeReplies& node_replies : route.replies) {
+      if (!consistent)
+        text += fmt::format("  {}  {}\n", node_replies.node, format_node_replies(node_replies));
+    }
+  }
+  return text + format_unconfirmed(result);
+}
+
+Json routes_to_json(const repair::RoutingResult& result) {
+  Json json = {{"format", "slotlab-route/2"}, {"routes", Json::array()}};
+  for (const repair::Route& route : result.routes) {
+    Json entry = {{"keys", route.keys}, {"slots", route.slots}, {"replies", Json::array()}};
+    for (const NodeReplies& node_replies : route.replies) {
+      entry["replies"].push_back({{"node", node_replies.node},
+                                  {"serves", node_replies.serves()},
+                                  {"has_all", node_replies.all},
+                                  {"has_some", node_replies.first},
+                                  {"has_none", node_replies.none}});
+    }
+    json["routes"].push_back(std::move(entry));
+  }
+  json["unknown"] = result.unknown;
+  return json;
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,18 @@
+// Formats the result of `slotlab route` as text or JSON.
+#pragma once
+
+#include <string>
+
+#include "tools/analysis/repair/routing.h"
+#include "tools/cli/report/json_report.h"
+
+namespace slotlab::cli {
+
+// One line per query, followed by the reply of each node unless all redirect to the serving node.
+std::string format_routes(const repair::RoutingResult& result);
+// One line per serving node, or per slot, with its keys in the order of the queries.
+std::string format_key_groups(const repair::RoutingResult& result, bool by_slot);
+// docs/reference/json.md describes the object.
+Json routes_to_json(const repair::RoutingResult& result);
+
+}  // namespace slotlab::cli

@@ -1,0 +1,226 @@
+#include "tools/cli/report/suite_report.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/base/assert.h"
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+#include "tools/analysis/check/verdict_text.h"
+#include "tools/cli/report/assumptions.h"
+#include "tools/cli/report/check_report.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/explanation_report.h"
+
+namespace slotlab::cli {
+namespace {
+
+const char* case_status_label(CaseStatus status) {
+  switch (status) {
+    case CaseStatus::passed:
+      return "ok";
+    case CaseStatus::inconclusive:
+      return "INCONCLUSIVE";
+    case CaseStatus::failed:
+      return "FAIL";
+    case CaseStatus::bad_input:
+      return "BAD INPUT";
+  }
+  return "";
+}
+
+std::size_t count_cases(const std::vector<CaseReport>& reports, CaseStatus status) {
+  return static_cast<std::size_t>(std::ranges::count(reports, status, &CaseReport::status));
+}
+
+// Returns a summary such as "'slot-has-owner' violated; expected holds".
+std::string describe_unexpected_result(const CheckTarget& target, const CheckResult& result) {
+  const auto& properties = result.search.properties;
+  for (std::size_t i = 0; i < properties.size(); ++i) {
+    const bool unexpected =
+        result.unexpected[i] ||
+        (!target.has_expectations && properties[i].verdict == sim::Verdict::violated);
+    if (!unexpected) continue;
+    const auto format_verdict = [&](sim::Verdict verdict) {
+      return to_lower(verdict_label(properties[i].modality, verdict));
+    };
+    return fmt::format(
+        "'{}' {}; expected {}", properties[i].name, format_verdict(properties[i].verdict),
+        format_verdict(target.has_expectations ? target.expected[i] : sim::Verdict::holds));
+  }
+  for (std::size_t i = 0; i < properties.size(); ++i) {
+    if (meets_expectation(target, result, i)) continue;
+    return fmt::format("'{}' is {}: {}", properties[i].name, verdict_name(properties[i].verdict),
+                       properties[i].explanation);
+  }
+  SIM_ASSERT(false, "a case that did not pass meets all expectations");
+  return "";
+}
+
+std::string indent_details(const std::string& text) {
+  std::string indented;
+  for (const char c : text) {
+    if (c != '\n' && (indented.empty() || indented.back() == '\n')) indented += "    ";
+    indented += c;
+  }
+  return indented;
+}
+
+const char* case_label(const CaseReport& report) {
+  const bool diverged = report.server && report.server->diverged > 0;
+  return diverged ? "DIVERGED" : case_status_label(report.status);
+}
+
+// Returns the total numbers of replays, or nullopt without --server.
+std::optional<ServerReport> count_replays(const std::vector<CaseReport>& reports) {
+  std::optional<ServerReport> total;
+  for (const CaseReport& report : reports) {
+    if (!report.server) continue;
+    if (!total) total.emplace();
+    total->confirmed += report.server->confirmed;
+    total->diverged += report.server->diverged;
+    total->inconclusive += report.server->inconclusive;
+  }
+  return total;
+}
+
+}  // namespace
+
+void add_server_report(CaseReport& report, ServerReport server) {
+  if (!server.problem.empty()) {
+    report.status = CaseStatus::inconclusive;
+    report.summary = server.problem;
+  }
+  report.details.insert(0, server.verdicts);
+  report.note += strip_colours(server.verdicts);
+  report.json["server"] = server.json;
+  report.server = std::move(server);
+}
+
+CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result,
+                            const explain::ExplanationReport& explanation, bool explain_in_full) {
+  CaseReport report;
+  report.test_case = test_case;
+  report.status = result.status;
+  if (!result.target) {
+    report.summary = result.error ? result.error->what() : "not checked: interrupted";
+    report.details = report.summary;
+    if (result.error) report.line = result.error->at().line;
+    return report;
+  }
+  const CheckTarget& target = *result.target;
+  const CheckResult& check = result.check;
+  report.statistics =
+      format_count(check.search.states, "state") + ", " + format_seconds(check.search.seconds);
+  report.json = check_result_to_json(target, check);
+  if (explain_in_full) report.json["explanation"] = explanation_to_json(target, explanation);
+  const bool passed = result.status == CaseStatus::passed;
+  if (depends_on_bounded_search(check)) {
+    report.note = "bounded: " + describe_bounded_search(*check.bounded);
+    report.statistics += ", " + report.note;
+    report.note += "\n";
+  }
+  const auto reported = find_reported_property(check);
+  if (check.bounded || reported) report.note += strip_colours(format_verdicts(target, check));
+  report.details = passed && !explain_in_full
+                       ? format_assumptions(check.assumptions)
+                       : format_verdicts(target, check) +
+                             format_evidence(target, check, explanation, explain_in_full);
+  if (passed) return report;
+  // The explained violation may be an expected one, and thus not the reason for the failure.
+  report.summary = describe_unexpected_result(target, check);
+  if (!reported || (target.has_expectations && !check.unexpected[*reported])) return report;
+  const sim::PropertyResult& property = check.search.properties[*reported];
+  if (explains_reported_run(check, explanation)) {
+    report.summary = summarize_explanation(explanation);
+    if (!explanation.steps.empty()) report.line = explanation.steps.front().line;
+  } else if (const auto& violation = check.violations[*reported]) {
+    report.summary = fmt::format("'{}' is violated, because {}", property.name, violation->cause);
+  }
+  report.severity = property.severity;
+  if (report.severity) {
+    report.summary = fmt::format("{}: {}", severity_name(*report.severity), report.summary);
+  }
+  return report;
+}
+
+std::string format_case_report(const CaseReport& report, std::size_t file_columns) {
+  const std::string status = fmt::format("{:<12}", case_label(report));
+  if (report.status == CaseStatus::bad_input) return red(status) + "  " + report.summary + "\n";
+  if (report.statistics.empty()) return "";  // Cases after an interrupt appear only in the totals.
+  return fmt::format("{}  {:<{}}  {:<10}  {}\n{}",
+                     report.status == CaseStatus::passed ? green(status) : red(status),
+                     report.test_case.file, file_columns, report.test_case.dialect.value_or(""),
+                     report.statistics, indent_details(report.details));
+}
+
+std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport>& reports) {
+  std::string text;
+  for (const std::string& file : suite.omitted) {
+    text += fmt::format("NOT CHECKED   {} (large; pass its path to check it)\n", file);
+  }
+  text += fmt::format("\n{} passed, {} failed",
+                      format_count(count_cases(reports, CaseStatus::passed), "case"),
+                      count_cases(reports, CaseStatus::failed));
+  if (const auto count = count_cases(reports, CaseStatus::inconclusive)) {
+    text += fmt::format(", {} inconclusive", count);
+  }
+  if (const auto count = count_cases(reports, CaseStatus::bad_input)) {
+    text += fmt::format(", {} bad input", count);
+  }
+  if (const auto replays = count_replays(reports)) {
+    text += fmt::format("\nReplays on the server: {} confirmed, {} diverged, {} inconclusive",
+                        replays->confirmed, replays->diverged, replays->inconclusive);
+  }
+  return text + "\n";
+}
+
+Json suite_to_json(const Suite& suite, const std::vector<CaseReport>& reports) {
+  Json json;
+  json["format"] = "slotlab-suite/2";
+  json["as_expected"] = count_cases(reports, CaseStatus::passed) == reports.size();
+  json["totals"] = {{"passed", count_cases(reports, CaseStatus::passed)},
+                    {"failed", count_cases(reports, CaseStatus::failed)},
+                    {"inconclusive", count_cases(reports, CaseStatus::inconclusive)},
+                    {"bad_input", count_cases(reports, CaseStatus::bad_input)}};
+  if (const auto replays = count_replays(reports)) {
+    json["replays"] = {{"confirmed", replays->confirmed},
+                       {"diverged", replays->diverged},
+                       {"inconclusive", replays->inconclusive}};
+  }
+  json["not_checked"] = suite.omitted;
+  json["cases"] = Json::array();
+  for (const CaseReport& report : reports) {
+    json["cases"].push_back(
+        {{"file", report.test_case.file},
+         {"dialect", report.test_case.dialect ? Json(*report.test_case.dialect) : Json()},
+         {"status", case_label(report)},
+         {"error", report.status == CaseStatus::bad_input ? Json(report.summary) : Json()},
+         {"check", report.json}});
+  }
+  return json;
+}
+
+std::vector<TestReportCase> to_test_cases(const std::vector<CaseReport>& reports) {
+  std::vector<TestReportCase> cases;
+  for (const CaseReport& report : reports) {
+    cases.push_back({.file = report.test_case.file,
+                     .dialect = report.test_case.dialect.value_or(""),
+                     .status = to_exit_status(report.status),
+                     .summary = report.summary,
+                     .text = strip_colours(report.details),
+                     .line = report.line,
+                     .note = report.note,
+                     .severity = report.severity});
+  }
+  return cases;
+}
+
+ExitStatus to_exit_status(CaseStatus status) {
+  if (status == CaseStatus::passed) return ExitStatus::success;
+  if (status == CaseStatus::failed) return ExitStatus::failure;
+  return status == CaseStatus::bad_input ? ExitStatus::bad_input : ExitStatus::inconclusive;
+}
+
+}  // namespace slotlab::cli

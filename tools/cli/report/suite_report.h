@@ -1,0 +1,46 @@
+// Reports of `slotlab check` on several scenarios.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/check/suite.h"
+#include "tools/analysis/explain/explanation.h"
+#include "tools/cli/report/server_report.h"
+#include "tools/cli/report/test_reports.h"
+
+namespace slotlab::cli {
+
+// The formatted result of one case. Unlike a CaseResult, it does not keep the state space alive.
+struct CaseReport {
+  SuiteCase test_case;
+  CaseStatus status = CaseStatus::inconclusive;
+  std::string summary;     // One-line description of the failure, if any.
+  std::string note;        // The extent of a delay-bounded search, and expected violations.
+  std::string statistics;  // State count and time; empty if no search ran.
+  std::string details;     // Assumptions; on failure also verdicts and counterexample.
+  std::uint32_t line = 0;  // Source line of the failure; 0 if unknown.
+  Json json;               // The result of the check; null if no search ran.
+  std::optional<sim::Severity> severity;  // Of the violation that fails the case, if any.
+
+  std::optional<ServerReport> server;  // Set by add_server_report().
+};
+
+// Includes all of `explanation` if `explain_in_full` is true, and otherwise only the cause.
+CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result,
+                            const explain::ExplanationReport& explanation, bool explain_in_full);
+
+// Adds the replays on a server binary. The case becomes inconclusive unless all are confirmed.
+void add_server_report(CaseReport& report, ServerReport server);
+
+// Cases are printed as they finish, so the caller supplies the width of the file column.
+std::string format_case_report(const CaseReport& report, std::size_t file_columns);
+// Formats the omitted files and the number of cases with each status.
+std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport>& reports);
+Json suite_to_json(const Suite& suite, const std::vector<CaseReport>& reports);
+// Converts to the input of the JUnit and SARIF reports.
+std::vector<TestReportCase> to_test_cases(const std::vector<CaseReport>& reports);
+ExitStatus to_exit_status(CaseStatus status);
+
+}  // namespace slotlab::cli

@@ -1,0 +1,63 @@
+// Runs the operators and clients of the model against nodes outside the model, so that the state
+// machine that the checker explores is also the one that drives real servers.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+
+#include "models/protocol/command.h"
+#include "sim/system/actor.h"
+
+namespace slotlab::cluster {
+
+// Receives nullopt if the connection failed. The command may still have been executed.
+using ReplyHandler = std::function<void(const std::optional<protocol::Reply>&)>;
+
+// The clock and the network of an ActorDriver. Callbacks must run later, not within these calls.
+class ActorHost {
+ public:
+  virtual ~ActorHost() = default;
+  // Chooses a delay for an enabled step, and then calls `take`.
+  virtual void schedule_step(sim::ActorId actor, const sim::EnabledStep& step,
+                             std::function<void()> take) = 0;
+  virtual void send_command(sim::ActorId actor, sim::ActorId node, const protocol::Command& command,
+                            ReplyHandler on_reply) = 0;
+  // Decides the guards of steps. A host that cannot know returns true, and lets the command fail.
+  virtual bool is_reachable(sim::ActorId actor, sim::ActorId node) const = 0;
+};
+
+class ActorDriver {
+ public:
+  // Calls between `actors` are delivered directly. All other calls are commands to nodes.
+  // REQUIRES: the host and the actors outlive the driver, which outlives the host's callbacks.
+  ActorDriver(ActorHost& host, std::map<sim::ActorId, sim::Process*> actors);
+
+  // Schedules the enabled steps. Call it at the start and whenever reachability changes.
+  void schedule_enabled_steps();
+  // Returns true if no step is scheduled and no reply is outstanding.
+  bool is_idle() const { return scheduled_.empty() && outstanding_ == 0; }
+
+ private:
+  using StepKey = std::pair<sim::ActorId, sim::StepCode>;
+
+  bool is_guard_met(sim::ActorId actor, const sim::EnabledStep& step) const;
+  void take_step(StepKey key, std::uint64_t timer);
+  void dispatch(sim::ActorId actor, const sim::Effects& effects);
+  void call_node(sim::ActorId actor, sim::ActorId node, const protocol::Command& command);
+
+  ActorHost& host_;
+  std::map<sim::ActorId, sim::Process*> actors_;
+  std::map<StepKey, std::uint64_t> scheduled_;  // the number of each step's valid timer
+  std::uint64_t timer_count_ = 0;
+  std::size_t outstanding_ = 0;
+};
+
+// Runs one actor with blocking calls until it has no enabled step. `before_step` runs before each
+// step; it may wait, and returns false to stop. `send` returns nullopt if there is no reply.
+void run_actor(sim::Process& actor, const std::function<bool()>& before_step,
+               const std::function<std::optional<protocol::Reply>(sim::ActorId,
+                                                                  const protocol::Command&)>& send);
+
+}  // namespace slotlab::cluster

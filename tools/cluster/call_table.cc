@@ -1,0 +1,41 @@
+#include "tools/cluster/call_table.h"
+
+namespace slotlab::cluster {
+
+CallId CallTable::add(const ConnectionKey& connection) {
+  ConnectionIndex& index = connections_[connection];
+  for (const CallId call : index.returned) calls_.erase(call);
+  index.returned.clear();
+  index.pending.insert(index.pending.end(), next_);
+  calls_.emplace_hint(calls_.end(), next_, Call{connection});
+  return next_++;
+}
+
+void CallTable::complete_oldest(const ConnectionKey& connection, protocol::Reply reply) {
+  std::set<CallId>& pending = connections_[connection].pending;
+  if (pending.empty()) return;
+  calls_.at(*pending.begin()).result = {true, std::move(reply)};
+  pending.erase(pending.begin());
+}
+
+void CallTable::complete_all(const ConnectionKey& connection,
+                             const std::optional<protocol::Reply>& reply) {
+  std::set<CallId>& pending = connections_[connection].pending;
+  for (const CallId call : pending) calls_.at(call).result = {true, reply};
+  pending.clear();
+}
+
+void CallTable::fail_node(const std::string& node) {
+  for (const auto& [connection, index] : connections_) {
+    if (connection.first == node) complete_all(connection, std::nullopt);
+  }
+}
+
+CallResult CallTable::poll(CallId call) {
+  Call& entry = calls_.at(call);
+  if (entry.result.complete && !std::exchange(entry.returned, true))
+    connections_.at(entry.connection).returned.push_back(call);
+  return entry.result;
+}
+
+}  // namespace slotlab::cluster

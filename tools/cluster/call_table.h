@@ -1,0 +1,45 @@
+// The bookkeeping behind Cluster::send_async() and Cluster::poll(), shared by the backends.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/cluster/cluster.h"
+
+namespace slotlab::cluster {
+
+using ConnectionKey = std::pair<std::string, std::uint32_t>;  // node and connection number
+
+class CallTable {
+ public:
+  // Adds a pending call, and forgets the results on this connection that poll() has returned.
+  CallId add(const ConnectionKey& connection);
+  // These have no effect if no call is pending.
+  void complete_oldest(const ConnectionKey& connection, protocol::Reply reply);
+  void complete_all(const ConnectionKey& connection, const std::optional<protocol::Reply>& reply);
+  void fail_node(const std::string& node);
+
+  // REQUIRES: the call has not been forgotten.
+  const ConnectionKey& connection(CallId call) const { return calls_.at(call).connection; }
+  CallResult poll(CallId call);
+
+ private:
+  struct Call {
+    ConnectionKey connection;
+    CallResult result = {};
+    bool returned = false;
+  };
+  // Keeps the cost of a pipeline linear in its length.
+  struct ConnectionIndex {
+    std::set<CallId> pending;
+    std::vector<CallId> returned;
+  };
+  std::map<CallId, Call> calls_;
+  std::map<ConnectionKey, ConnectionIndex> connections_;
+  CallId next_ = 1;
+};
+
+}  // namespace slotlab::cluster

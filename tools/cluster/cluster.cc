@@ -1,0 +1,44 @@
+#include "tools/cluster/cluster.h"
+
+#include <algorithm>
+
+namespace slotlab::cluster {
+
+properties::ClusterSnapshot Cluster::snapshot(const std::vector<protocol::Slot>& key_slots) {
+  properties::ClusterSnapshot result;
+  for (const Endpoint& endpoint : endpoints()) {
+    result.nodes.push_back(snapshot_node(endpoint.name, key_slots));
+  }
+  return result;
+}
+
+std::size_t Cluster::find_fault_target(const std::string& node) const {
+  const auto it = std::ranges::find(endpoints(), node, &Endpoint::name);
+  if (it == endpoints().end()) throw FaultError("unknown node '" + node + "'");
+  return static_cast<std::size_t>(it - endpoints().begin());
+}
+
+std::string format_status(sim::Status status) {
+  if (status == sim::Status::up) return "up";
+  return status == sim::Status::paused ? "paused" : "down";
+}
+
+void reject_fault_options(const sim::Fault& fault) {
+  if (fault.power_loss) throw FaultError("this backend does not support power loss");
+  if (fault.one_way) throw FaultError("this backend does not support one-way faults");
+  if (!fault.binary.empty()) throw FaultError("this backend cannot change a node's binary");
+}
+
+void check_process_fault(const sim::Fault& fault, sim::Status status) {
+  bool applies = false;
+  if (fault.kind == sim::FaultKind::crash) {
+    applies = fault.recovery ? status == sim::Status::down : status <= sim::Status::paused;
+  } else if (fault.kind == sim::FaultKind::pause) {
+    applies = status == (fault.recovery ? sim::Status::paused : sim::Status::up);
+  } else {
+    throw FaultError("this backend does not support this kind of fault");
+  }
+  if (!applies) throw FaultError(fault.actor + " is " + format_status(status));
+}
+
+}  // namespace slotlab::cluster

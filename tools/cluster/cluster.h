@@ -1,0 +1,114 @@
+// The interface to a running cluster in virtual time. Code that uses only this interface works on
+// model nodes (model/) and on server binaries (process/).
+//
+// Nodes are identified by their names in the scenario. A Cluster is not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/properties/snapshot.h"
+#include "models/protocol/resp.h"
+#include "sim/base/input_error.h"
+#include "sim/system/fault.h"
+#include "sim/time/instant.h"
+
+namespace slotlab::cluster {
+
+// The address at which clients and other nodes reach a node.
+struct Endpoint {
+  std::string name;
+  std::string ip;
+  std::uint16_t port = 0;
+
+  std::string address() const { return ip + ":" + std::to_string(port); }
+};
+
+// A fault is impossible in the current state, or the backend does not support it.
+struct FaultError : InputError {
+  using InputError::InputError;
+};
+
+// Identifies a command that was sent with Cluster::send_async().
+using CallId = std::uint64_t;
+
+struct CallResult {
+  bool complete = false;
+  // nullopt in a complete call: the connection failed, and the command may have been executed.
+  std::optional<protocol::Reply> reply = {};
+};
+
+// See Cluster::wait_until_stable().
+inline constexpr sim::Duration kStablePeriod = sim::milliseconds(2200);
+inline constexpr sim::Duration kFallbackStablePeriod = sim::seconds(8);
+
+class Cluster {
+ public:
+  virtual ~Cluster() = default;
+
+  // Returns the nodes in scenario order.
+  virtual const std::vector<Endpoint>& endpoints() const = 0;
+  // Returns the time since the cluster was created.
+  virtual sim::Instant now() const = 0;
+
+  // Sends a command and waits for its reply. Commands with the same node and `connection` share
+  // connection state such as ASKING and MULTI. Returns nullopt if the node is unreachable, exits or
+  // exceeds the backend's timeout; the command may still have been executed.
+  // REQUIRES: `node` exists.
+  virtual std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
+                                              std::uint32_t connection = 0) = 0;
+
+  // Sends a command without waiting. The call has no timeout; disconnect() abandons it.
+  // REQUIRES: `node` exists, and the previous call on this connection is complete.
+  virtual CallId send_async(const std::string& node, protocol::Args args,
+                            std::uint32_t connection = 0) = 0;
+  // Returns the state of a call without waiting. May be used in the predicate of advance(). The
+  // result stays available until it has been returned and the connection is used again.
+  virtual CallResult poll(CallId call) = 0;
+  // Closes a connection, if it is open. A pending call completes without a reply.
+  virtual void disconnect(const std::string& node, std::uint32_t connection) = 0;
+
+  // Returns the state of a node, including its keys in `key_slots`. Takes no virtual time. A failed
+  // query is reported in the result.
+  // REQUIRES: `node` exists.
+  virtual properties::NodeSnapshot snapshot_node(
+      const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) = 0;
+  // Calls snapshot_node() for every node.
+  properties::ClusterSnapshot snapshot(const std::vector<protocol::Slot>& key_slots = {});
+
+  // Injects a fault or recovers from it.
+  // ERRORS: throws FaultError, and leaves the cluster unchanged.
+  virtual void inject(const sim::Fault& fault) = 0;
+
+  // Advances time by `time`. Stops early and returns true once the optional `until` holds. The
+  // predicate is evaluated after every event. It may take snapshots but must not change the
+  // cluster.
+  virtual bool advance(sim::Duration time, const std::function<bool()>& until = {}) = 0;
+
+  // Advances time until the cluster is stable, by the criteria used to record the transcripts:
+  // - no running node's view has changed for kStablePeriod,
+  // - running nodes consider each other healthy,
+  // - each unavailable node is PFAIL in all views or FAIL in all views, and
+  // - replicas are in sync.
+  // A cluster that never meets the last three is stable after kFallbackStablePeriod without a
+  // change. Returns false if `limit` elapses first.
+  virtual bool wait_until_stable(sim::Duration limit) = 0;
+
+  // Returns the position of a node in endpoints(). ERRORS: throws FaultError if there is none.
+  std::size_t find_fault_target(const std::string& node) const;
+};
+
+// Returns "up", "paused" or "down".
+std::string format_status(sim::Status status);
+
+// ERRORS: throws FaultError for a power loss, a one-way fault or a change of binary.
+void reject_fault_options(const sim::Fault& fault);
+
+// Checks that a crash, a pause or a recovery from one applies to a node with this status.
+// ERRORS: throws FaultError otherwise, and for any other kind of fault.
+void check_process_fault(const sim::Fault& fault, sim::Status status);
+
+}  // namespace slotlab::cluster

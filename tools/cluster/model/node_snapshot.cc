@@ -1,0 +1,96 @@
+// Converts the state of a model node to a snapshot.
+#include "models/node/serving/keyspace.h"
+#include "models/protocol/key_slot.h"
+#include "tools/cluster/model/simulated_cluster.h"
+
+namespace slotlab::cluster {
+namespace {
+
+// REQUIRES: the slot classes cover all slots, so that a run of classes is a range of slots.
+protocol::SlotRange find_run_range(const protocol::SlotMap& map, std::size_t run,
+                                   const protocol::SlotClasses& slots) {
+  const auto last = static_cast<protocol::SlotClass>(map.end_of(run) - 1);
+  return {slots.range(map.runs()[run].first).first, slots.range(last).last};
+}
+
+std::vector<node::OpenSlot> list_open_slots(const protocol::SlotMap& peers,
+                                            const node::NodeSettings& settings) {
+  std::vector<node::OpenSlot> open;
+  for (std::size_t run = 0; run < peers.runs().size(); ++run) {
+    const protocol::NodeId peer = peers.runs()[run].node;
+    if (peer == protocol::kNoNode) continue;
+    const protocol::SlotRange range = find_run_range(peers, run, settings.slots);
+    for (protocol::Slot slot = range.first; slot <= range.last; ++slot) {
+      open.push_back({slot, settings.directory[peer].id});
+    }
+  }
+  return open;
+}
+
+node::NodeLine make_node_line(const node::DurableState& config, protocol::NodeId id,
+                              const node::NodeSettings& settings) {
+  const node::NodeRecord& record = config.nodes.at(id);
+  const protocol::Identity& identity = settings.directory[id];
+  node::NodeLine line;
+  line.id = identity.id;
+  if (!record.no_addr) {
+    line.ip = identity.ip;
+    line.port = identity.port;
+    line.bus_port = static_cast<std::uint16_t>(identity.port + 10000);
+  }
+  line.myself = id == config.me;
+  line.master = !record.replica && !record.handshake;
+  line.replica = record.replica;
+  line.pfail = record.pfail;
+  line.fail = record.fail;
+  line.handshake = record.handshake;
+  line.no_addr = record.no_addr;
+  line.no_failover = record.no_failover;
+  if (record.master != protocol::kNoNode) line.master_id = settings.directory[record.master].id;
+  line.epoch = record.config_epoch;
+  line.connected = line.myself || !(record.pfail || record.fail || record.no_addr);
+  for (std::size_t run = 0; run < config.owner.runs().size(); ++run) {
+    if (config.owner.runs()[run].node != id) continue;
+    line.slots.push_back(find_run_range(config.owner, run, settings.slots));
+  }
+  if (line.myself) {
+    line.migrating = list_open_slots(config.migrating_to, settings);
+    line.importing = list_open_slots(config.importing_from, settings);
+  }
+  return line;
+}
+
+properties::LocalView make_local_view(const node::DurableState& config,
+                                      const node::NodeSettings& settings) {
+  properties::LocalView view{.current_epoch = config.current_epoch};
+  for (const auto& [id, record] : config.nodes) {
+    view.nodes.push_back(make_node_line(config, id, settings));
+  }
+  view.config_epoch = view.compute_config_epoch();
+  return view;
+}
+
+}  // namespace
+
+properties::NodeSnapshot SimulatedCluster::snapshot_node(
+    const std::string& name, const std::vector<protocol::Slot>& key_slots) {
+  const node::Node& model = node(name);
+  const node::NodeState& state = model.state();
+  properties::NodeSnapshot result{.name = name, .status = status(name), .in_sync = false};
+  const bool is_down = result.status == sim::Status::down;
+  result.view = make_local_view(is_down ? state.written : state.config, model.settings());
+  if (is_down) return result;
+  result.view->state_ok = state.memory.state_ok;
+  result.in_sync = is_in_sync(*world_, model);
+  for (const protocol::Slot slot : key_slots) {
+    std::vector<std::string>& keys = result.keys[slot] = {};
+    const protocol::SlotClass slot_class = *model.settings().slots.find_class(slot);
+    if (!node::can_access_keys(state, model.settings(), slot_class)) continue;
+    for (const auto& [key, value] : state.keys[slot_class]) {
+      if (protocol::key_slot(key) == slot) keys.push_back(key);
+    }
+  }
+  return result;
+}
+
+}  // namespace slotlab::cluster

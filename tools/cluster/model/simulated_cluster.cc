@@ -1,0 +1,250 @@
+#include "tools/cluster/model/simulated_cluster.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "models/node/served_settings.h"
+#include "models/operator/operator.h"
+#include "models/scenario/build.h"
+#include "sim/base/assert.h"
+#include "sim/drive/replay.h"
+
+namespace slotlab::cluster {
+namespace {
+
+using sim::Action;
+
+constexpr sim::Duration kReplyTimeout = sim::seconds(70);   // exceeds the usual MIGRATE timeout
+constexpr sim::Duration kDrainTime = sim::milliseconds(5);  // delivers messages still in flight
+constexpr sim::Duration kStartupTimeout = sim::seconds(40);
+constexpr sim::Duration kNever = sim::seconds(1'000'000'000);
+constexpr std::uint16_t kMaxMessagesInFlight =
+    4096;  // per link; peers keep sending to a paused node
+
+// Represents all external clients. It takes no steps, and appends the messages that it receives to
+// a queue that is not part of the system state.
+class ExternalClient final : public sim::Actor {
+ public:
+  explicit ExternalClient(std::shared_ptr<std::vector<ClientEvent>> events)
+      : events_(std::move(events)) {}
+
+  std::unique_ptr<sim::Actor> clone() const override {
+    return std::make_unique<ExternalClient>(*this);
+  }
+  void encode(sim::Encoder&) const override {}
+  void enabled_steps(std::vector<sim::EnabledStep>&) const override {}
+  void take(sim::StepCode, sim::Effects&) override { SIM_ASSERT(false); }
+  void receive(sim::ActorId from, std::uint8_t, const sim::Message& message,
+               sim::Effects&) override {
+    ClientEvent& event = events_->emplace_back(ClientEvent{.node = from});
+    const auto* response = dynamic_cast<const protocol::ReplyMessage*>(&message);
+    event.node_exited = response == nullptr;
+    if (response == nullptr) return;
+    event.connection = response->connection;
+    event.reply = response->reply;
+    event.solicited = response->solicited;
+  }
+  void on_call_failed(sim::ActorId to, const sim::Message& message, sim::Effects&) override {
+    const auto* command = dynamic_cast<const protocol::Command*>(&message);
+    if (command != nullptr) events_->push_back({.node = to, .connection = command->connection});
+  }
+  sim::EventLabel describe_step(sim::StepCode) const override { return {}; }
+
+ private:
+  std::shared_ptr<std::vector<ClientEvent>> events_;
+};
+
+scenario::FaultSpec make_any_node_fault(sim::FaultKind kind) {
+  scenario::FaultSpec fault;
+  fault.kind = kind;
+  fault.any = true;
+  fault.max_count = 254;
+  return fault;
+}
+
+scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
+                                           const ClusterOptions& options,
+                                           std::shared_ptr<const sim::Actor> external_client,
+                                           std::function<sim::Instant()> clock) {
+  scenario.network = {.merged_heartbeats = false,
+                      .streams = 2,
+                      .max_messages_in_flight = kMaxMessagesInFlight,
+                      .suppressed_heartbeats = {}};
+  scenario.servers.failure_detection = true;
+  // Reachable nodes are never suspected.
+  scenario.servers.max_false_suspicions = 0;
+  scenario.faults = {make_any_node_fault(sim::FaultKind::crash),
+                     make_any_node_fault(sim::FaultKind::pause)};
+  for (std::size_t i = 0; i < options.ports.size(); ++i) scenario.nodes[i].port = options.ports[i];
+  if (scenario.nodes.size() > 1)
+    scenario.faults.push_back(make_any_node_fault(sim::FaultKind::partition));
+  scenario::LiveOptions live{.slots = options.slots,
+                             .extra_actors = {{"client", std::move(external_client)}}};
+  if (options.unix_time_ms) {
+    live.served = std::make_shared<node::ServedSettings>(
+        node::ServedSettings{.clock = std::move(clock),
+                             .start_ms = *options.unix_time_ms,
+                             .seed = options.seed,
+                             .password = scenario.servers.password,
+                             .prefer_hostnames = scenario.servers.prefer_hostnames});
+  }
+  return scenario::build(
+      scenario,
+      {.dialect = options.dialect, .min_pause = kNever, .max_pause = kNever, .live = live});
+}
+
+}  // namespace
+
+SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
+                                   const ClusterOptions& options)
+    : observer_(options.observer), events_(std::make_shared<std::vector<ClientEvent>>()) {
+  scenario::CompiledScenario compiled =
+      compile_cluster(scenario, options, std::make_shared<const ExternalClient>(events_),
+                      [this] { return driver_ ? driver_->now() : sim::Instant{}; });
+  roles_ = compiled.roles;
+  nodes_ = compiled.roles->nodes;
+  operators_ = compiled.roles->operators;
+  external_client_ = sim::ActorId{static_cast<std::uint8_t>(compiled.system->actor_count() - 1)};
+  world_ = std::make_unique<sim::World>(std::move(compiled.system));
+  driver_ = std::make_unique<sim::TimedDriver>(
+      *world_, sim::TimedOptions{.seed = options.seed,
+                                 .latency_min = sim::microseconds(100),
+                                 .latency_max = sim::milliseconds(1),
+                                 .max_events = UINT64_MAX,
+                                 .auto_recover = false});
+  for (const sim::ActorId actor : nodes_) {
+    const protocol::Identity& identity = roles_->directory[get_node(*world_, actor).me()];
+    endpoints_.push_back({world_->system().name(actor), identity.ip, identity.port});
+  }
+  if (options.settle) wait_until_stable(kStartupTimeout);
+}
+
+ConnectionKey SimulatedCluster::resolve_connection(const std::string& node,
+                                                   std::uint32_t connection) const {
+  const auto it = reopened_.find({node, connection});
+  return {node, it == reopened_.end() ? connection : it->second};
+}
+
+void SimulatedCluster::collect_replies() {
+  for (; collected_events_ < events_->size(); ++collected_events_) {
+    const ClientEvent& event = (*events_)[collected_events_];
+    const std::string& name = world_->system().name(event.node);
+    if (event.node_exited) {
+      calls_.fail_node(name);
+    } else if (event.solicited) {
+      calls_.complete_all({name, event.connection}, event.reply);
+    }
+  }
+}
+
+CallId SimulatedCluster::send_async(const std::string& node, protocol::Args args,
+                                    std::uint32_t connection) {
+  collect_replies();
+  const ConnectionKey key = resolve_connection(node, connection);
+  auto command = std::make_shared<protocol::Command>();
+  command->args = std::move(args);
+  command->connection = key.second;
+  post(find_actor(node), std::move(command));
+  return calls_.add(key);
+}
+
+CallResult SimulatedCluster::poll(CallId call) {
+  collect_replies();
+  return calls_.poll(call);
+}
+
+void SimulatedCluster::disconnect(const std::string& node, std::uint32_t connection) {
+  collect_replies();
+  const ConnectionKey key = resolve_connection(node, connection);
+  calls_.complete_all(key, std::nullopt);
+  reopened_[{node, connection}] = next_reopened_++;
+  if (status(node) != sim::Status::up) return;
+  auto closed = std::make_shared<protocol::ConnectionClosed>();
+  closed->connection = key.second;
+  post(find_actor(node), std::move(closed));
+}
+
+std::optional<protocol::Reply> SimulatedCluster::send(const std::string& node,
+                                                      std::vector<std::string> args,
+                                                      std::uint32_t connection) {
+  const CallId call = send_async(node, std::move(args), connection);
+  if (!poll(call).complete) advance(kReplyTimeout, [&] { return poll(call).complete; });
+  return poll(call).reply;
+}
+
+void SimulatedCluster::post(sim::ActorId node, sim::MessagePtr message) {
+  driver_->call(external_client_, node, std::move(message));
+}
+
+std::vector<ClientEvent> SimulatedCluster::take_events() {
+  collect_replies();
+  collected_events_ = 0;
+  return std::exchange(*events_, {});
+}
+
+bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& until) {
+  sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = observer_};
+  if (until) record.until = [&](const sim::World&) { return until(); };
+  driver_->run(time, record);
+  return until && until();
+}
+
+bool SimulatedCluster::wait_until_stable(sim::Duration limit) {
+  const bool stable = cluster::wait_until_stable(*world_, *driver_, nodes_, limit, observer_);
+  if (stable) advance(kDrainTime);
+  return stable;
+}
+
+void SimulatedCluster::check_partition(const sim::Fault& fault) const {
+  const sim::ActorId a = nodes_[find_fault_target(fault.actor)];
+  const sim::ActorId b = nodes_[find_fault_target(fault.peer)];
+  if (a == b) throw FaultError("expected two different nodes");
+  if (world_->system().is_open(world_->environment(), a, b) == fault.recovery) {
+    throw FaultError(fault.recovery ? "the nodes are not partitioned"
+                                    : "the nodes are already partitioned");
+  }
+}
+
+void SimulatedCluster::inject(const sim::Fault& fault) {
+  reject_fault_options(fault);
+  if (fault.kind == sim::FaultKind::partition) {
+    check_partition(fault);
+  } else {
+    const sim::ActorId target = nodes_[find_fault_target(fault.actor)];
+    check_process_fault(fault, world_->environment().status[index(target)]);
+  }
+  const std::optional<Action> action = sim::find_action(*world_, fault);
+  if (!action)
+    throw FaultError("the limit of 254 faults of this kind is reached; reset the cluster");
+  driver_->take(*action);
+  if (fault.kind != sim::FaultKind::crash || fault.recovery) return;
+  // Let the peers of a crashed node detect the closed connections.
+  advance(kDrainTime);
+  collect_replies();
+  calls_.fail_node(fault.actor);
+}
+
+bool SimulatedCluster::step_operator(sim::ActorId oper) {
+  const Action next = Action::make(sim::ActionKind::step, static_cast<std::uint32_t>(index(oper)),
+                                   oper::Operator::kNextCommand);
+  if (!world_->is_enabled(next)) return false;
+  driver_->take(next);
+  return true;
+}
+
+sim::ActorId SimulatedCluster::find_actor(const std::string& node) const {
+  const std::vector<std::string>& names = world_->system().spec().names;
+  const auto it = std::ranges::find(names, node);
+  SIM_ASSERT(it != names.end(), node);
+  return sim::ActorId{static_cast<std::uint8_t>(it - names.begin())};
+}
+
+sim::Status SimulatedCluster::status(const std::string& node) const {
+  return world_->environment().status[index(find_actor(node))];
+}
+
+const node::Node& SimulatedCluster::node(const std::string& name) const {
+  return get_node(*world_, find_actor(name));
+}
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,108 @@
+// Runs a scenario's nodes in virtual time under the caller's control. The caller sends commands,
+// injects faults and inspects nodes. Time advances and operators take steps only on request.
+//
+// The nodes include details that the exhaustive search abstracts away: separate PING and PONG
+// messages, two streams per ordered pair of nodes, failure detection and all 16384 slots.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/properties/registry.h"
+#include "models/protocol/command.h"
+#include "models/scenario/scenario.h"
+#include "tools/cluster/call_table.h"
+#include "tools/cluster/cluster.h"
+#include "tools/cluster/model/stability.h"
+
+namespace slotlab::cluster {
+
+struct ClusterOptions {
+  std::string dialect = {};                     // default: the scenario's first dialect
+  std::uint64_t seed = 1;                       // for latencies and timers
+  std::vector<protocol::SlotRange> slots = {};  // additional slots to model individually
+  std::vector<std::uint16_t> ports = {};        // one per node; empty for default ports
+  bool settle = true;               // run until the cluster is stable; otherwise start at time 0
+  sim::StepObserver observer = {};  // optional; called for each event while time advances
+  // Set if real programs connect: the Unix time, in ms, at time 0. See node::ServedSettings.
+  std::optional<std::uint64_t> unix_time_ms = {};
+};
+
+// A reply, push message or connection failure delivered to an external client.
+struct ClientEvent {
+  sim::ActorId node = sim::kNoActor;
+  std::uint32_t connection = 0;
+  std::optional<protocol::Reply> reply = {};  // nullopt: no reply
+  bool solicited = true;                      // false for a Pub/Sub message
+  bool node_exited = false;                   // the node exited, closing all its connections
+};
+
+class SimulatedCluster final : public Cluster {
+ public:
+  // Starts the cluster. The scenario's faults are ignored; the caller injects faults explicitly.
+  // ERRORS: throws InputError for an unknown dialect.
+  SimulatedCluster(const scenario::Scenario& scenario, const ClusterOptions& options);
+  SimulatedCluster(SimulatedCluster&&) = delete;  // the nodes refer to its clock
+
+  const std::vector<Endpoint>& endpoints() const override { return endpoints_; }
+  // The timeout is 70 s.
+  std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
+                                      std::uint32_t connection = 0) override;
+  CallId send_async(const std::string& node, protocol::Args args,
+                    std::uint32_t connection = 0) override;
+  CallResult poll(CallId call) override;
+  void disconnect(const std::string& node, std::uint32_t connection) override;
+  properties::NodeSnapshot snapshot_node(
+      const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
+  // Supports crashes, pauses and symmetric partitions, at most 254 of each.
+  void inject(const sim::Fault& fault) override;
+  bool advance(sim::Duration time, const std::function<bool()>& until = {}) override;
+  bool wait_until_stable(sim::Duration limit) override;
+
+  // Sends a message without waiting. Any reply appears in take_events(), immediately or later.
+  // REQUIRES: the node is up.
+  void post(sim::ActorId node, sim::MessagePtr message);
+  bool has_events() const { return !events_->empty(); }
+  std::vector<ClientEvent> take_events();  // returns and clears the pending events
+
+  sim::Instant now() const override { return driver_->now(); }
+  std::optional<sim::Instant> next_due() const { return driver_->next_due(); }
+
+  // Makes the operator send its next command. Returns false if it is blocked or has ended.
+  bool step_operator(sim::ActorId oper);
+  const std::vector<sim::ActorId>& operators() const { return operators_; }
+
+  sim::Status status(const std::string& node) const;
+  const node::Node& node(const std::string& name) const;
+  const sim::World& world() const { return *world_; }
+  const NodeActors& nodes() const { return nodes_; }
+  const properties::ActorRolesPtr& roles() const { return roles_; }
+  sim::ActorId find_actor(const std::string& name) const;  // REQUIRES: the actor exists
+  // Returns the actor that represents all external clients in the simulated system.
+  sim::ActorId external_client() const { return external_client_; }
+
+ private:
+  ConnectionKey resolve_connection(const std::string& node, std::uint32_t connection) const;
+  void collect_replies();
+  void check_partition(const sim::Fault& fault) const;
+
+  std::vector<Endpoint> endpoints_;
+  sim::StepObserver observer_;
+  properties::ActorRolesPtr roles_;
+  NodeActors nodes_;
+  std::vector<sim::ActorId> operators_;
+  sim::ActorId external_client_ = sim::kNoActor;
+  std::shared_ptr<std::vector<ClientEvent>> events_;
+  std::size_t collected_events_ = 0;  // the prefix of `events_` that `calls_` reflects
+  CallTable calls_;
+  // A reopened connection gets a new number, so that it cannot receive a late reply.
+  std::map<ConnectionKey, std::uint32_t> reopened_;
+  std::uint32_t next_reopened_ = 0xC0000000;
+  std::unique_ptr<sim::World> world_;
+  std::unique_ptr<sim::TimedDriver> driver_;  // drives world_
+};
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,49 @@
+// The private state of a ProcessCluster. It is a value, so that a snapshot can copy it.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/cluster/call_table.h"
+#include "tools/cluster/process/process_cluster.h"
+#include "tools/cluster/process/server_setup.h"
+#include "tools/cluster/reply_reader.h"
+
+namespace slotlab::cluster {
+
+struct ProcessCluster::ClientConnection {
+  sim::process::StreamId stream = 0;  // 0 until it is opened
+  ReplyReader reader = {};
+  std::size_t pending_replies = 0;
+  bool authenticating = false;  // the next reply is that to AUTH
+};
+
+// A node or a tool.
+struct ProcessCluster::Member {
+  sim::process::HostId host = sim::process::kExternalHost;
+  std::shared_ptr<const ServerSetup> setup = {};  // null for a tool
+  std::string binary = {};
+  std::size_t log_start = 0;  // the offset of the latest start in the host's output
+  ClientConnection queries = {};
+  sim::process::IpAddress ip = sim::process::kSharedIp;
+};
+
+struct ProcessCluster::State {
+  std::vector<Endpoint> endpoints;
+  std::map<std::string, Member> members;
+  ServerSetup empty_setup;  // for add_node()
+  std::map<ConnectionKey, ClientConnection> connections;
+  CallTable calls;
+  std::uint64_t seen_external_events = 0;
+  std::vector<ServerFailure> failures;
+  std::size_t seen_terminations = 0;
+};
+
+struct ProcessCluster::SavedState {
+  std::shared_ptr<const sim::process::Simulation::Snapshot> simulation;
+  State state;
+};
+
+}  // namespace slotlab::cluster

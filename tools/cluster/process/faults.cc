@@ -1,0 +1,144 @@
+// Injected faults and spontaneous server failures in a ProcessCluster.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <csignal>
+
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "tools/cluster/process/cluster_state.h"
+
+namespace slotlab::cluster {
+namespace {
+
+using sim::process::HostId;
+using sim::process::Termination;
+
+constexpr std::size_t kMaxQuotedLogBytes = 200;
+
+// Returns the rest of the line after the last occurrence of `marker`, or "".
+std::string find_log_message(std::string_view log, std::string_view marker) {
+  const std::size_t position = log.rfind(marker);
+  if (position == std::string_view::npos) return {};
+  log.remove_prefix(position + marker.size());
+  return printable(log.substr(0, std::min(log.find('\n'), kMaxQuotedLogBytes)));
+}
+
+// Returns a rejected directive with its error, or else the last warning.
+std::string find_exit_reason(std::string_view log) {
+  log = log.substr(0, log.find_last_not_of('\n') + 1);
+  const std::string last_line = find_log_message("\n" + std::string(log), "\n");
+  const std::string directive = find_log_message(log, "\n>>> ");
+  if (!directive.empty()) return directive + ": " + last_line;
+  if (const auto unknown = find_log_message(log, "Unresolved Configuration(s) Detected:\n");
+      !unknown.empty()) {
+    return "unknown directive " + find_log_message(unknown, ">>> ");
+  }
+  const std::string warning = find_log_message(log, " # ");
+  return warning.empty() ? last_line : warning;
+}
+
+std::string format_signal(int signal) {
+  const std::map<int, const char*> names = {{SIGSEGV, "SIGSEGV"},
+                                            {SIGBUS, "SIGBUS"},
+                                            {SIGFPE, "SIGFPE"},
+                                            {SIGILL, "SIGILL"},
+                                            {SIGABRT, "SIGABRT"}};
+  return names.contains(signal) ? names.at(signal) : fmt::format("signal {}", signal);
+}
+
+// SOURCE: Redis 7.0.15, _serverAssert and _serverPanic in src/debug.c.
+std::pair<ServerFailure::Kind, std::string> classify_termination(const Termination& end,
+                                                                 std::string_view log) {
+  using Kind = ServerFailure::Kind;
+  if (end.kind == Termination::Kind::hang)
+    return {Kind::hang, "endless loop: the server computes without ever blocking"};
+  if (const auto text = find_log_message(log, "# ==> "); !text.empty())
+    return {Kind::assertion, "assertion failed: " + text};
+  if (const auto text = find_log_message(log, "# Guru Meditation: "); !text.empty())
+    return {Kind::assertion, "panic: " + text};
+  if (end.kind == Termination::Kind::exit) {
+    return {Kind::exit, fmt::format("exit status {}: {}", end.code, find_exit_reason(log))};
+  }
+  return {Kind::crash, "crashed with " + format_signal(end.code) +
+                           (end.stack.empty() ? "" : " in " + end.stack.front())};
+}
+
+// Applies a partition or a delay, or the recovery from one. Returns false if nothing changed.
+bool update_link(sim::process::Simulation& simulation, const sim::Fault& fault, HostId from,
+                 HostId to) {
+  const sim::process::Link before = simulation.link(from, to);
+  sim::process::Link link = before;
+  if (fault.kind == sim::FaultKind::partition) {
+    link.blocked = !fault.recovery;
+  } else {
+    link.delay = fault.recovery ? sim::Duration{} : fault.delay;
+  }
+  simulation.set_link(from, to, link);
+  return link.blocked != before.blocked || link.delay != before.delay;
+}
+
+}  // namespace
+
+const std::vector<ServerFailure>& ProcessCluster::failures() {
+  while (state_->seen_terminations < simulation_.terminations().size()) {
+    const Termination& end = simulation_.terminations()[state_->seen_terminations++];
+    if (end.kind == Termination::Kind::exit && end.code == 0) continue;  // SHUTDOWN
+    for (const auto& [name, member] : state_->members) {
+      if (member.host != end.host || member.setup == nullptr) continue;
+      std::string_view output = log(name);
+      if (member.log_start <= output.size()) output.remove_prefix(member.log_start);
+      auto [kind, summary] = classify_termination(end, output);
+      if (end.is_child) summary += " (in a child process)";
+      state_->failures.push_back({kind, name, end.time, summary, end.stack});
+    }
+  }
+  return state_->failures;
+}
+
+void ProcessCluster::inject(const sim::Fault& fault) {
+  using enum sim::FaultKind;
+  if (fault.kind != crash && fault.kind != pause && fault.kind != abort)
+    return inject_network_fault(fault);
+  check_process_fault(fault, status(fault.actor));
+  if (fault.kind == pause) return simulation_.set_paused(host(fault.actor), !fault.recovery);
+  if (!fault.recovery) {
+    const auto kind = fault.power_loss ? sim::CrashKind::power_loss : sim::CrashKind::process_kill;
+    return simulation_.crash(host(fault.actor), kind);
+  }
+  const ServerSetup& setup = find_setup(fault.actor);  // rejects a tool
+  if (!fault.binary.empty()) {
+    try {
+      find_binary(options_.binaries, fault.binary);
+    } catch (const InputError& error) {
+      throw FaultError(error.message());
+    }
+    find_member(fault.actor).binary = fault.binary;
+  } else if (setup.upgrade) {
+    find_member(fault.actor).binary.clear();
+  }
+  start_node(fault.actor);
+}
+
+void ProcessCluster::inject_network_fault(const sim::Fault& fault) {
+  const HostId from = host(fault.actor);
+  const HostId to = fault.peer.empty() ? sim::process::kExternalHost : host(fault.peer);
+  if (from == to) throw FaultError("expected two different nodes");
+  if (fault.kind == sim::FaultKind::partition || fault.kind == sim::FaultKind::delay) {
+    bool changed = update_link(simulation_, fault, from, to);
+    if (!fault.one_way) changed |= update_link(simulation_, fault, to, from);
+    if (changed || fault.kind == sim::FaultKind::delay) return;
+    throw FaultError(fault.recovery ? "the nodes are not partitioned"
+                                    : "the nodes are already partitioned");
+  }
+  if (fault.recovery) throw FaultError("this kind of fault has no recovery");
+  if (fault.kind == sim::FaultKind::drop_reply) {
+    return simulation_.drop_next_reply(find_setup(fault.actor).endpoint.port, to,
+                                       find_member(fault.actor).ip);
+  }
+  std::vector<sim::process::StreamId> streams;
+  for (const auto* stream : simulation_.streams(from, to)) streams.push_back(stream->id);
+  for (const sim::process::StreamId stream : streams) simulation_.reset(stream);
+}
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,220 @@
+// Commands, tools and snapshots of a ProcessCluster. See also startup.cc and faults.cc.
+#include "tools/cluster/process/process_cluster.h"
+
+#include <fmt/format.h>
+
+#include <csignal>
+#include <utility>
+
+#include "sim/base/printable.h"
+#include "tools/cluster/process/cluster_state.h"
+#include "tools/cluster/server_inspection.h"
+
+namespace slotlab::cluster {
+namespace {
+
+constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds the usual MIGRATE timeout
+constexpr sim::Duration kStabilityInterval = {kStablePeriod.us / 4};
+
+}  // namespace
+
+ProcessCluster::~ProcessCluster() = default;
+
+const std::vector<Endpoint>& ProcessCluster::endpoints() const { return state_->endpoints; }
+
+ProcessCluster::Member& ProcessCluster::find_member(const std::string& name) const {
+  const auto it = state_->members.find(name);
+  if (it == state_->members.end()) throw FaultError("unknown node " + quote_input(name));
+  return it->second;
+}
+
+const ServerSetup& ProcessCluster::find_setup(const std::string& node) const {
+  const Member& member = find_member(node);
+  if (member.setup == nullptr) throw FaultError(quote_input(node) + " is a tool, not a node");
+  return *member.setup;
+}
+
+sim::process::HostId ProcessCluster::host(const std::string& node_or_tool) const {
+  return find_member(node_or_tool).host;
+}
+
+sim::Status ProcessCluster::status(const std::string& node_or_tool) const {
+  return simulation_.status(host(node_or_tool));
+}
+
+const std::string& ProcessCluster::initial_id(const std::string& node) const {
+  return find_setup(node).id;
+}
+
+const ServerBinary& ProcessCluster::binary(const std::string& node) const {
+  return find_binary(options_.binaries, find_member(node).binary);
+}
+
+const std::string& ProcessCluster::log(const std::string& node) const {
+  return simulation_.output(host(node));
+}
+
+sim::process::StreamId ProcessCluster::connect(const std::string& node, bool immediate) {
+  return simulation_.connect(find_setup(node).endpoint.port, immediate, find_member(node).ip);
+}
+
+void ProcessCluster::open_connection(const std::string& node, ClientConnection& connection,
+                                     bool immediate) {
+  connection.stream = connect(node, immediate);
+  connection.authenticating = !options_.password.empty();
+  if (connection.authenticating) write_command(connection, {"AUTH", options_.password});
+}
+
+void ProcessCluster::write_command(ClientConnection& connection, const protocol::Args& args) {
+  std::string bytes;
+  protocol::append_request(bytes, args);
+  ++connection.pending_replies;
+  simulation_.write(connection.stream, bytes);
+}
+
+// Discards messages that no command is waiting for, such as those of Pub/Sub.
+std::optional<protocol::Reply> ProcessCluster::read_reply(const std::string& node,
+                                                          ClientConnection& connection) {
+  connection.reader.feed(simulation_.read(connection.stream));
+  try {
+    while (std::optional<protocol::Reply> reply = connection.reader.next()) {
+      if (connection.pending_replies == 0) continue;
+      --connection.pending_replies;
+      if (!std::exchange(connection.authenticating, false)) return reply;
+    }
+  } catch (const protocol::ProtocolError& error) {
+    throw sim::process::SimulationError(
+        fmt::format("cannot read a reply of {} as RESP2: {}", node, printable(error.what())));
+  }
+  return std::nullopt;
+}
+
+void ProcessCluster::collect_replies() {
+  if (state_->seen_external_events == simulation_.external_events()) return;
+  state_->seen_external_events = simulation_.external_events();
+  std::vector<ConnectionKey> closed;
+  for (auto& [key, connection] : state_->connections) {
+    while (auto reply = read_reply(key.first, connection))
+      state_->calls.complete_oldest(key, std::move(*reply));
+    if (!simulation_.is_open(connection.stream)) closed.push_back(key);
+  }
+  for (const auto& [node, connection] : closed) disconnect(node, connection);
+}
+
+// Like a client with a connection pool, this replaces an idle connection that the server has
+// closed.
+CallId ProcessCluster::send_async(const std::string& node, protocol::Args args,
+                                  std::uint32_t connection) {
+  find_setup(node);  // rejects a tool
+  collect_replies();
+  const ConnectionKey key{node, connection};
+  const auto it = state_->connections.find(key);
+  if (it != state_->connections.end() && it->second.pending_replies == 0 &&
+      simulation_.find_stream(it->second.stream)->receiver_closed) {
+    disconnect(node, connection);
+  }
+  ClientConnection& client = state_->connections[key];
+  if (client.stream == 0) open_connection(node, client, /*immediate=*/false);
+  write_command(client, args);
+  return state_->calls.add(key);
+}
+
+CallResult ProcessCluster::poll(CallId call) {
+  collect_replies();
+  return state_->calls.poll(call);
+}
+
+void ProcessCluster::disconnect(const std::string& node, std::uint32_t connection) {
+  collect_replies();
+  const auto entry = state_->connections.extract({node, connection});
+  if (entry.empty()) return;
+  simulation_.close(entry.mapped().stream);
+  state_->calls.complete_all(entry.key(), std::nullopt);
+}
+
+std::optional<protocol::Reply> ProcessCluster::send(const std::string& node, protocol::Args args,
+                                                    std::uint32_t connection) {
+  const CallId call = send_async(node, std::move(args), connection);
+  if (!advance(kCommandTimeout, [&] { return poll(call).complete; })) disconnect(node, connection);
+  return poll(call).reply;
+}
+
+std::optional<protocol::Reply> ProcessCluster::query(const std::string& node,
+                                                     const protocol::Args& args) {
+  if (status(node) != sim::Status::up) return std::nullopt;
+  ClientConnection& connection = find_member(node).queries;
+  if (connection.stream != 0) {
+    simulation_.write(connection.stream, {});  // fetches a late reply or a closure
+    read_reply(node, connection);
+    if (!simulation_.is_open(connection.stream)) {
+      simulation_.close(connection.stream);
+      connection = {};
+    }
+  }
+  if (connection.pending_replies > 0) return std::nullopt;
+  if (connection.stream == 0) open_connection(node, connection, /*immediate=*/true);
+  write_command(connection, args);
+  return read_reply(node, connection);
+}
+
+properties::NodeSnapshot ProcessCluster::snapshot_node(
+    const std::string& node, const std::vector<protocol::Slot>& key_slots) {
+  const auto read_nodes_conf = [&](const std::string& name) {
+    return simulation_.read_file(host(name), "nodes.conf").value_or("");
+  };
+  const ServerInspector inspector{endpoints(), std::bind_front(&ProcessCluster::query, this),
+                                  read_nodes_conf};
+  return inspector.snapshot_node(node, status(node), key_slots);
+}
+
+bool ProcessCluster::advance(sim::Duration time, const std::function<bool()>& until) {
+  if (!observer_) return simulation_.advance(time, until);
+  return simulation_.advance(time, [&] {
+    observer_();
+    return until && until();
+  });
+}
+
+bool ProcessCluster::wait_until_stable(sim::Duration limit) {
+  return poll_until_stable(*this, limit, kStabilityInterval);
+}
+
+void ProcessCluster::start_tool(const std::string& name, const std::vector<std::string>& args,
+                                const std::string& input, const std::string& binary) {
+  const ServerBinary& server = find_binary(options_.binaries, binary);
+  if (server.cli_path.empty()) {
+    throw InputError(fmt::format("there is no {}-cli next to {}; build or install it there",
+                                 server.product, printable(server.path)));
+  }
+  if (state_->members.contains(name) &&
+      (find_member(name).setup || status(name) != sim::Status::down)) {
+    throw InputError("the name " + quote_input(name) + " is in use");
+  }
+  sim::process::Program program{.path = server.cli_path, .args = args, .input = input};
+  program.args.insert(program.args.begin(), server.product + "-cli");
+  state_->members[name] = {.host = simulation_.add_host(), .binary = binary};
+  simulation_.start(host(name), program);
+}
+
+ToolStatus ProcessCluster::tool_status(const std::string& name) const {
+  using Kind = sim::process::Termination::Kind;
+  ToolStatus result{.output = log(name)};
+  if (status(name) != sim::Status::down) return result;
+  result.exit_status = 128 + SIGKILL;
+  for (const sim::process::Termination& end : simulation_.terminations()) {
+    if (end.host != host(name) || end.is_child || end.kind == Kind::hang) continue;
+    result.exit_status = end.kind == Kind::exit ? end.code : 128 + end.code;
+  }
+  return result;
+}
+
+std::shared_ptr<const ProcessCluster::SavedState> ProcessCluster::save() {
+  return std::make_shared<const SavedState>(SavedState{simulation_.save(), *state_});
+}
+
+void ProcessCluster::restore(const SavedState& saved) {
+  simulation_.restore(*saved.simulation);
+  *state_ = saved.state;
+}
+
+}  // namespace slotlab::cluster

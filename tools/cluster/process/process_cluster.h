@@ -1,0 +1,146 @@
+// Runs a scenario's nodes as unmodified server binaries in a sim::process::Simulation. Nodes have
+// the same IDs and addresses as in the model. The threading rules and errors of Simulation apply.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/scenario/scenario.h"
+#include "sim/process/simulation.h"
+#include "tools/cluster/cluster.h"
+#include "tools/cluster/process/server_binary.h"
+#include "tools/cluster/process/server_setup.h"
+
+namespace slotlab::cluster {
+
+inline constexpr std::uint16_t kBusPortOffset = 10000;
+
+struct ProcessClusterOptions {
+  ServerBinaries binaries;
+  sim::process::SimulationOptions simulation = {};
+  // Trusted redis.conf settings for all nodes. They override those of the scenario.
+  std::map<std::string, std::string> config = {};
+  bool directed = false;      // switch to directed mode at the end of the setup
+  std::string password = {};  // requirepass; send() and query() authenticate with it
+};
+
+// A server ended without an injected fault.
+struct ServerFailure {
+  enum class Kind : std::uint8_t {
+    assertion,  // a failed assertion or a panic
+    crash,      // any other fatal signal
+    hang,       // see SimulationOptions::hang_cpu_time
+    exit,       // a nonzero exit status, such as a refusal to restart from its files
+  };
+  Kind kind = Kind::crash;
+  std::string node = {};
+  sim::Instant time = {};
+  // One printable, deterministic line, such as "assertion failed: cluster.c:12 'n' is not true".
+  std::string summary = {};
+  std::vector<std::string> stack = {};  // see Termination::stack
+};
+
+// The state of a redis-cli or valkey-cli process.
+struct ToolStatus {
+  std::optional<int> exit_status = {};  // nullopt while it runs; 128 + the signal if it was killed
+  std::string output = {};
+};
+
+class ProcessCluster final : public Cluster {
+ public:
+  // Starts the servers with the scenario's IDs, epochs, slots, keys, open slots, views and options,
+  // and runs until they accept commands and replicas are in sync (about 2.3 s of virtual time). If
+  // gossip would change the initial state (differing views or equal epochs), the cluster bus is
+  // held meanwhile, and its first handshakes are still in flight afterwards. Full coverage is
+  // required only if the scenario requires it and assigns all 16384 slots. Operators, clients and
+  // faults are left to the caller. A crash or hang during the setup is reported by failures().
+  // ERRORS: throws InputError for an unbound binary name or an unsupported or rejected option.
+  ProcessCluster(const scenario::Scenario& scenario, ProcessClusterOptions options);
+  ~ProcessCluster() override;
+
+  const std::vector<Endpoint>& endpoints() const override;
+  sim::Instant now() const override { return simulation_.now(); }
+  // The timeout is 70 s. In directed mode, use send_async() and Simulation::settle() instead.
+  std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
+                                      std::uint32_t connection = 0) override;
+  // Calls on one connection may be pipelined.
+  CallId send_async(const std::string& node, protocol::Args args,
+                    std::uint32_t connection = 0) override;
+  CallResult poll(CallId call) override;
+  void disconnect(const std::string& node, std::uint32_t connection) override;
+  // The view of a server that is paused or blocked, as in MIGRATE, is unknown.
+  properties::NodeSnapshot snapshot_node(
+      const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
+  // Supports every kind but `abort`, and takes no virtual time. Targets may also be tools, which
+  // cannot restart. An empty `peer` denotes the caller's connections. A partition keeps segments in
+  // flight until it heals. `drop_reply` discards the next reply of the node `actor` to `peer`, and
+  // resets that connection.
+  void inject(const sim::Fault& fault) override;
+  // There are about 15 events per node and second, so `until` should be cheap, as poll() is.
+  bool advance(sim::Duration time, const std::function<bool()>& until = {}) override;
+  bool wait_until_stable(sim::Duration limit) override;
+
+  // Executes a command in no virtual time, regardless of network faults, and without running any
+  // other node. Returns nullopt if the server is down, paused or blocked; in the last case the
+  // command may be executed later.
+  std::optional<protocol::Reply> query(const std::string& node, const protocol::Args& args);
+
+  // Opens a raw, unauthenticated connection to a node. See Simulation::connect().
+  sim::process::StreamId connect(const std::string& node, bool immediate);
+  // Sets a function that runs wherever the predicate of advance() does, with the same rights.
+  void set_observer(std::function<void()> observer) { observer_ = std::move(observer); }
+
+  // Starts an empty master that knows no other node, and appends it to endpoints().
+  // ERRORS: throws InputError if the name is in use or `binary` is not bound.
+  Endpoint add_node(const std::string& name, const std::string& binary = {});
+  // Starts the redis-cli or valkey-cli of `binary` on a host of its own. It runs as time advances.
+  // `args` excludes the program name. The name of a tool that has ended can be reused.
+  // ERRORS: throws InputError if the name is in use or there is no such program.
+  void start_tool(const std::string& name, const std::vector<std::string>& args,
+                  const std::string& input = {}, const std::string& binary = {});
+  ToolStatus tool_status(const std::string& name) const;
+
+  sim::Status status(const std::string& node_or_tool) const;
+  const std::string& initial_id(const std::string& node) const;  // 40 hexadecimal digits
+  const ServerBinary& binary(const std::string& node) const;     // of the latest start
+  const std::string& log(const std::string& node) const;         // across restarts; untrusted
+  const std::vector<ServerFailure>& failures();                  // oldest first; cheap
+
+  // Gives access to raw client connections, directed mode, clocks, files, process IDs, reseeding
+  // and the digest. Faults and snapshots must go through the cluster.
+  sim::process::Simulation& simulation() { return simulation_; }
+  sim::process::HostId host(const std::string& node_or_tool) const;
+
+  // The complete state, including tools, connections and pending calls.
+  struct SavedState;
+  std::shared_ptr<const SavedState> save();
+  void restore(const SavedState& saved);  // REQUIRES: this cluster saved it
+
+ private:
+  struct ClientConnection;
+  struct Member;
+  struct State;
+
+  Member& find_member(const std::string& name) const;
+  const ServerSetup& find_setup(const std::string& node) const;
+  void register_node(ServerSetup setup, const std::string& binary);
+  void start_node(const std::string& node);
+  void start_new_node(const std::string& node);
+  void finish_setup(bool holds_bus);
+  void inject_network_fault(const sim::Fault& fault);
+  void open_connection(const std::string& node, ClientConnection& connection, bool immediate);
+  void write_command(ClientConnection& connection, const protocol::Args& args);
+  std::optional<protocol::Reply> read_reply(const std::string& node, ClientConnection& connection);
+  void collect_replies();
+
+  ProcessClusterOptions options_;
+  sim::process::Simulation simulation_;
+  std::unique_ptr<State> state_;
+  std::function<void()> observer_;
+};
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,42 @@
+// Identification and validation of the server binaries that run under the deterministic scheduler.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <string>
+
+namespace slotlab::cluster {
+
+struct ServerBinary {
+  std::string path = {};      // absolute
+  std::string cli_path = {};  // valkey-cli or redis-cli in the same directory; empty if absent
+  std::string product = {};   // "redis" or "valkey"
+  int major = 0, minor = 0, patch = 0;
+  std::string build = {};    // the build ID that --version prints
+  std::string dialect = {};  // for protocol::find_dialect(), such as "redis-7.0.15"
+
+  std::string version() const;      // "7.0.15"
+  std::string description() const;  // "redis 7.0.15"
+  bool is_at_least(int min_major, int min_minor) const {
+    return std::pair(major, minor) >= std::pair(min_major, min_minor);
+  }
+};
+
+// Binaries by the name that scenarios and faults use. The default binary has the empty name. A
+// scenario can only select among these, and never specifies a path.
+using ServerBinaries = std::map<std::string, ServerBinary>;
+
+// The name "default" also denotes the default binary. ERRORS: throws InputError if it is unbound.
+const ServerBinary& find_binary(const ServerBinaries& binaries, const std::string& name);
+
+// Runs `program --version` inside a simulation. A name without a slash is looked up in PATH.
+// ERRORS: throws InputError if it is not a Redis or Valkey server that can be simulated.
+ServerBinary identify_server(const std::string& program);
+
+// Identifies a binary, then runs a small cluster through a full sync, a migration, a crash and an
+// election twice, and compares the digests. Takes about 0.2 s of CPU time.
+// ERRORS: throws InputError as above, or if the server does not start or the runs differ.
+ServerBinary validate_server(const std::string& program,
+                             const std::atomic<bool>* interrupt = nullptr);
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,194 @@
+#include "tools/cluster/process/server_setup.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/node/node.h"
+#include "models/scenario/build.h"
+#include "models/scenario/server_options.h"
+#include "sim/base/text.h"
+
+namespace slotlab::cluster {
+namespace {
+
+const char* format_yes_no(bool value) { return value ? "yes" : "no"; }
+
+bool assigns_all_slots(const scenario::Scenario& scenario) {
+  std::size_t count = scenario::anchor_slots(scenario).size();
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    for (const auto& range : node.slots) count += range.value.last + 1U - range.value.first;
+  }
+  return count == protocol::kSlots;
+}
+
+ServerConfig make_server_config(const scenario::Scenario& scenario, const scenario::NodeSpec& node,
+                                ServerConfig overrides) {
+  const scenario::ServerSpec& spec = scenario.servers;
+  ServerConfig config = {{"cluster-node-timeout", std::to_string(spec.node_timeout_ms)},
+                         {"cluster-require-full-coverage",
+                          format_yes_no(spec.require_full_coverage && assigns_all_slots(scenario))},
+                         {"appendonly", format_yes_no(spec.persist_keys)},
+                         {"appendfsync", "always"},
+                         {"save", ""},
+                         {"repl-diskless-sync-delay", "0"}};
+  // Older versions lack these, so they are set only if they differ from the default.
+  if (!spec.allow_replica_migration) config["cluster-allow-replica-migration"] = "no";
+  if (spec.reads_when_down) config["cluster-allow-reads-when-down"] = "yes";
+  if (spec.replica_validity_factor != scenario::ServerSpec().replica_validity_factor) {
+    config["cluster-replica-validity-factor"] = std::to_string(spec.replica_validity_factor);
+  }
+  if (node.no_failover) config["cluster-replica-no-failover"] = "yes";
+  if (!node.hostname.empty()) config["cluster-announce-hostname"] = node.hostname;
+  // Protected mode admits only 127.0.0.1.
+  if (std::ranges::any_of(scenario.nodes, [](const auto& each) { return !each.ip.empty(); }))
+    config["protected-mode"] = "no";
+  for (const auto* options : {&spec.options, &node.options}) {
+    for (const scenario::ServerOption& option : *options) {
+      scenario::check_server_option(scenario.file, option);
+      config[option.name.value] = option.value;
+    }
+  }
+  overrides.merge(config);
+  return overrides;
+}
+
+// Encodes string keys in RDB version 9. A checksum of zero is not verified.
+// SOURCE: Redis 7.0.15, rdbLoadRioWithLoadingCtx in src/rdb.c.
+std::string encode_rdb(const std::vector<std::string>& keys) {
+  constexpr char kStringType = 0, kLength32 = '\x80', kEndOfFile = '\xff';
+  std::string out = "REDIS0009";
+  for (const std::string& key : keys) {
+    out += kStringType;
+    for (const std::string& text : {key, std::string(client::kInitialValue)}) {
+      out += kLength32;
+      for (int shift = 24; shift >= 0; shift -= 8) out += static_cast<char>(text.size() >> shift);
+      out += text;
+    }
+  }
+  return out + kEndOfFile + std::string(8, '\0');
+}
+
+std::vector<std::string> list_initial_keys(const scenario::NodeSpec& node) {
+  std::vector<std::string> keys;
+  for (const scenario::KeysInSlot& slot : node.keys) {
+    for (const auto& name : slot.names) keys.push_back(name.value);
+  }
+  std::ranges::sort(keys);
+  return keys;
+}
+
+// Keys are loaded from a file, because a node that is migrating or down does not accept writes.
+void add_key_file(const scenario::Scenario& scenario, const scenario::NodeSpec& node,
+                  ServerSetup& setup) {
+  if (node.keys.empty()) return;
+  const std::vector<std::string> keys = list_initial_keys(node);
+  if (node.replica_of) {
+    if (keys == list_initial_keys(*scenario.node(node.replica_of->value))) return;
+    throw InputError(
+        scenario.file, node.keys.front().slot.at,
+        "on a server binary, a replica starts with the keys of its master; remove its 'keys'");
+  }
+  const bool uses_aof = equals_ignore_case(setup.config.at("appendonly"), "yes");
+  setup.files[uses_aof ? "appendonly.aof" : "dump.rdb"] = encode_rdb(keys);
+  setup.key_count = keys.size();
+}
+
+// At startup, a server claims, imports or empties a foreign slot in which it has keys, unless it is
+// already importing it. SOURCE: Redis 7.0.15, verifyClusterConfigWithData in src/cluster.c.
+void protect_orphaned_keys(const scenario::NodeSpec& node, const protocol::SlotClasses& slots,
+                           node::DurableState& state, ServerSetup& setup) {
+  for (const scenario::KeysInSlot& keys : node.keys) {
+    const std::size_t slot = *slots.find_class(keys.slot.value);
+    if (node.replica_of || keys.names.empty() || state.owner[slot] == state.me ||
+        state.importing_from[slot] != protocol::kNoNode) {
+      continue;
+    }
+    state.importing_from[slot] = state.me;
+    state.migrating_to[slot] = protocol::kNoNode;
+    setup.commands.push_back({"CLUSTER", "SETSLOT", std::to_string(keys.slot.value), "STABLE"});
+  }
+}
+
+// The binary of a node that has a dialect must be such a release.
+void check_dialect_binding(const scenario::Scenario& scenario, const scenario::NodeSpec& node,
+                           const ServerBinaries& binaries) {
+  const auto bound = binaries.find((node.binary.value.empty() ? node.dialect : node.binary).value);
+  if (node.dialect.value.empty() || bound == binaries.end()) return;
+  const protocol::Dialect wanted = *protocol::find_dialect(node.dialect.value);
+  const protocol::Dialect found = *protocol::find_dialect(bound->second.dialect);
+  if (wanted.release == found.release && wanted.rdb_version == found.rdb_version) return;
+  throw InputError(scenario.file, node.dialect.at,
+                   fmt::format("{} runs {}, but its binary is {}", node.name.value,
+                               node.dialect.value, bound->second.description()));
+}
+
+}  // namespace
+
+std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
+                                            const ServerBinaries& binaries,
+                                            const ServerConfig& overrides) {
+  for (const auto& node : original.nodes) check_dialect_binding(original, node, binaries);
+  const scenario::Scenario scenario = scenario::replace_dialects_with_binaries(original);
+  for (const auto& name : scenario::list_binary_names(scenario)) {
+    try {
+      find_binary(binaries, name.value);
+    } catch (const InputError& error) {
+      throw InputError(scenario.file, name.at, error.message());
+    }
+  }
+  // The dialect selects only the format of nodes.conf, which has had shard IDs since 7.2.
+  const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = "redis-7.2"});
+  const node::NodeSettings& settings = *compiled.node_settings;
+  node::NodeSettings older_settings = settings;
+  // Before 7.0.3, a replica would take its master's epoch, as it does after a restart.
+  older_settings.dialect = *protocol::find_dialect("redis-7.0-replica-epoch-is-masters");
+
+  std::vector<ServerSetup> setups;
+  for (const scenario::NodeSpec& spec : scenario.nodes) {
+    const auto& actor = *compiled.system->spec().actors[setups.size()];
+    node::DurableState state = dynamic_cast<const node::Node&>(actor).state().config;
+    const protocol::Identity& identity = settings.directory[state.me];
+    ServerSetup setup{{identity.name, identity.ip, identity.port},
+                      identity.id,
+                      make_server_config(scenario, spec, overrides)};
+    setup.binary = spec.binary.value;
+    setup.upgrade = spec.upgrade;
+    add_key_file(scenario, spec, setup);
+    protect_orphaned_keys(spec, settings.slots, state, setup);
+    const bool has_shards = find_binary(binaries, spec.binary.value).is_at_least(7, 2);
+    setup.files["nodes.conf"] =
+        node::format_nodes_conf(state, has_shards ? settings : older_settings);
+    setups.push_back(std::move(setup));
+  }
+  return setups;
+}
+
+ServerSetup make_empty_server_setup(const scenario::Scenario& scenario,
+                                    const ServerConfig& overrides) {
+  return {.endpoint = {}, .id = {}, .config = make_server_config(scenario, {}, overrides)};
+}
+
+sim::process::Program make_server_program(const ServerBinary& binary, const ServerSetup& setup) {
+  ServerConfig defaults = {{"port", std::to_string(setup.endpoint.port)},
+                           {"bind", setup.endpoint.ip},
+                           {"cluster-enabled", "yes"},
+                           {"maxclients", "800"}};  // below the simulated limit on open files
+  if (binary.is_at_least(6, 0)) defaults["jemalloc-bg-thread"] = "no";
+  if (binary.is_at_least(6, 2)) defaults["crash-memcheck-enabled"] = "no";
+  if (binary.is_at_least(7, 0)) {
+    defaults["enable-debug-command"] = "yes";
+  } else {
+    defaults["rename-command"] = "MODULE \"\"";  // later versions disable it by default
+  }
+  ServerConfig config = setup.config;
+  config.merge(defaults);
+  // The argument "-" reads the configuration from standard input.
+  sim::process::Program program{.path = binary.path, .args = {binary.product + "-server", "-"}};
+  for (const auto& [name, value] : config) {
+    program.input += fmt::format("{} {}\n", name, value.empty() ? "\"\"" : value);
+  }
+  return program;
+}
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,42 @@
+// Translates a scenario into the command lines and initial files of server binaries.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "models/scenario/scenario.h"
+#include "sim/process/types.h"
+#include "tools/cluster/cluster.h"
+#include "tools/cluster/process/server_binary.h"
+
+namespace slotlab::cluster {
+
+using ServerConfig = std::map<std::string, std::string>;  // redis.conf directives
+
+struct ServerSetup {
+  Endpoint endpoint;
+  std::string id;
+  ServerConfig config = {};
+  std::map<std::string, std::string> files = {};  // nodes.conf and the keys, by path
+  std::vector<protocol::Args> commands = {};      // to execute right after the first start
+  std::size_t key_count = 0;                      // in `files`
+  std::string binary = {};                        // a key of ServerBinaries, for the first start
+  bool upgrade = false;                           // a restart switches to the default binary
+};
+
+// Returns the setup of each node, in scenario order. `overrides` take precedence over the scenario.
+// ERRORS: throws InputError for a binary that is unbound or not of the node's dialect, an
+// unsupported option, or a replica whose keys differ from those of its master.
+std::vector<ServerSetup> make_server_setups(const scenario::Scenario& scenario,
+                                            const ServerBinaries& binaries,
+                                            const ServerConfig& overrides = {});
+
+// Returns the setup of a server that starts without files. The caller sets the endpoint.
+ServerSetup make_empty_server_setup(const scenario::Scenario& scenario,
+                                    const ServerConfig& overrides);
+
+// Adds the settings that this version needs in a simulation. The server logs to standard output.
+sim::process::Program make_server_program(const ServerBinary& binary, const ServerSetup& setup);
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,187 @@
+// Brings the servers of a ProcessCluster into the scenario's initial state.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "sim/random/random.h"
+#include "tools/cluster/process/cluster_state.h"
+
+namespace slotlab::cluster {
+namespace {
+
+constexpr sim::Duration kCronPeriod = sim::milliseconds(100);
+// A master rejects commands for 2 s after it starts.
+// SOURCE: Redis 7.0.15, CLUSTER_WRITABLE_DELAY in src/cluster.c.
+constexpr sim::Duration kWritableDelay = sim::milliseconds(2200);
+constexpr sim::Duration kInitialSyncTimeout = sim::seconds(30);
+
+// Returns true if the nodes would change their views on hearing from each other.
+bool is_changed_by_gossip(const scenario::Scenario& scenario) {
+  std::set<protocol::Epoch> epochs;
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    if (node.replica_of) continue;
+    if (!epochs.insert(node.epoch ? node.epoch->value : epochs.size() + 1).second) return true;
+  }
+  return std::ranges::any_of(scenario.views, [](const scenario::ViewSpec& view) {
+    scenario::ViewSpec open_slots;
+    open_slots.node = view.node;
+    open_slots.migrating = view.migrating;
+    open_slots.importing = view.importing;
+    return view != open_slots;
+  });
+}
+
+std::uint16_t get_bus_port(const Endpoint& node) {
+  return static_cast<std::uint16_t>(node.port + kBusPortOffset);
+}
+
+// REQUIRES: `text` is a valid IPv4 address.
+sim::process::IpAddress parse_ip_address(const std::string& text) {
+  sim::process::IpAddress ip = 0;
+  for (const std::string_view part : split(text, '.'))
+    ip = ip << 8 | read_number<std::uint32_t>(part).value_or(0);
+  return ip;
+}
+
+bool has_unsynced_replica(ProcessCluster& cluster) {
+  return std::ranges::any_of(cluster.endpoints(), [&](const Endpoint& node) {
+    const auto info = cluster.query(node.name, {"INFO", "replication"});
+    return !info || info->text.find("master_link_status:down") != std::string::npos;
+  });
+}
+
+bool await_initial_sync(ProcessCluster& cluster, sim::Duration limit) {
+  const sim::Instant deadline = cluster.now() + limit;
+  while (cluster.failures().empty() && has_unsynced_replica(cluster)) {
+    if (cluster.now() >= deadline) return false;
+    cluster.advance(kCronPeriod);
+  }
+  return true;
+}
+
+void run_setup_command(ProcessCluster& cluster, const std::string& node, const protocol::Args& args,
+                       const protocol::Reply& expected = protocol::Reply::ok()) {
+  const std::optional<protocol::Reply> reply = cluster.query(node, args);
+  if (reply == expected || !cluster.failures().empty()) return;
+  throw InputError(
+      printable(fmt::format("cannot set up {} on {}: {} returned {} instead of {}", node,
+                            cluster.binary(node).description(), join_with_spaces(args),
+                            reply ? to_text(*reply) : "nothing", to_text(expected))));
+}
+
+}  // namespace
+
+ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessClusterOptions options)
+    : options_(std::move(options)),
+      simulation_(options_.simulation),
+      state_(std::make_unique<State>()) {
+  if (!options_.password.empty()) {
+    options_.config["requirepass"] = options_.config["masterauth"] =
+        protocol::format_quoted({options_.password});
+  }
+  state_->empty_setup = make_empty_server_setup(scenario, options_.config);
+  for (ServerSetup& setup : make_server_setups(scenario, options_.binaries, options_.config)) {
+    const std::string binary = setup.binary;
+    register_node(std::move(setup), binary);
+  }
+  // Start masters first: a replica that cannot reach its master waits a second before retrying.
+  // Random gaps give the servers' timers different phases.
+  const bool holds_bus = is_changed_by_gossip(scenario);
+  for (const Endpoint& node : endpoints()) simulation_.hold_port(get_bus_port(node), holds_bus);
+  sim::Random random = sim::Random(options_.simulation.seed).stream("startup");
+  for (const bool replicas : {false, true}) {
+    for (const scenario::NodeSpec& node : scenario.nodes) {
+      if (node.replica_of.has_value() != replicas) continue;
+      start_new_node(node.name.value);
+      if (holds_bus)
+        run_setup_command(*this, node.name.value,
+                          {"CONFIG", "SET", "cluster-node-timeout", "60000"});
+      advance({random.below(2 * kCronPeriod.us / scenario.nodes.size())});
+    }
+  }
+  finish_setup(holds_bus);
+}
+
+void ProcessCluster::finish_setup(bool holds_bus) {
+  // A binary that replaces another one must find the keys in that one's format, not in ours.
+  for (const Endpoint& node : endpoints()) {
+    const ServerSetup& setup = find_setup(node.name);
+    if (options_.binaries.size() == 1 || setup.key_count == 0) continue;
+    const std::string command = setup.files.contains("dump.rdb") ? "SAVE" : "BGREWRITEAOF";
+    const std::optional<protocol::Reply> reply = query(node.name, {command});
+    if (failures().empty() && (!reply || reply->is_error())) {
+      throw InputError(printable(fmt::format("cannot set up {}: {} returned {}", node.name, command,
+                                             reply ? to_text(*reply) : "nothing")));
+    }
+  }
+  advance(kWritableDelay);
+  // Differing views can make a sync impossible.
+  if (!await_initial_sync(*this, holds_bus ? kWritableDelay : kInitialSyncTimeout) && !holds_bus) {
+    throw InputError(
+        "the replicas did not synchronize within 30 s; check the server options, and that no "
+        "replica is too old to load its master's snapshot");
+  }
+  for (const Endpoint& node : endpoints()) {
+    const ServerConfig& config = find_setup(node.name).config;
+    // Without persistence, the initial keys must not reappear after a restart.
+    if (config.at("save").empty()) simulation_.remove_file(host(node.name), "dump.rdb");
+    if (!holds_bus) continue;
+    const std::string option = "cluster-node-timeout";
+    run_setup_command(*this, node.name, {"CONFIG", "SET", option, config.at(option)});
+    simulation_.hold_port(get_bus_port(node), false);
+  }
+  simulation_.set_directed(options_.directed);
+}
+
+void ProcessCluster::register_node(ServerSetup setup, const std::string& binary) {
+  const Endpoint endpoint = setup.endpoint;
+  const sim::process::IpAddress ip = parse_ip_address(endpoint.ip);
+  const sim::process::HostId added =
+      simulation_.add_host({endpoint.port, get_bus_port(endpoint)}, ip);
+  for (const auto& [path, contents] : setup.files) simulation_.write_file(added, path, contents);
+  state_->endpoints.push_back(endpoint);
+  state_->members[endpoint.name] = {added, std::make_shared<ServerSetup>(std::move(setup)), binary};
+  find_member(endpoint.name).ip = ip;
+}
+
+void ProcessCluster::start_node(const std::string& node) {
+  failures();  // needs the log of the previous start
+  Member& member = find_member(node);
+  member.log_start = log(node).size();
+  simulation_.start(member.host, make_server_program(binary(node), find_setup(node)));
+}
+
+void ProcessCluster::start_new_node(const std::string& node) {
+  start_node(node);
+  // Valkey 9.1 sleeps before it listens, to calibrate its clock.
+  advance(kWritableDelay, [&] { return status(node) != sim::Status::up || query(node, {"PING"}); });
+  for (const ServerFailure& failure : failures()) {
+    if (failure.node != node || failure.kind != ServerFailure::Kind::exit) continue;
+    throw InputError(fmt::format("{} does not start as node {}: {}; check the server options",
+                                 binary(node).description(), node, failure.summary));
+  }
+  const ServerSetup& setup = find_setup(node);
+  for (const protocol::Args& command : setup.commands) run_setup_command(*this, node, command);
+  run_setup_command(*this, node, {"DBSIZE"},
+                    protocol::Reply::integer(static_cast<std::int64_t>(setup.key_count)));
+}
+
+Endpoint ProcessCluster::add_node(const std::string& name, const std::string& binary) {
+  if (state_->members.contains(name))
+    throw InputError("the name " + quote_input(name) + " is in use");
+  find_binary(options_.binaries, binary);
+  ServerSetup setup = state_->empty_setup;
+  setup.endpoint = std::ranges::max(endpoints(), {}, &Endpoint::port);
+  setup.endpoint.name = name;
+  ++setup.endpoint.port;
+  register_node(setup, binary);
+  start_new_node(name);
+  if (const auto reply = query(name, {"CLUSTER", "MYID"})) setup.id = printable(reply->text);
+  find_member(name).setup = std::make_shared<ServerSetup>(setup);
+  return setup.endpoint;
+}
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,89 @@
+#include "tools/cluster/serve/actions.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "tools/cluster/serve/cluster_server.h"
+#include "tools/cluster/serve/node_json.h"
+
+namespace slotlab::serve {
+namespace {
+
+constexpr sim::Duration kStepTimeout = sim::seconds(70);
+
+std::size_t find_operator(const ClusterServer& server, const std::string& name) {
+  const std::vector<NamedOperator> operators = server.nodes().operators();
+  for (std::size_t i = 0; i < operators.size(); ++i) {
+    if (name.empty() || operators[i].name == name) return i;
+  }
+  throw InputError(name.empty() ? "the scenario has no operator"
+                                : fmt::format("unknown operator '{}'", name));
+}
+
+// Runs the operator's next step to completion, which may take several commands.
+void step_once(ClusterServer& server, std::size_t position) {
+  const oper::Operator& oper = *server.nodes().operators()[position].actor;
+  const std::uint16_t before = oper.state().finished;
+  const sim::Instant deadline = server.now() + kStepTimeout;
+  while (oper.is_running() && oper.state().finished == before) {
+    if (!oper.state().waiting && !server.nodes().step_operator(position)) {
+      throw InputError(fmt::format("step {} is not enabled in the current state",
+                                   oper.plan()[before].label.value));
+    }
+    if (server.now() >= deadline) throw InputError("timed out waiting for the step's reply");
+    if (oper.state().waiting) server.advance(sim::milliseconds(1));
+  }
+}
+
+struct ActionExecutor {
+  ClusterServer& server;
+  Json& reply;
+
+  void operator()(const InjectFault& action) { server.inject(action.fault, action.port_state); }
+  void operator()(const SetClock& action) { server.set_manual_clock(action.manual); }
+  void operator()(const SetPace& action) { server.set_pace(action.time); }
+  void operator()(const Advance& action) { server.advance(action.time); }
+  void operator()(const Unblock&) { server.unblock(); }
+
+  void operator()(const CommandFault& fault) {
+    server.add_fault(fault);
+    if (fault.kind == CommandFault::Kind::block) reply = nullptr;
+  }
+
+  void operator()(const Settle&) {
+    const sim::Instant before = server.now();
+    if (!server.settle(Settle::kTimeout)) {
+      throw InputError("the cluster is not stable after 120 s of virtual time");
+    }
+    reply["elapsed_ms"] = (server.now() - before).us / 1000;
+  }
+
+  void operator()(const StepOperator& action) {
+    const std::size_t position = find_operator(server, action.name);
+    const oper::Operator& oper = *server.nodes().operators()[position].actor;
+    const auto is_finished = [&] {
+      const auto& steps = oper.plan();
+      return std::any_of(steps.begin(), steps.begin() + oper.state().finished,
+                         [&](const oper::Step& step) { return step.label.value == action.until; });
+    };
+    std::uint32_t remaining = action.count;
+    while (oper.is_running() && (action.until.empty() ? remaining-- > 0 : !is_finished())) {
+      step_once(server, position);
+    }
+    if (!action.until.empty() && !is_finished() && !oper.is_refused()) {
+      throw InputError(fmt::format("the operator ended without reaching step '{}'", action.until));
+    }
+    reply.update(operator_to_json(oper));
+  }
+};
+
+}  // namespace
+
+Json apply_action(ClusterServer& server, const Action& action) {
+  Json reply = {{"ok", true}};
+  std::visit(ActionExecutor{server, reply}, action);
+  return reply;
+}
+
+}  // namespace slotlab::serve

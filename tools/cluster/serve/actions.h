@@ -1,0 +1,104 @@
+// The operations that change a served cluster, as values. They come from the control language
+// (control_syntax.h) or from an analysis, and run immediately or when a trigger fires.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "sim/system/fault.h"
+#include "sim/time/instant.h"
+#include "tools/cluster/serve/transport.h"
+
+namespace slotlab::serve {
+
+class ClusterServer;
+
+struct InjectFault {
+  sim::Fault fault;
+  PortState port_state = PortState::refusing;  // after a crash
+  bool operator==(const InjectFault&) const = default;
+};
+
+// A fault to inject into the next `times` matching commands at a node.
+struct CommandFault {
+  enum class Kind : std::uint8_t {
+    reply,           // reply with `bytes`; the node does not receive the command
+    delay,           // delay the reply by `delay`
+    truncate_reply,  // close the connection after `count` bytes of the reply
+    drop_reply,      // close the connection instead of replying
+    hang,            // never reply, and keep the connection open
+    block,           // queue the command until Unblock
+    reject,          // close the connection; the node does not receive the command
+  };
+  Kind kind = Kind::reply;
+  std::string node = {};
+  std::string command = {};  // case-insensitive command name, or "*"
+  std::uint32_t times = 1;
+  std::string bytes = {};
+  sim::Duration delay = {};
+  std::size_t count = 0;
+  std::uint64_t request_id = 0;  // for `block`: the control request that awaits the commands
+  bool fired = false;            // applied to at least one command
+  bool operator==(const CommandFault&) const = default;
+};
+
+// Runs steps of one of the scenario's operators.
+struct StepOperator {
+  std::string name = {};  // empty: the first operator
+  std::uint32_t count = 1;
+  std::string until = {};  // if set, run through the step with this label instead
+  bool operator==(const StepOperator&) const = default;
+};
+
+struct SetClock {
+  bool manual = true;
+  bool operator==(const SetClock&) const = default;
+};
+
+struct SetPace {
+  sim::Duration time;  // see ClusterServer::set_pace()
+  bool operator==(const SetPace&) const = default;
+};
+
+struct Advance {
+  sim::Duration time;
+  bool operator==(const Advance&) const = default;
+};
+
+// Advances time until the cluster is stable.
+struct Settle {
+  static constexpr sim::Duration kTimeout = sim::seconds(120);
+  bool operator==(const Settle&) const = default;
+};
+
+// Executes the blocked commands.
+struct Unblock {
+  bool operator==(const Unblock&) const = default;
+};
+
+using Action = std::variant<InjectFault, CommandFault, StepOperator, SetClock, SetPace, Advance,
+                            Settle, Unblock>;
+
+// Runs an action when the Nth command of the session arrives.
+//
+// An action without a node applies to that command and its sender: FaultKind::abort kills the
+// program under test, FaultKind::drop_reply drops the reply, and a CommandFault rejects the command
+// or leaves it hanging.
+struct FaultTrigger {
+  enum class Timing : std::uint8_t {
+    before,  // before the command executes
+    midway,  // during MIGRATE, as soon as a key exists on two nodes; requires the manual clock
+    after,   // FaultKind::abort only: the command executes, but the program does not see the reply
+  };
+  std::uint64_t command = 0;  // 1-based, counted across all nodes
+  Action action = {};
+  Timing timing = Timing::before;
+  bool operator==(const FaultTrigger&) const = default;
+};
+
+// Runs an action and returns its control reply, or null if the reply is sent later.
+// ERRORS: throws InputError if the action is not possible in the current state.
+Json apply_action(ClusterServer& server, const Action& action);
+
+}  // namespace slotlab::serve

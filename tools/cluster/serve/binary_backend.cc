@@ -1,0 +1,230 @@
+// Serves server binaries. Inside the simulation, each node has the address on which the frontend
+// listens for it, so neither commands nor replies are rewritten.
+#include <utility>
+
+#include "tools/cluster/serve/cluster_server.h"
+#include "tools/cluster/serve/operator_group.h"
+#include "tools/cluster/serve/reply_splitter.h"
+
+namespace slotlab::serve {
+namespace {
+
+using sim::process::StreamId;
+
+constexpr sim::Duration kUsualSetupTime = sim::seconds(2);
+constexpr sim::Duration kLongSetupTime = sim::seconds(5);
+constexpr std::uint64_t kMaxCatchUpMs = 60'000;  // starting again is faster than idling for longer
+constexpr std::size_t kMaxSegmentBytes = std::size_t{256} << 10;
+
+cluster::ProcessClusterOptions make_process_options(const ClusterServerOptions& options) {
+  const scenario::ServerSpec& servers = options.scenario.servers;
+  cluster::ProcessClusterOptions result{.binaries = options.binaries};
+  result.password = servers.password;
+  result.simulation.seed = options.seed;
+  result.simulation.interrupt = options.interrupt;
+  // As on a real loopback interface, replication is faster than a client's next command.
+  result.simulation.latency = {.min = sim::microseconds(5), .max = sim::microseconds(25)};
+  result.simulation.hang_cpu_time = sim::seconds(10);  // clients may send expensive commands
+  if (servers.prefer_hostnames) result.config["cluster-preferred-endpoint-type"] = "hostname";
+  return result;
+}
+
+scenario::Scenario make_binary_scenario(const ClusterServerOptions& options) {
+  scenario::Scenario scenario = options.scenario;
+  for (std::size_t i = 0; i < options.ports.size(); ++i) scenario.nodes[i].port = options.ports[i];
+  // ProcessCluster would waive this for a cluster that has no slots yet.
+  if (scenario.servers.require_full_coverage) {
+    scenario.servers.options.insert(scenario.servers.options.begin(),
+                                    {{"cluster-require-full-coverage"}, "yes"});
+  }
+  return scenario;
+}
+
+class BinaryBackend final : public NodeBackend {
+ public:
+  explicit BinaryBackend(const ClusterServerOptions& options)
+      : options_(options), scenario_(make_binary_scenario(options)) {}
+
+  // A snapshot includes the clock. A jump to the present would trigger the servers' timeouts, so
+  // they run idle until then.
+  void reset(std::optional<std::uint64_t> unix_time_ms) override {
+    const bool follows_clock = unix_time_ms && !options_.manual_clock;
+    if (cluster_ && !(follows_clock && *unix_time_ms > snapshot_ms_ + kMaxCatchUpMs)) {
+      cluster_->restore(*snapshot_);
+    } else {
+      start(unix_time_ms, follows_clock ? kLongSetupTime : kUsualSetupTime);
+    }
+    const bool is_behind = follows_clock && *unix_time_ms > read_clock_ms();
+    if (is_behind) cluster_->advance(sim::milliseconds(*unix_time_ms - read_clock_ms()));
+    if (is_behind || !snapshot_) snapshot_ = cluster_->save();
+    snapshot_ms_ = read_clock_ms();
+    session_ = {};
+    operators_.emplace(scenario_, options_.dialect, *cluster_);
+  }
+
+  cluster::Cluster& cluster() override { return *cluster_; }
+  std::optional<sim::Instant> next_due() const override { return simulation().next_due(); }
+  sim::Status status(std::size_t node) const override { return cluster_->status(name(node)); }
+  const std::string& initial_id(std::size_t node) const override {
+    return cluster_->initial_id(name(node));
+  }
+
+  std::size_t count_keys(std::size_t node) override {
+    // Let the server read what has already arrived, which DBSIZE could otherwise overtake.
+    cluster_->query(name(node), {"PING"});
+    if (const auto reply = cluster_->query(name(node), {"DBSIZE"}))
+      session_.key_counts[node] = static_cast<std::size_t>(reply->number);
+    return session_.key_counts[node];
+  }
+
+  void inject(const sim::Fault& fault) override {
+    cluster_->inject(fault);
+    const std::size_t node = cluster_->find_fault_target(fault.actor);
+    if (fault.kind == sim::FaultKind::crash && fault.recovery) {
+      // Valkey 9.1 sleeps before it listens.
+      cluster_->advance(kUsualSetupTime, [&] {
+        return status(node) != sim::Status::up || cluster_->query(fault.actor, {"PING"});
+      });
+    } else if (fault.kind == sim::FaultKind::crash) {
+      for (const auto& [id, stream] : std::map(session_.streams)) {
+        if (session_.clients.at(stream).node == node) close(id);
+      }
+    }
+    cluster_->advance({});
+  }
+
+  void connect(ConnectionId id, std::size_t node) override {
+    if (status(node) == sim::Status::down) return;
+    const StreamId stream = cluster_->connect(name(node), /*immediate=*/true);
+    session_.streams[id] = stream;
+    session_.clients[stream] = {.id = id, .node = node};
+    cluster_->advance({});
+  }
+
+  void submit(ConnectionId id, std::size_t, Args args) override {
+    collect_output();
+    if (!session_.streams.contains(id)) return;  // the output includes the closure
+    const StreamId stream = session_.streams.at(id);
+    session_.clients.at(stream).splitter.begin_command(args);
+    std::string bytes;
+    protocol::append_request(bytes, std::exchange(args, {}));
+    for (std::size_t sent = 0; sent < bytes.size(); sent += kMaxSegmentBytes) {
+      simulation().write(stream, std::string_view(bytes).substr(sent, kMaxSegmentBytes));
+    }
+    cluster_->advance({});  // delivers what the command has sent to other clients
+    read(stream);
+  }
+
+  void disconnect(ConnectionId id, std::size_t) override {
+    close(id);
+    cluster_->advance({});
+  }
+
+  bool has_output() override {
+    collect_output();
+    return !session_.output.empty();
+  }
+
+  NodeOutput take_output() override {
+    NodeOutput oldest = std::move(session_.output.front());
+    session_.output.pop_front();
+    return oldest;
+  }
+
+  std::vector<NamedOperator> operators() const override { return operators_->operators(); }
+  bool step_operator(std::size_t position) override { return operators_->step(position); }
+
+ private:
+  struct ClientStream {
+    ConnectionId id = 0;
+    std::size_t node = 0;
+    ReplySplitter splitter = {};
+  };
+  // The state that reset() discards.
+  struct Session {
+    std::map<ConnectionId, StreamId> streams;
+    std::map<StreamId, ClientStream> clients;
+    std::deque<NodeOutput> output;
+    std::map<std::size_t, std::size_t> key_counts;
+    std::size_t seen_terminations = 0, seen_failures = 0;
+  };
+
+  sim::process::Simulation& simulation() const { return cluster_->simulation(); }
+  const std::string& name(std::size_t node) const { return scenario_.nodes[node].name.value; }
+  std::uint64_t read_clock_ms() const { return start_ms_ + cluster_->now().us / 1000; }
+
+  // The servers start at least `setup_time` before `unix_time_ms`.
+  void start(std::optional<std::uint64_t> unix_time_ms, sim::Duration setup_time) {
+    cluster::ProcessClusterOptions options = make_process_options(options_);
+    std::int64_t& start_seconds = options.simulation.start_unix_seconds;
+    if (unix_time_ms)
+      start_seconds = static_cast<std::int64_t>((*unix_time_ms - setup_time.us / 1000) / 1000);
+    start_ms_ = static_cast<std::uint64_t>(start_seconds) * 1000;
+    auto started = std::make_unique<cluster::ProcessCluster>(scenario_, std::move(options));
+    snapshot_.reset();
+    cluster_ = std::move(started);
+    write_hosts_files();
+  }
+
+  // MIGRATE accepts host names.
+  void write_hosts_files() {
+    std::string hosts = "127.0.0.1 localhost\n";
+    for (const cluster::Endpoint& node : cluster_->endpoints()) {
+      const std::string& hostname = scenario_.node(node.name)->hostname;
+      if (!hostname.empty()) hosts += node.ip + " " + hostname + "\n";
+    }
+    for (const cluster::Endpoint& node : cluster_->endpoints())
+      simulation().write_file(cluster_->host(node.name), ".hosts", hosts);
+  }
+
+  void close(ConnectionId id) {
+    const auto entry = session_.streams.extract(id);
+    if (entry.empty()) return;
+    simulation().close(entry.mapped());
+    session_.clients.erase(entry.mapped());
+  }
+
+  void read(StreamId stream) {
+    ClientStream& client = session_.clients.at(stream);
+    client.splitter.feed(simulation().read(stream));
+    while (std::optional<NodeOutput> output = client.splitter.next()) {
+      output->connection = client.id;
+      session_.output.push_back(std::move(*output));
+    }
+    if (simulation().is_open(stream)) return;
+    session_.output.push_back({NodeOutput::Kind::close, client.id});
+    close(client.id);
+  }
+
+  void collect_output() {
+    operators_->deliver_replies();
+    for (const StreamId stream : std::set(simulation().readable())) {
+      if (session_.clients.contains(stream)) read(stream);
+    }
+    while (session_.seen_terminations < simulation().terminations().size()) {
+      const auto& end = simulation().terminations()[session_.seen_terminations++];
+      for (std::size_t node = 0; node < scenario_.nodes.size(); ++node) {
+        if (!end.is_child && end.host == cluster_->host(name(node)))
+          session_.output.push_back({.kind = NodeOutput::Kind::exit, .node = node});
+      }
+    }
+    while (options_.on_failure && session_.seen_failures < cluster_->failures().size())
+      options_.on_failure(cluster_->failures()[session_.seen_failures++]);
+  }
+
+  const ClusterServerOptions& options_;
+  const scenario::Scenario scenario_;
+  std::unique_ptr<cluster::ProcessCluster> cluster_;
+  std::shared_ptr<const cluster::ProcessCluster::SavedState> snapshot_;
+  std::uint64_t start_ms_ = 0, snapshot_ms_ = 0;  // Unix times on the servers' clock
+  std::optional<OperatorGroup> operators_;
+  Session session_;
+};
+
+}  // namespace
+
+std::unique_ptr<NodeBackend> make_binary_backend(const ClusterServerOptions& options) {
+  return std::make_unique<BinaryBackend>(options);
+}
+
+}  // namespace slotlab::serve

@@ -1,0 +1,418 @@
+#include "tools/cluster/serve/cluster_server.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "models/scenario/build.h"
+#include "sim/base/assert.h"
+#include "sim/base/input_error.h"
+#include "sim/base/text.h"
+#include "sim/trace/event_text.h"
+
+namespace slotlab::serve {
+namespace {
+
+constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds the usual MIGRATE timeout
+constexpr std::size_t kMaxLogEntries = 10'000;
+constexpr std::size_t kMaxLoggedArgs = 32;
+constexpr std::size_t kMaxLoggedBytes = 256;                     // per argument and per reply
+constexpr std::size_t kMaxSessionBytes = std::size_t{48} << 20;  // traces are limited to 64 MiB
+
+// Returns true for a command that may block until another client writes.
+bool waits_for_clients(const std::string& command) {
+  constexpr std::string_view kCommands[] = {"BLPOP",  "BRPOP",     "BRPOPLPUSH", "BLMOVE",
+                                            "BLMPOP", "BZPOPMIN",  "BZPOPMAX",   "BZMPOP",
+                                            "XREAD",  "XREADGROUP"};
+  return std::ranges::count(kCommands, to_upper(command)) > 0;
+}
+
+std::string truncate_for_log(const std::string& text) {
+  return text.size() > kMaxLoggedBytes ? text.substr(0, kMaxLoggedBytes) + "..." : text;
+}
+
+Args truncate_for_log(const Args& args) {
+  Args out;
+  for (std::size_t i = 0; i < args.size() && i < kMaxLoggedArgs; ++i) {
+    out.push_back(truncate_for_log(args[i]));
+  }
+  if (args.size() > kMaxLoggedArgs) out.emplace_back("...");
+  return out;
+}
+
+}  // namespace
+
+scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
+  std::vector<bool> referenced(protocol::kSlots, false);
+  for (const protocol::SlotRange& range : scenario::named_slots(scenario)) {
+    std::fill(referenced.begin() + range.first, referenced.begin() + range.last + 1, true);
+  }
+  std::vector<scenario::NodeSpec*> masters;
+  for (scenario::NodeSpec& node : scenario.nodes) {
+    if (!node.replica_of && (node.anchor || !node.slots.empty())) masters.push_back(&node);
+    node.anchor = false;
+  }
+  for (std::size_t slot = 0; slot < referenced.size() && !masters.empty(); ++slot) {
+    if (referenced[slot]) continue;
+    std::size_t last = slot;
+    const std::size_t master = slot * masters.size() / referenced.size();
+    while (last + 1 < referenced.size() && !referenced[last + 1] &&
+           (last + 1) * masters.size() / referenced.size() == master) {
+      ++last;
+    }
+    const protocol::SlotRange range{static_cast<protocol::Slot>(slot),
+                                    static_cast<protocol::Slot>(last)};
+    masters[master]->slots.push_back({.value = range, .at = {}});
+    slot = last;
+  }
+  scenario.clients = {};
+  scenario.faults.clear();
+  scenario.checks.clear();
+  scenario.expects.clear();
+  return scenario;
+}
+
+ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport)
+    : options_(std::move(options)), transport_(transport) {
+  nodes_ = options_.binaries.empty() ? make_model_backend(options_) : make_binary_backend(options_);
+  start();
+}
+
+void ClusterServer::start() {
+  manual_clock_ = options_.manual_clock;
+  std::optional<std::uint64_t> unix_time_ms;
+  if (options_.wall_clock) unix_time_ms = options_.wall_clock();
+  if (unix_time_ms && options_.record) start_times_.push_back(*unix_time_ms);
+  nodes_->reset(unix_time_ms);
+  cluster_ = &nodes_->cluster();
+  cluster_origin_ = cluster_->now();
+}
+
+std::string ClusterServer::name(std::size_t node) const {
+  return options_.scenario.nodes[node].name.value;
+}
+
+cluster::SimulatedCluster* ClusterServer::model() const {
+  return dynamic_cast<cluster::SimulatedCluster*>(cluster_);
+}
+
+cluster::ProcessCluster* ClusterServer::processes() const {
+  return dynamic_cast<cluster::ProcessCluster*>(cluster_);
+}
+
+bool ClusterServer::session_truncated() const { return session_bytes_ > kMaxSessionBytes; }
+
+void ClusterServer::record_event(sim::EventId event) {
+  if (!options_.record || session_truncated()) return;
+  session_bytes_ += sim::format_event_id(event).size() + 32;
+  if (session_truncated()) return;
+  session_.push_back({.at = now(), .id = std::move(event)});
+}
+
+std::optional<sim::Instant> ClusterServer::next_due() const {
+  std::optional<sim::Instant> due = manual_clock_ ? std::nullopt : nodes_->next_due();
+  if (due) due = time_offset_ + (*due - cluster_origin_);
+  if (!delayed_.empty() && (!due || delayed_.begin()->first < *due)) due = delayed_.begin()->first;
+  return due;
+}
+
+// Stops at each reply, so that its timestamp does not depend on how the caller divides up time.
+void ClusterServer::advance_to(sim::Instant time) {
+  while (true) {
+    while (!delayed_.empty() && delayed_.begin()->first <= now()) {
+      const DelayedReply delayed = std::move(delayed_.extract(delayed_.begin()).mapped());
+      finish_command(delayed.client, delayed.bytes);
+    }
+    const sim::Instant before = now();
+    const sim::Instant stop = delayed_.empty() ? time : std::min(time, delayed_.begin()->first);
+    if (before >= stop) return;
+    if (!manual_clock_) {
+      cluster_->advance(stop - before, [this] { return nodes_->has_output(); });
+    }
+    const bool is_idle = !nodes_->has_output() && now() == before;
+    deliver_events();
+    if (is_idle) time_offset_ = time_offset_ + (stop - before);
+  }
+}
+
+bool ClusterServer::settle(sim::Duration limit) {
+  const bool settled = cluster_->wait_until_stable(limit);
+  deliver_events();
+  advance_to(now());
+  return settled;
+}
+
+void ClusterServer::advance(sim::Duration time) {
+  const bool was_manual = std::exchange(manual_clock_, false);
+  advance_to(now() + time);
+  manual_clock_ = was_manual;
+}
+
+void ClusterServer::connect(ConnectionId id, std::size_t node) {
+  clients_[id] = {.node = node};
+  record_event({sim::EventKind::connect, std::to_string(id), name(node)});
+  nodes_->connect(id, node);
+  deliver_events();
+}
+
+bool ClusterServer::is_ready(ConnectionId id) const {
+  const auto it = clients_.find(id);
+  return it != clients_.end() && !it->second.busy && status(it->second.node) == sim::Status::up;
+}
+
+void ClusterServer::disconnect(ConnectionId id) {
+  if (!clients_.contains(id)) return;
+  record_event({sim::EventKind::disconnect, std::to_string(id)});
+  remove_client(id);
+}
+
+void ClusterServer::remove_client(ConnectionId id) {
+  const std::size_t node = clients_.at(id).node;
+  clients_.erase(id);
+  std::erase_if(blocked_, [&](const BlockedCommand& entry) { return entry.client == id; });
+  if (status(node) == sim::Status::paused) {
+    pending_disconnects_.emplace_back(node, id);
+  } else if (status(node) == sim::Status::up) {
+    nodes_->disconnect(id, node);
+    deliver_events();
+  }
+}
+
+std::optional<CommandFault> ClusterServer::take_fault(std::size_t node,
+                                                      const std::string& command) {
+  const auto it = std::ranges::find_if(faults_, [&](const CommandFault& fault) {
+    return fault.node == name(node) &&
+           (fault.command == "*" || equals_ignore_case(fault.command, command));
+  });
+  if (it == faults_.end()) return std::nullopt;
+  --it->times;
+  it->fired = true;
+  CommandFault fault = *it;
+  if (it->times == 0) faults_.erase(it);
+  return fault;
+}
+
+void ClusterServer::submit(ConnectionId id, Args args) {
+  SIM_ASSERT(!clients_.at(id).busy && !args.empty());
+  const std::size_t node = clients_.at(id).node;
+  if (options_.admit_command && !options_.admit_command(node, args))
+    return close_connection(id, false);
+  if (options_.record)
+    record_event({sim::EventKind::command, std::to_string(id), name(node), args});
+  log_.push_back({.number = ++command_count_,
+                  .at = now(),
+                  .node = node,
+                  .connection = id,
+                  .args = truncate_for_log(args),
+                  .reply = {}});
+  if (log_.size() > kMaxLogEntries) log_.pop_front();
+  if (!clients_.contains(id)) return;  // closed during admit_command()
+  Client& client = clients_.at(id);
+  client.busy = true;
+  client.command_number = command_count_;
+  if (!triggers_.empty() && !fire_triggers(id, client)) return;
+  if (manual_clock_ && pace_.us > 0) apply_pace(client, args);
+  if (!clients_.contains(id)) return;  // the node has closed the connection meanwhile
+  if (options_.prepare_command) options_.prepare_command(args);
+  if (!faults_.empty() && !client.fault) client.fault = take_fault(client.node, args[0]);
+  if (client.fault && client.fault->kind == CommandFault::Kind::reply) {
+    const std::string bytes = std::exchange(client.fault, std::nullopt)->bytes;
+    log_reply(id, client, bytes.substr(0, bytes.find("\r\n")), true);
+    return finish_command(id, bytes);
+  }
+  if (client.fault && client.fault->kind == CommandFault::Kind::block) {
+    const CommandFault fault = *std::exchange(client.fault, std::nullopt);
+    blocked_.push_back({.client = id, .args = std::move(args)});
+    if (fault.times == 0)
+      transport_.send_control_reply(fault.request_id, {{"ok", true}, {"blocked", blocked_.size()}});
+    return;
+  }
+  execute(id, client, std::move(args));
+}
+
+void ClusterServer::apply_pace(const Client& client, const Args& args) {
+  constexpr sim::Duration kMaxPace = sim::seconds(1);
+  constexpr std::size_t kMaxPollingCycle = 1000;  // a second scan of all slots is not polling
+  if (seen_commands_.size() >= kMaxPollingCycle) seen_commands_.clear();
+  const bool repeated =
+      !seen_commands_.insert(name(client.node) + " " + protocol::format_quoted(args)).second;
+  current_pace_ = repeated ? std::min(sim::Duration{current_pace_.us * 2}, kMaxPace) : pace_;
+  advance(current_pace_);
+}
+
+void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
+  if (equals_ignore_case(args[0], "SHUTDOWN") && model() != nullptr) return shut_down(id, client);
+  std::vector<ScheduledTrigger*> midway;
+  for (ScheduledTrigger& entry : triggers_) {
+    if (entry.trigger.timing == FaultTrigger::Timing::midway &&
+        entry.trigger.command == client.command_number) {
+      midway.push_back(&entry);
+    }
+  }
+  const std::size_t keys = midway.empty() ? 0 : key_count();
+  const bool advances_clock = manual_clock_ && !waits_for_clients(args[0]);
+  client.awaiting_reply = true;
+  nodes_->submit(id, client.node, std::move(args));
+  deliver_events();
+  if (advances_clock) run_until_reply(id, std::move(midway), keys);
+}
+
+std::size_t ClusterServer::key_count() const {
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < node_count(); ++i) count += nodes_->count_keys(i);
+  return count;
+}
+
+// Advances a manual clock until a blocking command, such as MIGRATE, completes. Fires the `midway`
+// triggers once the cluster has more than `keys` keys.
+void ClusterServer::run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway,
+                                    std::size_t keys) {
+  const sim::Instant deadline = now() + kCommandTimeout;
+  const auto is_midway = [&] { return !midway.empty() && key_count() > keys; };
+  const auto is_pending = [&] {
+    const auto it = clients_.find(id);
+    return it != clients_.end() && it->second.awaiting_reply;
+  };
+  while (is_pending() && now() < deadline) {
+    cluster_->advance(deadline - now(), [&] { return nodes_->has_output() || is_midway(); });
+    if (is_midway()) {
+      for (ScheduledTrigger* entry : std::exchange(midway, {})) fire(*entry, id);
+    } else if (!nodes_->has_output()) {
+      return;
+    }
+    deliver_events();
+  }
+}
+
+void ClusterServer::deliver_events() {
+  using Kind = NodeOutput::Kind;
+  while (nodes_->has_output()) {
+    NodeOutput output = nodes_->take_output();
+    if (output.kind == Kind::exit) transport_.set_port_state(output.node, PortState::refusing);
+    const auto it = clients_.find(output.connection);
+    if (it == clients_.end()) continue;  // the client has disconnected
+    if (output.kind == Kind::reply) {
+      send_reply(it->second, std::move(output));
+    } else if (output.kind == Kind::push) {
+      send_push(it->second, output);
+    } else {
+      close_connection(output.connection, output.kind == Kind::reset);
+    }
+  }
+}
+
+// A push does not overtake a delayed reply.
+void ClusterServer::send_push(const Client& client, const NodeOutput& push) {
+  record_reply(push.connection, client, push.summary);
+  for (auto& [due, delayed] : delayed_) {
+    if (delayed.client != push.connection) continue;
+    delayed.bytes += push.bytes;
+    return;
+  }
+  transport_.write(push.connection, push.bytes);
+}
+
+void ClusterServer::send_reply(Client& client, NodeOutput reply) {
+  const ConnectionId id = reply.connection;
+  std::string& bytes = reply.bytes;
+  client.awaiting_reply = false;
+  log_reply(id, client, std::move(reply.summary), false);
+  const std::optional<CommandFault> fault = std::exchange(client.fault, std::nullopt);
+  if (!fault) return finish_command(id, bytes);
+  if (fault->kind == CommandFault::Kind::hang) return;  // the connection stays busy
+  if (fault->kind == CommandFault::Kind::delay) {
+    delayed_.emplace(now() + fault->delay, DelayedReply{.client = id, .bytes = std::move(bytes)});
+    return;
+  }
+  if (fault->kind == CommandFault::Kind::truncate_reply) {
+    transport_.write(id, std::string_view(bytes).substr(0, fault->count));
+  }
+  close_connection(id, false);
+}
+
+void ClusterServer::log_reply(ConnectionId id, const Client& client, std::string reply,
+                              bool injected) {
+  record_reply(id, client, reply);
+  if (log_.empty() || client.command_number < log_.front().number) return;
+  LogEntry& entry = log_[client.command_number - log_.front().number];
+  entry.reply = truncate_for_log(reply);
+  entry.injected = injected;
+}
+
+void ClusterServer::record_reply(ConnectionId id, const Client& client, const std::string& reply) {
+  if (options_.record) {
+    record_event(
+        {sim::EventKind::reply, std::to_string(id), name(client.node), {truncate_for_log(reply)}});
+  }
+}
+
+void ClusterServer::finish_command(ConnectionId id, std::string_view bytes) {
+  const auto it = clients_.find(id);
+  if (it == clients_.end()) return;
+  it->second.busy = false;
+  transport_.write(id, bytes);
+  transport_.notify_ready(id);
+}
+
+// Closes a connection from the server side.
+void ClusterServer::close_connection(ConnectionId id, bool abruptly) {
+  transport_.close(id, abruptly);
+  if (!clients_.contains(id)) return;
+  record_event({sim::EventKind::close, std::to_string(id), name(clients_.at(id).node)});
+  remove_client(id);
+}
+
+void ClusterServer::close_connections(std::size_t node) {
+  std::vector<ConnectionId> ids;
+  for (const auto& [id, client] : clients_) {
+    if (client.node == node) ids.push_back(id);
+  }
+  for (const ConnectionId id : ids) close_connection(id, true);
+}
+
+void ClusterServer::resume_clients(std::size_t node) {
+  for (const auto& [paused_node, id] : std::exchange(pending_disconnects_, {})) {
+    if (paused_node == node) {
+      nodes_->disconnect(id, node);
+    } else {
+      pending_disconnects_.emplace_back(paused_node, id);
+    }
+  }
+  deliver_events();
+  for (const auto& [id, client] : clients_) {
+    if (client.node == node && !client.busy) transport_.notify_ready(id);
+  }
+}
+
+void ClusterServer::unblock() {
+  for (BlockedCommand& blocked : std::exchange(blocked_, {})) {
+    const auto it = clients_.find(blocked.client);
+    if (it == clients_.end()) continue;
+    if (status(it->second.node) == sim::Status::up) {
+      execute(blocked.client, it->second, std::move(blocked.args));
+    } else {
+      blocked_.push_back(std::move(blocked));
+    }
+  }
+}
+
+void ClusterServer::reset() {
+  for (std::size_t node = 0; node < node_count(); ++node) {
+    close_connections(node);
+    transport_.set_port_state(node, PortState::open);
+  }
+  time_offset_ = now();
+  pace_ = current_pace_ = {};
+  seen_commands_.clear();
+  command_count_ = 0;
+  pending_disconnects_.clear();
+  faults_.clear();
+  triggers_.clear();
+  delayed_.clear();
+  blocked_.clear();
+  log_.clear();
+  start();
+}
+
+}  // namespace slotlab::serve

@@ -1,0 +1,197 @@
+// Serves model nodes or server binaries to external clients. It uses neither sockets nor the real
+// clock: the caller supplies commands and the current time. A session is therefore a sequence of
+// timestamped inputs, and the same sequence produces the same replies.
+//
+// Each connection has at most one command in progress. Submit the next one when is_ready().
+// With binaries, the threading rules and errors of sim::process::Simulation apply.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "models/protocol/resp.h"
+#include "models/scenario/scenario.h"
+#include "sim/trace/trace.h"
+#include "tools/cluster/model/simulated_cluster.h"
+#include "tools/cluster/process/process_cluster.h"
+#include "tools/cluster/serve/actions.h"
+#include "tools/cluster/serve/node_backend.h"
+#include "tools/cluster/serve/transport.h"
+
+namespace slotlab::serve {
+
+using protocol::Args;
+
+struct ClusterServerOptions {
+  scenario::Scenario scenario;  // the result of prepare_for_serving()
+  std::string dialect = {};     // default: the scenario's first dialect
+  std::uint64_t seed = 1;
+  std::vector<std::uint16_t> ports = {};  // one per node, in scenario order
+  bool record = false;                    // record events for session()
+  bool manual_clock = false;              // the initial clock mode
+  // Optional. Called when a command arrives, before it is numbered. If it returns false, the
+  // connection is closed instead.
+  std::function<bool(std::size_t node, const Args&)> admit_command = {};
+  // Optional. Called after the command's triggers and pace, unless they prevent its execution.
+  std::function<void(const Args&)> prepare_command = {};
+  // Returns the Unix time in ms, for the nodes' clocks at the start and at each reset(). Without
+  // it, they start on a fixed date.
+  std::function<std::uint64_t()> wall_clock = {};
+
+  cluster::ServerBinaries binaries = {};         // empty: model nodes
+  const std::atomic<bool>* interrupt = nullptr;  // see SimulationOptions::interrupt
+  std::function<void(const cluster::ServerFailure&)> on_failure = {};  // optional
+};
+
+// Distributes the slots that the scenario does not mention evenly among the masters that own slots,
+// if any, since clients expect full coverage. Removes the scenario's clients, faults, properties
+// and expectations.
+scenario::Scenario prepare_for_serving(scenario::Scenario scenario);
+
+// An entry of the command log. Long arguments and argument lists are truncated.
+struct LogEntry {
+  std::uint64_t number = 0;
+  sim::Instant at;
+  std::size_t node = 0;
+  ConnectionId connection = 0;
+  Args args;
+  std::string reply;      // one line; empty until there is a reply
+  bool injected = false;  // the reply came from a fault, not from the node
+};
+
+// A scheduled fault that has not been injected.
+struct UnfiredFault {
+  std::string text;      // the fault and the reason: "at 9 crash A: command 9 was never sent"
+  bool reached = false;  // its command arrived, but the fault was impossible in that state
+};
+
+class ClusterServer {
+ public:
+  ClusterServer(ClusterServerOptions options, Transport& transport);
+
+  // Advances the session clock. Cluster time does not advance if the clock is manual or no node is
+  // alive.
+  void advance_to(sim::Instant time);
+  void advance(sim::Duration time);  // advances the cluster even if the clock is manual
+  bool settle(sim::Duration limit);  // runs until the cluster is stable; false on timeout
+  sim::Instant now() const { return time_offset_ + (cluster_->now() - cluster_origin_); }
+  std::optional<sim::Instant> next_due() const;
+  // With a manual clock, cluster time advances implicitly only to complete a pending command.
+  void set_manual_clock(bool on) { manual_clock_ = on; }
+  // Sets the time that elapses per command when the clock is manual. A repeated command indicates
+  // polling, so each repetition doubles the time, up to one second.
+  void set_pace(sim::Duration pace) { pace_ = pace; }
+  bool has_manual_clock() const { return manual_clock_; }
+
+  void connect(ConnectionId id, std::size_t node);
+  bool is_ready(ConnectionId id) const;
+  void submit(ConnectionId id, Args args);  // REQUIRES: is_ready(id)
+  void disconnect(ConnectionId id);         // the client closed the connection
+
+  // Injects a fault into the cluster and applies its effect to the clients' connections. After a
+  // crash, the node's port is in `port_state`; `open` leaves connections hanging.
+  // ERRORS: throws cluster::FaultError.
+  void inject(const sim::Fault& fault, PortState port_state = PortState::refusing);
+  void add_fault(CommandFault fault) { faults_.push_back(std::move(fault)); }
+  // ERRORS: throws InputError if the trigger's command has already arrived.
+  void add_trigger(FaultTrigger trigger);
+  void unblock();  // executes the blocked commands of running nodes, in arrival order
+
+  void reset();  // restores the initial state and disconnects all clients
+
+  std::size_t node_count() const { return options_.scenario.nodes.size(); }
+  sim::Status status(std::size_t node) const { return nodes_->status(node); }
+  const std::string& initial_id(std::size_t node) const { return nodes_->initial_id(node); }
+  NodeBackend& nodes() const { return *nodes_; }
+  // These are valid until the next reset(). Of model() and processes(), one is null.
+  cluster::Cluster& cluster() const { return *cluster_; }
+  cluster::SimulatedCluster* model() const;
+  cluster::ProcessCluster* processes() const;
+  const std::deque<LogEntry>& log() const { return log_; }
+  // Commands received since the last reset. log() keeps only the last 10,000.
+  std::uint64_t command_count() const { return command_count_; }
+  std::vector<UnfiredFault> unfired_faults() const;  // since the last reset
+  const ClusterServerOptions& options() const { return options_; }
+  const scenario::Scenario& scenario() const { return options_.scenario; }
+
+  // Appends an event to the session trace, if recording is enabled. See session.h.
+  void record_event(sim::EventId event);
+  const std::vector<sim::TraceEvent>& session() const { return session_; }
+  bool session_truncated() const;  // recording stops at 48 MiB
+  // The results of ClusterServerOptions::wall_clock, if recording is enabled.
+  const std::vector<std::uint64_t>& start_times() const { return start_times_; }
+
+ private:
+  struct Client {
+    std::size_t node = 0;
+    bool busy = false;                       // a command is in progress
+    bool awaiting_reply = false;             // the node has not replied yet
+    std::optional<CommandFault> fault = {};  // applies to the current command
+    std::uint64_t command_number = 0;        // log number of the current command
+  };
+  struct ScheduledTrigger {
+    FaultTrigger trigger;
+    bool attempted = false;
+    std::string error = {};  // set if the attempt failed
+  };
+  struct DelayedReply {
+    ConnectionId client = 0;
+    std::string bytes;
+  };
+  struct BlockedCommand {
+    ConnectionId client = 0;
+    Args args;
+  };
+
+  void start();
+  void apply_pace(const Client& client, const Args& args);
+  void fire(ScheduledTrigger& scheduled, ConnectionId id);
+  void fail_command(ConnectionId id, CommandFault::Kind kind);
+  void shut_down(ConnectionId id, Client& client);
+  void remove_client(ConnectionId id);
+  void resume_clients(std::size_t node);
+  bool fire_triggers(ConnectionId id, Client& client);
+  std::optional<CommandFault> take_fault(std::size_t node, const std::string& command);
+  void execute(ConnectionId id, Client& client, Args args);
+  void run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway, std::size_t keys);
+  std::size_t key_count() const;  // summed over all nodes
+  void deliver_events();
+  void send_reply(Client& client, NodeOutput reply);
+  void send_push(const Client& client, const NodeOutput& push);
+  void finish_command(ConnectionId id, std::string_view bytes);
+  void close_connection(ConnectionId id, bool abruptly);
+  void close_connections(std::size_t node);
+  void log_reply(ConnectionId id, const Client& client, std::string reply, bool injected);
+  void record_reply(ConnectionId id, const Client& client, const std::string& reply);
+  std::string name(std::size_t node) const;
+
+  ClusterServerOptions options_;
+  Transport& transport_;
+  std::unique_ptr<NodeBackend> nodes_;
+  cluster::Cluster* cluster_ = nullptr;
+  sim::Instant cluster_origin_;  // cluster time in the initial state
+  sim::Instant time_offset_;     // the corresponding session time
+  std::vector<std::uint64_t> start_times_;
+  bool manual_clock_ = false;
+  sim::Duration pace_, current_pace_;
+  std::set<std::string> seen_commands_;  // detects polling for set_pace()
+  std::map<ConnectionId, Client> clients_;
+  // Connections closed while their node was paused. The node is notified when it resumes.
+  std::vector<std::pair<std::size_t, ConnectionId>> pending_disconnects_;
+  std::vector<CommandFault> faults_;
+  std::vector<ScheduledTrigger> triggers_;
+  std::multimap<sim::Instant, DelayedReply> delayed_;
+  std::vector<BlockedCommand> blocked_;
+  std::deque<LogEntry> log_;
+  std::uint64_t command_count_ = 0;
+  std::vector<sim::TraceEvent> session_;
+  std::size_t session_bytes_ = 0;
+};
+
+}  // namespace slotlab::serve

@@ -1,0 +1,347 @@
+#include "tools/cluster/serve/control_syntax.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "sim/base/text.h"
+#include "sim/time/time_text.h"
+
+namespace slotlab::serve {
+namespace {
+
+using protocol::Args;
+using sim::FaultKind;
+
+// Reads the arguments of a control command in order.
+class ArgReader {
+ public:
+  ArgReader(const Args& args, const std::vector<cluster::Endpoint>& nodes)
+      : args_(args), nodes_(nodes) {}
+  bool has_next() const { return pos_ < args_.size(); }
+  std::string next(std::string_view expected) {
+    if (!has_next()) throw InputError(fmt::format("missing argument: expected {}", expected));
+    return args_[pos_++];
+  }
+  bool consume(std::string_view arg) {
+    if (!has_next() || !equals_ignore_case(args_[pos_], arg)) return false;
+    ++pos_;
+    return true;
+  }
+  std::string read_node() {
+    const std::string arg = next("a node");
+    std::vector<std::string> names;
+    for (const cluster::Endpoint& node : nodes_) {
+      if (arg == node.name || (node.port != 0 && arg == node.address())) return node.name;
+      names.push_back(node.name);
+    }
+    throw InputError(fmt::format("expected one of {}, found '{}'", fmt::join(names, ", "), arg));
+  }
+  std::uint32_t read_count(std::string_view expected) {
+    const std::string arg = next(expected);
+    const auto value = read_number<std::uint32_t>(arg);
+    if (!value || *value == 0)
+      throw InputError(fmt::format("expected {}, found '{}'", expected, arg));
+    return *value;
+  }
+  sim::Duration read_duration() {
+    const std::string arg = next("a duration such as 300ms");
+    const auto value = sim::parse_duration(arg);
+    if (!value) throw InputError(fmt::format("expected a duration such as 300ms, found '{}'", arg));
+    return *value;
+  }
+  void expect_end() const {
+    if (has_next()) throw InputError(fmt::format("unexpected argument '{}'", args_[pos_]));
+  }
+
+ private:
+  const Args& args_;
+  const std::vector<cluster::Endpoint>& nodes_;
+  std::size_t pos_ = 0;
+};
+
+struct ControlCommand {
+  std::string_view name;
+  std::string_view usage;  // argument syntax
+  std::string_view description;
+  ControlRequest (*parse)(ArgReader&);
+};
+
+const ControlCommand& find_control_command(const std::string& name);
+
+ControlRequest parse_step(ArgReader& args) {
+  StepOperator step;
+  while (args.has_next()) {
+    if (args.consume("until")) {
+      step.until = args.next("a step label");
+    } else if (args.consume("of")) {
+      step.name = args.next("an operator");
+    } else {
+      step.count = args.read_count("a number of steps, 'until' or 'of'");
+    }
+  }
+  return step;
+}
+
+ControlRequest parse_clock(ArgReader& args) {
+  const bool manual = args.consume("manual");
+  if (!manual && !args.consume("auto")) throw InputError("expected manual or auto");
+  return SetClock{manual};
+}
+
+template <FaultKind kKind, bool kRecovery>
+ControlRequest parse_fault(ArgReader& args) {
+  InjectFault action{.fault = {.kind = kKind, .actor = args.read_node(), .recovery = kRecovery}};
+  if (kKind == FaultKind::partition) action.fault.peer = args.read_node();
+  if (kKind != FaultKind::crash || kRecovery || args.consume("refuse")) return action;
+  if (args.consume("hang")) {
+    action.port_state = PortState::open;
+  } else if (args.consume("reset")) {
+    action.port_state = PortState::resetting;
+  }
+  return action;
+}
+
+// Example: "next A GET reply '-MOVED 7 ...' times 3".
+ControlRequest parse_next(ArgReader& args) {
+  CommandFault fault{.node = args.read_node()};
+  fault.command = args.next("a command or *");
+  if (args.consume("reply")) {
+    fault.bytes = args.next("a RESP reply");
+    if (!fault.bytes.ends_with("\r\n")) fault.bytes += "\r\n";
+  } else if (args.consume("delay")) {
+    fault.kind = CommandFault::Kind::delay;
+    fault.delay = args.read_duration();
+  } else if (args.consume("hang")) {
+    fault.kind = CommandFault::Kind::hang;
+  } else if (args.consume("drop-reply")) {
+    fault.kind = CommandFault::Kind::drop_reply;
+  } else if (args.consume("truncate-reply")) {
+    fault.kind = CommandFault::Kind::truncate_reply;
+    fault.count = args.read_count("a number of bytes");
+  } else {
+    throw InputError("expected reply, delay, hang, drop-reply or truncate-reply");
+  }
+  if (args.consume("times")) fault.times = args.read_count("a repeat count");
+  return fault;
+}
+
+ControlRequest parse_block(ArgReader& args) {
+  CommandFault fault{.kind = CommandFault::Kind::block, .node = args.read_node()};
+  fault.command = args.next("a command or *");
+  if (args.has_next()) fault.times = args.read_count("a command count");
+  return fault;
+}
+
+// Parses a fault in the triggering command itself. Returns nullopt for any other name.
+std::optional<Action> parse_connection_fault(const std::string& name) {
+  if (name == "drop-reply") return InjectFault{{.kind = FaultKind::drop_reply}};
+  if (name == "close") return CommandFault{.kind = CommandFault::Kind::reject};
+  if (name == "hang") return CommandFault{.kind = CommandFault::Kind::hang};
+  return std::nullopt;
+}
+
+ControlRequest parse_at(ArgReader& args) {
+  FaultTrigger trigger{.command = args.read_count("a command number")};
+  const bool midway = args.consume("midway");
+  if (midway) trigger.timing = FaultTrigger::Timing::midway;
+  const std::string name = args.next("a fault, such as 'crash B'");
+  if (name == "kill") {
+    trigger.action = InjectFault{{.kind = FaultKind::abort}};
+    if (!midway && args.consume("after")) trigger.timing = FaultTrigger::Timing::after;
+  } else if (const std::optional<Action> fault = parse_connection_fault(name)) {
+    if (midway) throw InputError(fmt::format("'{}' cannot be combined with 'midway'", name));
+    trigger.action = *fault;
+  } else {
+    if (name == "at") throw InputError("'at' cannot be nested");
+    const ControlRequest request = find_control_command(name).parse(args);
+    if (!std::holds_alternative<Action>(request)) {
+      throw InputError(fmt::format("'{}' cannot be scheduled", name));
+    }
+    trigger.action = std::get<Action>(request);
+  }
+  return trigger;
+}
+
+template <class Result>
+ControlRequest parse_with_duration(ArgReader& args) {
+  return Result{args.read_duration()};
+}
+
+template <class Result>
+ControlRequest parse_without_args(ArgReader&) {
+  return Result{};
+}
+
+template <SessionCommand::Kind kKind>
+ControlRequest parse_session_command(ArgReader& args) {
+  SessionCommand command{.kind = kKind};
+  if (kKind == SessionCommand::Kind::log && args.has_next()) command.node = args.read_node();
+  return command;
+}
+
+constexpr ControlCommand kControlCommands[] = {
+    {"step", "[N | until LABEL] [of OPERATOR]", "Run the operator's next steps", parse_step},
+    {"clock", "(manual | auto)", "Stop the virtual clock, or let it follow real time", parse_clock},
+    {"advance", "TIME", "Advance virtual time by TIME", parse_with_duration<Advance>},
+    {"settle", "", "Advance virtual time until the cluster is stable", parse_without_args<Settle>},
+    {"pace", "TIME", "Set the time that elapses per command with the manual clock",
+     parse_with_duration<SetPace>},
+    {"crash", "NODE [refuse | reset | hang]", "Crash a node", parse_fault<FaultKind::crash, false>},
+    {"restart", "NODE", "Restart a crashed node from its persisted state",
+     parse_fault<FaultKind::crash, true>},
+    {"pause", "NODE", "Pause a node without closing its connections",
+     parse_fault<FaultKind::pause, false>},
+    {"resume", "NODE", "Resume a paused node", parse_fault<FaultKind::pause, true>},
+    {"partition", "NODE NODE", "Partition two nodes from each other",
+     parse_fault<FaultKind::partition, false>},
+    {"heal", "NODE NODE", "Heal the partition between two nodes",
+     parse_fault<FaultKind::partition, true>},
+    {"next",
+     "NODE COMMAND (reply BYTES | delay TIME | hang | drop-reply | truncate-reply N) [times N]",
+     "Inject a fault into the next matching command", parse_next},
+    {"at", "N (close | drop-reply | hang | kill [after] | [midway] CONTROL-COMMAND)",
+     "Inject a fault when the Nth client command arrives", parse_at},
+    {"block", "NODE COMMAND [N]", "Wait for N matching commands and block them", parse_block},
+    {"unblock", "", "Execute the blocked commands", parse_without_args<Unblock>},
+    {"log", "[NODE]", "List the received commands and their replies",
+     parse_session_command<SessionCommand::Kind::log>},
+    {"state", "", "Show each node's local view and each operator's progress",
+     parse_session_command<SessionCommand::Kind::state>},
+    {"reset", "", "Restore the initial state and disconnect all clients",
+     parse_session_command<SessionCommand::Kind::reset>},
+    {"help", "", "List the control commands", parse_session_command<SessionCommand::Kind::help>},
+};
+
+const ControlCommand& find_control_command(const std::string& name) {
+  const auto command = std::ranges::find(kControlCommands, name, &ControlCommand::name);
+  if (command != std::end(kControlCommands)) return *command;
+  throw InputError(
+      fmt::format("unknown control command '{}'; 'help' in slotlab serve lists them", name));
+}
+
+struct ActionFormatter {
+  Args operator()(const SetClock& action) { return {"clock", action.manual ? "manual" : "auto"}; }
+  Args operator()(const SetPace& action) { return {"pace", sim::to_text(action.time)}; }
+  Args operator()(const Advance& action) { return {"advance", sim::to_text(action.time)}; }
+  Args operator()(const Settle&) { return {"settle"}; }
+  Args operator()(const Unblock&) { return {"unblock"}; }
+
+  Args operator()(const StepOperator& action) {
+    Args args = {"step"};
+    if (action.count != 1) args.push_back(std::to_string(action.count));
+    if (!action.until.empty()) args.insert(args.end(), {"until", action.until});
+    if (!action.name.empty()) args.insert(args.end(), {"of", action.name});
+    return args;
+  }
+
+  Args operator()(const InjectFault& action) {
+    const sim::Fault& fault = action.fault;
+    switch (fault.kind) {
+      case FaultKind::abort:
+        return {"kill"};
+      case FaultKind::drop_reply:
+        return {"drop-reply"};
+      case FaultKind::partition:
+        return {fault.recovery ? "heal" : "partition", fault.actor, fault.peer};
+      case FaultKind::pause:
+        return {fault.recovery ? "resume" : "pause", fault.actor};
+      case FaultKind::delay:
+      case FaultKind::reset:
+        throw InputError("the control protocol has no command for this kind of fault");
+      case FaultKind::crash:
+        break;
+    }
+    if (fault.recovery) return {"restart", fault.actor};
+    if (action.port_state == PortState::refusing) return {"crash", fault.actor};
+    return {"crash", fault.actor, action.port_state == PortState::open ? "hang" : "reset"};
+  }
+
+  Args operator()(const CommandFault& fault) {
+    using Kind = CommandFault::Kind;
+    Args args;
+    switch (fault.kind) {
+      case Kind::block:
+        return {"block", fault.node, fault.command, std::to_string(fault.times)};
+      case Kind::reply:
+        args = {"reply", fault.bytes};
+        break;
+      case Kind::delay:
+        args = {"delay", sim::to_text(fault.delay)};
+        break;
+      case Kind::truncate_reply:
+        args = {"truncate-reply", std::to_string(fault.count)};
+        break;
+      case Kind::drop_reply:
+        args = {"drop-reply"};
+        break;
+      case Kind::hang:
+        args = {"hang"};
+        break;
+      case Kind::reject:
+        args = {"close"};
+        break;
+    }
+    if (!fault.node.empty()) args.insert(args.begin(), {"next", fault.node, fault.command});
+    if (fault.times != 1) args.insert(args.end(), {"times", std::to_string(fault.times)});
+    return args;
+  }
+};
+
+}  // namespace
+
+Args split_control_line(std::string_view line) {
+  if (line.starts_with('[')) {
+    const Json json = Json::parse(line, nullptr, false);
+    const bool valid = json.is_array() && std::ranges::all_of(json, [](const Json& arg) {
+                         return arg.is_string() || arg.is_number_integer();
+                       });
+    if (!valid) throw InputError("expected a JSON array of strings or integers");
+    Args args;
+    for (const Json& arg : json) {
+      args.push_back(arg.is_string() ? arg.get<std::string>() : arg.dump());
+    }
+    return args;
+  }
+  const auto args = protocol::split_quoted(line);
+  if (!args) throw InputError("unbalanced quotes");
+  return *args;
+}
+
+ControlRequest parse_control_request(const Args& args,
+                                     const std::vector<cluster::Endpoint>& nodes) {
+  ArgReader reader(args, nodes);
+  ControlRequest request = find_control_command(reader.next("a control command")).parse(reader);
+  reader.expect_end();
+  return request;
+}
+
+FaultTrigger parse_trigger(std::string_view text, const std::vector<cluster::Endpoint>& nodes) {
+  const Args args = split_control_line(text);
+  ArgReader reader(args, nodes);
+  const ControlRequest request = parse_at(reader);
+  reader.expect_end();
+  return std::get<FaultTrigger>(request);
+}
+
+std::string format_action(const Action& action) {
+  return protocol::format_quoted(std::visit(ActionFormatter{}, action));
+}
+
+std::string format_trigger(const FaultTrigger& trigger) {
+  return fmt::format(
+      "{} {}{}{}", trigger.command, trigger.timing == FaultTrigger::Timing::midway ? "midway " : "",
+      format_action(trigger.action), trigger.timing == FaultTrigger::Timing::after ? " after" : "");
+}
+
+std::string format_control_help() {
+  std::string text;
+  for (const ControlCommand& command : kControlCommands) {
+    text += fmt::format("{}{}{}: {}\n", command.name, command.usage.empty() ? "" : " ",
+                        command.usage, command.description);
+  }
+  return text;
+}
+
+}  // namespace slotlab::serve

@@ -1,0 +1,127 @@
+// Serves model nodes.
+#include "models/operator/operator.h"
+#include "sim/base/text.h"
+#include "tools/cluster/serve/cluster_server.h"
+
+namespace slotlab::serve {
+namespace {
+
+std::vector<protocol::SlotRange> list_all_slots() {
+  std::vector<protocol::SlotRange> slots;
+  for (int slot = 0; slot < protocol::kSlots; ++slot) {
+    slots.push_back({static_cast<protocol::Slot>(slot), static_cast<protocol::Slot>(slot)});
+  }
+  return slots;
+}
+
+class ModelBackend final : public NodeBackend {
+ public:
+  explicit ModelBackend(const ClusterServerOptions& options) : options_(options) {}
+
+  void reset(std::optional<std::uint64_t> unix_time_ms) override {
+    cluster::ClusterOptions options{
+        .dialect = options_.dialect,
+        .seed = options_.seed,
+        .slots = list_all_slots(),
+        .ports = options_.ports,
+        .settle = false,
+        .unix_time_ms = unix_time_ms.value_or(sim::process::kStartUnixSeconds * 1000)};
+    cluster_ = std::make_unique<cluster::SimulatedCluster>(options_.scenario, options);
+    output_.clear();
+    initial_ids_.clear();
+    for (std::size_t i = 0; i < cluster_->nodes().size(); ++i) {
+      initial_ids_.push_back(cluster_->roles()->directory[get_node(i).me()].id);
+    }
+  }
+
+  cluster::Cluster& cluster() override { return *cluster_; }
+  std::optional<sim::Instant> next_due() const override { return cluster_->next_due(); }
+  sim::Status status(std::size_t node) const override {
+    return cluster_->world().environment().status[node];
+  }
+  const std::string& initial_id(std::size_t node) const override { return initial_ids_[node]; }
+  void inject(const sim::Fault& fault) override { cluster_->inject(fault); }
+
+  std::size_t count_keys(std::size_t node) override {
+    std::size_t count = 0;
+    for (const node::Keys& keys : get_node(node).state().keys) count += keys.size();
+    return count;
+  }
+
+  // A model node learns of a connection from its first command.
+  void connect(ConnectionId, std::size_t) override {}
+
+  void submit(ConnectionId id, std::size_t node, Args args) override {
+    if (equals_ignore_case(args[0], "QUIT")) {
+      output_.push_back({NodeOutput::Kind::reply, id, "+OK\r\n", "+OK"});
+      output_.push_back({NodeOutput::Kind::close, id});
+      return;
+    }
+    auto command = std::make_shared<protocol::Command>();
+    command->args = std::move(args);
+    command->connection = id;
+    command->external = true;
+    cluster_->post(cluster_->nodes()[node], std::move(command));
+  }
+
+  void disconnect(ConnectionId id, std::size_t node) override {
+    auto closed = std::make_shared<protocol::ConnectionClosed>();
+    closed->connection = id;
+    cluster_->post(cluster_->nodes()[node], std::move(closed));
+  }
+
+  bool has_output() override { return !output_.empty() || cluster_->has_events(); }
+
+  NodeOutput take_output() override {
+    for (const cluster::ClientEvent& event : cluster_->take_events())
+      output_.push_back(serialize(event));
+    NodeOutput oldest = std::move(output_.front());
+    output_.pop_front();
+    return oldest;
+  }
+
+  std::vector<NamedOperator> operators() const override {
+    const sim::World& world = cluster_->world();
+    std::vector<NamedOperator> list;
+    for (const sim::ActorId id : cluster_->operators()) {
+      list.push_back(
+          {world.system().name(id), &dynamic_cast<const oper::Operator&>(world.actor(id))});
+    }
+    return list;
+  }
+
+  bool step_operator(std::size_t position) override {
+    return cluster_->step_operator(cluster_->operators()[position]);
+  }
+
+ private:
+  const node::Node& get_node(std::size_t node) const {
+    return cluster::get_node(cluster_->world(), cluster_->nodes()[node]);
+  }
+
+  NodeOutput serialize(const cluster::ClientEvent& event) const {
+    if (!event.reply) return {NodeOutput::Kind::reset, event.connection};
+    NodeOutput output{.kind = event.solicited ? NodeOutput::Kind::reply : NodeOutput::Kind::push,
+                      .connection = event.connection,
+                      .summary = protocol::to_text(*event.reply)};
+    const auto& connections = get_node(index(event.node)).state().memory.connections;
+    const auto it =
+        connections.find({.actor = cluster_->external_client(), .connection = event.connection});
+    const int version = it == connections.end() ? 2 : it->second.protocol;
+    protocol::append_reply(output.bytes, *event.reply, version);
+    return output;
+  }
+
+  const ClusterServerOptions& options_;
+  std::unique_ptr<cluster::SimulatedCluster> cluster_;
+  std::vector<std::string> initial_ids_;
+  std::deque<NodeOutput> output_;
+};
+
+}  // namespace
+
+std::unique_ptr<NodeBackend> make_model_backend(const ClusterServerOptions& options) {
+  return std::make_unique<ModelBackend>(options);
+}
+
+}  // namespace slotlab::serve

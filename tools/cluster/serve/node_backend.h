@@ -1,0 +1,74 @@
+// The nodes behind a ClusterServer: model nodes or server binaries. A backend executes the commands
+// of numbered client connections and reports the resulting bytes. Nodes and operators are
+// identified by their positions in the scenario.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/cluster/cluster.h"
+#include "tools/cluster/serve/transport.h"
+
+namespace slotlab::oper {
+class Operator;
+}
+
+namespace slotlab::serve {
+
+struct ClusterServerOptions;
+
+struct NodeOutput {
+  enum class Kind : std::uint8_t {
+    reply,  // completes the connection's command; `bytes` is empty if the command has no reply
+    push,   // any other data, such as a Pub/Sub message
+    close,  // the node has closed the connection
+    reset,  // the connection has failed
+    exit,   // `node` has ended without an injected fault
+  };
+  Kind kind = Kind::reply;
+  ConnectionId connection = 0;
+  std::string bytes = {};
+  std::string summary = {};  // of `bytes`, for the log
+  std::size_t node = 0;
+};
+
+struct NamedOperator {
+  std::string name;
+  const oper::Operator* actor;  // valid until the next reset()
+};
+
+class NodeBackend {
+ public:
+  virtual ~NodeBackend() = default;
+
+  // Enters the scenario's initial state, without connections. Must precede all other calls.
+  // `unix_time_ms` is the real time, or nullopt for a fixed date.
+  virtual void reset(std::optional<std::uint64_t> unix_time_ms) = 0;
+  virtual cluster::Cluster& cluster() = 0;                   // valid until the next reset()
+  virtual std::optional<sim::Instant> next_due() const = 0;  // in the cluster's time
+  virtual sim::Status status(std::size_t node) const = 0;
+  virtual const std::string& initial_id(std::size_t node) const = 0;
+  // Returns the last known count for a server that does not respond.
+  virtual std::size_t count_keys(std::size_t node) = 0;
+  // The caller closes the connections of a crashed node. ERRORS: throws cluster::FaultError.
+  virtual void inject(const sim::Fault& fault) = 0;
+
+  virtual void connect(ConnectionId id, std::size_t node) = 0;
+  // These take no virtual time. REQUIRES: the node is up.
+  virtual void submit(ConnectionId id, std::size_t node, protocol::Args args) = 0;
+  virtual void disconnect(ConnectionId id, std::size_t node) = 0;
+  virtual bool has_output() = 0;         // may be used in the predicate of Cluster::advance()
+  virtual NodeOutput take_output() = 0;  // the oldest. REQUIRES: has_output()
+
+  virtual std::vector<NamedOperator> operators() const = 0;
+  // Makes an operator send its next command. Returns false if it is blocked or has ended.
+  virtual bool step_operator(std::size_t position) = 0;
+};
+
+// `options` must outlive the backend.
+std::unique_ptr<NodeBackend> make_model_backend(const ClusterServerOptions& options);
+std::unique_ptr<NodeBackend> make_binary_backend(const ClusterServerOptions& options);
+
+}  // namespace slotlab::serve

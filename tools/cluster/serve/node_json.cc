@@ -1,0 +1,85 @@
+#include "tools/cluster/serve/node_json.h"
+
+#include <fmt/format.h>
+
+namespace slotlab::serve {
+namespace {
+
+using NamesById = std::map<std::string, std::string>;
+
+std::string find_node_name(const NamesById& names, const std::string& id) {
+  return names.contains(id) ? names.at(id) : id;
+}
+
+Json open_slots_to_json(const std::vector<node::OpenSlot>& slots, const NamesById& names) {
+  Json out = Json::object();
+  for (const node::OpenSlot& open : slots)
+    out[std::to_string(open.slot)] = find_node_name(names, open.id);
+  return out;
+}
+
+Json owners_to_json(const properties::LocalView& view, const NamesById& names) {
+  std::map<std::string, std::string> owners;
+  for (const node::NodeLine& line : view.nodes) {
+    for (const protocol::SlotRange& range : line.slots) {
+      std::string& text = owners[find_node_name(names, line.id)];
+      text += fmt::format("{}{}", text.empty() ? "" : ",", range.first);
+      if (range.last != range.first) text += fmt::format("-{}", range.last);
+    }
+  }
+  return owners;
+}
+
+Json view_to_json(const properties::LocalView& view, const NamesById& names) {
+  const node::NodeLine& myself = view.myself();
+  return {
+      {"id", myself.id},
+      {"role", myself.replica ? "replica" : "master"},
+      {"master", myself.master_id.empty() ? Json() : Json(find_node_name(names, myself.master_id))},
+      {"epoch", myself.epoch},
+      {"cluster_state", view.state_ok ? "ok" : "fail"},
+      {"owners", owners_to_json(view, names)},
+      {"migrating", open_slots_to_json(myself.migrating, names)},
+      {"importing", open_slots_to_json(myself.importing, names)}};
+}
+
+}  // namespace
+
+Json operator_to_json(const oper::Operator& oper) {
+  using Progress = oper::Progress;
+  const oper::OperatorState& state = oper.state();
+  Json out = {{"finished", state.finished}};
+  const bool has_next = state.finished < oper.plan().size();
+  out["next"] = has_next ? Json(oper.plan()[state.finished].label.value) : Json();
+  out["progress"] = state.progress == Progress::running   ? "running"
+                    : state.progress == Progress::done    ? "done"
+                    : state.progress == Progress::refused ? "refused"
+                                                          : "aborted";
+  if (oper.is_refused()) out["error"] = oper.format_error();
+  return out;
+}
+
+Json nodes_to_json(const ClusterServer& server) {
+  const std::vector<properties::NodeSnapshot> nodes = server.cluster().snapshot().nodes;
+  NamesById names;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    names[server.initial_id(i)] = nodes[i].name;
+    if (nodes[i].view) names[nodes[i].view->myself().id] = nodes[i].name;
+  }
+  Json out = Json::object();
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    Json entry = {{"address", server.cluster().endpoints()[i].address()},
+                  {"status", cluster::format_status(server.status(i))}};
+    if (nodes[i].view) {
+      entry.update(view_to_json(*nodes[i].view, names));
+      const bool is_known = server.model() != nullptr || server.status(i) == sim::Status::up;
+      entry["keys"] = is_known ? Json(server.nodes().count_keys(i)) : Json();
+    } else {
+      entry["error"] = nodes[i].error;
+    }
+    out[nodes[i].name] = std::move(entry);
+  }
+  return out;
+}
+
+}  // namespace slotlab::serve

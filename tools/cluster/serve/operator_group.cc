@@ -1,0 +1,60 @@
+#include "tools/cluster/serve/operator_group.h"
+
+#include "models/operator/operator.h"
+#include "models/scenario/build.h"
+
+namespace slotlab::serve {
+
+OperatorGroup::OperatorGroup(const scenario::Scenario& scenario, const std::string& dialect,
+                             cluster::ProcessCluster& cluster)
+    : cluster_(cluster) {
+  if (scenario.operators.empty()) return;
+  const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
+  ids_ = compiled.roles->operators;
+  std::map<sim::ActorId, sim::Process*> processes;
+  for (const sim::ActorId id : ids_) {
+    const auto& initial =
+        dynamic_cast<const oper::Operator&>(*compiled.system->spec().actors[index(id)]);
+    oper::OperatorConfig config = initial.config();
+    const std::string& password = scenario.servers.password;
+    if (!password.empty()) config.migrate_options = {"AUTH", password};
+    auto actor = std::make_unique<oper::Operator>(initial.plan(), std::move(config));
+    operators_.push_back({compiled.system->name(id), actor.get()});
+    processes[id] = actor.get();
+    actors_.push_back(std::move(actor));
+  }
+  driver_.emplace(static_cast<cluster::ActorHost&>(*this), std::move(processes));
+}
+
+bool OperatorGroup::step(std::size_t position) {
+  driver_->schedule_enabled_steps();
+  const std::size_t calls = calls_.size();
+  if (const auto next = next_commands_.extract(ids_[position])) next.mapped()();
+  return calls_.size() > calls;
+}
+
+void OperatorGroup::deliver_replies() {
+  for (auto it = calls_.begin(); it != calls_.end();) {
+    const auto call = it++;
+    const cluster::CallResult result = cluster_.poll(call->first);
+    if (result.complete) calls_.extract(call).mapped()(result.reply);
+  }
+}
+
+void OperatorGroup::schedule_step(sim::ActorId actor, const sim::EnabledStep& step,
+                                  std::function<void()> take) {
+  if (step.code == oper::Operator::kNextCommand) next_commands_[actor] = std::move(take);
+}
+
+void OperatorGroup::send_command(sim::ActorId actor, sim::ActorId node,
+                                 const protocol::Command& command, cluster::ReplyHandler on_reply) {
+  const auto connection = static_cast<std::uint32_t>(index(actor));
+  const std::string& name = cluster_.endpoints()[index(node)].name;
+  calls_[cluster_.send_async(name, command.args, connection)] = std::move(on_reply);
+}
+
+bool OperatorGroup::is_reachable(sim::ActorId, sim::ActorId node) const {
+  return cluster_.status(cluster_.endpoints()[index(node)].name) == sim::Status::up;
+}
+
+}  // namespace slotlab::serve

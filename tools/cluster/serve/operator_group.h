@@ -1,0 +1,40 @@
+// Runs the operators of a scenario against server binaries, one command at a time and on request.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "tools/cluster/actor_driver.h"
+#include "tools/cluster/process/process_cluster.h"
+#include "tools/cluster/serve/node_backend.h"
+
+namespace slotlab::serve {
+
+class OperatorGroup final : private cluster::ActorHost {
+ public:
+  // REQUIRES: `cluster` runs the scenario's nodes, and outlives the group.
+  OperatorGroup(const scenario::Scenario& scenario, const std::string& dialect,
+                cluster::ProcessCluster& cluster);
+
+  const std::vector<NamedOperator>& operators() const { return operators_; }
+  bool step(std::size_t position);  // see NodeBackend::step_operator()
+  void deliver_replies();
+
+ private:
+  void schedule_step(sim::ActorId actor, const sim::EnabledStep& step,
+                     std::function<void()> take) override;
+  void send_command(sim::ActorId actor, sim::ActorId node, const protocol::Command& command,
+                    cluster::ReplyHandler on_reply) override;
+  bool is_reachable(sim::ActorId actor, sim::ActorId node) const override;
+
+  cluster::ProcessCluster& cluster_;
+  std::vector<std::unique_ptr<sim::Actor>> actors_;
+  std::vector<sim::ActorId> ids_;
+  std::vector<NamedOperator> operators_;
+  std::optional<cluster::ActorDriver> driver_;
+  std::map<sim::ActorId, std::function<void()>> next_commands_;
+  std::map<cluster::CallId, cluster::ReplyHandler> calls_;
+};
+
+}  // namespace slotlab::serve

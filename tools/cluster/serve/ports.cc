@@ -1,0 +1,92 @@
+#include "tools/cluster/serve/ports.h"
+
+#include <fmt/format.h>
+
+#include <unistd.h>
+
+#include <atomic>
+#include <map>
+
+#include "sim/base/input_error.h"
+#include "sim/os/descriptors.h"
+
+namespace slotlab::serve {
+namespace {
+
+constexpr const char* kDefaultListenIp = "127.0.0.1";
+constexpr int kMaxListenAttempts = 20;
+
+// Returns a loopback port that is currently free, as is its bus port.
+std::uint16_t find_free_port() {
+  // Allocate below the kernel's ephemeral port range. The first port depends on the process ID to
+  // reduce collisions between processes; the shared counter separates the clusters of one process.
+  constexpr unsigned kPorts = 4000;
+  static std::atomic<unsigned> next = 0;
+  const int first = 18000 + static_cast<int>(getpid() % 40) * 100;
+  for (unsigned probed = 0; probed < kPorts; ++probed) {
+    const int port = first + static_cast<int>(next++ % kPorts);
+    if (os::is_port_free(port) && os::is_port_free(port + 10000)) {
+      return static_cast<std::uint16_t>(port);
+    }
+  }
+  throw InputError("no free loopback port");
+}
+
+Port open_port(boost::asio::io_context& io, const std::string& ip, std::uint16_t number) {
+  using Acceptor = boost::asio::ip::tcp::acceptor;
+  boost::system::error_code error;
+  const auto address = boost::asio::ip::make_address_v4(ip, error);
+  if (error || !address.is_loopback()) throw InputError(ip + " is not a loopback address");
+  Acceptor acceptor(io, boost::asio::ip::tcp::v4());
+  acceptor.set_option(Acceptor::reuse_address(true));
+  acceptor.bind({address, number}, error);
+  if (!error) acceptor.listen(Acceptor::max_listen_connections, error);
+  if (!error) return {.acceptor = std::move(acceptor), .number = number};
+  const std::string where = ip == kDefaultListenIp ? "" : " of " + ip;
+  throw InputError(fmt::format("port {}{}: {}", number, where, error.message()));
+}
+
+std::vector<Port> try_open_ports(boost::asio::io_context& io, const std::vector<std::string>& ips,
+                                 std::uint16_t first) {
+  std::vector<Port> ports;
+  std::vector<std::uint16_t> numbers;
+  std::map<std::string, std::size_t> counts;
+  for (const std::string& ip : ips) {
+    const std::size_t position = counts[ip]++;
+    if (position == numbers.size()) {
+      numbers.push_back(first == 0 ? find_free_port()
+                                   : static_cast<std::uint16_t>(first + position));
+    }
+    ports.push_back(open_port(io, ip, numbers[position]));
+  }
+  return ports;
+}
+
+std::vector<Port> open_ports(boost::asio::io_context& io, const std::vector<std::string>& ips,
+                             std::uint16_t first) {
+  for (int attempt = 1;; ++attempt) {
+    try {
+      return try_open_ports(io, ips, first);
+    } catch (const InputError&) {
+      // A port that seemed free may be in use by now, or on another address.
+      if (first != 0 || attempt == kMaxListenAttempts) throw;
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<Port> listen_for_nodes(boost::asio::io_context& io,
+                                   const std::vector<scenario::NodeSpec>& nodes,
+                                   std::uint16_t first) {
+  std::vector<std::string> ips;
+  for (const scenario::NodeSpec& node : nodes)
+    ips.push_back(node.ip.empty() ? kDefaultListenIp : node.ip);
+  return open_ports(io, ips, first);
+}
+
+Port listen_for_control(boost::asio::io_context& io, std::uint16_t number) {
+  return std::move(open_ports(io, {kDefaultListenIp}, number).front());
+}
+
+}  // namespace slotlab::serve

@@ -1,0 +1,159 @@
+#include "tools/cluster/serve/program_runner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/base/input_error.h"
+
+namespace slotlab::serve {
+namespace {
+
+constexpr auto kReadable = boost::asio::posix::stream_descriptor::wait_read;
+constexpr sim::Duration kSampleInterval = sim::milliseconds(4);
+constexpr sim::Duration kWaitingSampleInterval = sim::milliseconds(25);
+constexpr sim::Duration kMaxCpuDuringSleep = sim::milliseconds(50);
+constexpr unsigned kIdleSamples = 2;  // one sample can miss threads that wake each other
+
+}  // namespace
+
+ProgramRunner::ProgramRunner(boost::asio::io_context& io, const ProgramOptions& options,
+                             std::function<void()> flush)
+    : io_(io),
+      options_(options),
+      flush_(std::move(flush)),
+      output_(io),
+      process_(options.args, output_.descriptor(), &interceptor_),
+      exit_event_(io, process_.open_exit_descriptor()),
+      sleep_event_(io),
+      accounted_us_(os::monotonic_us()) {
+  exit_event_.async_wait(kReadable, [this](auto error) {
+    if (!error) exited_ = true;
+  });
+  if (const int listener = interceptor_.receive_listener(); listener >= 0) {
+    sleep_event_.assign(dup(listener));
+    handle_sleeps();
+  }
+}
+
+void ProgramRunner::kill() {
+  killed_ = true;
+  process_.kill();
+}
+
+void ProgramRunner::handle_sleeps() {
+  sleep_event_.async_wait(kReadable, [this](auto error) {
+    if (error || killed_ || interceptor_.has_child_exited()) return;
+    if (const auto sleep = interceptor_.next()) {
+      if (sleep_) release_sleeps();
+      if (skips_sleeps_) {
+        sleep_ = sleep;
+      } else {
+        interceptor_.release(*sleep);
+      }
+    }
+    handle_sleeps();
+  });
+}
+
+void ProgramRunner::release_sleeps() {
+  skips_sleeps_ = false;
+  sleep_cpu_time_.reset();
+  interceptor_.release(*std::exchange(sleep_, std::nullopt));
+}
+
+// Completes the pending sleep if the rest of the program is idle. A shell, for example, may still
+// be about to wait for it.
+void ProgramRunner::skip_sleep() {
+  if (!sleep_cpu_time_) io_.poll();
+  const os::ChildProcess::Activity activity = process_.read_activity();
+  if (!sleep_ || killed_ || exited_) return;
+  if (!sleep_cpu_time_) sleep_cpu_time_ = activity.cpu_time;
+  if (activity.cpu_time.us > sleep_cpu_time_->us + kMaxCpuDuringSleep.us) return release_sleeps();
+  if (activity.is_runnable) return;
+  io_.poll();
+  if (!sleep_ || killed_ || exited_) return;
+  const os::SleepInterceptor::Sleep sleep = *std::exchange(sleep_, std::nullopt);
+  sleep_cpu_time_.reset();
+  end_wait();
+  options_.on_wait(sleep.time, /*is_real=*/false);
+  flush_();
+  interceptor_.complete(sleep);
+}
+
+void ProgramRunner::report_real_wait() {
+  const std::uint64_t now = os::monotonic_us();
+  options_.on_wait(sim::microseconds(now - std::exchange(accounted_us_, now)), /*is_real=*/true);
+}
+
+void ProgramRunner::end_wait() {
+  if (sleep_cpu_time_) release_sleeps();
+  if (std::exchange(is_waiting_, false) && !killed_) report_real_wait();
+  idle_samples_ = 0;
+  accounted_us_ = os::monotonic_us();
+}
+
+// Handles an event or samples the program's threads. Returns the time that counts towards the
+// timeout, which excludes time in which the program or Slotlab is starved of CPU.
+sim::Duration ProgramRunner::poll() {
+  const std::uint64_t start = os::monotonic_us();
+  if (sleep_) {
+    skip_sleep();
+    if (!sleep_) return std::min(sim::microseconds(os::monotonic_us() - start), kSampleInterval);
+    io_.run_one_for(boost::asio::chrono::milliseconds(1));
+    return {};
+  }
+  const sim::Duration interval = is_waiting_ ? kWaitingSampleInterval : kSampleInterval;
+  // Output does not postpone a sample, because a program may log while it waits.
+  const std::uint64_t due = std::max(accounted_us_, sampled_us_) + interval.us;
+  const sim::Duration remaining = sim::microseconds(due - std::min(due, start));
+  if (io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0) {
+    return std::min(sim::microseconds(os::monotonic_us() - start), remaining);
+  }
+  const os::ChildProcess::Activity activity = process_.read_activity();
+  const sim::Duration previous = std::exchange(cpu_time_, activity.cpu_time);
+  // A program that has just sent a command waits for Slotlab, not for a timer.
+  const bool is_idle = !activity.is_runnable && io_.poll_one() == 0;
+  idle_samples_ = is_idle ? idle_samples_ + 1 : 0;
+  if (idle_samples_ >= kIdleSamples) is_waiting_ = true;
+  if (is_waiting_ && !killed_) {
+    report_real_wait();
+    flush_();
+  }
+  sampled_us_ = os::monotonic_us();
+  if (is_idle) return remaining;
+  return std::min(sim::Duration{cpu_time_.us - std::min(previous, cpu_time_).us},
+                  kWaitingSampleInterval);
+}
+
+ProgramResult ProgramRunner::run(const std::atomic<bool>* interrupt) {
+  io_.restart();
+  sim::Duration elapsed;
+  std::uint64_t progress = options_.count_progress();
+  while (!exited_ && !killed_ && elapsed < options_.timeout) {
+    if (interrupt != nullptr && *interrupt) break;
+    elapsed = elapsed + poll();
+    const std::uint64_t previous = std::exchange(progress, options_.count_progress());
+    if (progress != previous) elapsed = {};
+  }
+  return finish();
+}
+
+ProgramResult ProgramRunner::finish() {
+  using Outcome = ProgramResult::Outcome;
+  ProgramResult result{.outcome = exited_ ? Outcome::exited : Outcome::timed_out};
+  if (killed_) result.outcome = Outcome::killed;
+  kill();  // also ends its background processes
+  result.status = process_.wait();
+  result.output = output_.finish();
+  exit_event_.close();
+  sleep_event_.close();
+  while (io_.poll() > 0) {  // process its last commands and disconnects
+  }
+  if (result.status == os::ChildProcess::kExecFailed && result.output.empty()) {
+    throw InputError(options_.args.front() +
+                     ": cannot be started; check that it exists and is executable");
+  }
+  return result;
+}
+
+}  // namespace slotlab::serve

@@ -1,0 +1,63 @@
+// Runs a program under test inside the frontend's event loop, and converts the time for which it
+// waits into cluster time.
+//
+// A sleep is intercepted and takes no real time. Runtimes such as those of Go, Java and Node.js
+// implement timers with epoll or a futex and compare the real clock afterwards, so their waits
+// cannot be shortened. They are recognized by the fact that no thread is runnable.
+//
+// Once a program has acted during one of its sleeps, all its sleeps take real time. Otherwise a
+// watchdog or a progress thread would overtake the thread that does the work.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <functional>
+#include <optional>
+
+#include "sim/os/child_process.h"
+#include "tools/cluster/serve/program_output.h"
+#include "tools/cluster/serve/socket_frontend.h"
+
+namespace slotlab::serve {
+
+class ProgramRunner {
+ public:
+  // Starts the program. `flush` sends the replies that became available while it waited.
+  // ERRORS: throws InputError if no process can be created.
+  ProgramRunner(boost::asio::io_context& io, const ProgramOptions& options,
+                std::function<void()> flush);
+
+  // Runs the event loop until the program has ended. `interrupt` may be null.
+  // ERRORS: throws InputError if the program cannot be executed.
+  ProgramResult run(const std::atomic<bool>* interrupt);
+  // Call before handling input from the program. Ends its current wait, if any.
+  void end_wait();
+  void kill();
+
+ private:
+  void handle_sleeps();
+  void skip_sleep();
+  void release_sleeps();
+  sim::Duration poll();
+  void report_real_wait();
+  ProgramResult finish();
+
+  boost::asio::io_context& io_;
+  const ProgramOptions& options_;
+  std::function<void()> flush_;
+  os::SleepInterceptor interceptor_;
+  ProgramOutput output_;
+  os::ChildProcess process_;
+  boost::asio::posix::stream_descriptor exit_event_, sleep_event_;
+  std::optional<os::SleepInterceptor::Sleep> sleep_;  // intercepted and not yet completed
+  std::optional<sim::Duration> sleep_cpu_time_;  // set once the input from before it is handled
+  bool skips_sleeps_ = true;
+  bool exited_ = false, killed_ = false;
+  bool is_waiting_ = false;       // in real time
+  unsigned idle_samples_ = 0;     // consecutive ones
+  std::uint64_t accounted_us_;    // real time of the last input, or of the last reported wait
+  std::uint64_t sampled_us_ = 0;  // real time of the last sample
+  sim::Duration cpu_time_ = {};   // at the last sample
+};
+
+}  // namespace slotlab::serve

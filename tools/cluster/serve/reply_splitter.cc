@@ -1,0 +1,115 @@
+#include "tools/cluster/serve/reply_splitter.h"
+
+#include <algorithm>
+
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "tools/cluster/reply_reader.h"
+
+namespace slotlab::serve {
+namespace {
+
+constexpr std::size_t kMaxDecodedFrameBytes = std::size_t{64} << 10;
+constexpr std::size_t kMaxQuotedFrameBytes = 300;
+
+bool begins_with_args(const protocol::Args& args, std::initializer_list<std::string_view> prefix) {
+  return args.size() >= prefix.size() &&
+         std::equal(prefix.begin(), prefix.end(), args.begin(), equals_ignore_case);
+}
+
+// Formats a RESP2 reply as for a model node, and anything else as the start of its encoding.
+std::string summarize_frame(std::string_view frame) {
+  cluster::ReplyReader reader;
+  reader.feed(frame.substr(0, kMaxDecodedFrameBytes));
+  try {
+    if (const auto reply = reader.next()) return protocol::to_text(*reply);
+  } catch (const protocol::ProtocolError&) {
+    // It contains a RESP3 type.
+  }
+  if (frame.ends_with("\r\n")) frame.remove_suffix(2);
+  std::string text(frame.substr(0, kMaxQuotedFrameBytes));
+  replace_all(text, "\r\n", " ");
+  return printable(text);
+}
+
+}  // namespace
+
+void ReplySplitter::begin_command(const protocol::Args& args) {
+  const bool was_silent = mode_ != ReplyMode::on;
+  if (begins_with_args(args, {"CLIENT", "REPLY", "OFF"})) {
+    mode_ = ReplyMode::off;
+  } else if (mode_ != ReplyMode::off) {
+    mode_ = begins_with_args(args, {"CLIENT", "REPLY", "SKIP"}) ? ReplyMode::skip : ReplyMode::on;
+  }
+  raw_ = raw_ || begins_with_args(args, {"SYNC"}) || begins_with_args(args, {"PSYNC"});
+  const bool is_ack =
+      begins_with_args(args, {"REPLCONF", "ACK"}) || begins_with_args(args, {"REPLCONF", "GETACK"});
+  pending_ = {.may_be_silent = was_silent || mode_ != ReplyMode::on || raw_ || is_ack,
+              .replies_with_push = to_lower(args[0]).ends_with("subscribe")};
+}
+
+void ReplySplitter::feed(std::string_view bytes) {
+  buffer_.erase(0, frame_start_);
+  scanned_ -= frame_start_;
+  frame_start_ = 0;
+  buffer_ += bytes;
+}
+
+// Skips a scalar or the header of an aggregate. Returns false if it is incomplete.
+bool ReplySplitter::scan_value() {
+  const std::size_t line_end = buffer_.find("\r\n", scanned_);
+  if (line_end == std::string::npos) return false;
+  const char type = buffer_[scanned_];
+  const auto is_one_of = [&](std::string_view types) { return types.find(type) != types.npos; };
+  std::size_t end = line_end + 2;
+  if (is_one_of("$=!*~>%|")) {
+    const auto digits = std::string_view(buffer_).substr(scanned_ + 1, line_end - scanned_ - 1);
+    const std::optional<std::uint64_t> length = read_digits<std::uint32_t>(digits);  // none for nil
+    if (length && is_one_of("$=!")) {
+      end += *length + 2;
+      if (end > buffer_.size()) return false;
+    } else if (length) {
+      missing_values_ += is_one_of("%|") ? 2 * *length : *length;
+    }
+  }
+  if (type != '|') --missing_values_;  // an attribute precedes the value that it describes
+  scanned_ = end;
+  return true;
+}
+
+// Returns the next complete top-level value, or "".
+std::string ReplySplitter::take_frame() {
+  if (raw_) scanned_ = buffer_.size();
+  while (!raw_ && missing_values_ > 0) {
+    if (!scan_value()) return {};
+  }
+  missing_values_ = 1;
+  std::string frame = buffer_.substr(frame_start_, scanned_ - frame_start_);
+  frame_start_ = scanned_;
+  if (scanned_ == buffer_.size()) {
+    std::string().swap(buffer_);
+    frame_start_ = scanned_ = 0;
+  }
+  return frame;
+}
+
+std::optional<NodeOutput> ReplySplitter::next() {
+  NodeOutput output{.bytes = take_frame()};
+  if (output.bytes.empty()) {
+    if (!pending_ || !pending_->may_be_silent) return std::nullopt;
+    pending_.reset();
+    return output;
+  }
+  output.summary = summarize_frame(output.bytes);
+  if (!pending_ || (output.bytes[0] == '>' && !pending_->replies_with_push)) {
+    output.kind = NodeOutput::Kind::push;
+    return output;
+  }
+  // Replies were enabled again, or the attempt to disable them has failed.
+  if (output.bytes[0] == '-' || output.bytes == "+OK\r\n" || output.bytes == "+RESET\r\n")
+    mode_ = ReplyMode::on;
+  pending_.reset();
+  return output;
+}
+
+}  // namespace slotlab::serve

@@ -1,0 +1,42 @@
+// Finds the reply to each command in the bytes that a server sends on one connection. The bytes
+// pass through unchanged and in order, whatever they are.
+// SOURCE: the RESP3 specification; Redis 7.0.15, clientCommand and resetClient in src/networking.c.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "tools/cluster/serve/node_backend.h"
+
+namespace slotlab::serve {
+
+class ReplySplitter {
+ public:
+  // Announces a command. Feed all that the server sends in no virtual time before calling next().
+  // REQUIRES: next() has returned the reply to the previous command.
+  void begin_command(const protocol::Args& args);
+  void feed(std::string_view bytes);
+  // Returns the next `reply` or `push`, or nullopt if more input is needed. There is exactly one
+  // reply per command. Further confirmations, as for SUBSCRIBE a b, count as pushes.
+  std::optional<NodeOutput> next();
+
+ private:
+  enum class ReplyMode : std::uint8_t { on, off, skip };
+  struct PendingCommand {
+    bool may_be_silent = false;
+    bool replies_with_push = false;
+  };
+
+  bool scan_value();
+  std::string take_frame();
+
+  std::optional<PendingCommand> pending_;
+  ReplyMode mode_ = ReplyMode::on;
+  bool raw_ = false;  // the stream is no longer RESP, as after SYNC
+  std::string buffer_;
+  std::size_t frame_start_ = 0, scanned_ = 0;  // offsets in `buffer_`
+  std::uint64_t missing_values_ = 1;           // until the frame is complete
+};
+
+}  // namespace slotlab::serve

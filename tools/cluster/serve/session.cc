@@ -1,0 +1,165 @@
+#include "tools/cluster/serve/session.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "models/scenario/load.h"
+#include "sim/base/input_error.h"
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "sim/time/time_text.h"
+#include "tools/cluster/serve/control.h"
+
+namespace slotlab::serve {
+namespace {
+
+constexpr const char* kPorts = "ports";
+constexpr const char* kDialect = "dialect";
+constexpr const char* kClock = "clock";
+constexpr const char* kStartTimes = "start-times";
+constexpr const char* kServers = "servers";
+
+// Discards all output. A replay compares the recorded session events instead.
+class NullTransport final : public Transport {
+ public:
+  void write(ConnectionId, std::string_view) override {}
+  void close(ConnectionId, bool) override {}
+  void notify_ready(ConnectionId) override {}
+  void set_port_state(std::size_t, PortState) override {}
+  void send_control_reply(std::uint64_t, const Json&) override {}
+};
+
+std::string find_setting(const sim::Trace& trace, const std::string& name,
+                         const std::string& path) {
+  const auto it =
+      std::ranges::find_if(trace.settings, [&](const auto& entry) { return entry.first == name; });
+  if (it != trace.settings.end()) return it->second;
+  throw InputError(fmt::format("{}: expected the line 'setting {}: ...'", path, name));
+}
+
+std::string describe_backend(const cluster::ServerBinaries& binaries) {
+  std::vector<std::string> versions;
+  for (const auto& [name, binary] : binaries)
+    versions.push_back((name.empty() ? "" : name + "=") + binary.description());
+  return binaries.empty() ? "model nodes" : fmt::format("{}", fmt::join(versions, ", "));
+}
+
+// Returns a clock that repeats the recorded readings, or none if there are none.
+std::function<std::uint64_t()> make_recorded_clock(const sim::Trace& trace,
+                                                   const std::string& path) {
+  constexpr std::uint64_t kMinMs = 1'000'000, kMaxMs = 100'000'000'000'000;
+  const std::string text = find_setting(trace, kStartTimes, path);
+  std::vector<std::uint64_t> times;
+  for (const std::string_view token : split_whitespace(text)) {
+    times.push_back(read_number<std::uint64_t>(token).value_or(0));
+    if (times.back() < kMinMs || times.back() > kMaxMs)
+      throw InputError(fmt::format("{}: {}: expected Unix times in ms", path, kStartTimes));
+  }
+  if (times.empty()) return {};
+  return [times, next = std::size_t{0}]() mutable { return times[next++ % times.size()]; };
+}
+
+ClusterServerOptions make_replay_options(const sim::Trace& trace, const std::string& path,
+                                         const cluster::ServerBinaries& binaries) {
+  const std::string recorded = find_setting(trace, kServers, path);
+  if (recorded != describe_backend(binaries)) {
+    throw InputError(fmt::format(
+        "{}: the session ran on {}, not on {}; use the same --server options as for 'serve'", path,
+        printable(recorded), describe_backend(binaries)));
+  }
+  ClusterServerOptions options{
+      .scenario = prepare_for_serving(scenario::load_for_serving(trace.scenario_text, path)),
+      .dialect = find_setting(trace, kDialect, path),
+      .seed = trace.seed.value_or(1),
+      .record = true,
+      .manual_clock = find_setting(trace, kClock, path) == "manual",
+      .wall_clock = make_recorded_clock(trace, path),
+      .binaries = binaries};
+  const std::string ports = find_setting(trace, kPorts, path);
+  for (const std::string_view token : split(ports, ' ')) {
+    const auto port = read_number<std::uint16_t>(token);
+    if (port) options.ports.push_back(*port);
+  }
+  if (options.ports.size() != options.scenario.nodes.size()) {
+    throw InputError(fmt::format("{}: ports: expected one for each of {} nodes", path,
+                                 options.scenario.nodes.size()));
+  }
+  return options;
+}
+
+class SessionReplayer {
+ public:
+  explicit SessionReplayer(ClusterServerOptions options)
+      : server_(std::move(options), transport_) {}
+
+  // Resubmits the event if it is an external input. All other events follow from the inputs.
+  void apply(const sim::TraceEvent& event) {
+    const sim::EventId& id = event.id;
+    // An output may already have been produced, in which case its time has passed.
+    server_.advance_to(*event.at);
+    if (id.kind == sim::EventKind::control) return control_.execute(0, id.args);
+    const auto client = read_number<ConnectionId>(id.actor);
+    if (!client) return;
+    if (id.kind == sim::EventKind::connect) {
+      const std::vector<std::string> names = server_.scenario().node_names();
+      const auto node = std::ranges::find(names, id.peer);
+      if (node == names.end()) return;
+      server_.connect(*client, static_cast<std::size_t>(node - names.begin()));
+    } else if (id.kind == sim::EventKind::disconnect) {
+      server_.disconnect(*client);
+    } else if (id.kind == sim::EventKind::command && !id.args.empty() &&
+               server_.is_ready(*client)) {
+      server_.submit(*client, id.args);
+    }
+  }
+  const std::vector<sim::TraceEvent>& session() const { return server_.session(); }
+
+ private:
+  NullTransport transport_;
+  ClusterServer server_;
+  ControlHandler control_{server_, transport_};
+};
+
+std::string format_session_event(const std::vector<sim::TraceEvent>& events, std::size_t number) {
+  if (number >= events.size()) return "end of session";
+  return fmt::format("{} {}", sim::to_text(*events[number].at), events[number].text());
+}
+
+}  // namespace
+
+sim::Trace make_session_trace(const ClusterServer& server, const std::string& text) {
+  const ClusterServerOptions& options = server.options();
+  sim::Trace trace;
+  trace.scenario_path = options.scenario.file;
+  trace.driver = kSessionDriver;
+  trace.seed = options.seed;
+  trace.settings = {{kDialect, options.dialect},
+                    {kClock, options.manual_clock ? "manual" : "auto"},
+                    {kPorts, fmt::format("{}", fmt::join(options.ports, " "))},
+                    {kServers, describe_backend(options.binaries)},
+                    {kStartTimes, fmt::format("{}", fmt::join(server.start_times(), " "))}};
+  trace.events = server.session();
+  trace.scenario_text = text;
+  return trace;
+}
+
+std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path,
+                                         const cluster::ServerBinaries& binaries) {
+  SessionReplayer replayer(make_replay_options(trace, path, binaries));
+  for (const sim::TraceEvent& event : trace.events) {
+    if (!event.at)
+      throw InputError(fmt::format("{}: expected a timestamp on every session event", path));
+    replayer.apply(event);
+  }
+  const std::vector<sim::TraceEvent>& replayed = replayer.session();
+  const auto [saved_it, replayed_it] = std::ranges::mismatch(trace.events, replayed);
+  if (saved_it == trace.events.end() && replayed_it == replayed.end()) return std::nullopt;
+  const auto number = static_cast<std::size_t>(saved_it - trace.events.begin());
+  return Difference{.event = number,
+                    .saved = format_session_event(trace.events, number),
+                    .replayed = format_session_event(replayed, number)};
+}
+
+}  // namespace slotlab::serve

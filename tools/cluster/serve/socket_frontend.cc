@@ -1,0 +1,401 @@
+#include "tools/cluster/serve/socket_frontend.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/signal_set.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <csignal>
+#include <deque>
+#include <map>
+#include <utility>
+
+#include "sim/base/input_error.h"
+#include "sim/os/clock.h"
+#include "sim/os/descriptors.h"
+#include "tools/cluster/serve/control.h"
+#include "tools/cluster/serve/ports.h"
+#include "tools/cluster/serve/program_runner.h"
+
+namespace slotlab::serve {
+namespace {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using Error = boost::system::error_code;
+
+constexpr std::size_t kMaxInputBytes = std::size_t{256} << 10;     // buffered for a busy client
+constexpr std::size_t kMaxIdleOutputBytes = std::size_t{1} << 20;  // capacity of an empty buffer
+constexpr std::size_t kMaxControlLineBytes = std::size_t{1} << 20;
+constexpr std::uint64_t kNoTimer = UINT64_MAX;
+constexpr std::uint64_t kInputRequest = 0;  // request ID for FrontendOptions::input
+
+// A client or control connection.
+struct Peer {
+  explicit Peer(tcp::socket accepted) : socket(std::move(accepted)) {}
+  tcp::socket socket;
+  ConnectionId id = 0;  // 0 for a control connection
+  protocol::RequestReader requests;
+  std::string lines;  // buffered control input; the last line may be incomplete
+  std::string out;    // output buffer
+  std::size_t written = 0;
+  bool reading = false, writing = false, closing = false;
+  bool queued = false;  // is in work_queue_
+
+  std::size_t unwritten() const { return out.size() - written; }
+};
+using PeerPtr = std::shared_ptr<Peer>;
+
+std::string format_control_reply(const Json& json) {
+  return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+}
+
+}  // namespace
+
+class SocketFrontend::Impl final : public Transport {
+ public:
+  Impl(ClusterServerOptions server, FrontendOptions options) : options_(std::move(options)) {
+    os::raise_open_file_limit();
+    limits_ = server.binaries.empty() ? kModelLimits : kBinaryLimits;
+    ports_ = listen_for_nodes(io_, server.scenario.nodes, options_.first_port);
+    for (const Port& port : ports_) server.ports.push_back(port.number);
+    ports_.push_back(listen_for_control(io_, options_.control_port));
+    real_origin_ = os::monotonic_us();  // the server reads the wall clock first
+    server_ = std::make_unique<ClusterServer>(std::move(server), *this);
+    control_ = std::make_unique<ControlHandler>(*server_, *this);
+    for (std::size_t i = 0; i < ports_.size(); ++i) accept(i);
+  }
+
+  void run() {
+    asio::signal_set signals(io_, SIGINT, SIGTERM);
+    signals.async_wait([this](Error error, int) {
+      if (!error) io_.stop();
+    });
+    if (options_.input >= 0) read_input();
+    dispatch([] {});
+    io_.run();
+  }
+
+  ProgramResult run_program(const ProgramOptions& options) {
+    program_.emplace(io_, options, [this] { process_work(); });
+    const ProgramResult result = program_->run(options_.interrupt);
+    program_.reset();
+    return result;
+  }
+
+  ClusterServer& server() const { return *server_; }
+  std::uint16_t control_port() const { return ports_.back().number; }
+
+  // Transport implementation.
+  void write(ConnectionId to, std::string_view bytes) override {
+    const auto it = peers_.find(to);
+    if (it == peers_.end()) return;
+    it->second->out += bytes;
+    enqueue(it->second);
+  }
+  void close(ConnectionId id, bool abruptly) override {
+    const auto it = peers_.find(id);
+    if (it == peers_.end()) return;
+    const PeerPtr peer = it->second;
+    peers_.erase(it);
+    if (abruptly) {
+      close_socket(peer);
+    } else {
+      peer->closing = true;
+      enqueue(peer);
+    }
+  }
+  void notify_ready(ConnectionId id) override {
+    const auto it = peers_.find(id);
+    if (it != peers_.end()) enqueue(it->second);
+  }
+  void set_port_state(std::size_t node, PortState port_state) override {
+    Port& port = ports_[node];
+    const bool refused = std::exchange(port.port_state, port_state) == PortState::refusing;
+    if (refused == (port_state == PortState::refusing)) return;
+    // Keep a refusing port bound, so that no other process can take it.
+    port.acceptor.set_option(tcp::acceptor::reuse_address(refused));
+    if (refused) {
+      port.acceptor.listen(tcp::acceptor::max_listen_connections);
+      return accept(node);
+    }
+    port.acceptor.cancel();
+    os::stop_listening(port.acceptor.native_handle());
+  }
+  bool kill_program() override {
+    if (!program_) return false;
+    program_->kill();
+    return true;
+  }
+  void send_control_reply(std::uint64_t request_id, const Json& reply) override {
+    const std::string line = format_control_reply(reply);
+    if (request_id == kInputRequest) return options_.on_input_reply(line);
+    const auto it = control_peers_.find(request_id);
+    if (it == control_peers_.end()) return;
+    it->second->out += line;
+    enqueue(it->second);
+  }
+
+ private:
+  void enqueue(const PeerPtr& peer) {
+    if (!std::exchange(peer->queued, true)) work_queue_.push_back(peer);
+  }
+
+  void accept(std::size_t port_index) {
+    if (ports_[port_index].port_state == PortState::refusing) return;
+    ports_[port_index].acceptor.async_accept([this, port_index](Error error, tcp::socket socket) {
+      if (error == asio::error::operation_aborted) return;
+      if (error) {  // out of file descriptors; retry when a connection closes
+        stalled_ports_.push_back(port_index);
+        return;
+      }
+      if (ports_[port_index].port_state == PortState::resetting) {
+        close_socket(std::make_shared<Peer>(std::move(socket)));
+      } else {
+        dispatch([&] { add_peer(port_index, std::make_shared<Peer>(std::move(socket))); });
+      }
+      accept(port_index);
+    });
+  }
+
+  void add_peer(std::size_t port_index, const PeerPtr& peer) {
+    Error ignored;
+    peer->socket.non_blocking(true, ignored);
+    peer->socket.set_option(tcp::no_delay(true), ignored);
+    if (port_index + 1 == ports_.size()) {
+      control_peers_[++last_control_] = peer;
+      read_control(last_control_, peer);
+      return;
+    }
+    peer->requests.set_limit(limits_.request);
+    peer->id = ++last_client_;
+    peers_[peer->id] = peer;
+    server_->connect(peer->id, port_index);
+    read(peer);
+  }
+
+  // Advances virtual time, handles an external event and flushes the resulting output.
+  template <class Event>
+  void dispatch(Event event) {
+    if (program_) program_->end_wait();
+    server_->advance_to(virtual_now());
+    event();
+    process_work();
+  }
+
+  void process_work() {
+    while (!work_queue_.empty()) {
+      const PeerPtr peer = std::move(work_queue_.front());
+      work_queue_.pop_front();
+      if (peer->id != 0) submit_commands(peer);
+      peer->queued = false;
+      flush(peer);
+    }
+    arm_timer();
+  }
+
+  // Maps real time to virtual time. Rebases the mapping if the cluster was advanced beyond it.
+  sim::Instant virtual_now() {
+    const std::uint64_t real = os::monotonic_us();
+    const sim::Instant now = offset_ + sim::microseconds(real - real_origin_);
+    if (server_->now() <= now) return now;
+    offset_ = server_->now();
+    real_origin_ = real;
+    return offset_;
+  }
+
+  void arm_timer() {
+    const auto due = server_->next_due();
+    if (!due) return;
+    const sim::Instant now = virtual_now();
+    const std::uint64_t wait = *due > now ? (*due - now).us : 0;
+    const std::uint64_t deadline = os::monotonic_us() + wait;
+    if (timer_deadline_ <= deadline) return;  // the timer may fire early, but never late
+    timer_deadline_ = deadline;
+    timer_.expires_after(asio::chrono::microseconds(wait));
+    timer_.async_wait([this](Error error) {
+      if (error) return;
+      timer_deadline_ = kNoTimer;
+      dispatch([] {});
+    });
+  }
+
+  void read(const PeerPtr& peer) {
+    if (peer->reading || peer->closing || !peer->socket.is_open()) return;
+    // Apply backpressure if the client does not read its replies or runs ahead of a busy node.
+    if (peer->unwritten() > limits_.soft_output) return;
+    if (!server_->is_ready(peer->id) && peer->requests.pending_bytes() > kMaxInputBytes) return;
+    peer->reading = true;
+    peer->socket.async_wait(tcp::socket::wait_read, [this, peer](Error error) {
+      peer->reading = false;
+      if (error || peer->closing || !peer->socket.is_open()) return;
+      dispatch([&] {
+        if (const std::size_t size = receive(*peer)) {
+          peer->requests.feed({chunk_.data(), size});
+          enqueue(peer);
+        } else {
+          disconnect(peer);
+        }
+      });
+    });
+  }
+
+  // Returns the number of bytes read, or 0 if the connection is closed.
+  std::size_t receive(Peer& peer) {
+    Error error;
+    const std::size_t size = peer.socket.read_some(asio::buffer(chunk_), error);
+    return error ? 0 : size;
+  }
+
+  // Submits the peer's complete commands in order.
+  void submit_commands(const PeerPtr& peer) {
+    try {
+      while (!peer->closing && peer->unwritten() <= limits_.soft_output &&
+             server_->is_ready(peer->id)) {
+        std::optional<Args> args = peer->requests.next();
+        if (!args) break;
+        server_->submit(peer->id, std::move(*args));
+      }
+    } catch (const protocol::ProtocolError& error) {
+      peer->out += fmt::format("-ERR Protocol error: {}\r\n", error.what());
+      server_->disconnect(peer->id);
+      close(peer->id, false);
+    }
+    read(peer);
+  }
+
+  void flush(const PeerPtr& peer) {
+    if (peer->writing || !peer->socket.is_open()) return;
+    if (peer->unwritten() > 0) {
+      Error error;
+      peer->written += peer->socket.write_some(
+          asio::buffer(peer->out.data() + peer->written, peer->unwritten()), error);
+      if (error && error != asio::error::would_block) return disconnect(peer);
+    }
+    if (peer->unwritten() == 0) {
+      peer->out.clear();
+      peer->written = 0;
+      if (peer->out.capacity() > kMaxIdleOutputBytes) peer->out.shrink_to_fit();
+      if (peer->closing) return close_socket(peer, false);
+      // The output has drained, so resume any input that backpressure suspended.
+      if (peer->id != 0 && !peer->reading && server_->is_ready(peer->id)) enqueue(peer);
+      return;
+    }
+    if (peer->unwritten() > limits_.hard_output) return disconnect(peer);
+    peer->writing = true;
+    peer->socket.async_wait(tcp::socket::wait_write, [this, peer](Error error) {
+      peer->writing = false;
+      if (!error) dispatch([&] { enqueue(peer); });
+    });
+  }
+
+  void disconnect(const PeerPtr& peer) {
+    if (peer->id != 0) {
+      server_->disconnect(peer->id);
+      peers_.erase(peer->id);
+    } else {
+      std::erase_if(control_peers_, [&](const auto& entry) { return entry.second == peer; });
+    }
+    close_socket(peer, false);
+  }
+
+  // If `abruptly`, the peer sees a connection reset.
+  void close_socket(const PeerPtr& peer, bool abruptly = true) {
+    Error ignored;
+    if (abruptly) peer->socket.set_option(asio::socket_base::linger(true, 0), ignored);
+    peer->socket.close(ignored);
+    for (const std::size_t port : std::exchange(stalled_ports_, {})) accept(port);
+  }
+
+  void read_control(std::uint64_t number, const PeerPtr& peer) {
+    peer->socket.async_wait(tcp::socket::wait_read, [this, number, peer](Error error) {
+      if (error || !peer->socket.is_open()) return;
+      dispatch([&] {
+        const std::size_t size = receive(*peer);
+        if (size == 0) return disconnect(peer);
+        peer->lines.append(chunk_.data(), size);
+        execute_lines(number, peer->lines);
+        if (peer->lines.size() > kMaxControlLineBytes) return disconnect(peer);
+        read_control(number, peer);
+      });
+    });
+  }
+
+  // Executes the complete lines and removes them from `lines`.
+  void execute_lines(std::uint64_t number, std::string& lines) {
+    std::size_t begin = 0;
+    for (std::size_t end; (end = lines.find('\n', begin)) != std::string::npos; begin = end + 1) {
+      control_->execute(number, std::string_view(lines).substr(begin, end - begin));
+    }
+    lines.erase(0, begin);
+  }
+
+  void read_input() {
+    if (options_.input_is_stream) {
+      input_.assign(dup(options_.input));
+      return wait_for_input();
+    }
+    dispatch([&] {
+      for (ssize_t size; (size = ::read(options_.input, chunk_.data(), chunk_.size())) > 0;) {
+        input_buffer_.append(chunk_.data(), static_cast<std::size_t>(size));
+      }
+      execute_lines(kInputRequest, input_buffer_ += '\n');
+    });
+  }
+
+  void wait_for_input() {
+    input_.async_wait(asio::posix::stream_descriptor::wait_read, [this](Error error) {
+      if (error) return;
+      const ssize_t size = ::read(options_.input, chunk_.data(), chunk_.size());
+      if (size <= 0) {
+        // The last line may be unterminated.
+        dispatch([&] { execute_lines(kInputRequest, input_buffer_ += '\n'); });
+        return io_.stop();
+      }
+      dispatch([&] {
+        input_buffer_.append(chunk_.data(), static_cast<std::size_t>(size));
+        execute_lines(kInputRequest, input_buffer_);
+      });
+      wait_for_input();
+    });
+  }
+
+  FrontendOptions options_;
+  BufferLimits limits_;
+  asio::io_context io_{1};
+  asio::steady_timer timer_{io_};
+  asio::posix::stream_descriptor input_{io_};
+  std::vector<Port> ports_;  // the node ports, then the control port
+  std::vector<std::size_t> stalled_ports_;
+  std::unique_ptr<ClusterServer> server_;
+  std::unique_ptr<ControlHandler> control_;
+  std::map<ConnectionId, PeerPtr> peers_;
+  std::map<std::uint64_t, PeerPtr> control_peers_;
+  ConnectionId last_client_ = 0;
+  std::uint64_t last_control_ = kInputRequest;
+  std::deque<PeerPtr> work_queue_;  // peers that may have pending input or output
+  std::array<char, std::size_t{64} << 10> chunk_;
+  std::string input_buffer_;
+  std::optional<ProgramRunner> program_;
+  std::uint64_t real_origin_ = 0;  // real time at offset_, in microseconds
+  sim::Instant offset_;
+  std::uint64_t timer_deadline_ = kNoTimer;  // real time, in microseconds
+};
+
+SocketFrontend::SocketFrontend(ClusterServerOptions server, FrontendOptions options)
+    : impl_(std::make_unique<Impl>(std::move(server), std::move(options))) {}
+SocketFrontend::~SocketFrontend() = default;
+void SocketFrontend::run() { impl_->run(); }
+ProgramResult SocketFrontend::run_program(const ProgramOptions& options) {
+  return impl_->run_program(options);
+}
+void SocketFrontend::kill_program() { impl_->kill_program(); }
+ClusterServer& SocketFrontend::server() const { return impl_->server(); }
+std::uint16_t SocketFrontend::control_port() const { return impl_->control_port(); }
+
+}  // namespace slotlab::serve

@@ -1,0 +1,70 @@
+// Connects a ClusterServer to one loopback port per node, a control port and a control input. A
+// single-threaded event loop processes each input at the virtual time that corresponds to its
+// arrival. All replies to one read are sent in one write.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sim/os/clock.h"
+#include "tools/cluster/serve/cluster_server.h"
+
+namespace slotlab::serve {
+
+struct FrontendOptions {
+  std::uint16_t first_port = 0;    // first of consecutive node ports; 0 selects free ports
+  std::uint16_t control_port = 0;  // 0 selects a free port
+  int input = -1;                  // a descriptor with further control commands; -1 for none
+  // true: serve the input as it arrives, and stop at its end. false: execute it once at startup.
+  bool input_is_stream = false;
+  std::function<void(const std::string&)> on_input_reply = [](const std::string&) {};
+  const std::atomic<bool>* interrupt = nullptr;  // ends run_program() like a timeout
+};
+
+struct ProgramOptions {
+  Args args;
+  // Wall-clock time after which the program is killed. It restarts when count_progress() changes.
+  sim::Duration timeout;
+  std::function<std::uint64_t()> count_progress;
+  // The program has waited, so the cluster should advance. `is_real` is false for a sleep that was
+  // intercepted, and true for time that was measured with the wall clock.
+  std::function<void(sim::Duration time, bool is_real)> on_wait;
+};
+
+// The result of running a program against the cluster.
+struct ProgramResult {
+  enum class Outcome : std::uint8_t { exited, killed, timed_out };
+  Outcome outcome = Outcome::exited;
+  int status = 0;           // exit status; valid for `exited`
+  std::string output = {};  // the end of its stdout and stderr; untrusted
+  bool operator==(const ProgramResult&) const = default;
+};
+
+class SocketFrontend {
+ public:
+  // Listens on all ports and passes the node ports to the ClusterServer.
+  // ERRORS: throws InputError if a port is in use.
+  SocketFrontend(ClusterServerOptions server, FrontendOptions options);
+  ~SocketFrontend();
+
+  // Serves until SIGINT or SIGTERM, or until the end of an input stream.
+  void run();
+
+  // Starts a program and serves until it ends.
+  // ERRORS: throws InputError if it cannot be started.
+  ProgramResult run_program(const ProgramOptions& options);
+  void kill_program();  // for callbacks within run_program()
+
+  ClusterServer& server() const;
+  std::uint16_t control_port() const;
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace slotlab::serve

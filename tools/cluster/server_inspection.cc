@@ -1,0 +1,216 @@
+#include "tools/cluster/server_inspection.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "sim/base/text.h"
+
+namespace slotlab::cluster {
+namespace {
+
+// ERRORS: throws InputError if the reply is missing or an error.
+protocol::Reply query_checked(const ServerQuery& query, const std::string& node,
+                              const protocol::Args& args) {
+  std::optional<protocol::Reply> reply = query(node, args);
+  if (!reply) throw InputError(join_with_spaces(args) + ": no reply");
+  if (reply->is_error()) throw InputError(join_with_spaces(args) + ": " + reply->text);
+  return std::move(*reply);
+}
+
+// Returns the value of a "key:value" line in an INFO or CLUSTER INFO reply, or "".
+std::string_view find_info_value(std::string_view info, const std::string& key) {
+  if (!info.starts_with(key + ":")) {
+    const std::size_t line = info.find("\n" + key + ":");
+    if (line == std::string_view::npos) return {};
+    info.remove_prefix(line + 1);
+  }
+  info.remove_prefix(key.size() + 1);
+  return info.substr(0, info.find_first_of("\r\n"));
+}
+
+std::uint64_t parse_info_number(std::string_view info, const std::string& key) {
+  const auto number = read_number<std::uint64_t>(find_info_value(info, key));
+  if (!number) throw InputError("the reply has no numeric field " + key);
+  return *number;
+}
+
+properties::LocalView parse_local_view(const std::string& text, const std::string& source) {
+  node::NodesText table = node::parse_nodes_text(text, source);
+  if (std::ranges::count(table.nodes, true, &node::NodeLine::myself) != 1) {
+    throw InputError(source + ": expected exactly one 'myself' entry");
+  }
+  std::ranges::sort(table.nodes, {}, &node::NodeLine::id);
+  return {.nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)};
+}
+
+std::vector<std::string> query_keys(const ServerQuery& query, const std::string& node,
+                                    protocol::Slot slot) {
+  const std::string number = std::to_string(slot);
+  const auto count = query_checked(query, node, {"CLUSTER", "COUNTKEYSINSLOT", number}).number;
+  if (count == 0) return {};
+  const protocol::Reply reply =
+      query_checked(query, node, {"CLUSTER", "GETKEYSINSLOT", number, std::to_string(count)});
+  std::vector<std::string> keys;
+  for (const protocol::Reply& key : reply.items) keys.push_back(key.text);
+  std::ranges::sort(keys);
+  return keys;
+}
+
+bool has_address(const node::NodeLine& line, const Endpoint& endpoint) {
+  return line.port == endpoint.port && line.ip == endpoint.ip;
+}
+
+std::optional<bool> query_in_sync(const ServerInspector& servers, const std::string& node,
+                                  const properties::LocalView& view) {
+  if (!view.myself().replica) return false;
+  const node::NodeLine* const line = view.find_node(view.myself().master_id);
+  if (line == nullptr) return std::nullopt;
+  const auto master = std::ranges::find_if(
+      servers.endpoints, [&](const Endpoint& each) { return has_address(*line, each); });
+  if (master == servers.endpoints.end()) return std::nullopt;
+  try {
+    // Read the master's offset first, so that a synchronized replica is never behind.
+    const protocol::Args info = {"INFO", "replication"};
+    const std::string source = query_checked(servers.query, master->name, info).text;
+    const std::string replica = query_checked(servers.query, node, info).text;
+    return find_info_value(source, "role") == "master" &&
+           find_info_value(replica, "master_link_status") == "up" &&
+           find_info_value(replica, "master_sync_in_progress") == "0" &&
+           parse_info_number(replica, "slave_repl_offset") >=
+               parse_info_number(source, "master_repl_offset");
+  } catch (const InputError&) {
+    return std::nullopt;
+  }
+}
+
+bool is_unavailable(const Cluster& cluster, const properties::ClusterSnapshot& state,
+                    const node::NodeLine& line) {
+  for (std::size_t i = 0; i < state.nodes.size(); ++i) {
+    if (has_address(line, cluster.endpoints()[i])) return state.nodes[i].status != sim::Status::up;
+  }
+  return false;
+}
+
+// Returns true if no failure detection, handshake or synchronization is visibly in progress.
+// REQUIRES: the views of all running nodes are known.
+bool is_settled(const Cluster& cluster, const properties::ClusterSnapshot& state) {
+  std::map<std::string, bool> fail_flags;  // of unavailable nodes, in the first view
+  for (const properties::NodeSnapshot& observer : state.nodes) {
+    if (observer.status != sim::Status::up) continue;
+    for (const node::NodeLine& line : observer.view->nodes) {
+      if (line.myself) continue;
+      const bool failing = line.fail || line.pfail;
+      if (is_unavailable(cluster, state, line)) {
+        if (!failing || fail_flags.emplace(line.id, line.fail).first->second != line.fail)
+          return false;
+      } else if (failing || !line.connected || line.handshake || line.no_addr) {
+        return false;
+      } else if (line.id == observer.view->myself().master_id && observer.in_sync != true) {
+        return false;
+      }
+    }
+  }
+  return true;
+}
+
+// Encodes the views of all running nodes for change detection. Returns nullopt if one is unknown.
+std::optional<std::string> encode_views(const Cluster& cluster,
+                                        const properties::ClusterSnapshot& state) {
+  std::string out;
+  for (const properties::NodeSnapshot& observer : state.nodes) {
+    if (observer.status != sim::Status::up) continue;
+    if (!observer.view) return std::nullopt;
+    out += fmt::format("\n{} {}", observer.view->state_ok, observer.view->current_epoch);
+    for (const node::NodeLine& line : observer.view->nodes) {
+      // The link to an unavailable node changes with every attempt to reconnect.
+      out += fmt::format("\n{} {} {} {}{}{}{}{}{}{}", line.id, line.epoch, line.master_id,
+                         line.connected || is_unavailable(cluster, state, line), line.master,
+                         line.replica, line.pfail, line.fail, line.handshake, line.no_addr);
+      for (const auto& range : line.slots) out += fmt::format(" {}-{}", range.first, range.last);
+      for (const auto& open : line.migrating) out += fmt::format(" {}>{}", open.slot, open.id);
+      for (const auto& open : line.importing) out += fmt::format(" {}<{}", open.slot, open.id);
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+ServerVersion parse_server_version(const std::string& text, const std::string& binary) {
+  // "Redis server v=7.0.15 sha=..."; the patch number may have a suffix such as "-rc1".
+  const auto tokens = split_whitespace(text);
+  for (std::size_t i = 1; i < tokens.size(); ++i) {
+    if (!equals_ignore_case(tokens[i - 1], "server") || !tokens[i].starts_with("v=")) continue;
+    const auto parts =
+        split(tokens[i].substr(0, tokens[i].find_first_not_of("0123456789.", 2)).substr(2), '.');
+    if (parts.size() < 3) continue;
+    const auto major = read_digits<int>(parts[0]), minor = read_digits<int>(parts[1]),
+               patch = read_digits<int>(parts[2]);
+    if (!major || !minor || !patch) continue;
+    // Valkey 7.2 prints no product name.
+    const std::string name = i == 1 ? "valkey" : to_lower(tokens[i - 2]);
+    return {.text = fmt::format("{} {}.{}.{}", protocol::format_quoted(protocol::Args{name}),
+                                *major, *minor, *patch),
+            .valkey = name == "valkey",
+            .major = *major,
+            .minor = *minor,
+            .patch = *patch};
+  }
+  throw InputError(fmt::format("{}: not a Redis or Valkey server (--version printed {})", binary,
+                               protocol::format_quoted(protocol::Args{
+                                   text.substr(0, std::min<std::size_t>(60, text.find('\n')))})));
+}
+
+properties::LocalView parse_server_view(const std::string& nodes, const std::string& info) {
+  properties::LocalView view = parse_local_view(nodes, "CLUSTER NODES");
+  view.current_epoch = parse_info_number(info, "cluster_current_epoch");
+  view.config_epoch = parse_info_number(info, "cluster_my_epoch");
+  view.state_ok = find_info_value(info, "cluster_state") == "ok";
+  return view;
+}
+
+properties::NodeSnapshot ServerInspector::snapshot_node(
+    const std::string& node, sim::Status status,
+    const std::vector<protocol::Slot>& key_slots) const {
+  properties::NodeSnapshot result{.name = node, .status = status};
+  try {
+    if (status == sim::Status::paused) {
+      result.error = "the server is paused";
+    } else if (status == sim::Status::down) {
+      result.in_sync = false;
+      result.view = parse_local_view(read_nodes_conf(node), "nodes.conf");
+      result.view->config_epoch = result.view->compute_config_epoch();
+    } else {
+      for (const protocol::Slot slot : key_slots) result.keys[slot] = query_keys(query, node, slot);
+      const std::string nodes = query_checked(query, node, {"CLUSTER", "NODES"}).text;
+      result.view = parse_server_view(nodes, query_checked(query, node, {"CLUSTER", "INFO"}).text);
+      result.in_sync = query_in_sync(*this, node, *result.view);
+    }
+  } catch (const InputError& error) {
+    result.error = error.what();
+  }
+  return result;
+}
+
+bool poll_until_stable(Cluster& cluster, sim::Duration limit, sim::Duration interval) {
+  const sim::Instant deadline = cluster.now() + limit;
+  std::optional<std::string> previous;
+  sim::Instant last_change;
+  while (true) {
+    const properties::ClusterSnapshot state = cluster.snapshot();
+    const std::optional<std::string> views = encode_views(cluster, state);
+    const sim::Instant now = cluster.now();
+    if (views != previous) last_change = now;
+    previous = views;
+    if (views &&
+        now - last_change >= (is_settled(cluster, state) ? kStablePeriod : kFallbackStablePeriod)) {
+      return true;
+    }
+    if (now >= deadline) return false;
+    cluster.advance(std::min(interval, deadline - now));
+  }
+}
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,43 @@
+// Snapshots and stability of real servers, obtained through their commands. Shared by the backends
+// that run server binaries.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/cluster/cluster.h"
+
+namespace slotlab::cluster {
+
+// The version that a server binary reports for --version.
+struct ServerVersion {
+  std::string text;  // "redis 7.0.15"
+  bool valkey = false;
+  int major = 0, minor = 0, patch = 0;
+};
+// ERRORS: throws InputError, which names `binary`, if `text` is not a server's version.
+ServerVersion parse_server_version(const std::string& text, const std::string& binary);
+
+// Executes a command on a node. Returns nullopt if there is no reply.
+using ServerQuery =
+    std::function<std::optional<protocol::Reply>(const std::string& node, const protocol::Args&)>;
+
+// Parses the replies to CLUSTER NODES and CLUSTER INFO. ERRORS: throws InputError.
+properties::LocalView parse_server_view(const std::string& nodes, const std::string& info);
+
+struct ServerInspector {
+  const std::vector<Endpoint>& endpoints;
+  ServerQuery query;
+  std::function<std::string(const std::string& node)> read_nodes_conf;  // may throw InputError
+
+  // Implements Cluster::snapshot_node().
+  properties::NodeSnapshot snapshot_node(const std::string& node, sim::Status status,
+                                         const std::vector<protocol::Slot>& key_slots) const;
+};
+
+// Implements Cluster::wait_until_stable() by taking a snapshot after every `interval`.
+bool poll_until_stable(Cluster& cluster, sim::Duration limit, sim::Duration interval);
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,50 @@
+// Runs concurrent activities, such as clients and operators, on one Cluster.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tools/cluster/actor_driver.h"
+#include "tools/cluster/cluster.h"
+
+namespace slotlab::cluster {
+
+// Callbacks run only within run(), in a deterministic order if the cluster has virtual time.
+class EventLoop {
+ public:
+  explicit EventLoop(Cluster& cluster, std::uint32_t first_connection = 65536)
+      : cluster_(cluster), next_connection_(first_connection) {}
+
+  Cluster& cluster() const { return cluster_; }
+  // Returns an unused connection number. Those below `first_connection` are left to other users.
+  std::uint32_t allocate_connection() { return next_connection_++; }
+
+  void schedule(sim::Duration delay, std::function<void()> task);
+  // Sends a command. If `timeout` elapses first, the connection is closed and the call fails.
+  // REQUIRES: as for Cluster::send_async().
+  void call(const std::string& node, protocol::Args args, std::uint32_t connection,
+            sim::Duration timeout, ReplyHandler on_reply);
+
+  // Advances the cluster by `time`. Stops early and returns true once `until` holds, which is
+  // evaluated after every event and should be cheap.
+  bool run(sim::Duration time, const std::function<bool()>& until);
+
+ private:
+  struct PendingCall {
+    CallId id = 0;
+    ReplyHandler on_reply;
+  };
+
+  bool has_complete_call() const;
+  void deliver_replies();
+
+  Cluster& cluster_;
+  std::multimap<sim::Instant, std::function<void()>> timers_;
+  std::vector<PendingCall> calls_;  // oldest first
+  std::uint32_t next_connection_;
+};
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,83 @@
+#include "tools/cluster/workload/routing_client.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "models/protocol/key_slot.h"
+#include "sim/base/text.h"
+
+namespace slotlab::cluster {
+namespace {
+
+constexpr unsigned kMaxClientRedirections = 5;
+// Longer than the write pause of an atomic slot migration, whose held writes are at risk.
+constexpr sim::Duration kClientTimeout = sim::seconds(15);
+
+}  // namespace
+
+std::optional<Redirection> parse_redirection(const protocol::Reply& reply) {
+  if (!reply.is_error()) return std::nullopt;
+  const std::vector<std::string_view> tokens = split(reply.text, ' ');
+  if (tokens.size() != 3 || (tokens[0] != "MOVED" && tokens[0] != "ASK")) return std::nullopt;
+  const auto slot = protocol::parse_slot(tokens[1]);
+  if (!slot) return std::nullopt;
+  return Redirection{tokens[0] == "ASK", *slot, std::string(tokens[2])};
+}
+
+RoutingClient::RoutingClient(EventLoop& loop, ExchangeHandler observer)
+    : loop_(loop), observer_(std::move(observer)), connection_(loop.allocate_connection()) {}
+
+void RoutingClient::execute(protocol::Args args, ExchangeHandler on_done) {
+  args_ = std::move(args);
+  on_done_ = std::move(on_done);
+  redirections_ = 0;
+  const std::vector<Endpoint>& nodes = loop_.cluster().endpoints();
+  const auto owner = owners_.find(protocol::key_slot(args_.at(1)));
+  send_to(owner != owners_.end() ? owner->second : nodes[failures_ % nodes.size()].name);
+}
+
+void RoutingClient::send_to(const std::string& node) {
+  loop_.call(node, args_, connection_, kClientTimeout, [this, node](const auto& reply) {
+    on_reply({node, args_, reply});
+  });
+}
+
+bool RoutingClient::follow(const Redirection& redirection) {
+  const std::vector<Endpoint>& nodes = loop_.cluster().endpoints();
+  const auto alias = aliases_.find(redirection.address);
+  const auto target = alias != aliases_.end()
+                          ? std::ranges::find(nodes, alias->second, &Endpoint::name)
+                          : std::ranges::find(nodes, redirection.address, &Endpoint::address);
+  if (target == nodes.end() || ++redirections_ > kMaxClientRedirections) return false;
+  if (redirection.is_ask) {
+    loop_.call(target->name, {"ASKING"}, connection_, kClientTimeout,
+               [this, node = target->name](const auto&) { send_to(node); });
+  } else {
+    owners_[redirection.slot] = target->name;
+    send_to(target->name);
+  }
+  return true;
+}
+
+void RoutingClient::on_reply(const Exchange& exchange) {
+  if (observer_) observer_(exchange);
+  const auto redirection = exchange.reply ? parse_redirection(*exchange.reply) : std::nullopt;
+  if (redirection && follow(*redirection)) return;
+  if (!exchange.succeeded()) {
+    owners_.erase(protocol::key_slot(args_[1]));
+    ++failures_;
+  }
+  std::exchange(on_done_, {})(exchange);
+}
+
+std::optional<protocol::Reply> RoutingClient::read(const protocol::Args& args) {
+  for (std::size_t attempt = 0; attempt <= loop_.cluster().endpoints().size(); ++attempt) {
+    std::optional<Exchange> result;
+    execute(args, [&](const Exchange& exchange) { result = exchange; });
+    while (!result) loop_.run(kClientTimeout, [&] { return result.has_value(); });
+    if (result->succeeded()) return result->reply;
+  }
+  return std::nullopt;
+}
+
+}  // namespace slotlab::cluster

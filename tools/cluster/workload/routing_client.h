@@ -1,0 +1,69 @@
+// A minimal cluster client for any command. It follows redirections, and never resends a command
+// that may have been executed.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "tools/cluster/workload/event_loop.h"
+
+namespace slotlab::cluster {
+
+// A MOVED or ASK reply.
+struct Redirection {
+  bool is_ask = false;
+  protocol::Slot slot = 0;
+  std::string address = {};  // "host:port"
+};
+std::optional<Redirection> parse_redirection(const protocol::Reply& reply);
+
+// One command with its outcome.
+struct Exchange {
+  std::string node = {};
+  protocol::Args args = {};
+  std::optional<protocol::Reply> reply = {};  // nullopt: the command may have been executed
+
+  bool succeeded() const { return reply && !reply->is_error(); }
+};
+using ExchangeHandler = std::function<void(const Exchange&)>;
+
+class RoutingClient {
+ public:
+  // `observer` receives every exchange, including redirections. It may be empty.
+  // REQUIRES: the client outlives its commands, or the loop does not run afterwards.
+  explicit RoutingClient(EventLoop& loop, ExchangeHandler observer = {});
+
+  // Routes a command by its first argument. `on_done` receives the last exchange, which is a
+  // redirection if there were too many. After a failure, the next command tries another node.
+  // REQUIRES: args[1] is a key, and the previous command is done.
+  void execute(protocol::Args args, ExchangeHandler on_done);
+  // Executes a read-only command and runs the loop until it is done. Starts from each node in turn
+  // until it succeeds, and returns nullopt if it never does.
+  // REQUIRES: the loop is not running.
+  std::optional<protocol::Reply> read(const protocol::Args& args);
+
+  // Makes redirections to this "hostname:port" lead to `node`.
+  void add_address(const std::string& address, const std::string& node) {
+    aliases_[address] = node;
+  }
+
+ private:
+  void send_to(const std::string& node);
+  void on_reply(const Exchange& exchange);
+  bool follow(const Redirection& redirection);
+
+  EventLoop& loop_;
+  ExchangeHandler observer_;
+  std::uint32_t connection_;
+  std::map<protocol::Slot, std::string> owners_;
+  std::map<std::string, std::string> aliases_;  // node names by address
+  std::size_t failures_ = 0;
+  // The current command.
+  protocol::Args args_;
+  ExchangeHandler on_done_;
+  unsigned redirections_ = 0;
+};
+
+}  // namespace slotlab::cluster

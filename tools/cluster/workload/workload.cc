@@ -1,0 +1,168 @@
+#include "tools/cluster/workload/workload.h"
+
+#include <fmt/format.h>
+
+#include <set>
+#include <utility>
+
+#include "sim/base/text.h"
+
+namespace slotlab::cluster {
+namespace {
+
+using scenario::DataType;
+
+constexpr std::uint64_t kWorkloadCommands = 40;
+constexpr const char* kLongExpirySeconds = "10000000";  // longer than any run
+
+protocol::Args make_write_command(DataType type, const std::string& key,
+                                  const std::string& element) {
+  switch (type) {
+    case DataType::string:
+      return {"APPEND", key, element + " "};
+    case DataType::list:
+      return {"RPUSH", key, element};
+    case DataType::set:
+      return {"SADD", key, element};
+    case DataType::hash:
+      return {"HSET", key, element, element};
+    case DataType::zset:
+      return {"ZADD", key, element, element};
+    case DataType::stream:
+      return {"XADD", key, "*", "element", element};
+    case DataType::expiry:
+      break;
+  }
+  return {"SET", key, element, "EX", kLongExpirySeconds};
+}
+
+protocol::Args make_read_command(DataType type, const std::string& key) {
+  switch (type) {
+    case DataType::list:
+      return {"LRANGE", key, "0", "-1"};
+    case DataType::set:
+      return {"SMEMBERS", key};
+    case DataType::hash:
+      return {"HVALS", key};
+    case DataType::zset:
+      return {"ZRANGE", key, "0", "-1"};
+    case DataType::stream:
+      return {"XRANGE", key, "-", "+"};
+    case DataType::string:
+    case DataType::expiry:
+      break;
+  }
+  return {"GET", key};
+}
+
+std::multiset<std::string> extract_elements(const protocol::Reply& reply) {
+  std::multiset<std::string> elements;
+  for (const std::string_view element : split_whitespace(reply.text)) elements.emplace(element);
+  for (const protocol::Reply& item : reply.items) {
+    const protocol::Reply* value = &item;
+    while (!value->items.empty()) value = &value->items.back();  // a stream entry ends with it
+    elements.insert(value->text);
+  }
+  return elements;
+}
+
+}  // namespace
+
+Workload::Workload(EventLoop& loop, scenario::WorkloadAction spec, std::string suffix,
+                   sim::Random random, ExchangeHandler observer)
+    : loop_(loop),
+      spec_(std::move(spec)),
+      suffix_(std::move(suffix)),
+      random_(random),
+      client_(loop, std::move(observer)) {}
+
+void Workload::start(std::function<void()> on_done) {
+  on_done_ = std::move(on_done);
+  end_ = loop_.cluster().now() + spec_.duration;
+  send_next_command();
+}
+
+std::string Workload::make_key(const std::string& tag, DataType type) const {
+  return "{" + tag + "}" + scenario::kDataTypeNames[static_cast<std::size_t>(type)] + suffix_;
+}
+
+void Workload::schedule_next_command() {
+  if (loop_.cluster().now() >= end_) return on_done_();
+  const sim::Duration pause{1 + random_.between(0, 2 * spec_.duration.us / kWorkloadCommands)};
+  loop_.schedule(pause, [this] { send_next_command(); });
+}
+
+// Half of the commands are checked writes. The others exercise routing and lazy expiry.
+void Workload::send_next_command() {
+  const std::string& tag = spec_.tags[random_.below(spec_.tags.size())];
+  const DataType type = spec_.types[random_.below(spec_.types.size())];
+  if (random_.bernoulli(1, 2)) return write_element(tag, type);
+  const std::string key = make_key(tag, type);
+  protocol::Args args = make_read_command(type, key);
+  if (random_.bernoulli(1, 2)) {
+    if (type == DataType::expiry) {
+      const std::uint64_t lifetime_ms = 1 + random_.between(0, spec_.duration.us / 4000);
+      args = {"SET", key, "short-lived", "PX", std::to_string(lifetime_ms)};
+    } else {
+      args = {"EXISTS", key, make_key(tag, DataType::expiry)};
+    }
+  }
+  client_.execute(std::move(args), [this](const Exchange&) { schedule_next_command(); });
+}
+
+void Workload::write_element(const std::string& tag, DataType type) {
+  const std::string element = std::to_string(++write_count_);
+  // SET replaces the value, so each such write needs a key of its own.
+  const std::string key = make_key(tag, type) + (type == DataType::expiry ? ":" + element : "");
+  keys_[key].type = type;
+  const auto on_reply = [this, key, element](const Exchange& exchange) {
+    if (exchange.succeeded()) {
+      keys_[key].writes[element] = exchange.node;
+      ++acknowledged_writes_;
+    } else if (!exchange.reply) {
+      keys_[key].writes.try_emplace(element);
+    }
+    schedule_next_command();
+  };
+  client_.execute(make_write_command(type, key, element), on_reply);
+}
+
+void Workload::check_key(const std::string& key, const KeyHistory& history, ValueCheck& result) {
+  const auto value = client_.read(make_read_command(history.type, key));
+  const auto ttl = value ? client_.read({"PTTL", key}) : std::nullopt;
+  if (!ttl) {
+    ++result.unreadable_keys;
+    return;
+  }
+  const std::multiset<std::string> elements = extract_elements(*value);
+  for (const auto& [element, node] : history.writes) {
+    if (node.empty() || elements.contains(element)) continue;
+    result.anomalies.push_back(
+        {fmt::format("{}: write {}, acknowledged by {}, is lost", key, element, node), node, key,
+         history.replicated.contains(element)});
+  }
+  for (const std::string& element : elements) {
+    if (elements.count(element) <= history.writes.count(element)) continue;
+    result.anomalies.push_back(
+        {fmt::format("{} contains {} more often than it was written", key, quote_input(element))});
+  }
+  const bool expires = ttl->number >= 0;
+  if (!elements.empty() && expires != (history.type == DataType::expiry)) {
+    result.anomalies.push_back(
+        {key + (expires ? " has gained an expiry" : " has lost its expiry")});
+  }
+}
+
+void Workload::mark_replicated() {
+  for (auto& [key, history] : keys_) {
+    for (const auto& [element, node] : history.writes) history.replicated.insert(element);
+  }
+}
+
+ValueCheck Workload::check_values() {
+  ValueCheck result;
+  for (const auto& [key, history] : keys_) check_key(key, history, result);
+  return result;
+}
+
+}  // namespace slotlab::cluster

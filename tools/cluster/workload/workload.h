@@ -1,0 +1,75 @@
+// A client workload with a value oracle. Every write adds a unique element to a key, so a final
+// read shows which writes survived: it must contain each acknowledged element once, and no element
+// that was rejected or never sent. This is the method of Jepsen's set checker.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "models/scenario/script.h"
+#include "sim/random/random.h"
+#include "tools/cluster/workload/routing_client.h"
+
+namespace slotlab::cluster {
+
+struct ValueAnomaly {
+  std::string description;  // "{b}list1: write 12, acknowledged by A, is lost"
+  // Only for a lost write:
+  std::string acknowledged_by = {};  // a node
+  std::string key = {};
+  bool was_replicated = false;  // see Workload::mark_replicated()
+};
+
+struct ValueCheck {
+  std::vector<ValueAnomaly> anomalies;
+  std::size_t unreadable_keys = 0;  // no node serves them, so they were not checked
+};
+
+class Workload {
+ public:
+  // Keys are named "{TAG}TYPE" + `suffix`. For `observer` and the lifetime, see RoutingClient.
+  // REQUIRES: no other client writes these keys.
+  Workload(EventLoop& loop, scenario::WorkloadAction spec, std::string suffix, sim::Random random,
+           ExchangeHandler observer = {});
+
+  // Sends about 40 commands, one at a time, spread over the duration. Then calls `on_done`.
+  void start(std::function<void()> on_done);
+  std::size_t acknowledged_writes() const { return acknowledged_writes_; }
+  // Notes that all replicas have received the writes that have been acknowledged so far.
+  void mark_replicated();
+
+  // Reads all keys and their expiry times through the cluster.
+  // REQUIRES: the workload is done, and the loop is not running.
+  ValueCheck check_values();
+
+ private:
+  struct KeyHistory {
+    scenario::DataType type = scenario::DataType::string;
+    // For each element that may have been written, the node that acknowledged it, or "".
+    std::map<std::string, std::string> writes;
+    std::set<std::string> replicated;  // elements
+  };
+
+  void send_next_command();
+  void schedule_next_command();
+  void write_element(const std::string& tag, scenario::DataType type);
+  std::string make_key(const std::string& tag, scenario::DataType type) const;
+  void check_key(const std::string& key, const KeyHistory& history, ValueCheck& result);
+
+  EventLoop& loop_;
+  scenario::WorkloadAction spec_;
+  std::string suffix_;
+  sim::Random random_;
+  RoutingClient client_;
+  std::function<void()> on_done_;
+  sim::Instant end_;
+  std::map<std::string, KeyHistory> keys_;
+  std::size_t write_count_ = 0;
+  std::size_t acknowledged_writes_ = 0;
+};
+
+}  // namespace slotlab::cluster

@@ -4,7 +4,6 @@ project(slotlab VERSION 0.1.0 LANGUAGES CXX
         DESCRIPTION "A deterministic simulator and model checker for Redis Cluster slot migration")
 
 option(SLOTLAB_WERROR "Treat warnings as errors" OFF)
-option(SLOTLAB_LIBRARY_CHECKS "Enable standard library assertions" OFF)
 option(SLOTLAB_SANITIZE "Build with address and undefined-behaviour sanitizers" OFF)
 option(SLOTLAB_STATIC "Link the program statically (Debian only)" OFF)
 option(SLOTLAB_MPI "Support distributed searches with MPI" OFF)

@@ -1,12 +1,12 @@
 # Checks scenarios in a GitHub workflow. With a copy of this source tree in third_party/slotlab:
 #
-#     container: debian:12
 #     steps:
 #       - uses: actions/checkout@v4
 #       - uses: ./third_party/slotlab
 #         with: {path: scenarios}
 #
-# The action builds Slotlab from source, which needs Debian 12.
+# The action downloads the static binary of a release. Without one, it builds the source that it
+# came with, which takes several minutes and needs Debian or Ubuntu.
 name: Slotlab
 description: Model-check Redis Cluster and Valkey slot migration scenarios
 inputs:
@@ -16,6 +16,10 @@ inputs:
   options:
     description: Further options of `slotlab check`, such as --sarif slotlab.sarif
     default: --max-time 60s --max-memory 4G
+  release:
+    description: The tag of the release to download; by default, the tag in `uses`
+  repository:
+    description: The repository that has the release; by default, the one in `uses`
 runs:
   using: composite
   steps:
@@ -23,6 +27,19 @@ runs:
       env:
         SCENARIOS: ${{ inputs.path }}
         OPTIONS: ${{ inputs.options }}
+        SERVER: ${{ github.server_url }}
+        REPOSITORY: ${{ inputs.repository || github.action_repository }}
+        RELEASE: ${{ inputs.release || github.action_ref }}
       run: |
-        "$GITHUB_ACTION_PATH/dev" build  # installs the dependencies and builds the program
-        "$GITHUB_ACTION_PATH/build/release/slotlab" check $SCENARIOS $OPTIONS  # both are lists
+        directory=$(mktemp -d -p "$RUNNER_TEMP")
+        url=$SERVER/$REPOSITORY/releases/download/$RELEASE
+        if [[ $RELEASE == v* && $(uname -sm) == "Linux x86_64" ]] &&
+          curl -fsSL --fail-early --output-dir "$directory" -O "$url/{slotlab,sha256sums}"; then
+          (cd "$directory" && grep ' slotlab$' sha256sums | sha256sum --check --quiet)
+          chmod +x "$directory/slotlab"
+        else
+          echo "::notice::No binary of the release '$RELEASE'; building Slotlab from source."
+          "$GITHUB_ACTION_PATH/dev" build
+          directory=$GITHUB_ACTION_PATH/build/release
+        fi
+        "$directory/slotlab" check $SCENARIOS $OPTIONS  # both are lists

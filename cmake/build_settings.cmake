@@ -34,10 +34,8 @@ target_compile_options(slotlab_settings INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>
   # __FILE__ in asserts must not depend on the location of the checkout.
   -ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${up}/=)
-if(SLOTLAB_LIBRARY_CHECKS)
-  target_compile_definitions(slotlab_settings INTERFACE _GLIBCXX_ASSERTIONS)
-endif()
 if(SLOTLAB_SANITIZE)
+  target_compile_definitions(slotlab_settings INTERFACE _GLIBCXX_ASSERTIONS)
   target_compile_options(slotlab_settings INTERFACE -fsanitize=address,undefined
     -fno-sanitize-recover=all -fno-omit-frame-pointer)
   target_link_options(slotlab_settings INTERFACE -fsanitize=address,undefined)

@@ -1,21 +1,37 @@
-# slotlab_test(<name> SOURCES a.cc ... LINKS lib ... [LABELS slow])
-# Adds a GoogleTest and RapidCheck executable as one CTest test. CONTRIBUTING.md lists the labels.
-include(GoogleTest)
-add_custom_target(sanitized_tests DEPENDS slotlab)
-function(slotlab_test name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;LINKS;LABELS" ${ARGN})
-  add_executable(${name} ${ARG_SOURCES})
-  target_link_libraries(${name} PRIVATE slotlab_settings ${ARG_LINKS} rapidcheck GTest::gtest_main)
-  target_compile_definitions(${name} PRIVATE SLOTLAB_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+# The test programs and their registration with CTest. CONTRIBUTING.md lists the labels.
+add_library(test_main OBJECT main.cc)
+target_link_libraries(test_main PRIVATE slotlab_settings)
+set(guest ${CMAKE_CURRENT_BINARY_DIR}/test_guest)
+target_compile_definitions(test_main PRIVATE
+  SLOTLAB_SOURCE_DIR="${PROJECT_SOURCE_DIR}" SLOTLAB_TEST_GUEST="${guest}")
+
+# slotlab_test_unit(<name> <argument of slotlab_sources>...): one translation unit of tests.
+function(slotlab_test_unit name)
+  add_library(${name} OBJECT)
+  slotlab_sources(${name} ${ARGN})
+  target_link_libraries(${name} PRIVATE slotlab_settings fmt::fmt nlohmann_json::nlohmann_json
+    CLI11::CLI11 Boost::headers rapidcheck GTest::gtest)
+  target_include_directories(${name} PRIVATE ${PROJECT_BINARY_DIR}/tools/include)
   # Test code is template-heavy and not performance-critical. The libraries stay optimized.
   target_compile_options(${name} PRIVATE $<$<CONFIG:Release,RelWithDebInfo>:-O0>)
-  add_test(NAME ${name} COMMAND ${name})
-  if(ARG_LABELS)
-    set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}")
-  endif()
-  if("sanitize" IN_LIST ARG_LABELS)
-    add_dependencies(sanitized_tests ${name})
-  endif()
+endfunction()
+
+# slotlab_test_program(<name> UNITS unit... LIBRARIES library...)
+# The linker keeps the first copy of a template instance, so the optimized objects come first.
+function(slotlab_test_program name)
+  cmake_parse_arguments(ARG "" "" "UNITS;LIBRARIES" ${ARGN})
+  set(objects ${ARG_LIBRARIES} ${ARG_UNITS} test_main)
+  list(TRANSFORM objects REPLACE ".+" "$<TARGET_OBJECTS:\\0>")
+  add_executable(${name} ${objects})
+  target_link_libraries(${name} PRIVATE ${ARG_LIBRARIES} rapidcheck GTest::gtest_main)
+  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+endfunction()
+
+# slotlab_gtest(<name> <program> <GoogleTest filter> [LABELS label...] [ENVIRONMENT NAME=VALUE...])
+function(slotlab_gtest name program filter)
+  cmake_parse_arguments(ARG "" "" "LABELS;ENVIRONMENT" ${ARGN})
+  add_test(NAME ${name} COMMAND ${program} --gtest_filter=${filter})
+  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" ENVIRONMENT "${ARG_ENVIRONMENT}")
 endfunction()
 
 # The first python3 on PATH may lack pytest. Prefer an active conda environment, then the system.
@@ -45,10 +61,56 @@ function(slotlab_pytest name)
   set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}")
 endfunction()
 
+set(model_libraries slotlab_sim slotlab_node slotlab_actors slotlab_scenario)
+set(all_libraries ${model_libraries} slotlab_process slotlab_check slotlab_cluster slotlab_analysis
+  slotlab_repair slotlab_cli)
+
+# These need the simulation of processes. The guest stands for a foreign binary, so it is built
+# without this build's flags.
+set(unsupported sim/process/*.cc tools/cluster/process_cluster_test.cc live/*.cc)
+if(SLOTLAB_SIMULATES_PROCESSES)
+  set(unsupported sim/process/*_guest.cc)
+  add_custom_command(OUTPUT ${guest} ${guest}_static
+    COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -pthread -rdynamic -o ${guest} test_guest.cc
+    COMMAND ${CMAKE_CXX_COMPILER} -static -nostdlib -o ${guest}_static static_guest.cc
+    DEPENDS sim/process/test_guest.cc sim/process/static_guest.cc
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/sim/process VERBATIM)
+  target_sources(test_main PRIVATE ${guest})
+endif()
+
+slotlab_test_unit(sim_tests sim/*.cc EXCLUDE ${unsupported})
+slotlab_test_unit(node_tests models/node/*.cc)
+slotlab_test_unit(model_tests models/*.cc EXCLUDE models/node/*.cc)
+slotlab_test_unit(tool_tests tools/*.cc fuzz/*.cc live/*.cc EXCLUDE ${unsupported})
+slotlab_test_unit(property_tests properties/*.cc)
+if(SLOTLAB_SIMULATES_PROCESSES)
+  target_compile_definitions(tool_tests PRIVATE SLOTLAB_SIMULATES_PROCESSES)
+endif()
+slotlab_test_program(sim_test UNITS sim_tests LIBRARIES ${model_libraries} slotlab_process)
+slotlab_test_program(models_test UNITS node_tests model_tests LIBRARIES ${model_libraries})
+slotlab_test_program(tools_test UNITS tool_tests LIBRARIES ${all_libraries} slotlab_api)
+slotlab_test_program(properties_test UNITS property_tests LIBRARIES ${all_libraries})
+
+# The name of a suite selects its tier. live/ registers the suites that run on every server.
+set(tiers *Slow*:*Huge*:Soak.*:SampledFaults.*:AllFaults.*)
+foreach(program sim_test models_test tools_test)
+  slotlab_gtest(${program} ${program} -${tiers} LABELS sanitize)
+  slotlab_gtest(${program}_slow ${program} *Slow* LABELS slow)
+endforeach()
+if(CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "sanitize=thread")
+  slotlab_gtest(sim_threads_test sim_test -${tiers}:Simulation*)
+endif()
+slotlab_gtest(published_counts_test models_test *Huge* LABELS slow huge)
+slotlab_gtest(ownership_test properties_test SlotOwnership.*
+  LABELS slow ENVIRONMENT SLOTLAB_CASES=200)
+slotlab_gtest(ownership_controls_test properties_test OwnershipControls.* LABELS slow)
+slotlab_gtest(soundness_test properties_test -*Ownership*:*Huge*
+  LABELS slow ENVIRONMENT SLOTLAB_CASES=40)
+slotlab_gtest(soundness_huge_test properties_test Searches.*:*Huge*
+  LABELS slow huge ENVIRONMENT SLOTLAB_CASES=100)
+
 add_subdirectory(lint)
-add_subdirectory(sim)
-add_subdirectory(models)
-add_subdirectory(cli)
+add_subdirectory(tools/cli)
 add_subdirectory(live)
 add_subdirectory(fuzz)
 if(SLOTLAB_BENCHMARKS)

@@ -3,6 +3,7 @@
 To run one file: python3 -B -m pytest tests/tools/cli/check_test.py [--slotlab=PATH]
 """
 
+import os
 import pathlib
 import re
 import shutil
@@ -38,6 +39,8 @@ def pytest_addoption(parser):
 
 
 def pytest_configure():
+    # ./dev links the distribution's redis-server there.
+    os.environ["PATH"] += os.pathsep + str(pathlib.Path(__file__).parents[1] / "build/release")
     # Unwind on SIGTERM, so that tests stop the servers that they started.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
 

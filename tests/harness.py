@@ -2,8 +2,10 @@
 
 import functools
 import json
+import os
 import pathlib
 import re
+import shutil
 import socket
 import subprocess
 
@@ -12,6 +14,7 @@ import pytest
 import slotlab_serve
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
+SEED = int(os.environ.get("SLOTLAB_SEED", 1))  # for generated cases; ./dev takes it from the commit
 
 RIGHT_ORDER = "scenarios/manual/right-order-without-faults.yaml"
 WRONG_ORDER = "scenarios/manual/wrong-order.yaml"
@@ -115,10 +118,10 @@ def assert_rejected(result, *messages):
 
 @functools.cache
 def install_server(release):
-    """Returns the path of a release such as redis-8.8.0. Redis 7.0.15 is Debian's."""
+    """Returns the path of a release such as redis-8.8.0. Redis 7.0.15 is Debian 12's."""
     if release != "redis-7.0.15":
         return subprocess.check_output([ROOT / "dev", "servers", release], text=True).strip()
-    path = "/usr/bin/redis-server"
+    path = shutil.which("redis-server")
     assert "v=7.0.15 " in subprocess.check_output([path, "--version"], text=True)
     return path
 

@@ -9,7 +9,11 @@ permissions: {contents: read}
 jobs:
   nightly:
     runs-on: ubuntu-latest
-    timeout-minutes: 360
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [threads, fuzz, tidy, conda, separate, slow, servers, mutants]
     container:
       image: mambaorg/micromamba:debian12
       # `slotlab test` and the sanitizers use system calls that the default profile denies.
@@ -20,6 +24,6 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: ~/.cache/ccache
-          key: nightly-${{ github.sha }}
-          restore-keys: nightly-
-      - run: ./dev nightly
+          key: ${{ matrix.shard }}-${{ github.sha }}
+          restore-keys: ${{ matrix.shard }}-
+      - run: ./dev nightly ${{ matrix.shard }}

@@ -13,7 +13,8 @@ for (const button of document.querySelectorAll(".quiz button")) {
   button.addEventListener("click", () => showFeedback(quiz, isCorrect, text));
 }
 
-// An embedded cluster posts its property values after each event; see tools/cli/web/assets/embedding.js.
+// An embedded cluster posts its property values after each event; see
+// tools/cli/web/assets/embedding.js.
 addEventListener("message", ({ data, source }) => {
   if (data?.slotlab !== "state") return;
   for (const exercise of document.querySelectorAll(".cluster[data-goal]")) {

@@ -1,7 +1,7 @@
 // libFuzzer targets for the file parsers and the RESP parsers.
 //   readers_fuzz READER [libFuzzer options] [DIRECTORY...]
 // For any input, a parser must either report an error with its location, or return a value that
-// survives a round trip through text. `./dev fuzz` runs all targets.
+// survives a round trip through text. `./dev nightly fuzz` runs all targets.
 #include <unistd.h>
 
 #include <algorithm>

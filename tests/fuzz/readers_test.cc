@@ -1,5 +1,5 @@
 // Runs targets of readers_fuzz.cc on randomly mutated files from the repository, without coverage
-// guidance. Unlike `./dev fuzz`, this is fast and needs no clang. It also runs with sanitizers.
+// guidance. Unlike libFuzzer, this is fast and needs no clang. It also runs with sanitizers.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -18,7 +18,7 @@ extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv);
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
 
 namespace slotlab {
-namespace {
+namespace readers_test {
 
 namespace fs = std::filesystem;
 
@@ -34,7 +34,7 @@ std::string read_seed_file(const fs::path& file) {
 std::vector<std::string> read_seed_files(const std::vector<std::string>& directories) {
   std::vector<fs::path> files;
   for (const std::string& directory : directories) {
-    const auto from = fs::path(SLOTLAB_SOURCE_DIR) / directory;
+    const auto from = fs::path(directory);
     for (const auto& entry : fs::recursive_directory_iterator(from)) {
       if (entry.is_regular_file() && entry.file_size() <= kMaxInputBytes)
         files.push_back(entry.path());
@@ -50,7 +50,7 @@ std::vector<std::string> read_seed_files(const std::vector<std::string>& directo
 // no mutated input would match them.
 std::string make_seed_trace() {
   const std::string trace = ::testing::TempDir() + "readers_test.trace";
-  const std::string scenario = SLOTLAB_SOURCE_DIR "/scenarios/manual/wrong-order.yaml";
+  const std::string scenario = "scenarios/manual/wrong-order.yaml";
   ::testing::internal::CaptureStdout();
   cli::run_program({"check", scenario, "--quiet", "--trace", trace});
   ::testing::internal::GetCapturedStdout();
@@ -129,5 +129,5 @@ INSTANTIATE_TEST_SUITE_P(All, Readers,
                                            "pasted", "requests", "replies"),
                          [](const auto& reader) { return reader.param; });
 
-}  // namespace
+}  // namespace readers_test
 }  // namespace slotlab

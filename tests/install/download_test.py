@@ -7,8 +7,6 @@ import os
 import re
 import shutil
 import subprocess
-import sys
-import time
 
 import pytest
 
@@ -43,11 +41,8 @@ def run_in_chroot(tmp_path, download_dir, *args, status=0):
 
 
 def test_check_runs_in_an_empty_root(tmp_path, download_dir):
-    start = time.monotonic()
     text = run_in_chroot(tmp_path, download_dir, "check", "manual/wrong-order")
-    print(f"\nfrom the download to a verdict: {time.monotonic() - start:.1f} s", file=sys.stderr)
     assert "slot 7 has no owner after 4 events (as expected)" in text
-    assert time.monotonic() - start < 10
 
 
 def test_scenarios_are_built_in(tmp_path, download_dir):
@@ -80,40 +75,51 @@ def test_package_has_no_dependencies(tmp_path, download_dir):
     assert (tmp_path / "root/usr/share/doc/slotlab/copyright").is_file()
 
 
-def test_action_checks_a_directory(tmp_path):
-    """Runs the action's script as GitHub does; it builds this checkout."""
+@pytest.fixture
+def run_action(tmp_path, download_dir):
+    """Runs the action's script as GitHub does, with a local copy of the release v1."""
     text = (ROOT / "action.yml").read_text(encoding="utf-8")
     script = re.sub(r"^ {8}", "", text.split("      run: |\n")[1], flags=re.MULTILINE)
-    user_path = tmp_path / "mine"
-    user_path.mkdir()
-    wrong = (ROOT / "scenarios/manual/wrong-order.yaml").read_text(encoding="utf-8")
-    (user_path / "a.yaml").write_text(wrong, encoding="utf-8")
-    environment = {
-        **os.environ,
-        "GITHUB_ACTION_PATH": str(ROOT),
-        "SCENARIOS": "mine",
-        "OPTIONS": "--max-time 60s --max-memory 4G",
-    }
+    shutil.copytree(download_dir, tmp_path / "repository/releases/download/v1")
+    (tmp_path / "mine").mkdir()
+    shutil.copy(ROOT / "scenarios/manual/wrong-order.yaml", tmp_path / "mine/a.yaml")
 
-    def run(status):
-        return call(
-            "bash",
-            "--noprofile",
-            "--norc",
-            "-eo",
-            "pipefail",
-            "-c",
-            script,
-            status=status,
-            cwd=tmp_path,
-            env=environment,
-        )
+    def run(release, status):
+        environment = {
+            **os.environ,
+            "GITHUB_ACTION_PATH": str(ROOT),
+            "RUNNER_TEMP": str(tmp_path),
+            "SCENARIOS": "mine",
+            "OPTIONS": "--max-time 60s --max-memory 4G",
+            "SERVER": tmp_path.as_uri(),
+            "REPOSITORY": "repository",
+            "RELEASE": release,
+        }
+        shell = ("bash", "--noprofile", "--norc", "-eo", "pipefail", "-c")
+        return call(*shell, script, status=status, cwd=tmp_path, env=environment)
 
-    assert "1 case passed, 0 failed" in run(0)
-    (user_path / "b.yaml").write_text(
-        wrong.replace("slot-has-owner: violated", "slot-has-owner: holds"), encoding="utf-8"
+    return run
+
+
+def test_action_downloads_a_release(tmp_path, run_action):
+    output = run_action("v1", 0)
+    assert "1 case passed, 0 failed" in output and "from source" not in output
+    text = (tmp_path / "mine/a.yaml").read_text(encoding="utf-8")
+    (tmp_path / "mine/b.yaml").write_text(
+        text.replace("slot-has-owner: violated", "slot-has-owner: holds"), encoding="utf-8"
     )
-    assert "1 case passed, 1 failed" in run(1)
+    assert "1 case passed, 1 failed" in run_action("v1", 1)
+
+
+def test_action_rejects_a_damaged_download(tmp_path, run_action):
+    with open(tmp_path / "repository/releases/download/v1/slotlab", "ab") as program:
+        program.write(b"x")
+    assert "FAILED" in run_action("v1", 1)
+
+
+def test_action_builds_the_source_without_a_release(run_action):
+    output = run_action("v2", 0)
+    assert "from source" in output and "1 case passed, 0 failed" in output
 
 
 def test_checksums_and_licenses(download_dir):

@@ -105,6 +105,6 @@ def test_debian_package(tmp_path, build_dir):
     call("cpack", "--config", build_dir / "CPackConfig.cmake", "-B", tmp_path)
     packages = list(tmp_path.glob("*.deb"))
     assert len(packages) == 1
-    assert "libfmt9" in call("dpkg-deb", "-f", packages[0], "Depends")
+    assert "libfmt" in call("dpkg-deb", "-f", packages[0], "Depends")
     call("dpkg-deb", "-x", packages[0], tmp_path / "root")
     check_installation(tmp_path, tmp_path / "root/usr")

@@ -12,8 +12,8 @@ import sys
 
 import rules
 
-DIRECTORIES = ("sim", "models", "cli", "tests", "docs", "scenarios", "cmake", ".ci", ".github")
-PRODUCT = ("sim/", "models/", "cli/")
+DIRECTORIES = ("sim", "models", "tools", "tests", "docs", "scenarios", "cmake", ".ci", ".github")
+PRODUCT = ("sim/", "models/", "tools/")
 ARCHITECTURE = "docs/internals/architecture.md"
 MAX_COLUMNS = 100
 MAX_LINES = 500
@@ -74,11 +74,12 @@ def find_layering_error(name, included):
 
 def check_source(root, name, lines, code):
     is_header = name.endswith(".h")
+    is_library = name.startswith(PRODUCT) and not name.startswith("tools/cli/")
     for number, line in enumerate(code, 1):
         include = re.match(r'\s*#\s*include\s+"([^"]+)"', line)
         if include and (error := find_layering_error(name, include[1])):
             yield number, error
-        if is_header and name.startswith(("sim/", "models/")) and "<fmt/" in line:
+        if is_header and is_library and "<fmt/" in line:
             yield number, "fmt is not allowed in a library header; include it in the .cc file"
     text = "\n".join(code)
     for ban in rules.BANS:
@@ -93,17 +94,6 @@ def check_source(root, name, lines, code):
         yield 1, "missing #pragma once"
     if len(lines) > MAX_LINES:
         yield len(lines), f"more than {MAX_LINES} lines; split the file"
-    if not is_header and not is_listed(root, pathlib.PurePosixPath(name)):
-        yield 1, "not listed in a CMakeLists.txt"
-
-
-def is_listed(root, source):
-    for directory in source.parents:
-        listing = root / directory / "CMakeLists.txt"
-        tokens = re.split(r"[\s()]+", listing.read_text("utf-8")) if listing.is_file() else []
-        if source.relative_to(directory).as_posix() in tokens:
-            return True
-    return False
 
 
 def find_types(code):
@@ -188,7 +178,7 @@ def check_scenario(lines):
 def check_directory_table(lines, files):
     """The architecture page has one table row for each source directory, and for no other."""
     rows = {match[1].rstrip("/"): number for number, line in enumerate(lines, 1)
-            if (match := re.match(r"\| `((?:sim|models|cli)(?:/[\w/]*)?)` \|", line))}
+            if (match := re.match(r"\| `((?:sim|models|tools)(?:/[\w/]*)?)` \|", line))}
     directories = {str(parent) for name in files if name.startswith(PRODUCT)
                    for parent in list(pathlib.PurePosixPath(name).parents)[:-1]}
     for directory in directories - set(rows):

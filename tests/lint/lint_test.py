@@ -24,10 +24,12 @@ def make_header(body):
 
 
 @pytest.mark.parametrize("lower, higher", [
-    ("sim/time", "models/protocol"), ("sim/time", "tools/cli/report"), ("tools/analysis/repair", "tools/cli/report"),
-    ("tools/cli/report", "tests/tools/cli"), ("tools/cli/report", "tools/cli/commands"), ("sim/system", "sim/search"),
+    ("sim/time", "models/protocol"), ("sim/time", "tools/cli/report"),
+    ("tools/analysis/repair", "tools/cli/report"), ("tools/cli/report", "tests/tools/cli"),
+    ("models/scenario", "tools/cluster"),
+    ("tools/cli/report", "tools/cli/commands"), ("sim/system", "sim/search"),
     ("models/protocol", "models/node"), ("models/node", "models/scenario"),
-    ("tools/cluster/live", "tools/analysis/conformance"),
+    ("tools/cluster/process", "tools/analysis/conformance"),
     ("tools/analysis/check", "tools/analysis/fuzz"),
     ("models/node/ownership", "models/node/failover"),
     ("models/node/serving", "models/node/commands")])
@@ -84,7 +86,6 @@ def test_rejects_line(check, body, message):
     ("sim/base/a.h", "// A.\n", "1: missing #pragma once"),
     ("sim/base/a.h", "// A.\n#pragma once", "2: missing final newline"),
     ("sim/base/a.h", make_header("\n" * 600 + "int a;"), "split the file"),
-    ("sim/other.cc", "// A.\n", "not listed"),
     ("docs/a.md", "Text\n", "1: 0 titles"),
     ("docs/a.md", "# One\n\n# Two\n", "3: 2 titles"),
     ("docs/a.md", "# A\n[b](b.md#c)\n", "2: dead link"),

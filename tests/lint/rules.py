@@ -5,11 +5,10 @@ import collections
 # Directory -> its entries (subdirectories, or files without their extension), lowest layer first.
 # A file may include its own layer and those below it.
 LAYERS = {
-    "": ["sim", "models", "cli", "tests"],
-    "sim": ["base", "time random", "os", "system property model", "trace", "search", "liveness",
-            "explorer", "drive behaviour", "explain export", "bounded process"],
-    "models": ["protocol textbook", "node operator client", "properties", "scenario", "backend",
-               "analysis", "repair", "slotlab"],
+    "": ["sim", "models", "tools", "tests"],
+    "sim": ["base", "time random", "os", "parallel", "system property model", "trace", "search",
+            "liveness", "explorer", "drive statespace", "explain export", "bounded process"],
+    "models": ["protocol textbook", "node operator client", "properties", "scenario"],
     "models/node": [
         "client_state job_state replication_state state config served_settings context step_codes "
         "event_identity handlers replies",
@@ -17,13 +16,14 @@ LAYERS = {
         "replica_validity blocked_clients",
         "failover migration",
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
-    "tools/cluster": ["cluster actor_driver reply_reader", "call_table server_inspection",
-                       "simulated live process workload", "serve"],
-    "tools/analysis": ["context", "check", "explain", "confirm crash_points show",
-                        "fuzz tool_test", "conformance"],
+    "tools": ["cluster", "analysis", "cli"],
+    "tools/cluster": ["cluster actor_driver reply_reader",
+                      "call_table server_inspection connection", "model process workload", "serve"],
+    "tools/analysis": ["context", "check", "explain", "replay crash_points show",
+                       "fuzz tool_test", "conformance repair slotlab"],
     "tools/analysis/repair": ["evidence", "pasted findings", "plan routing", "execute"],
-    "cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
-            "main wasm"],
+    "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
+                  "main wasm"],
 }
 # In these directories, entries of the same layer may not include each other either.
 STRICT = ("models", "tools/cluster", "tools/analysis")
@@ -31,7 +31,7 @@ STRICT = ("models", "tools/cluster", "tools/analysis")
 # The parts of sim/process that are built only on Linux.
 GUEST_SUPPORT = ("sim/process/guest/", "sim/process/guest_pool.cc", "sim/process/launch.cc")
 
-# `pattern` is an error in sim/, models/ and cli/, except in paths that start with one of `allowed`.
+# `pattern` is an error in sim/, models/ and tools/, except under the paths in `allowed`.
 Ban = collections.namedtuple("Ban", "pattern name advice allowed", defaults=[()])
 BANS = [
     # Determinism.
@@ -46,13 +46,14 @@ BANS = [
     Ban(r"\b(?:sleep|usleep|nanosleep|sleep_for|sleep_until)\s*\(", "sleeping", "use virtual time",
         ("sim/os/",)),
     Ban(r"<thread>|<future>|\bstd::(?:jthread|thread|async)\b|\bthread_local\b", "a thread",
-        "use the workers of sim/search", ("sim/search/", "sim/os/")),
+        "use the workers of sim/parallel", ("sim/parallel/", "sim/search/", "sim/os/")),
     Ban(r"\b(?:secure_)?getenv\b", "getenv", "add an option",
-        ("tools/cli/report/colour", "tools/cli/commands/password", "tools/cli/mpi_context", "sim/os/child_process")),
+        ("tools/cli/report/colour", "tools/cli/commands/password", "tools/cli/mpi_context",
+         "sim/os/child_process")),
     Ban(r"\bsetlocale\b|\bstd::locale\b", "a locale", "use sim/base/text"),
     Ban(r"\bu?intptr_t\b", "an address as a number", "use an index",
-        ("sim/search/", "sim/os/", "tools/cli/wasm/")),
-    Ban(r"\bcurrent_path\s*\(", "the working directory", "take a path parameter", ("cli/",)),
+        ("sim/parallel/", "sim/search/", "sim/os/", "tools/cli/wasm/")),
+    Ban(r"\bcurrent_path\s*\(", "the working directory", "take a path parameter", ("tools/cli/",)),
     # Robustness and portability.
     Ban(r"<regex>|\bstd::regex\b", "std::regex", "it overflows the stack on long input"),
     Ban(r"<(?:linux/\w+|malloc|sys/(?:prctl|syscall|epoll|eventfd|signalfd))\.h>|\bMADV_\w+"
@@ -60,13 +61,13 @@ BANS = [
         r"|\b(?:O_TMPFILE|SOCK_CLOEXEC|SOCK_NONBLOCK|RUSAGE_THREAD)\b",
         "a Linux-only call", "wrap it in sim/os", ("sim/os/", *GUEST_SUPPORT)),
     # The library takes values and returns values.
-    Ban(r"<CLI/|\bCLI::", "CLI11", "take an options struct", ("cli/",)),
+    Ban(r"<CLI/|\bCLI::", "CLI11", "take an options struct", ("tools/cli/",)),
     Ban(r"<iostream>|\bstd::(?:cin|cout|cerr|clog)\b|\bfmt::print\b|(?<![\w.>])(?:f?printf|puts)\("
-        r"|\bisatty\b|\bstd(?:in|out|err)\b", "terminal I/O", "return a value", ("cli/",)),
+        r"|\bisatty\b|\bstd(?:in|out|err)\b", "terminal I/O", "return a value", ("tools/cli/",)),
     Ban(r"\bSTD(?:IN|OUT|ERR)_FILENO\b", "a standard descriptor", "take it as a parameter",
-        ("cli/", "sim/os/")),
+        ("tools/cli/", "sim/os/")),
     Ban(r"\bExitStatus\b|\bEXIT_(?:SUCCESS|FAILURE)\b|(?<![\w.>])exit\(", "an exit status",
-        "return a slotlab::Status", ("cli/",)),
+        "return a slotlab::Status", ("tools/cli/",)),
     Ban(r"<yaml-cpp/", "yaml-cpp", "use a scenario::Scenario", ("models/scenario/",)),
     Ban(r"<boost/graph/", "Boost.Graph", "use sim/liveness or sim/explain",
         ("sim/liveness/", "sim/explain/", "sim/export/")),

@@ -19,22 +19,13 @@ function(live_test name file)
   set_tests_properties(live_${name}_${release} PROPERTIES RUN_SERIAL ON)
 endfunction()
 
-# Registers a suite of a test program for the current `server`. It runs in virtual time.
-function(simulated_test name program suite labels)
+# Registers a suite of tools_test for the current `server`. It runs in virtual time.
+function(simulated_test name suite)
   if(SLOTLAB_SIMULATES_PROCESSES)
-    add_test(NAME ${name}_${release} COMMAND ${program} --gtest_filter=${suite}.*)
-    set_tests_properties(${name}_${release} PROPERTIES
-      LABELS "slow;${labels}" ENVIRONMENT SLOTLAB_SERVER=${server})
+    slotlab_gtest(${name}_${release} tools_test ${suite}.*
+      LABELS slow live ${ARGN} ENVIRONMENT SLOTLAB_SERVER=${server})
   endif()
 endfunction()
-
-# The sample also runs in the main suite, with the server on PATH.
-if(SLOTLAB_SIMULATES_PROCESSES)
-  slotlab_test(repair_faults_test SOURCES repair_faults_test.cc LINKS slotlab_repair LABELS slow)
-  # The linker would prefer the test's unoptimized template instances to those of the libraries.
-  target_compile_options(repair_faults_test PRIVATE $<$<CONFIG:Release>:-O1>)
-  set_tests_properties(repair_faults_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-AllFaults.*")
-endif()
 
 foreach(server IN LISTS servers)
   string(REGEX REPLACE "-server$" "-cli" tool ${server})
@@ -46,11 +37,11 @@ foreach(server IN LISTS servers)
   set(product ${CMAKE_MATCH_1})
   set(version ${CMAKE_MATCH_2})
   set(release ${product}-${version})
-  simulated_test(process_cluster process_cluster_test Binaries live)
-  simulated_test(process_soak process_cluster_test Soak "live;nightly")
+  simulated_test(process_cluster Binaries)
+  simulated_test(process_soak Soak exhaustive)
 
   if(SLOTLAB_SIMULATES_PROCESSES AND release MATCHES "^(redis-8.8.0|valkey-9.1.0)$")
-    live_test(serve ../cli/serve_server_test.py)
+    live_test(serve ../tools/cli/serve_server_test.py)
     slotlab_pytest(live_upgrade_${release} FILE upgrade_test.py ARGS --server=${server}
       LABELS slow live)
   endif()
@@ -58,14 +49,14 @@ foreach(server IN LISTS servers)
   if(release MATCHES "^(redis-6.2.6|redis-8.8.0|valkey-9.1.0)$")
     live_test(tools cluster_tools_test.py -k "not all_faults")
     live_test(tool_faults cluster_tools_test.py -k all_faults)
-    set_property(TEST live_tool_faults_${release} APPEND PROPERTY LABELS nightly)
+    set_property(TEST live_tool_faults_${release} APPEND PROPERTY LABELS exhaustive)
     set_tests_properties(live_tool_faults_${release} PROPERTIES TIMEOUT 3600)
   endif()
   live_test(repair repair_test.py -k core)
   live_test(repair_rest repair_test.py -k "not core")
-  set_property(TEST live_repair_rest_${release} APPEND PROPERTY LABELS nightly)
-  simulated_test(repair_faults repair_faults_test SampledFaults live)
-  simulated_test(repair_all_faults repair_faults_test AllFaults "live;nightly")
+  set_property(TEST live_repair_rest_${release} APPEND PROPERTY LABELS exhaustive)
+  simulated_test(repair_faults SampledFaults)
+  simulated_test(repair_all_faults AllFaults exhaustive)
 
   # Directed replay uses virtual time, so it tolerates load.
   set(replay FILE replay_test.py ARGS --server=${server} -k)
@@ -74,13 +65,13 @@ foreach(server IN LISTS servers)
     slotlab_pytest(live_replay_atomic_${release} ${replay} atomic LABELS slow live)
   endif()
   if(release MATCHES "^(redis-7.0.15|redis-8.8.0|valkey-9.1.0)$")
-    slotlab_pytest(live_replay_all_${release} ${replay} all_scenarios LABELS slow live nightly)
+    slotlab_pytest(live_replay_all_${release} ${replay} all_scenarios LABELS slow live exhaustive)
     set_tests_properties(live_replay_all_${release} PROPERTIES TIMEOUT 7200)
   endif()
   if(SLOTLAB_SIMULATES_PROCESSES)
     set(conform FILE conform_server_test.py ARGS --server=${server} -k)
     slotlab_pytest(live_conform_${release} ${conform} "table or sample" LABELS slow live)
-    slotlab_pytest(live_walks_${release} ${conform} thousand LABELS slow live nightly)
+    slotlab_pytest(live_walks_${release} ${conform} thousand LABELS slow live exhaustive)
     set_tests_properties(live_walks_${release} PROPERTIES TIMEOUT 7200)
   endif()
 endforeach()
@@ -88,24 +79,24 @@ endforeach()
 if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(conform_server_test ARGS -k command LABELS slow)
   slotlab_pytest(live_backport FILE conform_server_test.py ARGS -k backport
-    LABELS slow live nightly)
+    LABELS slow live exhaustive)
 endif()
 
 slotlab_pytest(live_runtimes FILE runtimes_test.py ARGS -k "not all_faults" LABELS slow live)
 slotlab_pytest(live_runtime_faults FILE runtimes_test.py ARGS -k all_faults
-  LABELS slow live nightly)
+  LABELS slow live exhaustive)
 set_tests_properties(live_runtime_faults PROPERTIES TIMEOUT 3600)
 
 # Installs the releases that it needs.
 if(SLOTLAB_SIMULATES_PROCESSES)
-  slotlab_pytest(live_regressions FILE regressions_test.py LABELS slow live nightly)
+  slotlab_pytest(live_regressions FILE regressions_test.py LABELS slow live exhaustive)
   set_tests_properties(live_regressions PROPERTIES TIMEOUT 3600)
 endif()
 
 # docs/findings.md. These tests also install their releases.
 set(findings FILE findings_test.py ARGS -k)
 slotlab_pytest(findings_page_test ${findings} page_is_current)
-slotlab_pytest(live_findings_standalone ${findings} standalone LABELS slow live nightly)
+slotlab_pytest(live_findings_standalone ${findings} standalone LABELS slow live exhaustive)
 set_tests_properties(live_findings_standalone PROPERTIES RUN_SERIAL ON)
 if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(live_findings ${findings}
@@ -113,6 +104,6 @@ if(SLOTLAB_SIMULATES_PROCESSES)
     LABELS slow live)
   slotlab_pytest(live_findings_campaign ${findings} campaign LABELS slow live)
   slotlab_pytest(live_findings_all ${findings} "affected or workaround" --exhaustive
-    LABELS slow live nightly)
+    LABELS slow live exhaustive)
   set_tests_properties(live_findings_all PROPERTIES TIMEOUT 7200)
 endif()

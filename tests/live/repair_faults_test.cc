@@ -20,7 +20,7 @@
 #include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::repair {
-namespace {
+namespace repair_faults_test {
 
 using cluster::ProcessCluster;
 using protocol::Args;
@@ -434,5 +434,5 @@ TEST(AllFaults, HalfMoved) { run_sweep(Breakage::half_moved, 1); }
 TEST(AllFaults, Stranded) { run_sweep(Breakage::stranded, 1); }
 TEST(AllFaults, ReleasedEarly) { run_sweep(Breakage::released_early, 1); }
 
-}  // namespace
+}  // namespace repair_faults_test
 }  // namespace slotlab::repair

@@ -1,8 +1,8 @@
 # Mutation testing of models/node (docs/internals/mutation-testing.md). Built only on request.
-get_target_property(sources slotlab_node SOURCES)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
+     ${PROJECT_SOURCE_DIR}/models/node/*.cc)
 # local_view.cc only formats state for display.
-list(REMOVE_ITEM sources local_view.cc)
-list(TRANSFORM sources PREPEND models/node/)
+list(REMOVE_ITEM sources models/node/local_view.cc)
 set(mutated ${CMAKE_CURRENT_BINARY_DIR}/mutated)
 list(TRANSFORM sources PREPEND ${mutated}/ OUTPUT_VARIABLE mutated_sources)
 list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE own_sources)
@@ -13,19 +13,18 @@ add_custom_command(
   DEPENDS mutate.py ${own_sources}
   VERBATIM)
 
-add_library(slotlab_mutated_node OBJECT EXCLUDE_FROM_ALL
-  ${mutated_sources} ${PROJECT_SOURCE_DIR}/models/node/local_view.cc)
-target_link_libraries(slotlab_mutated_node PRIVATE slotlab_node)
+# Replaces slotlab_node.
+add_library(slotlab_mutated_node OBJECT EXCLUDE_FROM_ALL ${mutated_sources})
+set_source_files_properties(${mutated_sources} PROPERTIES UNITY_GROUP all)
+slotlab_sources(slotlab_mutated_node ../../models/protocol/*.cc ../../models/node/local_view.cc)
+target_link_libraries(slotlab_mutated_node PRIVATE slotlab_sim)
 target_compile_options(slotlab_mutated_node PRIVATE
   -w -include ${CMAKE_CURRENT_SOURCE_DIR}/mutation.h $<$<CONFIG:Release>:-O1>)
 
 # Needs python3-clang-19.
-slotlab_pytest(mutate_test LABELS debian)
+slotlab_pytest(mutate_test LABELS mutants)
 
 # All tests of the node in one program. The mutated objects take precedence over the library.
-add_executable(slotlab_mutants EXCLUDE_FROM_ALL runner.cc $<TARGET_OBJECTS:slotlab_mutated_node>)
-foreach(test node_ownership_test node_receive_test node_actor_test node_failover_test
-             node_commands_test node_routing_table_test)
-  target_sources(slotlab_mutants PRIVATE $<TARGET_OBJECTS:${test}>)
-endforeach()
-target_link_libraries(slotlab_mutants PRIVATE slotlab_cli slotlab_test_node rapidcheck GTest::gtest)
+add_executable(slotlab_mutants EXCLUDE_FROM_ALL runner.cc $<TARGET_OBJECTS:slotlab_mutated_node>
+  $<TARGET_OBJECTS:node_tests>)
+target_link_libraries(slotlab_mutants PRIVATE slotlab_cli rapidcheck GTest::gtest)

@@ -12,7 +12,7 @@
 #include <vector>
 
 namespace slotlab::client {
-namespace {
+namespace client_test {
 
 using protocol::Reply;
 
@@ -378,5 +378,5 @@ TEST(Client, DetectsNonLinearizableReply) {
   EXPECT_TRUE(harness.is_violated());
 }
 
-}  // namespace
+}  // namespace client_test
 }  // namespace slotlab::client

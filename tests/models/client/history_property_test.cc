@@ -8,7 +8,7 @@
 #include "models/client/history.h"
 
 namespace slotlab::client {
-namespace {
+namespace history_property_test {
 
 // A state consists of the key's value and the result of each pending operation that took effect.
 struct BruteForceChecker {
@@ -196,5 +196,5 @@ TEST(RandomHistories, NoFalseViolationWithManyPendingOperations) {
       {.events = 100, .values = 3, .removes = true, .max_pending = 20, .valid_only = true});
 }
 
-}  // namespace
+}  // namespace history_property_test
 }  // namespace slotlab::client

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 namespace slotlab::client {
-namespace {
+namespace history_test {
 
 Op write(const char* value) { return {.kind = OpKind::write, .value = value}; }
 Op read() { return {.kind = OpKind::read, .value = {}}; }
@@ -105,5 +105,5 @@ TEST(Register, OverApproximatesBeyondMappingLimit) {
   EXPECT_FALSE(reg.complete(reg.begin(read()), "w"));
 }
 
-}  // namespace
+}  // namespace history_test
 }  // namespace slotlab::client

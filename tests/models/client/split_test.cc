@@ -11,7 +11,7 @@
 #include "models/protocol/key_slot.h"
 
 namespace slotlab::client {
-namespace {
+namespace split_test {
 
 using protocol::key_slot;
 using protocol::Slot;
@@ -198,5 +198,5 @@ TEST(SplitByNode, AlternatingOwnersCostOneMovedEach) {
   EXPECT_EQ(count_moved(by_slot, "A", owners), 2);
 }
 
-}  // namespace
+}  // namespace split_test
 }  // namespace slotlab::client

@@ -7,7 +7,7 @@
 #include "tests/models/node/timer_lines.h"
 
 namespace slotlab::node {
-namespace {
+namespace client_commands_test {
 
 using protocol::Reply;
 
@@ -472,5 +472,5 @@ TEST(Clients, DisconnectDropsBlockedCommands) {
   EXPECT_TRUE(a.state.memory.connections.empty());
 }
 
-}  // namespace
+}  // namespace client_commands_test
 }  // namespace slotlab::node

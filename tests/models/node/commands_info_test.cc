@@ -4,7 +4,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace commands_info_test {
 
 using protocol::Reply;
 
@@ -132,5 +132,5 @@ TEST(Ids, ReturnsNodeIdAndShardId) {
   EXPECT_EQ(no_shard_ids.run("CLUSTER MYSHARDID"), Reply::bulk(hex_id(A1)));
 }
 
-}  // namespace
+}  // namespace commands_info_test
 }  // namespace slotlab::node

@@ -4,7 +4,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace commands_nodes_test {
 
 using protocol::PacketType;
 using protocol::Reply;
@@ -247,5 +247,5 @@ TEST(Reset, AbortsManualFailover) {
   EXPECT_EQ(a1.state.memory.manual, ManualFailover{});
 }
 
-}  // namespace
+}  // namespace commands_nodes_test
 }  // namespace slotlab::node

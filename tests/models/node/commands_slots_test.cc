@@ -6,7 +6,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace commands_slots_test {
 
 using protocol::Reply;
 
@@ -206,5 +206,5 @@ TEST(Auth, RejectsUsernameInRedis30) {
   EXPECT_EQ(a.run_text("AUTH default x"), "ERR wrong number of arguments for 'auth' command");
 }
 
-}  // namespace
+}  // namespace commands_slots_test
 }  // namespace slotlab::node

@@ -13,7 +13,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace election_ranks_test {
 
 using protocol::PacketType;
 using protocol::Rule;
@@ -296,5 +296,5 @@ TEST(ReplicaMigration, RequiresHealthyOrphanedMasterWithSlots) {
   }
 }
 
-}  // namespace
+}  // namespace election_ranks_test
 }  // namespace slotlab::node

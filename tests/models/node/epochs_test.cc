@@ -7,7 +7,7 @@
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
-namespace {
+namespace epochs_test {
 
 using protocol::Rule;
 
@@ -83,5 +83,5 @@ TEST(Collision, ResolutionCanBeDisabled) {
   EXPECT_EQ(a.myself().config_epoch, 1u);
 }
 
-}  // namespace
+}  // namespace epochs_test
 }  // namespace slotlab::node

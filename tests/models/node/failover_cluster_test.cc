@@ -8,7 +8,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace failover_cluster_test {
 
 constexpr std::uint8_t kNodes = 6;
 constexpr std::uint64_t kSeeds = 3;
@@ -239,5 +239,5 @@ TEST_P(FailoverInEachDialect, HealthyClusterHasNoSuspicions) {
   }
 }
 
-}  // namespace
+}  // namespace failover_cluster_test
 }  // namespace slotlab::node

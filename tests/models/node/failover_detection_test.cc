@@ -8,7 +8,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace failover_detection_test {
 
 using protocol::PacketType;
 using protocol::Rule;
@@ -266,5 +266,5 @@ TEST(Gossip, IgnoresNodeWithoutAddress) {
   EXPECT_TRUE(a.has_note("gossip ignored: the node has no address"));
 }
 
-}  // namespace
+}  // namespace failover_detection_test
 }  // namespace slotlab::node

@@ -10,7 +10,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace failover_edge_cases_test {
 
 using protocol::PacketType;
 
@@ -292,5 +292,5 @@ TEST(IncomingMeet, RequiresUnknownNodeWithoutLink) {
   EXPECT_EQ(a.find_step(make_step(StepKind::membership_timeout, D, 2)), nullptr);
 }
 
-}  // namespace
+}  // namespace failover_edge_cases_test
 }  // namespace slotlab::node

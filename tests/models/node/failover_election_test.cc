@@ -7,7 +7,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace failover_election_test {
 
 using protocol::PacketType;
 using protocol::Rule;
@@ -278,5 +278,5 @@ TEST(Election, KeepsGreaterEpochFromConcurrentBumpepoch) {
   EXPECT_EQ(a1.myself().config_epoch, 5u);
 }
 
-}  // namespace
+}  // namespace failover_election_test
 }  // namespace slotlab::node

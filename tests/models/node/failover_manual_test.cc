@@ -8,7 +8,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace failover_manual_test {
 
 using protocol::PacketType;
 
@@ -223,5 +223,5 @@ TEST(Takeover, RequiresNoVotes) {
   EXPECT_EQ(a1.count_packets(PacketType::heartbeat), 4u);
 }
 
-}  // namespace
+}  // namespace failover_manual_test
 }  // namespace slotlab::node

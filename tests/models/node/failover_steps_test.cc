@@ -11,7 +11,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace failover_steps_test {
 
 using sim::Guard;
 
@@ -227,5 +227,5 @@ TEST(ReplicaMigration, SavesConfigWhenShardChanges) {
   EXPECT_TRUE(a1.todo.save);
 }
 
-}  // namespace
+}  // namespace failover_steps_test
 }  // namespace slotlab::node

@@ -6,7 +6,7 @@
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
-namespace {
+namespace heartbeat_test {
 
 using protocol::Packet;
 using protocol::PacketType;
@@ -147,5 +147,5 @@ TEST(Header, ReplicaWithoutMasterDoesNotClaimUnassignedSlots) {
   EXPECT_EQ(packet.header.config_epoch, a1.myself().config_epoch);
 }
 
-}  // namespace
+}  // namespace heartbeat_test
 }  // namespace slotlab::node

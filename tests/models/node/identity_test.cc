@@ -4,7 +4,7 @@
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
-namespace {
+namespace identity_test {
 
 using protocol::Packet;
 using protocol::PacketType;
@@ -89,5 +89,5 @@ TEST(Handshake, AdoptsIdOfReplyingNode) {
   EXPECT_FALSE(a.record(D).handshake);
 }
 
-}  // namespace
+}  // namespace identity_test
 }  // namespace slotlab::node

@@ -5,7 +5,7 @@
 #include "tests/models/node/migration_harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace migration_commands_test {
 
 using Kind = JobMessage::Kind;
 
@@ -158,5 +158,5 @@ TEST(MigrationCommands, MigrateslotsReportsFirstError) {
   EXPECT_EQ(a.run_text("CLUSTER CANCELSLOTMIGRATIONS"), "ERR No migrations ongoing");
 }
 
-}  // namespace
+}  // namespace migration_commands_test
 }  // namespace slotlab::node

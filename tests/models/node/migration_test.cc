@@ -7,7 +7,7 @@
 #include "tests/models/node/migration_harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace migration_test {
 
 using Kind = JobMessage::Kind;
 
@@ -437,5 +437,5 @@ TEST(Import, StartsOnlyIfAnotherMasterOwnsAllSlots) {
   }
 }
 
-}  // namespace
+}  // namespace migration_test
 }  // namespace slotlab::node

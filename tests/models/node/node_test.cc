@@ -13,7 +13,7 @@
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
-namespace {
+namespace node_test {
 
 using protocol::Command;
 using protocol::Rule;
@@ -493,5 +493,5 @@ TEST(NodeActor, StartsFromConfiguredLocalView) {
   EXPECT_EQ(a.config.nodes.at(A1).master, A);
 }
 
-}  // namespace
+}  // namespace node_test
 }  // namespace slotlab::node

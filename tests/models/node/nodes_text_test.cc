@@ -8,7 +8,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace nodes_text_test {
 
 std::string format_test_line(const Harness& harness, NodeId node) {
   return format_node_line(harness.state.config, *harness.settings, node);
@@ -224,5 +224,5 @@ TEST(NodesConf, ParsesEpochsInAnyOrder) {
   EXPECT_EQ(text.current_epoch, 3u);
 }
 
-}  // namespace
+}  // namespace nodes_text_test
 }  // namespace slotlab::node

@@ -6,7 +6,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace ownership_effects_test {
 
 using protocol::Rule;
 
@@ -142,5 +142,5 @@ TEST(Shard, IsDeterminedByRootMaster) {
   EXPECT_EQ(top_master(a.state, D), D);
 }
 
-}  // namespace
+}  // namespace ownership_effects_test
 }  // namespace slotlab::node

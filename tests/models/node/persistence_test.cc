@@ -7,7 +7,7 @@
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
-namespace {
+namespace persistence_test {
 
 using protocol::Rule;
 using sim::CrashKind;
@@ -271,5 +271,5 @@ TEST(SavedConfig, KeepsEpochOfReplicaWithUnknownMaster) {
   EXPECT_EQ(file.nodes.at(B1).config_epoch, 7u);
 }
 
-}  // namespace
+}  // namespace persistence_test
 }  // namespace slotlab::node

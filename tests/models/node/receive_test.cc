@@ -6,7 +6,7 @@
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
-namespace {
+namespace receive_test {
 
 using protocol::kReplies;
 using protocol::Packet;
@@ -416,5 +416,5 @@ TEST(Update, IsIgnoredForNodeInHandshake) {
   EXPECT_TRUE(c.has_note("UPDATE ignored: about an unknown node"));
 }
 
-}  // namespace
+}  // namespace receive_test
 }  // namespace slotlab::node

@@ -8,7 +8,7 @@
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace recent_rules_test {
 
 using protocol::PacketType;
 using protocol::Rule;
@@ -268,5 +268,5 @@ TEST(RecentRules, SubReplicaClosesItsSlotsWithinShard) {
   EXPECT_TRUE(a1.config().migrating_to.is_all(kNoNode));
 }
 
-}  // namespace
+}  // namespace recent_rules_test
 }  // namespace slotlab::node

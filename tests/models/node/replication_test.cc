@@ -8,7 +8,7 @@
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
-namespace {
+namespace replication_test {
 
 using protocol::ReplicatedCommand;
 
@@ -230,5 +230,5 @@ TEST(FullSync, AddsUnknownNodeOfOpenSlot) {
   EXPECT_TRUE(a1.config().nodes.contains(B));
 }
 
-}  // namespace
+}  // namespace replication_test
 }  // namespace slotlab::node

@@ -13,7 +13,7 @@
 #include "models/protocol/packet.h"
 
 namespace slotlab::node {
-namespace {
+namespace routing_table_test {
 
 constexpr NodeId kA{0}, kB{1}, kC{2}, kR{3};
 constexpr sim::ActorId kClient{100}, kOther{101};
@@ -489,5 +489,5 @@ INSTANTIATE_TEST_SUITE_P(
             {{"GET hello", kUnserved}, {"SET hello x", kUnserved}, {"GET {b}1", "v1"}}},
         Row{kB, kPartial, {}, {{"ASKING", kOk}, {"GET hello", kUnserved}}}));
 
-}  // namespace
+}  // namespace routing_table_test
 }  // namespace slotlab::node

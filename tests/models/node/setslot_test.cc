@@ -6,7 +6,7 @@
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
-namespace {
+namespace setslot_test {
 
 using protocol::PacketType;
 using protocol::Rule;
@@ -252,5 +252,5 @@ TEST(SetslotValkey, IgnoresExtraArgumentsAndParsesTimeout) {
             "ERR I don't know about node " + hex_id(D));  // the node is validated first
 }
 
-}  // namespace
+}  // namespace setslot_test
 }  // namespace slotlab::node

@@ -6,7 +6,7 @@
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
-namespace {
+namespace slot_table_test {
 
 template <class Handler>
 auto run_on(TestNode& test_node, Handler handler) {
@@ -96,5 +96,5 @@ TEST(SlotTable, FirstSlotMakesMasterReplicaMigrationTarget) {
   }
 }
 
-}  // namespace
+}  // namespace slot_table_test
 }  // namespace slotlab::node

@@ -12,7 +12,7 @@
 #include "tests/models/node/timer_lines.h"
 
 namespace slotlab::node {
-namespace {
+namespace timers_test {
 
 Lines failover_timer_lines(const Harness& harness) {
   return format_timers(failover_steps(), harness);
@@ -326,5 +326,5 @@ TEST(Heartbeats, RecordsPeerOffsetWithTimedGuards) {
   EXPECT_EQ(a1.peer(B1).offset, 7u);
 }
 
-}  // namespace
+}  // namespace timers_test
 }  // namespace slotlab::node

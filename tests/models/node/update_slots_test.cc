@@ -6,7 +6,7 @@
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
-namespace {
+namespace update_slots_test {
 
 using protocol::Packet;
 using protocol::Rule;
@@ -338,5 +338,5 @@ TEST(UpdateSlots, ReplicatesDeletionsSinceRedis72) {
   }
 }
 
-}  // namespace
+}  // namespace update_slots_test
 }  // namespace slotlab::node

@@ -10,7 +10,7 @@
 #include "tests/models/node/migration_harness.h"
 
 namespace slotlab::node {
-namespace {
+namespace valkey_migration_test {
 
 // Ends a master's manual failover, and runs what its pause has postponed.
 void resume_writes(Harness& node) {
@@ -117,5 +117,5 @@ TEST(ValkeyOwnership, ImportSurvivesHeaderOfDemotedSource) {
   EXPECT_EQ(b.job().phase, JobPhase::failed);
 }
 
-}  // namespace
+}  // namespace valkey_migration_test
 }  // namespace slotlab::node

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 namespace slotlab::oper {
-namespace {
+namespace condition_test {
 
 TEST(Condition, TestsANodeTable) {
   const StepResult reply{StepResult::Status::ok,
@@ -34,5 +34,5 @@ TEST(Condition, TestsANodeTable) {
   }
 }
 
-}  // namespace
+}  // namespace condition_test
 }  // namespace slotlab::oper

@@ -12,7 +12,7 @@
 #include "sim/system/world.h"
 
 namespace slotlab::oper {
-namespace {
+namespace operator_test {
 
 using protocol::Reply;
 using protocol::ReplyMessage;
@@ -495,5 +495,5 @@ TEST(Operator, PollsUntilReplyMatches) {
   EXPECT_TRUE(unlimited.state() == initial.state());  // attempts are not counted
 }
 
-}  // namespace
+}  // namespace operator_test
 }  // namespace slotlab::oper

@@ -12,7 +12,7 @@
 #include "models/operator/slot_selection.h"
 
 namespace slotlab::oper {
-namespace {
+namespace tool_test {
 
 constexpr std::uint8_t kA = 0, kB = 1;
 const NodeSnapshot kHealthy{.replied = true, .master = true, .keys = 0, .slots = {}};
@@ -355,5 +355,5 @@ TEST(Probe, RecordsAllSlotsForRebalance) {
   EXPECT_FALSE(snapshots[kA].replied);
 }
 
-}  // namespace
+}  // namespace tool_test
 }  // namespace slotlab::oper

@@ -4,7 +4,7 @@
 #include "tests/models/properties/fixture.h"
 
 namespace slotlab::properties {
-namespace {
+namespace properties_test {
 
 TEST_F(Properties, InitialStateSatisfiesAllButTermination) {
   for (const char* name :
@@ -331,5 +331,5 @@ TEST(Registry, EntriesHaveUniqueNamesAndDescriptions) {
   EXPECT_EQ(find_property("no-such-property"), nullptr);
 }
 
-}  // namespace
+}  // namespace properties_test
 }  // namespace slotlab::properties

@@ -8,7 +8,7 @@
 #include "models/protocol/rules.h"
 
 namespace slotlab::protocol {
-namespace {
+namespace dialect_test {
 
 // Returns one character per release: 'y' if it has the rule, otherwise '-'.
 std::string versions(Rule rule) {
@@ -173,5 +173,5 @@ TEST(Rules, CanBeSwitchedByName) {
   }
 }
 
-}  // namespace
+}  // namespace dialect_test
 }  // namespace slotlab::protocol

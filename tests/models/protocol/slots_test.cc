@@ -11,7 +11,7 @@
 #include <utility>
 
 namespace slotlab::protocol {
-namespace {
+namespace slots_test {
 
 std::vector<SlotRange> ranges(const SlotClasses& classes) {
   std::vector<SlotRange> all;
@@ -171,5 +171,5 @@ TEST(Directory, FindsIdentitiesAndOrdersThemById) {
   EXPECT_TRUE(directory.has_smaller_id(b, a));  // by id, not by index
 }
 
-}  // namespace
+}  // namespace slots_test
 }  // namespace slotlab::protocol

@@ -6,7 +6,7 @@
 #include "models/protocol/replication.h"
 
 namespace slotlab::protocol {
-namespace {
+namespace text_test {
 
 class Texts : public testing::Test {
  protected:
@@ -94,5 +94,5 @@ TEST_F(Texts, ShowsReplicationMessages) {
   EXPECT_EQ(to_text(ack, directory), "B acknowledges offset 3");
 }
 
-}  // namespace
+}  // namespace text_test
 }  // namespace slotlab::protocol

@@ -19,9 +19,9 @@
 #include "sim/system/world.h"
 
 namespace slotlab::scenario {
-namespace {
+namespace aliases_test {
 
-const std::filesystem::path kTestData = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "tests/data";
+const std::filesystem::path kTestData = std::filesystem::path("tests/data");
 
 const std::string kAliasesAsNames = R"(title: Aliases as names
 cluster:
@@ -120,7 +120,7 @@ TEST(Aliases, ReferencePageMatchesTable) {
   for (const Alias& alias : aliases()) {
     expected.push_back({headings.at(alias.kind), alias.legacy, alias.canonical});
   }
-  const std::string page = read_file(SLOTLAB_SOURCE_DIR "/docs/reference/aliases.md");
+  const std::string page = read_file("docs/reference/aliases.md");
   std::string_view heading;
   for (const std::string_view line : split(page, '\n')) {
     if (line.starts_with("## ")) heading = line;
@@ -130,5 +130,5 @@ TEST(Aliases, ReferencePageMatchesTable) {
   EXPECT_EQ(documented, expected);
 }
 
-}  // namespace
+}  // namespace aliases_test
 }  // namespace slotlab::scenario

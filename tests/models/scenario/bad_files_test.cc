@@ -8,7 +8,7 @@
 #include "models/scenario/load.h"
 
 namespace slotlab::scenario {
-namespace {
+namespace bad_files_test {
 
 struct BadFile {
   const char* name;
@@ -357,9 +357,7 @@ const BadFile kBadFiles[] = {
      "'wait-for': expected another operator or one of its steps: 'one' or '1', found '2'"},
 };
 
-std::filesystem::path bad_files_directory() {
-  return std::filesystem::path(SLOTLAB_SOURCE_DIR) / "tests" / "data" / "bad";
-}
+std::filesystem::path bad_files_directory() { return "tests/data/bad"; }
 
 class BadScenarioFile : public ::testing::TestWithParam<BadFile> {};
 
@@ -397,5 +395,5 @@ TEST(BadScenarioFiles, TableListsEveryFile) {
   EXPECT_GE(known.size(), 40u);
 }
 
-}  // namespace
+}  // namespace bad_files_test
 }  // namespace slotlab::scenario

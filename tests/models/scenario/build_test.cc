@@ -19,7 +19,7 @@
 #include "tests/models/scenario/node_state.h"
 
 namespace slotlab::scenario {
-namespace {
+namespace build_test {
 
 // `extra` goes between the cluster and the checks.
 CompiledScenario build_with(const std::string& extra, const std::string& cluster = "",
@@ -253,8 +253,8 @@ TEST(ScenarioBuild, AcceptsDialectOverride) {
 
 // Runs the procedure from the Redis manual to completion without heartbeats.
 TEST(ScenarioBuild, DocumentedProcedureMigratesSlot) {
-  const CompiledScenario compiled = build(load_file(
-      std::string(SLOTLAB_SOURCE_DIR) + "/scenarios/manual/right-order-without-faults.yaml"));
+  const CompiledScenario compiled =
+      build(load_file("scenarios/manual/right-order-without-faults.yaml"));
   sim::World world(compiled.system);
   std::vector<std::string> lines;
   for (int i = 0; i < 6; ++i) {
@@ -280,7 +280,7 @@ TEST(ScenarioBuild, DocumentedProcedureMigratesSlot) {
 // Every built-in scenario compiles to a system with at least one enabled action, unless its nodes
 // do not form a cluster yet.
 TEST(BuiltinScenarios, BuildInEachOfTheirDialects) {
-  const auto directory = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios";
+  const auto directory = std::filesystem::path("scenarios");
   for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
     if (entry.path().extension() != ".yaml") continue;
     const Scenario scenario = load_file(entry.path().string());
@@ -297,8 +297,7 @@ TEST(BuiltinScenarios, BuildInEachOfTheirDialects) {
 // Randomly deletes, duplicates or replaces parts of a valid file. The result must either be
 // rejected with an InputError or compile and round-trip.
 RC_GTEST_PROP(CorruptedScenarios, AreRejectedOrCompiled, ()) {
-  static const std::string kValid =
-      read_file(std::string(SLOTLAB_SOURCE_DIR) + "/scenarios/manual/wrong-order.yaml");
+  static const std::string kValid = read_file("scenarios/manual/wrong-order.yaml");
   static const std::vector<std::string> kTokens = {"any", "anchor", "0",  "16384", "-1",
                                                    "[",   "}",      ":",  "never", "operator",
                                                    "A",   "true",   "\n", "\"",    "'"};
@@ -330,5 +329,5 @@ RC_GTEST_PROP(CorruptedScenarios, AreRejectedOrCompiled, ()) {
   }
 }
 
-}  // namespace
+}  // namespace build_test
 }  // namespace slotlab::scenario

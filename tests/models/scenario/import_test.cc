@@ -13,7 +13,7 @@
 #include "tests/models/scenario/node_state.h"
 
 namespace slotlab::scenario {
-namespace {
+namespace import_test {
 
 const std::string kA(40, 'a'), kB(40, 'b'), kC(40, 'c'), kA1 = std::string(38, 'a') + "f1";
 
@@ -211,5 +211,5 @@ expect: {slot-has-owner: violated}
   EXPECT_EQ(initial_node_state(compiled, 0).config.nodes.at(b).master, a1);
 }
 
-}  // namespace
+}  // namespace import_test
 }  // namespace slotlab::scenario

@@ -14,7 +14,7 @@
 #include "models/scenario/write.h"
 
 namespace slotlab::scenario {
-namespace {
+namespace load_test {
 
 // Contains only the required keys.
 const std::string kMinimal = R"(title: Minimal
@@ -26,8 +26,7 @@ expect: {slot-has-owner: holds}
 )";
 
 // Uses most keys of the format.
-const std::string kFull =
-    read_file(std::string(SLOTLAB_SOURCE_DIR) + "/tests/data/format/everything.yaml");
+const std::string kFull = read_file("tests/data/format/everything.yaml");
 
 TEST(ScenarioLoad, UsesDocumentedDefaults) {
   const Scenario s = load_text(kMinimal, "minimal");
@@ -204,7 +203,7 @@ TEST(ScenarioLoad, AcceptsEveryModelledCommand) {
 
 TEST(BuiltinScenarios, LoadAndRoundTrip) {
   std::size_t files = 0;
-  const auto directory = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios";
+  const auto directory = std::filesystem::path("scenarios");
   for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
     if (entry.path().extension() != ".yaml") continue;
     ++files;
@@ -251,5 +250,5 @@ TEST(SlotCheck, IgnoresTheCaseOfCommands) {
   EXPECT_NO_THROW(load_steps("cluster addslots 8"));
 }
 
-}  // namespace
+}  // namespace load_test
 }  // namespace slotlab::scenario

@@ -13,7 +13,7 @@
 #include "sim/system/world.h"
 
 namespace slotlab::scenario {
-namespace {
+namespace migrate_outcomes_test {
 
 // Returns a scenario in which slot 7 is migrating from A to B, with the given keys on each node.
 std::string make_scenario_yaml(const std::string& at_a, const std::string& at_b,
@@ -267,5 +267,5 @@ TEST(Migrate, SucceedsAfterPartitionHeals) {
   EXPECT_EQ(run.keys(), "a:B");
 }
 
-}  // namespace
+}  // namespace migrate_outcomes_test
 }  // namespace slotlab::scenario

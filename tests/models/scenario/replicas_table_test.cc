@@ -12,9 +12,9 @@
 #include "models/scenario/load.h"
 
 namespace slotlab::scenario {
-namespace {
+namespace replicas_table_test {
 
-const std::filesystem::path kRoot = SLOTLAB_SOURCE_DIR;
+const std::filesystem::path kRoot = ".";
 const std::vector<std::string> kColumns = {"redis-3.0", "redis-7.0", "redis-7.2", "valkey-8.0"};
 
 std::vector<std::string> split_cells(const std::string& line) {
@@ -62,5 +62,5 @@ TEST(ReplicasTable, MatchesScenarioExpectations) {
   }
 }
 
-}  // namespace
+}  // namespace replicas_table_test
 }  // namespace slotlab::scenario

@@ -11,7 +11,7 @@
 #include "models/scenario/load.h"
 
 namespace slotlab::scenario {
-namespace {
+namespace rules_test {
 
 using protocol::Rule;
 
@@ -47,7 +47,7 @@ std::set<Rule> find_covered_rules(const Scenario& scenario) {
 
 TEST(Rules, EveryOwnershipRuleHasScenario) {
   std::set<Rule> covered;
-  const auto directory = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios/rules";
+  const auto directory = std::filesystem::path("scenarios/rules");
   for (const auto& file : std::filesystem::directory_iterator(directory)) {
     const std::set<Rule> found = find_covered_rules(load_file(file.path().string()));
     covered.insert(found.begin(), found.end());
@@ -66,5 +66,5 @@ TEST(Rules, AtLeastTwentyAffectOwnership) {
   EXPECT_GE(count, 20u);
 }
 
-}  // namespace
+}  // namespace rules_test
 }  // namespace slotlab::scenario

@@ -11,11 +11,11 @@
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
-namespace {
+namespace schema_test {
 
 using Json = nlohmann::ordered_json;
 
-const std::filesystem::path kRoot = SLOTLAB_SOURCE_DIR;
+const std::filesystem::path kRoot = ".";
 
 // Returns the key descriptions from the tables of the reference, by section and key.
 std::map<std::pair<std::string, std::string>, std::string> read_descriptions() {
@@ -123,5 +123,5 @@ TEST(ScenarioSchema, MatchesLoader) {
          << " to docs/reference/";
 }
 
-}  // namespace
+}  // namespace schema_test
 }  // namespace slotlab::scenario

@@ -10,7 +10,7 @@
 #include "models/scenario/load.h"
 
 namespace slotlab::scenario {
-namespace {
+namespace tree_test {
 
 // Provides a temporary directory for each test.
 class TreeFiles : public ::testing::Test {
@@ -111,5 +111,5 @@ TEST(Tree, AcceptsByteOrderMarkAndWindowsLineEnds) {
   EXPECT_EQ(tree.items[1].text, "2");
 }
 
-}  // namespace
+}  // namespace tree_test
 }  // namespace slotlab::scenario

@@ -7,7 +7,7 @@
 #include "sim/explorer.h"
 
 namespace slotlab::textbook {
-namespace {
+namespace migrate_core_agreement_test {
 
 // Each string has two verdicts, for an unfair and a fair admin: '+' holds, '-' violated.
 struct Row {
@@ -98,5 +98,5 @@ TEST(MigrateCoreAgreement, MatchesExpectedVerdictsUnderFaults) {
   }
 }
 
-}  // namespace
+}  // namespace migrate_core_agreement_test
 }  // namespace slotlab::textbook

@@ -2,7 +2,7 @@
 #include "tests/models/textbook/migrate_core_rows.h"
 
 namespace slotlab::textbook {
-namespace {
+namespace migrate_core_counts_huge_test {
 
 class MigrateCoreCountsHuge : public testing::TestWithParam<MigrateCoreRow> {};
 
@@ -20,5 +20,5 @@ constexpr MigrateCoreRow kRows[] = {
 };
 INSTANTIATE_TEST_SUITE_P(Rows, MigrateCoreCountsHuge, testing::ValuesIn(kRows), row_name);
 
-}  // namespace
+}  // namespace migrate_core_counts_huge_test
 }  // namespace slotlab::textbook

@@ -2,7 +2,7 @@
 #include "tests/models/textbook/migrate_core_rows.h"
 
 namespace slotlab::textbook {
-namespace {
+namespace migrate_core_counts_slow_test {
 
 class MigrateCoreCountsSlow : public testing::TestWithParam<MigrateCoreRow> {};
 
@@ -28,5 +28,5 @@ constexpr MigrateCoreRow kRows[] = {
 };
 INSTANTIATE_TEST_SUITE_P(Rows, MigrateCoreCountsSlow, testing::ValuesIn(kRows), row_name);
 
-}  // namespace
+}  // namespace migrate_core_counts_slow_test
 }  // namespace slotlab::textbook

@@ -2,7 +2,7 @@
 #include "tests/models/textbook/migrate_core_rows.h"
 
 namespace slotlab::textbook {
-namespace {
+namespace migrate_core_counts_test {
 
 class MigrateCoreCounts : public testing::TestWithParam<MigrateCoreRow> {};
 
@@ -34,5 +34,5 @@ constexpr MigrateCoreRow kRows[] = {
 };
 INSTANTIATE_TEST_SUITE_P(Rows, MigrateCoreCounts, testing::ValuesIn(kRows), row_name);
 
-}  // namespace
+}  // namespace migrate_core_counts_test
 }  // namespace slotlab::textbook

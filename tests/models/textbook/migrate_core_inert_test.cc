@@ -6,7 +6,7 @@
 #include "sim/explorer.h"
 
 namespace slotlab::textbook {
-namespace {
+namespace migrate_core_inert_test {
 
 struct ExpectedSize {
   const char* spec;
@@ -50,5 +50,5 @@ TEST(MigrateCoreInert, PreservesVerdictsForAllInitialEpochs) {
   }
 }
 
-}  // namespace
+}  // namespace migrate_core_inert_test
 }  // namespace slotlab::textbook

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 namespace slotlab {
-namespace {
+namespace quantities_test {
 
 TEST(Quantities, InsertsThousandsSeparators) {
   EXPECT_EQ(format_number(0), "0");
@@ -23,5 +23,5 @@ TEST(Quantities, FormatsCountsSizesAndDurations) {
   EXPECT_EQ(format_seconds(200), "3 min 20 s");
 }
 
-}  // namespace
+}  // namespace quantities_test
 }  // namespace slotlab

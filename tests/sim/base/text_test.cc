@@ -8,7 +8,7 @@
 #include "sim/base/input_error.h"
 
 namespace slotlab {
-namespace {
+namespace text_test {
 
 using Tokens = std::vector<std::string_view>;
 
@@ -84,5 +84,5 @@ TEST(Text, QuotesLongRunOfContinuationBytes) {
   EXPECT_EQ(quote_input(std::string(41, '\x80')), "'...'");
 }
 
-}  // namespace
+}  // namespace text_test
 }  // namespace slotlab

@@ -12,7 +12,7 @@
 #include "tests/sim/statespace/random_system.h"
 
 namespace slotlab::sim {
-namespace {
+namespace bounded_search_test {
 
 using testing::Table;
 using testing::TableActor;
@@ -226,5 +226,5 @@ TEST(BoundedSearch, DistributedRanksAgreeAndStopTogether) {
   }
 }
 
-}  // namespace
+}  // namespace bounded_search_test
 }  // namespace slotlab::sim

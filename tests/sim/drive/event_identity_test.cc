@@ -8,7 +8,7 @@
 #include "tests/sim/drive/timed_fixture.h"
 
 namespace slotlab::sim {
-namespace {
+namespace event_identity_test {
 
 using namespace toys;
 
@@ -101,5 +101,5 @@ TEST(FaultRules, RejectUnknownActors) {
   }
 }
 
-}  // namespace
+}  // namespace event_identity_test
 }  // namespace slotlab::sim

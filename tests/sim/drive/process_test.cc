@@ -9,7 +9,7 @@
 #include "tests/sim/drive/timed_fixture.h"
 
 namespace slotlab::sim {
-namespace {
+namespace process_test {
 
 using namespace toys;
 
@@ -68,5 +68,5 @@ TEST(ExternalProcess, CannotBeCopiedComparedOrSearched) {
   EXPECT_THROW(SystemSpace(make_echo_system(), {}).initial(), std::invalid_argument);
 }
 
-}  // namespace
+}  // namespace process_test
 }  // namespace slotlab::sim

@@ -13,7 +13,7 @@
 #include "tests/sim/toy_actors.h"
 
 namespace slotlab::sim {
-namespace {
+namespace random_driver_test {
 
 using namespace toys;
 
@@ -123,5 +123,5 @@ TEST(RandomDriver, StopsWhenTheConditionHolds) {
   EXPECT_EQ(format_note(result.steps[2].event.notes[0]), "A: caught");
 }
 
-}  // namespace
+}  // namespace random_driver_test
 }  // namespace slotlab::sim

@@ -12,7 +12,7 @@
 #include "tests/sim/drive/timed_fixture.h"
 
 namespace slotlab::sim {
-namespace {
+namespace replay_test {
 
 using namespace toys;
 
@@ -131,5 +131,5 @@ TEST(TraceEvents, IncludeTimesOnlyWithVirtualClock) {
   EXPECT_EQ(trace.fingerprint(), run.fingerprint);
 }
 
-}  // namespace
+}  // namespace replay_test
 }  // namespace slotlab::sim

@@ -13,7 +13,7 @@
 #include "tests/sim/toy_actors.h"
 
 namespace slotlab::sim {
-namespace {
+namespace soundness_test {
 
 using namespace toys;
 
@@ -154,5 +154,5 @@ TEST(DriverSoundness, EveryRandomRunIsAPathOfTheGraph) {
   }
 }
 
-}  // namespace
+}  // namespace soundness_test
 }  // namespace slotlab::sim

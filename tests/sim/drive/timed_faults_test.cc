@@ -11,7 +11,7 @@
 #include "tests/sim/drive/timed_fixture.h"
 
 namespace slotlab::sim {
-namespace {
+namespace timed_faults_test {
 
 using namespace toys;
 
@@ -251,5 +251,5 @@ TEST(TimedFaults, RandomFaultsCoverAllTargetsAndTimeScales) {
   EXPECT_GT(after_a_second, 5u);
 }
 
-}  // namespace
+}  // namespace timed_faults_test
 }  // namespace slotlab::sim

@@ -13,7 +13,7 @@
 #include "tests/sim/drive/timed_fixture.h"
 
 namespace slotlab::sim {
-namespace {
+namespace timed_test {
 
 using namespace toys;
 
@@ -286,5 +286,5 @@ TEST(TimedDriver, RejectsOutOfRangeOptions) {
   EXPECT_THROW(run_timed(world, span), std::invalid_argument);
 }
 
-}  // namespace
+}  // namespace timed_test
 }  // namespace slotlab::sim

@@ -19,11 +19,7 @@
 
 namespace slotlab::sim {
 
-std::ostream& operator<<(std::ostream& out, const GraphEdge& edge) {
-  return out << edge.from << "->" << edge.to;
-}
-
-namespace {
+namespace explain_test {
 
 // A graph whose edges are labelled with letters. Labels repeat, and some of them are faults.
 class LetterSpace : public GraphSpace {
@@ -308,7 +304,7 @@ RC_GTEST_PROP(Reasons, AreSmallestDistinguishingSets, ()) {
   RC_ASSERT(found == expected);
 }
 
-class OnTextbook : public testing::TestWithParam<std::string> {};
+class OnTextbook : public ::testing::TestWithParam<std::string> {};
 
 TEST_P(OnTextbook, MatchesBruteForce) {
   const auto space = textbook::make_textbook_space(GetParam(), true);
@@ -323,7 +319,7 @@ TEST_P(OnTextbook, MatchesBruteForce) {
 }
 
 INSTANTIATE_TEST_SUITE_P(MigrateCore, OnTextbook,
-                         testing::Values("migrate-core/3-wrong-0-1", "migrate-core/3-wrong-1-1"));
+                         ::testing::Values("migrate-core/3-wrong-0-1", "migrate-core/3-wrong-1-1"));
 
 TEST(ViewGraph, MergedNodeListsViolationsOfAllItsStates) {
   struct SingleViewSpace : GraphSpace {
@@ -340,5 +336,5 @@ TEST(ViewGraph, MergedNodeListsViolationsOfAllItsStates) {
   EXPECT_EQ(views.nodes[0].violated, std::vector<std::string>{"initial"});
 }
 
-}  // namespace
+}  // namespace explain_test
 }  // namespace slotlab::sim

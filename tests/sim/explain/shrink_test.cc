@@ -10,11 +10,11 @@
 #include "sim/bounded/bounded_search.h"
 #include "sim/search/run_path.h"
 #include "sim/statespace/system_space.h"
-#include "tests/fuzz/random_scenarios.h"
+#include "tests/properties/random_scenarios.h"
 #include "tests/sim/search/graph_space.h"
 
 namespace slotlab::sim {
-namespace {
+namespace shrink_test {
 
 // Returns the unshrunk counterexample of a few walks.
 std::optional<Run> find_by_walks(const scenario::CompiledScenario& compiled, std::size_t property,
@@ -62,8 +62,8 @@ RC_GTEST_PROP(Shrink, ProducesLocallyMinimalCounterexample, ()) {
 }
 
 TEST(Shrink, PreservesLasso) {
-  const scenario::CompiledScenario compiled = scenario::build(
-      scenario::load_file(std::string(SLOTLAB_SOURCE_DIR) + "/scenarios/manual/wrong-order.yaml"));
+  const scenario::CompiledScenario compiled =
+      scenario::build(scenario::load_file("scenarios/manual/wrong-order.yaml"));
   const SystemSpace space(compiled.system, compiled.properties);
   std::size_t shortened = 0;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
@@ -91,5 +91,5 @@ TEST(Shrink, RejectsLassoThatReachesTheGoalOnItsCycle) {
   EXPECT_TRUE(extract_counterexample(space, lasso, 1));
 }
 
-}  // namespace
+}  // namespace shrink_test
 }  // namespace slotlab::sim

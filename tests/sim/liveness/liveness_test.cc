@@ -9,7 +9,7 @@
 #include "tests/sim/search/graph_space.h"
 
 namespace slotlab::sim {
-namespace {
+namespace liveness_test {
 
 constexpr std::uint16_t kA = 0;
 constexpr std::uint16_t kB = 1;
@@ -195,5 +195,5 @@ TEST(Liveness, ReportsGraphExceedingMemoryBudget) {
             "the state graph exceeds the memory budget");
 }
 
-}  // namespace
+}  // namespace liveness_test
 }  // namespace slotlab::sim

@@ -1,5 +1,6 @@
 // Runs the programs of test_guest.cc in a simulation.
 #include "sim/process/simulation.h"
+#include "tests/main.h"
 
 #include <gtest/gtest.h>
 #include <sys/prctl.h>
@@ -14,15 +15,15 @@
 #include "sim/os/temporary_directory.h"
 
 namespace slotlab::sim::process {
-namespace {
+namespace simulation_test {
 
-using testing::IsSubstring;
+using ::testing::IsSubstring;
 
 Program make_guest(const std::string& name, const std::string& argument = ".") {
-  return {.path = SLOTLAB_TEST_GUEST, .args = {"guest", name, argument}};
+  return {.path = test_guest_path(), .args = {"guest", name, argument}};
 }
 
-class Guests : public testing::Test {
+class Guests : public ::testing::Test {
  protected:
   HostId start(const std::string& name, const std::string& argument = ".") {
     const HostId host = sim_.add_host();
@@ -55,7 +56,7 @@ TEST_F(Guests, BehaveAsOnTheRealKernel) {
     const Termination end = run(name);
     EXPECT_EQ(end.code, 0) << name;
     EXPECT_EQ(sim_.output(end.host),
-              os::capture_output({SLOTLAB_TEST_GUEST, name, directory.path()}));
+              os::capture_output({test_guest_path(), name, directory.path()}));
   }
 }
 
@@ -212,7 +213,7 @@ TEST_F(Guests, CannotEscape) {
     EXPECT_PRED_FORMAT2(IsSubstring, "No such file", sim_.output(run("create", each).host));
   }
   EXPECT_TRUE(std::filesystem::is_empty(directory.path()));
-  const auto start_static = [&] { sim_.start(sim_.add_host(), {SLOTLAB_TEST_GUEST "_static"}); };
+  const auto start_static = [&] { sim_.start(sim_.add_host(), {test_guest_path() + "_static"}); };
   EXPECT_PRED_FORMAT2(IsSubstring, "not dynamically linked", capture_error(start_static));
   EXPECT_PRED_FORMAT2(IsSubstring, "system call execve (59)", capture_error([&] { run("exec"); }));
 }
@@ -258,5 +259,5 @@ TEST(Coordinator, LeavesNothingBehindWhenKilled) {
   setenv("TMPDIR", root.path().parent_path().c_str(), 1);
 }
 
-}  // namespace
+}  // namespace simulation_test
 }  // namespace slotlab::sim::process

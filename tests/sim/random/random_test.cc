@@ -11,7 +11,7 @@
 #include "sim/base/assert.h"
 
 namespace slotlab::sim {
-namespace {
+namespace random_test {
 
 using Numbers = std::vector<std::uint64_t>;
 
@@ -114,5 +114,5 @@ RC_GTEST_PROP(Random, SamplesStayInRange, (std::uint64_t seed, std::uint64_t a, 
   RC_ASSERT(low <= sample && sample <= high);
 }
 
-}  // namespace
+}  // namespace random_test
 }  // namespace slotlab::sim

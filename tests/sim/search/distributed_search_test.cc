@@ -11,7 +11,7 @@
 #include "tests/sim/toy_actors.h"
 
 namespace slotlab::sim {
-namespace {
+namespace distributed_search_test {
 
 using namespace toys;
 
@@ -127,5 +127,5 @@ TEST(DistributedSearch, ResumesWithDifferentRankCount) {
   std::remove(file.c_str());
 }
 
-}  // namespace
+}  // namespace distributed_search_test
 }  // namespace slotlab::sim

@@ -10,7 +10,7 @@
 #include "tests/sim/search/graph_space.h"
 
 namespace slotlab::sim {
-namespace {
+namespace explorer_test {
 
 // 0 -> 1 -> 3 -> 4 and 0 -> 2 -> 3, with a self-loop at 2. Node 5 is unreachable.
 GraphSpace diamond() {
@@ -257,5 +257,5 @@ TEST(StatesAlong, RejectsInvalidRun) {
             (std::vector<std::uint32_t>{0, 2, 2, 3}));
 }
 
-}  // namespace
+}  // namespace explorer_test
 }  // namespace slotlab::sim

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <ostream>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,10 @@ struct GraphEdge {
   std::uint32_t to = 0;
   std::uint16_t fairness = kUnfair;
 };
+
+inline std::ostream& operator<<(std::ostream& out, const GraphEdge& edge) {
+  return out << edge.from << "->" << edge.to << " class " << edge.fairness;
+}
 
 struct GraphProperty {
   std::string name;

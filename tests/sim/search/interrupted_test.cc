@@ -14,7 +14,7 @@
 #include "tests/sim/toy_actors.h"
 
 namespace slotlab::sim {
-namespace {
+namespace interrupted_test {
 
 using namespace toys;
 
@@ -160,12 +160,12 @@ TEST(SearchProgress, IsReportedFromTheCallingThreadOnly) {
 }
 
 TEST(CheckpointWriter, RemovesTemporaryFileIfRenameFails) {
-  const std::string path = testing::TempDir() + "slotlab-checkpoint-is-a-directory";
+  const std::string path = ::testing::TempDir() + "slotlab-checkpoint-is-a-directory";
   std::filesystem::create_directory(path);
   EXPECT_THROW(CheckpointWriter(path).commit(), InputError);
   EXPECT_FALSE(std::filesystem::exists(path + ".part"));
   std::filesystem::remove(path);
 }
 
-}  // namespace
+}  // namespace interrupted_test
 }  // namespace slotlab::sim

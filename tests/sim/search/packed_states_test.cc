@@ -14,7 +14,7 @@
 #include "sim/search/visited_set.h"
 
 namespace slotlab::sim {
-namespace {
+namespace packed_states_test {
 
 std::vector<std::vector<std::uint32_t>> contents(const PackedQueue& queue, std::size_t width) {
   std::vector<std::vector<std::uint32_t>> states;
@@ -152,5 +152,5 @@ TEST(WorkerPool, RethrowsExceptionAndRemainsUsable) {
   }
 }
 
-}  // namespace
+}  // namespace packed_states_test
 }  // namespace slotlab::sim

@@ -11,7 +11,7 @@
 #include "tests/sim/search/same_result.h"
 
 namespace slotlab::sim {
-namespace {
+namespace peterson_test {
 
 TEST(Peterson, IsMutuallyExclusiveAndStarvationFree) {
   const auto space = textbook::make_peterson_space();
@@ -70,5 +70,5 @@ TEST(ModelSpace, SupportsMultipleInitialStatesAndFairness) {
   EXPECT_EQ(space.describe(space.initial()[0], Action{1}).description, "tails");
 }
 
-}  // namespace
+}  // namespace peterson_test
 }  // namespace slotlab::sim

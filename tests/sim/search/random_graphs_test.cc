@@ -14,11 +14,7 @@
 
 namespace slotlab::sim {
 
-std::ostream& operator<<(std::ostream& out, const GraphEdge& edge) {
-  return out << edge.from << "->" << edge.to << " class " << edge.fairness;
-}
-
-namespace {
+namespace random_graphs_test {
 
 constexpr std::uint32_t kMaxGraphNodes = 10;
 
@@ -208,5 +204,5 @@ RC_GTEST_PROP(RandomGraphs, LeadsToAgreesWithItsDefinition, ()) {
   RC_ASSERT(awaiting_q);
 }
 
-}  // namespace
+}  // namespace random_graphs_test
 }  // namespace slotlab::sim

@@ -7,7 +7,7 @@
 #include "sim/explorer.h"
 
 namespace slotlab::textbook {
-namespace {
+namespace textbook_test {
 
 std::string load_error(std::string_view spec) {
   try {
@@ -45,5 +45,5 @@ TEST(Textbook, ListsEachModelWithDescription) {
   }
 }
 
-}  // namespace
+}  // namespace textbook_test
 }  // namespace slotlab::textbook

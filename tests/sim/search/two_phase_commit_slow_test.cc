@@ -4,7 +4,7 @@
 #include "tests/sim/search/two_phase_counts.h"
 
 namespace slotlab::sim {
-namespace {
+namespace two_phase_commit_slow_test {
 
 TEST(TwoPhaseCommitSlow, SevenResourceManagersHaveTheKnownCounts) {
   expect_two_phase_counts(7, {});
@@ -14,5 +14,5 @@ TEST(TwoPhaseCommitSlow, EightResourceManagersHaveTheKnownCounts) {
   expect_two_phase_counts(8, {.threads = 2});
 }
 
-}  // namespace
+}  // namespace two_phase_commit_slow_test
 }  // namespace slotlab::sim

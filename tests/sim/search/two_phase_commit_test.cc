@@ -9,13 +9,13 @@
 #include "tests/sim/search/two_phase_counts.h"
 
 namespace slotlab::sim {
-namespace {
+namespace two_phase_commit_test {
 
-class TwoPhaseCommit : public testing::TestWithParam<unsigned> {};
+class TwoPhaseCommit : public ::testing::TestWithParam<unsigned> {};
 
 TEST_P(TwoPhaseCommit, HasTheKnownCounts) { expect_two_phase_counts(GetParam(), {}); }
 
-INSTANTIATE_TEST_SUITE_P(Small, TwoPhaseCommit, testing::Range(1u, 7u));
+INSTANTIATE_TEST_SUITE_P(Small, TwoPhaseCommit, ::testing::Range(1u, 7u));
 
 TEST(TwoPhaseCommitSearch, ResultIsIndependentOfThreadCount) {
   const auto space = textbook::make_two_phase_commit_space(5);
@@ -71,5 +71,5 @@ TEST(TwoPhaseCommitSpace, RejectsOutOfRangeManagerCount) {
   EXPECT_THROW(textbook::make_two_phase_commit_space(13), InputError);
 }
 
-}  // namespace
+}  // namespace two_phase_commit_test
 }  // namespace slotlab::sim

@@ -7,7 +7,7 @@
 #include "tests/sim/statespace/reference_search.h"
 
 namespace slotlab::sim {
-namespace {
+namespace inert_test {
 
 using testing::explore_all;
 using testing::ReachableSet;
@@ -24,5 +24,5 @@ RC_GTEST_PROP(InertMessages, PreservesReachableLocalStates, ()) {
   RC_CLASSIFY(reduced.rounds > 1, "more than one round");
 }
 
-}  // namespace
+}  // namespace inert_test
 }  // namespace slotlab::sim

@@ -11,7 +11,7 @@
 #include <vector>
 
 namespace slotlab::sim {
-namespace {
+namespace event_queue_test {
 
 std::string drain(EventQueue<char>& queue) {
   std::string order;
@@ -114,5 +114,5 @@ RC_GTEST_PROP(EventQueue, PopsLiveEntriesInStableSortedOrder,
   RC_ASSERT(order == expected);
 }
 
-}  // namespace
+}  // namespace event_queue_test
 }  // namespace slotlab::sim

@@ -7,7 +7,7 @@
 #include <rapidcheck/gtest.h>
 
 namespace slotlab::sim {
-namespace {
+namespace time_text_test {
 
 TEST(InstantText, HasMillisecondsWithThreeDecimals) {
   EXPECT_EQ(to_text(Instant{0}), "+0.000ms");
@@ -50,5 +50,5 @@ RC_GTEST_PROP(DurationText, RoundTrips, (std::uint32_t count, std::uint8_t unit)
   RC_ASSERT(parse_duration(to_text(length)) == length);
 }
 
-}  // namespace
+}  // namespace time_text_test
 }  // namespace slotlab::sim

@@ -22,7 +22,7 @@ namespace slotlab::sim {
 // Prints a trace in RapidCheck failure messages.
 void showValue(const Trace& trace, std::ostream& out) { out << format_trace(trace); }
 
-namespace {
+namespace trace_test {
 
 Trace small_trace() {
   Trace trace;
@@ -47,7 +47,7 @@ Trace timed_trace() {
 }
 
 TEST(FormatTrace, ReproducesDocumentedExample) {
-  std::ifstream file(SLOTLAB_SOURCE_DIR "/docs/reference/trace-format.md");
+  std::ifstream file("docs/reference/trace-format.md");
   std::stringstream document;
   document << file.rdbuf();
   const std::string text = document.str();
@@ -309,10 +309,10 @@ TEST(ParseTrace, RejectsOversizedFile) {
   EXPECT_EQ(parse_error(text), "t: the file is larger than 64 MiB; expected a trace");
 }
 
-class TraceFile : public testing::Test {
+class TraceFile : public ::testing::Test {
  protected:
   ~TraceFile() override { std::remove(path_.c_str()); }
-  std::string path_ = testing::TempDir() + "slotlab_trace_test.trace";
+  std::string path_ = ::testing::TempDir() + "slotlab_trace_test.trace";
 };
 
 TEST_F(TraceFile, RoundTrips) {
@@ -336,8 +336,8 @@ TEST_F(TraceFile, RejectsMissingFileAndDirectory) {
   } catch (const InputError& error) {
     EXPECT_EQ(error.what(), path_ + "x: cannot open: No such file or directory");
   }
-  EXPECT_THROW(read_trace(testing::TempDir()), InputError);
+  EXPECT_THROW(read_trace(::testing::TempDir()), InputError);
 }
 
-}  // namespace
+}  // namespace trace_test
 }  // namespace slotlab::sim

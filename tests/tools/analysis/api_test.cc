@@ -5,7 +5,7 @@
 #include <cmath>
 
 namespace slotlab {
-namespace {
+namespace api_test {
 
 std::string to_text(const Report& report) { return ::testing::PrintToString(report); }
 
@@ -15,8 +15,7 @@ Scenario load_right_order() { return Scenario::from_builtin("manual/right-order"
 Scenario load_wrong_order() { return Scenario::from_builtin("manual/wrong-order"); }
 
 TEST(Api, ReportsVerdictsAndAssumptions) {
-  const Report report =
-      check(Scenario::from_file(SLOTLAB_SOURCE_DIR "/scenarios/manual/right-order.yaml"));
+  const Report report = check(Scenario::from_file("scenarios/manual/right-order.yaml"));
   EXPECT_TRUE(report.passed() && report.complete) << report;
   EXPECT_EQ(report.states, 9427u);
   EXPECT_EQ(report.property("slot-has-owner").verdict, Verdict::holds);
@@ -89,8 +88,7 @@ expect: {views-agree: holds}
 
 TEST(Api, ReportsARequestedDelayBound) {
   const Report report =
-      check(Scenario::from_file(SLOTLAB_SOURCE_DIR "/tests/data/ladder/3-wrong-order-3+3.yaml"),
-            {.max_delays = 0});
+      check(Scenario::from_file("tests/data/ladder/3-wrong-order-3+3.yaml"), {.max_delays = 0});
   ASSERT_TRUE(report.passed()) << report;
   EXPECT_FALSE(report.complete);
   EXPECT_EQ(report.completed_delays, 0u);
@@ -101,7 +99,7 @@ TEST(Api, ReportsARequestedDelayBound) {
 TEST(Api, RejectsInvalidInput) {
   EXPECT_THROW(Scenario::from_builtin("manual/none"), Error);
   EXPECT_THROW(Scenario::from_file("manual/wrong-order"), Error);
-  EXPECT_THROW(Scenario::from_file(SLOTLAB_SOURCE_DIR), Error);
+  EXPECT_THROW(Scenario::from_file("."), Error);
   const std::vector<CheckOptions> invalid = {
       {.dialect = "memcached"}, {.max_states = 0}, {.max_seconds = std::nan("")},
       {.max_memory_bytes = 0},  {.threads = 0},    {.threads = 65},
@@ -117,5 +115,5 @@ TEST(Api, RejectsInvalidInput) {
   }
 }
 
-}  // namespace
+}  // namespace api_test
 }  // namespace slotlab

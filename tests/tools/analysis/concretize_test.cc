@@ -11,7 +11,7 @@
 #include "tools/analysis/check/target.h"
 
 namespace slotlab {
-namespace {
+namespace concretize_test {
 
 class ConcretizeTextbook : public testing::TestWithParam<std::string> {};
 
@@ -60,5 +60,5 @@ TEST(Concretize, ClosesCycleWhileMessagesQueueAtBlockedNode) {
   EXPECT_TRUE(sim::extract_counterexample(*full, run, 0));
 }
 
-}  // namespace
+}  // namespace concretize_test
 }  // namespace slotlab

@@ -4,7 +4,7 @@
 #include "tools/analysis/check/check.h"
 
 namespace slotlab {
-namespace {
+namespace expectations_test {
 
 TEST(Expectations, BoundedCountsAsHoldsOnlyOnRequest) {
   CheckTarget target;
@@ -22,5 +22,5 @@ TEST(Expectations, BoundedCountsAsHoldsOnlyOnRequest) {
   EXPECT_FALSE(meets_expectation(target, result, 0));
 }
 
-}  // namespace
+}  // namespace expectations_test
 }  // namespace slotlab

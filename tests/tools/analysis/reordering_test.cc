@@ -6,7 +6,7 @@
 #include "tools/analysis/check/check.h"
 
 namespace slotlab::explain {
-namespace {
+namespace reordering_test {
 
 // Returns the suggestion to move step 4 before step 5, given the scenario's faults.
 std::string suggest_with_faults(const std::string& faults) {
@@ -36,5 +36,5 @@ TEST(Reordering, IsNotSuggestedIfItMakesAFaultUnreachable) {
   EXPECT_EQ(suggest_with_faults("[{crash: B, restart: never, between-steps: [x, 4]}]"), "");
 }
 
-}  // namespace
+}  // namespace reordering_test
 }  // namespace slotlab::explain

@@ -6,7 +6,7 @@
 #include "models/textbook/migrate_core.h"
 
 namespace slotlab {
-namespace {
+namespace run_verdicts_test {
 
 // Returns the shortest counterexample for `property`.
 sim::Run find_counterexample(sim::Space& space, std::size_t property) {
@@ -44,5 +44,5 @@ TEST(EvaluateRun, RequiresCycleForLivenessViolation) {
   EXPECT_FALSE(evaluate_run(*space, run)[eventually].violated);
 }
 
-}  // namespace
+}  // namespace run_verdicts_test
 }  // namespace slotlab

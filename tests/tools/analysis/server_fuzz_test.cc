@@ -9,7 +9,7 @@
 #include "tools/analysis/fuzz/server/server_checks.h"
 
 namespace slotlab::fuzz::server {
-namespace {
+namespace server_fuzz_test {
 
 using protocol::Reply;
 
@@ -78,5 +78,5 @@ TEST(ServerFuzz, FailureFlagsMustMatchTheProcesses) {
   EXPECT_TRUE(check("slave,fail", sim::Status::up));
 }
 
-}  // namespace
+}  // namespace server_fuzz_test
 }  // namespace slotlab::fuzz::server

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 namespace slotlab {
-namespace {
+namespace timeline_test {
 
 using Facts = std::vector<sim::Fact>;
 
@@ -123,5 +123,5 @@ TEST(FormatTimeline, PrintsErrorRepliesAndNotes) {
             "  3  three   (A: stale epoch)\n");
 }
 
-}  // namespace
+}  // namespace timeline_test
 }  // namespace slotlab

@@ -15,6 +15,7 @@ import time
 
 import pytest
 
+from harness import SEED
 from views import HALF, LINES, A, B, C, R, X, edit_line, format_view, format_views
 
 
@@ -259,7 +260,7 @@ def test_damaged_views_cause_no_internal_error(slotlab):
         (A, X),
         ("10.0.0.2:6379", ":0"),
     ]
-    rng = random.Random(1)
+    rng = random.Random(SEED)
     for _ in range(60):
         lines = format_views(rng.sample([A, B, C, R], rng.randint(1, 4))).splitlines(True)
         for edit in rng.sample(edits, 3):

@@ -10,7 +10,7 @@ import random
 import subprocess
 import time
 
-from harness import ROOT, mask_json
+from harness import ROOT, SEED, mask_json
 
 INTERVAL = 0.3  # seconds between two checkpoints
 # Each search takes a few seconds. Together they cover every kind of property.
@@ -97,7 +97,7 @@ def kill_and_resume(slotlab, search, kills, rng, directory):
 
 def test_killed_searches_resume(slotlab, tmp_path, pytestconfig):
     kills = pytestconfig.getoption("kills")
-    rng = random.Random(1)
+    rng = random.Random(SEED)
     losses = []
     while len(losses) < kills:
         for search in SEARCHES:

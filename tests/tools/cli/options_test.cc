@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 namespace slotlab::cli {
-namespace {
+namespace options_test {
 
 // Returns the converted input, or "rejected: " followed by the error.
 std::string validate(const CLI::Validator& validator, std::string input) {
@@ -55,5 +55,5 @@ TEST(ShellQuote, QuotesOnlyWhenNecessary) {
   EXPECT_EQ(shell_quote(""), "''");
 }
 
-}  // namespace
+}  // namespace options_test
 }  // namespace slotlab::cli

@@ -8,10 +8,10 @@
 #include <map>
 
 namespace slotlab::cli {
-namespace {
+namespace playground_test {
 
 std::string read_wrong_order_scenario() {
-  std::ifstream file(SLOTLAB_SOURCE_DIR "/scenarios/manual/wrong-order.yaml");
+  std::ifstream file("scenarios/manual/wrong-order.yaml");
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
@@ -133,7 +133,7 @@ TEST_F(PlaygroundTest, SendsExpandedStateOnlyOnce) {
 }
 
 TEST_F(PlaygroundTest, SearchesSixNodesFromTheMiddleOfARun) {
-  std::ifstream file(SLOTLAB_SOURCE_DIR "/scenarios/demo/wrong-order.yaml");
+  std::ifstream file("scenarios/demo/wrong-order.yaml");
   const std::string text(std::istreambuf_iterator<char>(file), {});
   send({{"op", "open"}, {"text", text}});
   std::vector<std::string> events = kOpenSlotEvents;
@@ -166,5 +166,5 @@ TEST_F(PlaygroundTest, ReportsErrorsWithLocation) {
   EXPECT_TRUE(Json::parse(api_.handle("{")).contains("error"));
 }
 
-}  // namespace
+}  // namespace playground_test
 }  // namespace slotlab::cli

@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-from harness import ROOT, mask_json
+from harness import ROOT, SEED, mask_json
 
 SCENARIOS = [
     "scenarios/manual/right-order.yaml",
@@ -40,7 +40,7 @@ def pytest_generate_tests(metafunc):
     scenarios = SCENARIOS
     if count := metafunc.config.getoption("scenarios"):
         paths = sorted(p for p in ROOT.glob("scenarios/**/*.yaml") if p.parent.name != "large")
-        scenarios = [str(path.relative_to(ROOT)) for path in random.Random(1).sample(paths, count)]
+        scenarios = [str(path.relative_to(ROOT)) for path in random.Random(SEED).sample(paths, count)]
     metafunc.parametrize("scenario", scenarios)
 
 

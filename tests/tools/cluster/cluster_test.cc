@@ -6,7 +6,7 @@
 #include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::cluster {
-namespace {
+namespace cluster_test {
 
 constexpr protocol::Slot kKeySlot = 3300;  // the slot of {b}
 
@@ -116,5 +116,5 @@ const std::string kBackends[] = {
 INSTANTIATE_TEST_SUITE_P(Backends, ClusterInterface, testing::ValuesIn(kBackends),
                          [](const auto& backend) { return backend.param; });
 
-}  // namespace
+}  // namespace cluster_test
 }  // namespace slotlab::cluster

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 namespace slotlab::serve {
-namespace {
+namespace control_syntax_test {
 
 const std::vector<cluster::Endpoint> kNodes = {{"A", "127.0.0.1", 7000}, {"B", "127.0.0.1", 7001}};
 
@@ -58,5 +58,5 @@ TEST(ControlSyntax, RejectsInvalidTriggers) {
   }
 }
 
-}  // namespace
+}  // namespace control_syntax_test
 }  // namespace slotlab::serve

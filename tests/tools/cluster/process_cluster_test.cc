@@ -1,5 +1,6 @@
 // Tests server binaries under the scheduler. SLOTLAB_SERVER selects one; the default is on PATH.
 #include "tools/cluster/process/process_cluster.h"
+#include "tests/main.h"
 
 #include <gtest/gtest.h>
 
@@ -16,7 +17,7 @@
 #include "tools/cluster/process/reference_run.h"
 
 namespace slotlab::cluster {
-namespace {
+namespace process_cluster_test {
 
 using protocol::Args;
 using protocol::Reply;
@@ -96,7 +97,7 @@ TEST(Binaries, AreValidated) {
       {server().cli_path, "not a Redis or Valkey server"},
       {"no-such-server", "is not in PATH"},
       {"/", "not a regular file"},
-      {SLOTLAB_SOURCE_DIR "/dev", "not a script"}};
+      {"./dev", "not a script"}};
   for (const auto& each : rejected) {
     EXPECT_PRED_FORMAT2(IsSubstring, each.second,
                         capture_error([&] { validate_server(each.first); }));
@@ -105,7 +106,7 @@ TEST(Binaries, AreValidated) {
 
 TEST(Binaries, ThatReadTheRealClockAreRejected) {
   EXPECT_PRED_FORMAT2(IsSubstring, "two runs with the same seed differ",
-                      capture_error([] { validate_server(SLOTLAB_TEST_GUEST); }));
+                      capture_error([] { validate_server(test_guest_path()); }));
 }
 
 TEST(Binaries, StartInTheScenariosState) {
@@ -362,5 +363,5 @@ TEST(Soak, MemoryIsFlatOverTenThousandRuns) {
   });
 }
 
-}  // namespace
+}  // namespace process_cluster_test
 }  // namespace slotlab::cluster

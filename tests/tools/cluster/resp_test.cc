@@ -7,7 +7,7 @@
 #include "sim/random/random.h"
 
 namespace slotlab::protocol {
-namespace {
+namespace resp_test {
 
 struct ParseResult {
   std::vector<Args> commands;
@@ -132,5 +132,5 @@ TEST(ReplyEncoding, FollowsProtocolVersion) {
   EXPECT_EQ(encode_reply(Reply::error("ERR a\r\n+OK"), 2), "-ERR a  +OK\r\n");
 }
 
-}  // namespace
+}  // namespace resp_test
 }  // namespace slotlab::protocol

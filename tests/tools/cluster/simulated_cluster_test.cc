@@ -5,7 +5,7 @@
 #include "tools/cluster/model/simulated_cluster.h"
 
 namespace slotlab::cluster {
-namespace {
+namespace simulated_cluster_test {
 
 TEST(SimulatedCluster, LimitsTheNumberOfFaults) {
   SimulatedCluster cluster(make_two_masters(), {});
@@ -58,5 +58,5 @@ TEST(SimulatedCluster, RestartedNodePingsFirst) {
   EXPECT_EQ(deliveries[3], "A>B");
 }
 
-}  // namespace
+}  // namespace simulated_cluster_test
 }  // namespace slotlab::cluster

@@ -8,7 +8,7 @@
 #include "tools/cluster/model/simulated_cluster.h"
 
 namespace slotlab::cluster {
-namespace {
+namespace snapshot_test {
 
 void take_random_action(SimulatedCluster& cluster, sim::Random& random) {
   const auto pick = [&](const protocol::Args& choices) {
@@ -89,5 +89,5 @@ TEST(Snapshot, ReportsUnknownNodesUnlessOthersProveAViolation) {
   EXPECT_EQ(properties::evaluate_property("one-owner", {}).verdict, sim::Verdict::inconclusive);
 }
 
-}  // namespace
+}  // namespace snapshot_test
 }  // namespace slotlab::cluster

@@ -10,7 +10,7 @@
 #include "tools/analysis/conformance/view_json.h"
 
 namespace slotlab::conformance {
-namespace {
+namespace compare_test {
 
 Outcome check_text(const std::string& text) {
   return check_transcript(parse_transcript(text, "small.json"), ConformOptions{});
@@ -135,5 +135,5 @@ TEST(ReduceReply, AppliesRecordMode) {
   EXPECT_EQ(reduce_reply(length, RecordMode::length), length);
 }
 
-}  // namespace
+}  // namespace compare_test
 }  // namespace slotlab::conformance

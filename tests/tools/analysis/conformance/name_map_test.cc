@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 namespace slotlab::conformance {
-namespace {
+namespace name_map_test {
 
 const std::string kA(40, 'a'), kB(40, 'b'), kNew(40, 'c');
 
@@ -46,5 +46,5 @@ TEST(NameMap, TracksIdChangeAfterHardReset) {
   EXPECT_EQ(names.find_name(std::string(40, 'd')), "?dddddd");
 }
 
-}  // namespace
+}  // namespace name_map_test
 }  // namespace slotlab::conformance

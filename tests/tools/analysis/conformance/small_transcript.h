@@ -12,7 +12,7 @@ namespace slotlab::conformance {
 
 inline std::string small_transcript() {
   std::ostringstream text;
-  text << std::ifstream(SLOTLAB_SOURCE_DIR "/tests/data/conform/small.json").rdbuf();
+  text << std::ifstream("tests/data/conform/small.json").rdbuf();
   return text.str();
 }
 

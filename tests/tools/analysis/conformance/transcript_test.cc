@@ -7,7 +7,7 @@
 #include "tests/tools/analysis/conformance/small_transcript.h"
 
 namespace slotlab::conformance {
-namespace {
+namespace transcript_test {
 
 std::string get_parse_error(const std::string& text) {
   try {
@@ -186,5 +186,5 @@ TEST(TranscriptParser, RejectsUnreadableFile) {
   EXPECT_THROW(load_transcript("no/such/file.json"), InputError);
 }
 
-}  // namespace
+}  // namespace transcript_test
 }  // namespace slotlab::conformance

@@ -8,12 +8,11 @@
 #include "tools/analysis/conformance/conform.h"
 
 namespace slotlab::conformance {
-namespace {
+namespace transcripts_test {
 
 namespace fs = std::filesystem;
 
-const std::string kTranscriptDirectory =
-    std::string(SLOTLAB_SOURCE_DIR) + "/tests/data/transcripts";
+const std::string kTranscriptDirectory = "tests/data/transcripts";
 
 std::vector<std::string> list_transcripts(const std::string& version) {
   std::vector<std::string> files;
@@ -80,5 +79,5 @@ TEST(TranscriptDirectories, HaveExpectedCountsAndServerVersions) {
   }
 }
 
-}  // namespace
+}  // namespace transcripts_test
 }  // namespace slotlab::conformance

@@ -1,5 +1,5 @@
-// Asynchronous client for the WebAssembly engine. PlaygroundApi in tools/cli/web/playground.h documents
-// the requests.
+// Asynchronous client for the WebAssembly engine. PlaygroundApi in tools/cli/web/playground.h
+// documents the requests.
 
 import { byId } from "./dom.js";
 

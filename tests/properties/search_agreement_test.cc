@@ -5,13 +5,13 @@
 
 #include "sim/drive/replay.h"
 #include "sim/explain/shrink.h"
-#include "tests/models/soundness/cluster_case.h"
+#include "tests/properties/cluster_case.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/stages.h"
 #include "tools/analysis/check/trace_replay.h"
 
 namespace slotlab::generators {
-namespace {
+namespace search_agreement_test {
 
 constexpr const char* kAllPropertyKinds = R"(check:
   always: [slot-has-owner, one-owner, no-key-loss]
@@ -91,5 +91,5 @@ RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
   RC_CLASSIFY(checked.properties.back().run.has_value(), "a replica is promoted");
 }
 
-}  // namespace
+}  // namespace search_agreement_test
 }  // namespace slotlab::generators

@@ -13,10 +13,10 @@
 #include "sim/drive/timed.h"
 #include "sim/statespace/system_space.h"
 #include "sim/trace/trace.h"
-#include "tests/fuzz/random_scenarios.h"
+#include "tests/properties/random_scenarios.h"
 
 namespace slotlab {
-namespace {
+namespace drivers_test {
 
 // Returns a callback that asserts that each event is an edge from `state`, and advances `state`.
 sim::StepObserver make_edge_checker(sim::SystemSpace& space, std::vector<std::uint32_t>& state) {
@@ -150,5 +150,5 @@ expect: {slot-has-owner: holds}
   EXPECT_GT(comparisons, 5'000u);
 }
 
-}  // namespace
+}  // namespace drivers_test
 }  // namespace slotlab

@@ -6,6 +6,7 @@
 #include <rapidcheck.h>
 
 #include <array>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <vector>
@@ -31,15 +32,22 @@ struct FaultCase {
 struct ClusterCase {
   static constexpr std::size_t kMaxNodes = 12;
 
-  std::size_t dialect = 0;  // an index into protocol::version_names()
+  std::size_t dialect = 0;    // an index into protocol::version_names()
+  std::string rule_switches;  // appended to the dialect, such as "+broadcast-after-import"
   std::size_t masters = 2;
   std::vector<std::size_t> replicas;  // the master of each
   // Sort keys by node. Equal keys leave the nodes in the order of the file.
   std::array<std::size_t, kMaxNodes> epoch_order = {}, id_order = {};
-  std::vector<MigrationCase> migrations;  // concurrent, one slot each
-  std::vector<FaultCase> faults;          // each occurs at most once
+  std::optional<std::size_t> shared_epoch;  // this master starts with the epoch of the next one
+  std::vector<MigrationCase> migrations;    // concurrent, one slot each
+  std::vector<FaultCase> faults;            // each occurs at most once
 
   std::size_t nodes() const { return masters + replicas.size(); }
+  // These return indices of masters.
+  std::size_t source(const MigrationCase& migration) const { return migration.source % masters; }
+  std::size_t destination(const MigrationCase& migration) const {
+    return (migration.source + 1 + migration.destination % (masters - 1)) % masters;
+  }
 };
 
 struct CaseLimits {

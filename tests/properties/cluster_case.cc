@@ -1,4 +1,4 @@
-#include "tests/models/soundness/cluster_case.h"
+#include "tests/properties/cluster_case.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -56,7 +56,7 @@ std::string format_slots(const ClusterCase& cluster, std::size_t master) {
   std::string slots = master == 0 && cluster.migrations.empty() ? "1, " : "";
   std::vector<std::string> keys;
   for (std::size_t i = 0; i < cluster.migrations.size(); ++i) {
-    if (cluster.migrations[i].source % cluster.masters != master) continue;
+    if (cluster.source(cluster.migrations[i]) != master) continue;
     slots += fmt::format("{}, ", kFirstSlot + i);
     if (cluster.migrations[i].has_key) keys.push_back(fmt::format("{}: 1", kFirstSlot + i));
   }
@@ -71,8 +71,11 @@ std::string format_nodes(const ClusterCase& cluster) {
   };
   std::string text = "cluster:\n";
   for (std::size_t i = 0; i < masters; ++i) {
-    text += fmt::format("  {}: {{id: {}, epoch: {}, {}}}\n", name_master(i), format_id(i),
-                        rank_node(cluster.epoch_order, i, masters), format_slots(cluster, i));
+    const bool shares_epoch = cluster.shared_epoch && *cluster.shared_epoch % masters == i;
+    const std::size_t epoch =
+        rank_node(cluster.epoch_order, (i + (shares_epoch ? 1 : 0)) % masters, masters);
+    text += fmt::format("  {}: {{id: {}, epoch: {}, {}}}\n", name_master(i), format_id(i), epoch,
+                        format_slots(cluster, i));
   }
   for (std::size_t i = 0; i < cluster.replicas.size(); ++i) {
     text += fmt::format("  R{}: {{id: {}, replica-of: {}}}\n", i + 1, format_id(masters + i),
@@ -83,9 +86,8 @@ std::string format_nodes(const ClusterCase& cluster) {
 
 std::vector<std::string> list_steps(const ClusterCase& cluster, const std::string& dialect,
                                     const MigrationCase& migration, std::size_t slot) {
-  const std::size_t distance = 1 + migration.destination % (cluster.masters - 1);
-  const char from = name_master(migration.source % cluster.masters);
-  const char to = name_master((migration.source + distance) % cluster.masters);
+  const char from = name_master(cluster.source(migration));
+  const char to = name_master(cluster.destination(migration));
   if (migration.is_atomic && dialect == "valkey-9") {
     return {fmt::format("to: {0}, send: CLUSTER MIGRATESLOTS SLOTSRANGE {1} {1} NODE {2}", from,
                         slot, to)};
@@ -172,13 +174,17 @@ rc::Gen<ClusterCase> generate_cluster_case(const CaseLimits& limits) {
       generate_number(0, static_cast<std::size_t>(FaultCase::Kind::drop_reply)));
   const auto fault =
       rc::gen::build<FaultCase>(set(&FaultCase::kind, kind), set(&FaultCase::node, index));
+  const auto shared_epoch = rc::gen::apply(
+      [](bool shares, std::size_t master) { return shares ? std::optional(master) : std::nullopt; },
+      generate_flag(4), index);
   return rc::gen::build<ClusterCase>(
       set(&ClusterCase::migrations, generate_list(limits.migrations, migration)),
       set(&ClusterCase::faults, generate_list(limits.faults, fault)),
       set(&ClusterCase::replicas, generate_list(limits.replicas, index)),
       set(&ClusterCase::masters, generate_number(2, limits.masters)),
       set(&ClusterCase::dialect, generate_number(0, protocol::version_names().size() - 1)),
-      set(&ClusterCase::epoch_order, order), set(&ClusterCase::id_order, order));
+      set(&ClusterCase::shared_epoch, shared_epoch), set(&ClusterCase::epoch_order, order),
+      set(&ClusterCase::id_order, order));
 }
 
 rc::Gen<ClusterCase> generate_failover_case(const CaseLimits& limits) {
@@ -196,8 +202,9 @@ rc::Gen<ClusterCase> generate_failover_case(const CaseLimits& limits) {
 
 std::string format_scenario(const ClusterCase& cluster) {
   const std::string dialect = protocol::version_names().at(cluster.dialect);
-  return fmt::format("title: Generated case\ndialect: {}\n{}{}{}", dialect, format_nodes(cluster),
-                     format_operators(cluster, dialect), format_faults(cluster));
+  return fmt::format("title: Generated case\ndialect: {}{}\n{}{}{}", dialect, cluster.rule_switches,
+                     format_nodes(cluster), format_operators(cluster, dialect),
+                     format_faults(cluster));
 }
 
 }  // namespace slotlab::generators

@@ -12,7 +12,7 @@
 #include "tools/analysis/check/check.h"
 
 namespace slotlab {
-namespace {
+namespace bystander_reduction_test {
 
 constexpr std::uint64_t kMaxStates = 60000;
 
@@ -36,8 +36,7 @@ std::string diff_verdicts(const slotlab::CheckResult& reduced, const slotlab::Ch
 }
 
 TEST(BystanderReduction, KeepsAllVoters) {
-  const std::string file =
-      SLOTLAB_SOURCE_DIR "/tests/data/failover/pruning-changes-the-quorum.yaml";
+  const std::string file = "tests/data/failover/pruning-changes-the-quorum.yaml";
   for (const std::string& dialect : read_scenario_dialects(file)) {
     CheckTarget target = load_target(file, dialect, {});
     prune_bystanders(target);
@@ -50,7 +49,7 @@ TEST(BystanderReduction, KeepsAllVoters) {
 
 TEST(BystanderReduction, PreservesScenarioVerdicts) {
   std::vector<std::string> files;
-  const auto directory = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios";
+  const auto directory = std::filesystem::path("scenarios");
   for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
     if (entry.path().extension() == ".yaml" && entry.path().parent_path().filename() != "large") {
       files.push_back(entry.path().string());
@@ -176,5 +175,5 @@ RC_GTEST_PROP(BystanderReduction, PreservesVerdictsOfRandomClusters, ()) {
   RC_ASSERT(changed.empty());
 }
 
-}  // namespace
+}  // namespace bystander_reduction_test
 }  // namespace slotlab

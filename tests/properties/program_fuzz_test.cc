@@ -1,7 +1,6 @@
 // End-to-end fuzz tests. For random scenarios, the full, exact and random searches must agree, and
 // every counterexample or witness must replay from its trace. A mutated copy of a scenario file
-// must be accepted, or rejected with an error location, without a crash or a hang. `./dev fuzz`
-// runs more cases, with sanitizers.
+// must be accepted, or rejected with an error location, without a crash or a hang.
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 #include <sys/time.h>
@@ -13,7 +12,7 @@
 
 #include "models/scenario/tree.h"
 #include "sim/explain/shrink.h"
-#include "tests/fuzz/random_scenarios.h"
+#include "tests/properties/random_scenarios.h"
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/run_verdicts.h"
@@ -22,7 +21,7 @@
 #include "tools/cli/program.h"
 
 namespace slotlab::cli {
-namespace {
+namespace program_fuzz_test {
 
 constexpr std::uint64_t kMaxStates = 20'000;
 
@@ -95,7 +94,7 @@ RC_GTEST_PROP(RandomScenarios, AllSearchesAgree, ()) {
 std::vector<std::string> read_scenario_files() {
   std::vector<std::filesystem::path> files;
   for (const char* directory : {"scenarios", "tests/data/bad"}) {
-    const auto from = std::filesystem::path(SLOTLAB_SOURCE_DIR) / directory;
+    const auto from = std::filesystem::path(directory);
     for (const auto& entry : std::filesystem::recursive_directory_iterator(from)) {
       if (entry.path().extension() == ".yaml") files.push_back(entry.path());
     }
@@ -213,5 +212,5 @@ RC_GTEST_PROP(MutatedScenarios, AreAcceptedOrRejectedWithLocation, ()) {
   RC_CLASSIFY(count > 5, "more than 5 of 25 accepted");
 }
 
-}  // namespace
+}  // namespace program_fuzz_test
 }  // namespace slotlab::cli

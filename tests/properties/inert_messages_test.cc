@@ -6,11 +6,11 @@
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "sim/explorer.h"
-#include "tests/fuzz/random_scenarios.h"
+#include "tests/properties/random_scenarios.h"
 #include "tests/sim/statespace/reference_search.h"
 
 namespace slotlab {
-namespace {
+namespace inert_messages_test {
 
 constexpr std::size_t kMaxFullStates = 20'000;
 // A round whose drops are later refuted can reach states that the full system cannot.
@@ -24,7 +24,7 @@ bool is_small_enough(const std::shared_ptr<const sim::System>& system) {
   return result.complete && result.states <= kMaxFullStates;
 }
 
-RC_GTEST_PROP(InertMessages, PreservesReachableLocalStatesInRandomScenarios, ()) {
+RC_GTEST_PROP(InertMessagesHuge, PreservesReachableLocalStatesInRandomScenarios, ()) {
   // At RapidCheck's small sizes the generator enables every fault, which is always too large.
   const std::string text =
       *rc::gen::resize(100, rc::gen::exec([] { return generators::random_scenario(); }));
@@ -44,5 +44,5 @@ RC_GTEST_PROP(InertMessages, PreservesReachableLocalStatesInRandomScenarios, ())
   RC_CLASSIFY(reduced.states * 2 <= full.states, "reduced by at least 50 %");
 }
 
-}  // namespace
+}  // namespace inert_messages_test
 }  // namespace slotlab

@@ -9,7 +9,7 @@
 #include "sim/statespace/system_space.h"
 
 namespace slotlab::scenario {
-namespace {
+namespace approximations_test {
 
 Scenario load_with_invariant(const std::string& text, const std::string& invariant) {
   return load_text("title: test\n" + text + "\ncheck: {always: [" + invariant + "]}\nexpect: {" +
@@ -73,5 +73,5 @@ TEST(ClientHistory, IsInconclusiveBeyondTheMappingLimit) {
   EXPECT_EQ(check_pipeline(8, "slot-has-owner"), sim::Verdict::holds);
 }
 
-}  // namespace
+}  // namespace approximations_test
 }  // namespace slotlab::scenario

@@ -1,3 +1,0 @@
-slotlab_test(properties_test
-  SOURCES properties_test.cc
-  LINKS slotlab_properties)

@@ -18,9 +18,9 @@ dependencies:
   - openssl
   - xxhash
   - yaml-cpp
-  # For the tests. They expect the command sequences of redis-cli 7.0.
+  # For the tests.
   - benchmark
   - gtest
   - pytest
   - rapidcheck
-  - redis-server=7.0
+  - redis-server

@@ -91,14 +91,16 @@ slotlab_test_program(models_test UNITS node_tests model_tests LIBRARIES ${model_
 slotlab_test_program(tools_test UNITS tool_tests LIBRARIES ${all_libraries} slotlab_api)
 slotlab_test_program(properties_test UNITS property_tests LIBRARIES ${all_libraries})
 
-# The name of a suite selects its tier. live/ registers the suites that run on every server.
-set(tiers *Slow*:*Huge*:Soak.*:SampledFaults.*:AllFaults.*)
-foreach(program sim_test models_test tools_test)
-  slotlab_gtest(${program} ${program} -${tiers} LABELS sanitize)
-  slotlab_gtest(${program}_slow ${program} *Slow* LABELS slow)
-endforeach()
+set(slow *Slow*:RandomHistories.*:Drivers.*:*Transcripts.*:TranscriptDirectories.*)
+slotlab_gtest(sim_test sim_test -${slow} LABELS sanitize)
+slotlab_gtest(sim_slow_test sim_test ${slow} LABELS slow)
+slotlab_gtest(models_test models_test -${slow}:*Huge* LABELS sanitize)
+slotlab_gtest(models_slow_test models_test ${slow} LABELS slow)
+# live/ registers Soak.* and *Faults.* for each server.
+slotlab_gtest(tools_test tools_test -${slow}:Soak.*:SampledFaults.*:AllFaults.* LABELS sanitize)
+slotlab_gtest(tools_slow_test tools_test ${slow} LABELS slow)
 if(CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "sanitize=thread")
-  slotlab_gtest(sim_threads_test sim_test -${tiers}:Simulation*)
+  slotlab_gtest(sim_threads_test sim_test -${slow}:Guests.*:Coordinator.*)
 endif()
 slotlab_gtest(published_counts_test models_test *Huge* LABELS slow huge)
 slotlab_gtest(ownership_test properties_test SlotOwnership.*

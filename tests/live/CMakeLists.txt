@@ -77,7 +77,9 @@ foreach(server IN LISTS servers)
 endforeach()
 
 if(SLOTLAB_SIMULATES_PROCESSES)
-  slotlab_pytest(conform_server_test ARGS -k command LABELS slow)
+  slotlab_pytest(conform_server_test ARGS -k command LABELS slow live)
+  slotlab_pytest(live_ownership FILE ownership_test.py LABELS slow live)
+  slotlab_pytest(live_docs FILE ../tools/cli/docs_test.py ARGS -k on_server LABELS slow live)
   slotlab_pytest(live_backport FILE conform_server_test.py ARGS -k backport
     LABELS slow live exhaustive)
 endif()

@@ -1,4 +1,7 @@
-"""`slotlab conform --server`: the probes and the random walks, on the server under test."""
+"""`slotlab conform --server`: the probes and the random walks, on the server under test.
+
+The tests of the command itself need Redis 7.0.15 as redis-server.
+"""
 
 import json
 import pathlib
@@ -6,8 +9,6 @@ import shlex
 import signal
 import subprocess
 import time
-
-import pytest
 
 from harness import ROOT, WRONG_ORDER, install_server
 
@@ -37,32 +38,6 @@ NO_PROBE = {
     "snapshot-matches-replica",
     "votes-survive-reparenting",
     "wait-covers-own-writes",
-}
-
-
-# Walks that once diverged. A change of the model can change what they cover, but they must agree.
-REGRESSION_SEEDS = {
-    "redis-6.2.6": {1130003: "gossip about a node that the model does not know"},
-    "redis-7.0.15": {
-        1100094: "one of several orphaned masters",
-        9120926: "rejoin delay after a postponed failure report",
-        13300116: "cached time of the blacklist",
-    },
-    "redis-7.2.11": {9110124: "vote of an earlier election", 9110362: "random shard ID"},
-    "redis-7.4.7": {9050587: "manual failover at offset 0"},
-    "redis-8.6.2": {9160886: "keys of a sub-replica", 9210703: "fsync after replica migration"},
-    "redis-8.8.0": {13200395: "FAIL undo time of two nodes"},
-    "valkey-9.0.3": {
-        9030111: "handshake with a forgotten node",
-        9030135: "keys of a replica that is loading",
-        9170333: "failure report about a forgotten node",
-    },
-    "valkey-9.1.0": {
-        9010007: "two SETSLOTs with one acknowledgement",
-        9150556: "SETSLOT timeout and a failure report",
-        12000099: "one of two SETSLOTs times out",
-        12000658: "master that failed before it was followed",
-    },
 }
 
 
@@ -100,28 +75,11 @@ def test_sample_of_walks_agrees(slotlab, live_options):
 
 
 def test_sample_of_former_differences_agrees(slotlab, live_options):
-    if live_options.dialect not in REGRESSION_SEEDS:
-        pytest.skip("no walk is recorded for this release")
-    args = ("--server", live_options.server, "--dialect", live_options.dialect, "--walks", 1)
-    for seed, subject in REGRESSION_SEEDS[live_options.dialect].items():
-        result = slotlab.run("conform", *args, "--seed", seed, "--shrink", 0)
-        assert result.returncode == 0, f"{subject}: {result.stdout}{result.stderr}"
-
-
-@pytest.mark.parametrize(
-    "seed",
-    [
-        pytest.param(1100001, id="one of two failure reports expires"),
-        pytest.param(1100045, id="gossip sample of a broadcast"),
-        pytest.param(1100061, id="suspicion between FORCE and its election"),
-        pytest.param(1100067, id="MIGRATE after a pause"),
-        pytest.param(1100203, id="one of two blacklist entries expires"),
-        pytest.param(1100308, id="failure report outlives an election"),
-    ],
-)
-def test_command_replays_competing_timers(slotlab, seed):
-    """A change of the model can change what a seed covers, but its walk must still agree."""
-    slotlab.json(*SERVER, "--dialect", "redis-7.0.15", "--walks", 1, "--seed", seed)
+    """Replays the stored walks, each of which once diverged on this release."""
+    traces = sorted((ROOT / "tests/data/walks" / live_options.dialect).glob("*.trace"))
+    assert traces, "no walk is stored for this release"
+    for trace in traces:
+        slotlab.expect(0, "confirmed", "check", trace, "--server", live_options.server)
 
 
 def test_thousand_walks(slotlab, live_options):
@@ -146,7 +104,7 @@ def test_backport_is_found_without_the_version(slotlab, tmp_path):
 
 
 def test_command_check_uses_the_measured_dialect(slotlab, tmp_path):
-    server = change_version("/usr/bin/redis-server", "7.0.15", "7.0.01", tmp_path)
+    server = change_version(install_server("redis-7.0.15"), "7.0.15", "7.0.01", tmp_path)
     report = slotlab.json("check", WRONG_ORDER, "--server", server, status=1)
     corrections = {
         "not-claiming-remembered": True,

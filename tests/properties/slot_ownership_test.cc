@@ -158,9 +158,9 @@ Outcome check_ownership(const ClusterCase& cluster, bool permits_delays, bool ex
   return outcome;
 }
 
-// Returns a scenario file that `slotlab check` accepts, and fails on if it finds the violation.
+// Returns a scenario file on which `slotlab check` fails if it finds the violation.
 std::string format_failure(const ClusterCase& cluster) {
-  return format_scenario(cluster) +
+  return format_scenario(cluster) + (has_failover_and_migration(cluster) ? "max-delays: 0\n" : "") +
          "check: {eventually-always: [slot-has-owner]}\nexpect: {slot-has-owner: holds}\n";
 }
 

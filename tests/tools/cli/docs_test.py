@@ -88,14 +88,27 @@ def test_output_matching():
     assert not matches(["a"], ["a", "b"])
 
 
+def find_blocks(document, backend):
+    """The output of the examples on a server is that of Redis 7.0.15, so ./dev live checks them."""
+    return [
+        block
+        for block in find_examples(document)
+        if any("--server" in example.command for example in block) == (backend == "on_server")
+    ]
+
+
 @pytest.mark.parametrize(
-    "document",
-    [path for path in list_documents() if find_examples(path)],
-    ids=lambda path: str(path.relative_to(ROOT)),
+    "document, backend",
+    [
+        pytest.param(path, backend, id=f"{path.relative_to(ROOT)}-{backend}")
+        for path in list_documents()
+        for backend in ("on_model", "on_server")
+        if find_blocks(path, backend)
+    ],
 )
-def test_example_output(slotlab, tmp_path_factory, pytestconfig, document):
+def test_example_output(slotlab, tmp_path_factory, pytestconfig, document, backend):
     mismatches = []
-    for block in find_examples(document):
+    for block in find_blocks(document, backend):
         directory = make_workspace(tmp_path_factory.mktemp("example"))
         for example in block:
             actual = run_example(slotlab, example, directory)

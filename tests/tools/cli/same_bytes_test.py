@@ -40,7 +40,8 @@ def pytest_generate_tests(metafunc):
     scenarios = SCENARIOS
     if count := metafunc.config.getoption("scenarios"):
         paths = sorted(p for p in ROOT.glob("scenarios/**/*.yaml") if p.parent.name != "large")
-        scenarios = [str(path.relative_to(ROOT)) for path in random.Random(SEED).sample(paths, count)]
+        sample = random.Random(SEED).sample(paths, count)
+        scenarios = [str(path.relative_to(ROOT)) for path in sample]
     metafunc.parametrize("scenario", scenarios)
 
 

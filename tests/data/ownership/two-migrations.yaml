@@ -1,0 +1,22 @@
+title: Two migrations in opposite directions
+dialect: redis-7.0
+cluster:
+  A: {id: 1fffffffffffffffffffffffffffffffffffffff, epoch: 1, slots: [7, anchor]}
+  B: {id: 2fffffffffffffffffffffffffffffffffffffff, epoch: 2, slots: [8, anchor]}
+operators:
+  op0:
+    fair: true
+    steps:
+      - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+      - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
+      - {step: 3, to: B, send: CLUSTER SETSLOT 7 NODE B}
+      - {step: 4, to: A, send: CLUSTER SETSLOT 7 NODE B}
+  op1:
+    fair: true
+    steps:
+      - {step: 101, to: A, send: CLUSTER SETSLOT 8 IMPORTING B}
+      - {step: 102, to: B, send: CLUSTER SETSLOT 8 MIGRATING A}
+      - {step: 103, to: A, send: CLUSTER SETSLOT 8 NODE A}
+      - {step: 104, to: B, send: CLUSTER SETSLOT 8 NODE A}
+check: {eventually-always: [slot-has-owner]}
+expect: {slot-has-owner: violated}

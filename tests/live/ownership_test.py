@@ -1,0 +1,18 @@
+"""Confirms on a binary that each precondition of the ownership property is needed.
+
+tests/data/ownership has a counterexample for each; see docs/internals/property-tests.md.
+"""
+
+import pytest
+
+from harness import ROOT, install_server
+
+# Only releases before 6.2 lack the broadcast, and the matrix has none.
+FILES = [path for path in (ROOT / "tests/data/ownership").iterdir() if path.stem != "no-broadcast"]
+
+
+@pytest.mark.parametrize("path", sorted(FILES), ids=lambda path: path.stem)
+def test_counterexample_is_confirmed(slotlab, path):
+    server = ("--server", install_server("redis-7.0.15"), "--dialect", "redis-7.0")
+    (replay,) = slotlab.json("check", path, *server)["server"]["replays"]
+    assert (replay["property"], replay["status"]) == ("slot-has-owner", "confirmed")

@@ -13,15 +13,33 @@
 
 namespace slotlab::os {
 
+namespace {
+
+constexpr int kAppendFlags = O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
+
+// Returns why an existing file must not receive confidential records, or null.
+const char* make_private(int descriptor) {
+  struct stat status {};
+  if (fstat(descriptor, &status) != 0 || !S_ISREG(status.st_mode)) return "is not a regular file";
+  if (status.st_uid != geteuid()) return "belongs to another user";
+  if (status.st_nlink > 1) return "has another hard link";
+  if ((status.st_mode & 077) != 0 && fchmod(descriptor, 0600) != 0)
+    return "is accessible to other users";
+  return nullptr;
+}
+
+}  // namespace
+
 AppendFile::AppendFile(std::string path)
     : path_(std::move(path)),
-      descriptor_(open(path_.c_str(),
-                       O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600)) {
+      descriptor_(open(path_.c_str(), kAppendFlags | O_CREAT | O_EXCL, 0600)) {
+  if (descriptor_ >= 0) return;
+  if (errno == EEXIST) descriptor_ = open(path_.c_str(), kAppendFlags);
   if (descriptor_ < 0) fail(errno);
-  struct stat status {};
-  if (fstat(descriptor_, &status) == 0 && S_ISREG(status.st_mode)) return;
+  const char* const reason = make_private(descriptor_);
+  if (reason == nullptr) return;
   close(descriptor_);
-  throw InputError(fmt::format("'{}' is not a regular file", path_));
+  throw InputError(fmt::format("'{}' {}", path_, reason));
 }
 
 AppendFile::~AppendFile() { close(descriptor_); }

@@ -9,7 +9,8 @@ namespace slotlab::os {
 // All functions throw InputError with the path and the cause.
 class AppendFile {
  public:
-  // Opens a regular file, or creates it with access for the user only. Rejects a symbolic link.
+  // Opens or creates a regular file, and restricts its access to the user. Rejects a symbolic link,
+  // a file with several hard links, and a file of another user.
   explicit AppendFile(std::string path);
   ~AppendFile();
   AppendFile(const AppendFile&) = delete;

@@ -1,6 +1,7 @@
 """Tests repair plans, and `slotlab repair` on model nodes. tests/live has the real servers."""
 
 import json
+import os
 import re
 import subprocess
 
@@ -56,7 +57,7 @@ def repair(slotlab, write_file, tmp_path):
         def run(*options, reply=b""):
             command = [slotlab.path, "repair", "--from", address, "--json", *options]
             result = subprocess.run(command, input=reply, capture_output=True, cwd=tmp_path)
-            return result.returncode, json.loads(result.stdout)
+            return result.returncode, json.loads(result.stdout or "null")
 
         yield run
         server.terminate()
@@ -75,6 +76,23 @@ def test_asks_saves_and_verifies(repair, tmp_path):
     names = [event.get("command", [event["event"]])[0] for event in events]
     assert names.index("saved") < names.index("DEL") and names[-1] == "result"
     assert repair()[0] == 0
+
+
+@pytest.mark.parametrize("kind", ("symlink", "link", "owner", "mode"))
+def test_duplicates_file_is_private(repair, tmp_path, kind):
+    path, other = tmp_path / "journal.duplicates", tmp_path / "other"
+    other.touch()
+    other.chmod(0o666)
+    if kind == "owner":
+        if os.geteuid() != 0:
+            pytest.skip("only root can give a file away")
+        os.chown(other, 1, 1)
+    {"symlink": os.symlink, "link": os.link}.get(kind, os.rename)(other, path)
+    status, _ = repair("--yes", "--journal", "journal")
+    if kind == "mode":
+        assert (status, path.stat().st_mode & 0o777) == (0, 0o600)
+    else:
+        assert (status, path.read_text()) == (2, "")
 
 
 def test_invalid_input_is_rejected(slotlab, tmp_path):

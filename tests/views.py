@@ -1,5 +1,7 @@
 """CLUSTER NODES output of three masters and a replica, for the tests of `diagnose`."""
 
+import json
+
 A, B, C, R, X = (letter * 40 for letter in "abcde")
 LINES = {
     A: "10.0.0.1:6379@16379 master - 0 0 1 connected 0-5460",
@@ -23,3 +25,16 @@ def format_views(nodes=(A, B, C), lines=LINES, open_slots=None):
 
 def edit_line(id, old, new):
     return {**LINES, id: LINES[id].replace(old, new)}
+
+
+def diagnose(slotlab, text):
+    """Returns the JSON report, with the kinds and the commands of all findings."""
+    result = slotlab.run("diagnose", "-", "--json", input=text)
+    assert result.returncode in (0, 1, 3), result.stderr
+    report = json.loads(result.stdout)
+    findings = report["findings"] + report["warnings"]
+    assert all(finding["next_step"] for finding in findings)
+    assert findings or report["next_step"] or result.returncode == 0
+    report["kinds"] = " ".join(finding["kind"] for finding in findings)
+    report["commands"] = [line for finding in findings for line in finding["commands"]]
+    return report

@@ -11,7 +11,13 @@ import pytest
 
 pytest.register_assert_rewrite("production")
 
-from production import connection_cases, diagnosis_cases, node_cases, slot_cases  # noqa: E402, F401
+from production import (  # noqa: E402, F401
+    connection_cases,
+    diagnosis_cases,
+    node_cases,
+    replica_cases,
+    slot_cases,
+)
 from production.lab import CASES, Lab, identify  # noqa: E402
 
 CONCURRENT_CASES = 10

@@ -12,22 +12,10 @@ import textwrap
 import pytest
 
 from harness import ROOT
-from views import HALF, LINES, A, B, C, R, X, edit_line, format_view, format_views
+from views import HALF, LINES, A, B, C, R, X, diagnose, edit_line, format_view, format_views
 
 FIELD = ROOT / "tests/data/dumps/field"
 DEAD_A = edit_line(A, "master", "master,fail")
-
-
-def diagnose(slotlab, text):
-    result = slotlab.run("diagnose", "-", "--json", input=text)
-    assert result.returncode in (0, 1, 3), result.stderr
-    report = json.loads(result.stdout)
-    findings = report["findings"] + report["warnings"]
-    assert all(finding["next_step"] for finding in findings)
-    assert findings or report["next_step"] or result.returncode == 0
-    report["kinds"] = " ".join(finding["kind"] for finding in findings)
-    report["commands"] = [line for finding in findings for line in finding["commands"]]
-    return report
 
 
 def abbreviate(text):
@@ -42,13 +30,18 @@ ANSWERS = {
     "importing-one-text": (1, "slot-state", "Slots 100, 250", "above all of .11 (the owner)"),
     "info-only": (1, "lost-quorum", "is down", "10,923 slots (67 %)", "CLUSTER NODES"),
     "json-log": (1, "failed-master", "Master .13", "has no replica"),
+    "line-breaks-removed": (0, "", "all slots are served"),
     "master-forgotten": (1, "failed-master", "Master .11", "no election can succeed"),
     "node-never-joined": (1, "unjoined-node", ".14 is in no cluster", "Do not assign slots"),
     "one-of-two-masters-dead": (1, "lost-quorum failed-master", "is down", "1 of 2", "Restart"),
     "pod-with-new-id": (1, "unjoined-node", ".11 is in no cluster", "has a new id"),
     "replica-not-promoted": (1, "failed-master", "validity-factor", ".14 has the data"),
+    "replica-with-slots": (1, "wrong-role", "Replica .15 claims 1,821 slots (0-1820)", "READONLY"),
+    "server-log": (1, "log-message log-message", "'?' as its master's address", "CLUSTER NODES"),
+    "server-without-epochs": (3, "", "not a Redis or Valkey cluster"),
     "shards-dead-master": (1, "failed-master", "(0-5460)", "24073 (offset 0) was not promoted"),
     "shell-characters-in-address": (3, "", "the address is ignored"),
+    "split-brain": (1, "split-brain", "Both are up and accept", "First stop the writes to .11 "),
     "stuck-handshake": (0, "handshake", "handshake with .17", "bus port", "CLUSTER FORGET"),
     "tls-shard-id-mismatch": (3, "shard-id", "Replica .14 has another shard id"),
 }
@@ -64,6 +57,7 @@ COMMANDS = {
         *(f"On .{i}: CLUSTER FORGET 7686" for i in range(12, 17)),
     ],
     "replica-not-promoted": ["On .14: CLUSTER FAILOVER FORCE"],
+    "replica-with-slots": ["On .15: CLUSTER DELSLOTSRANGE 0 1820"],
     "shards-dead-master": ["On 127.0.0.1:24073: CLUSTER FAILOVER FORCE"],
 }
 
@@ -181,6 +175,7 @@ def test_failover_needs_the_highest_offset(slotlab, offsets, chosen):
     text = format_views((B, C, R, X), {**DEAD_A, X: LINES[R].replace(".4:", ".5:")})
     for host, offset in enumerate(offsets, 4):
         text += f"10.0.0.{host}:6379> info replication\nslave_repl_offset:{offset}\n"
+        text += f"master_replid:{X}\n"
     expected = [f"On 10.0.0.{chosen}:6379: CLUSTER FAILOVER FORCE"] if chosen else []
     assert diagnose(slotlab, text)["commands"] == expected
 

@@ -65,8 +65,8 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
 
 void declare(CLI::App& command, DiagnoseOptions& options) {
   add_source_options(command, options.source, "INPUT",
-                     "Output of CLUSTER NODES, SHARDS, SLOTS, INFO or --cluster check, nodes.conf "
-                     "or logs; - for standard input");
+                     "Output of CLUSTER NODES, SHARDS, SLOTS, INFO or --cluster check, or "
+                     "nodes.conf; - for standard input");
   command
       .add_option("--keys", options.keys, "Key count of each affected slot on a node (with files)")
       ->type_name("ADDRESS=N")

@@ -32,6 +32,11 @@ std::string format_slot_subject(const repair::SlotSet& slots) {
 std::vector<std::string> list_client_effects(const Evidence& evidence, const Diagnosis& diagnosis) {
   const repair::Impact& impact = diagnosis.impact;
   std::vector<std::string> effects;
+  if (impact.split.any()) {
+    effects.push_back("split brain: " + format_slot_subject(impact.split) +
+                      " served by two masters that both accept writes, and healing the partition "
+                      "deletes one side's writes");
+  }
   if (!impact.refusing.empty()) {
     const bool outside = std::ranges::all_of(impact.refusing, [&](const std::string& name) {
       return diagnosis.topology.members.contains(name) && diagnosis.topology.at(name).outside;
@@ -51,7 +56,8 @@ std::vector<std::string> list_client_effects(const Evidence& evidence, const Dia
     effects.push_back("no reachable owner is reported for " +
                       format_count(impact.reported_unserved, "slot"));
   }
-  if (const repair::SlotSet slots = impact.misrouted & ~impact.unserved; slots.any()) {
+  if (const repair::SlotSet slots = impact.misrouted & ~impact.unserved & ~impact.split;
+      slots.any()) {
     effects.push_back(format_slot_subject(slots) +
                       " inconsistent, so requests can fail or miss keys");
   }
@@ -63,10 +69,16 @@ std::vector<std::string> list_client_effects(const Evidence& evidence, const Dia
       0) {
     effects.emplace_back("clients cannot read some keys");
   }
+  if (!impact.stale_replicas.empty()) {
+    effects.push_back("clients that read from " + format_names(impact.stale_replicas) +
+                      " get missing or outdated keys, and a failover can lose data");
+  }
   return effects;
 }
 
 std::string describe_impact(const Evidence& evidence, const Diagnosis& diagnosis) {
+  if (!diagnosis.other_server.empty())
+    return "this is probably not a Redis or Valkey cluster: " + diagnosis.other_server + ".";
   const std::vector<std::string> effects = list_client_effects(evidence, diagnosis);
   if (!effects.empty()) return fmt::format("{}.", fmt::join(effects, "; "));
   if (diagnosis.status() == Status::passed) {
@@ -131,6 +143,13 @@ std::string format_finding(const PlanReport& report) {
 // Returns how to obtain the missing facts; empty if none are missing.
 std::string suggest_more_evidence(const Evidence& evidence, const Diagnosis& diagnosis) {
   if (diagnosis.list_unknown().empty()) return "";
+  if (!diagnosis.other_server.empty()) return "Use the tools of that server.";
+  const auto is_denied = [](const std::string& text) { return text.find("NOPERM") != text.npos; };
+  if (evidence.live && std::ranges::any_of(diagnosis.unknown, is_denied)) {
+    return "Permit the refused commands (ACL rules in docs/reference/diagnose.md), then run "
+           "slotlab "
+           "diagnose again.";
+  }
   if (evidence.live) {
     return diagnosis.missing.empty()
                ? "Resolve what is unknown, then run slotlab diagnose again."
@@ -149,8 +168,11 @@ std::string suggest_more_evidence(const Evidence& evidence, const Diagnosis& dia
 
 // Lists the checks that this kind of input cannot support. Failed queries are reported separately.
 std::vector<std::string> list_unchecked(const Evidence& evidence, const Diagnosis& diagnosis) {
-  std::vector<std::string> items = {"keys deleted earlier", "data on replicas"};
+  std::vector<std::string> items = {"keys deleted earlier",
+                                    evidence.live ? "values on replicas" : "data on replicas"};
   for (const auto& [name, member] : diagnosis.topology.members) {
+    if (member.is_owner() && member.facts.good_replicas > 0u && !member.facts.required_replicas)
+      items.push_back("min-replicas-to-write on " + name);
     if (!member.is_down()) continue;
     if (member.is_retired() && !member.line.replica)
       items.push_back("keys on failed master " + name);

@@ -122,6 +122,10 @@ std::string describe_verification(const repair::Repair& repair) {
   return text;
 }
 
+std::string describe_discards(const repair::Repair& repair) {
+  return repair.loss.empty() ? repair.discards : repair.discards + ". " + repair.loss;
+}
+
 // Returns the searches in the order in which they ran.
 std::vector<const VerificationResult*> list_searches(const repair::Repair& repair) {
   if (!repair.verification) return {};
@@ -241,7 +245,8 @@ std::string format_repair(const PlanReport& report) {
                                   (repair.chosen.partial ? " A further plan follows." : ""));
   text += format_actions(report);
   if (!repair.discards.empty()) {
-    text += format_section("Discards:", repair.discards + ". The plan requires --allow-data-loss.");
+    text += format_section("Discards:",
+                           describe_discards(repair) + ". The plan requires --allow-data-loss.");
   }
   return text + format_section("Verified:", describe_verification(repair)) +
          format_section_items("Risk:", list_risks(repair)) + format_counterexamples(report);
@@ -261,7 +266,7 @@ void add_repair_json(const PlanReport& report, Json& json) {
   const repair::Repair& repair = report.repair;
   json["plan"] = repair.chosen.summary;
   json["no_plan"] = repair.no_plan_reason;
-  json["discards"] = repair.discards;
+  json["discards"] = describe_discards(repair);
   json["risks"] = list_risks(repair);
   add_steps(report, repair.chosen.plan, json);
   json["verification"] = Json::array();

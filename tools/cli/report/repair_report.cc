@@ -21,8 +21,9 @@ using repair::RepairResult;
 constexpr const char* kDuplicatesSuffix = ".duplicates";
 
 // Indexed by RepairOutcome.
-constexpr std::array<const char*, 7> kOutcomeNames = {
-    "verified", "unverified", "unrepaired", "declined", "drift", "failed", "interrupted"};
+constexpr std::array<const char*, 8> kOutcomeNames = {"verified",    "unverified", "unrepaired",
+                                                      "declined",    "drift",      "failed",
+                                                      "interrupted", "keys-lost"};
 
 [[noreturn]] void fail_journal(const InputError& error) {
   throw InputError(fmt::format(
@@ -47,7 +48,8 @@ std::pair<std::string, std::string> summarize(const RepairResult& result) {
       if (result.commands == 0) return {green("OK") + ": there is nothing to repair", ""};
       return {
           green("REPAIRED") +
-              ": all nodes agree on one owner per slot, no slot is open, and no keys are orphaned",
+              ": all nodes agree on one owner per slot, no slot is open, and no keys are orphaned" +
+              (result.slots.any() ? ". The keys are on their masters and running replicas" : ""),
           ""};
     case RepairOutcome::unverified:
       return {yellow("INCONCLUSIVE") + reason_or("the final state could not be verified"),
@@ -68,6 +70,10 @@ std::pair<std::string, std::string> summarize(const RepairResult& result) {
     case RepairOutcome::failed:
       return {red("STOPPED") + reason_or("a command failed"),
               "Remove the cause, then run slotlab repair again to resume."};
+    case RepairOutcome::keys_lost:
+      return {red("KEYS LOST") + reason_or("keys are missing"),
+              "Compare the cluster with a backup. Then run slotlab repair again: slots may still "
+              "be open."};
     case RepairOutcome::interrupted:
       break;
   }
@@ -77,12 +83,13 @@ std::pair<std::string, std::string> summarize(const RepairResult& result) {
 std::string describe_key_counts(const RepairResult& result) {
   if (result.slots.none() || !result.keys_after) return "";
   const bool adds_up = result.keys_before == *result.keys_after + result.duplicates;
-  return fmt::format(
-      "{} before and {} after, in {}.{}", format_number(result.keys_before),
-      format_number(*result.keys_after), format_count(result.slots.count(), "slot"),
-      adds_up
-          ? ""
-          : " If client writes and expiry do not explain the difference, compare with a backup.");
+  const bool explained = !adds_up && result.outcome == RepairOutcome::verified;
+  return fmt::format("{} before and {} after, in {}.{}", format_number(result.keys_before),
+                     format_number(*result.keys_after), format_count(result.slots.count(), "slot"),
+                     !explained ? ""
+                     : *result.keys_after + result.duplicates > result.keys_before
+                         ? " Keys were added meanwhile."
+                         : " Clients wrote or keys expired meanwhile, and no node was flushed.");
 }
 
 }  // namespace

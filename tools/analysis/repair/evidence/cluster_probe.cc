@@ -26,13 +26,17 @@ struct NodeProbe {
   std::vector<MigrationJob> jobs = {};
 };
 
+std::string format_query_error(const cluster::ConnectionError& error) {
+  return printable(std::string_view(error.what()).substr(0, kMaxErrorBytes));
+}
+
 // Returns the error that ended `queries`, safe for printing, or an empty string.
 std::string catch_query_error(const std::function<void()>& queries) {
   try {
     queries();
     return {};
   } catch (const cluster::ConnectionError& error) {
-    return printable(std::string_view(error.what()).substr(0, kMaxErrorBytes));
+    return format_query_error(error);
   } catch (const InputError& error) {
     return "CLUSTER NODES: " + printable(error.message().substr(0, kMaxErrorBytes));
   }
@@ -50,6 +54,13 @@ bool is_table_of(const protocol::Reply& reply, const std::string& id) {
   return std::ranges::any_of(split(reply.text, '\n'), [&](std::string_view line) {
     return line.starts_with(id) && line.find(" myself,") != line.npos;
   });
+}
+
+// Whether the view is that of a replica that flags its own master.
+bool has_failing_master(const View& view) {
+  const auto master =
+      std::ranges::find(view.table.nodes, view.self()->master_id, &node::NodeLine::id);
+  return master != view.table.nodes.end() && (master->fail || master->pfail);
 }
 
 const char* suggest_for_seed(const std::string& failure) {
@@ -74,6 +85,7 @@ class ClusterProbe {
       for (NodeProbe& probe : round) merge(probe);
     }
     if (options_.scope != ProbeScope::topology) check_announced_addresses();
+    if (options_.scope != ProbeScope::topology) compare_replicas();
     read_key_names();
     out_.dialect_guessed = out_.versions.empty();
     if (out_.dialect.empty()) {
@@ -128,7 +140,8 @@ class ClusterProbe {
       std::string& failure = round[i].facts.failure;
       if (!round[i].id.empty() && budget_.exhausted()) failure = "interrupted";
       if (!failure.empty()) return;
-      failure = omit_address(catch_query_error([&] { query_node(round[i]); }), round[i].address);
+      const std::string error = catch_query_error([&] { query_node(round[i]); });
+      if (failure.empty()) failure = omit_address(error, round[i].address);
     });
   }
 
@@ -142,15 +155,33 @@ class ClusterProbe {
                       self.id, probe.address.text()));
     }
     probe.id = self.id;
-    query_status(*session, probe.view.emplace(std::move(view)), probe.facts);
+    View& own = probe.view.emplace(std::move(view));
+    NodeFacts& facts = probe.facts;
+    const auto attempt = [&](const std::function<void()>& queries) {
+      try {
+        queries();
+      } catch (const QueryRefused& error) {
+        if (facts.failure.empty())
+          facts.failure = omit_address(format_query_error(error), probe.address);
+      }
+    };
+    attempt([&] { query_cluster_state(*session, own, facts); });
+    attempt([&] { query_status(*session, own, facts); });
     if (options_.scope == ProbeScope::topology) return;
-    probe.facts.peer_port = query_peer_port(*session, self, transport_.uses_tls());
-    probe.facts.prefers_hostnames = query_prefers_hostnames(*session);
-    if (self.replica) return;
-    query_key_counts(*session, probe.facts);
-    probe.jobs = query_jobs(*session, probe.facts.version);
-    probe.facts.jobs_listed = true;
-    query_write_pause(*session, self, probe.facts);
+    query_statistics(*session, own, facts);
+    facts.peer_port = query_peer_port(*session, self, transport_.uses_tls());
+    facts.prefers_hostnames = query_prefers_hostnames(*session);
+    if (self.replica) {
+      if (facts.master_link_down || has_failing_master(own)) query_replica_keys(*session, facts);
+      return;
+    }
+    attempt([&] { query_key_counts(*session, facts); });
+    if (facts.version.empty()) return;
+    attempt([&] {
+      probe.jobs = query_jobs(*session, facts.version);
+      facts.jobs_listed = true;
+    });
+    query_write_pause(*session, self, facts);
   }
 
   void merge(NodeProbe& probe) {
@@ -211,6 +242,29 @@ class ClusterProbe {
     });
     std::erase(errors, "");
     out_.unknown.insert(out_.unknown.end(), errors.begin(), errors.end());
+  }
+
+  // Client writes since the master was read can explain that a replica has fewer keys. Reading both
+  // in quick succession leaves less to explain. After a failure, the earlier replies are used.
+  void compare_replicas() {
+    transport_.run_tasks(out_.views.size(), [&](std::size_t i) {
+      const View& replica = out_.views[i];
+      const auto master = std::ranges::find(out_.views, replica.self()->master_id,
+                                            [](const View& view) { return view.self()->id; });
+      if (master == out_.views.end() || master->self()->replica || budget_.exhausted()) return;
+      NodeFacts& facts = out_.nodes.at(replica.self()->id);
+      const ReplicationState& expected = out_.nodes.at(master->self()->id).replication;
+      if (facts.master_link_down || !facts.failure.empty() ||
+          facts.replication.offset == expected.offset || facts.replication.keys >= expected.keys)
+        return;
+      catch_query_error([&] {
+        const auto to_master = transport_.connect(master->reached_at);
+        const auto to_replica = transport_.connect(replica.reached_at);
+        const ReplicationState state = query_replication(*to_master);
+        facts.replication = query_replication(*to_replica);
+        facts.master_replication = state;
+      });
+    });
   }
 
   // Names only serve to rule out keys that exist on two masters. Without them, such keys are

@@ -18,9 +18,9 @@ struct ProbeOptions {
 };
 
 // Queries the seeds, then every node that a queried node lists, in parallel. A connection error, an
-// error reply or a malformed reply is recorded in NodeFacts::failure and ends the queries to that
-// node. Once `budget` is exhausted, the remaining queries are recorded as failed.
-// ERRORS: throws InputError if no seed returns its CLUSTER NODES.
+// error reply or a malformed reply is recorded in NodeFacts::failure. After an error reply, the
+// node's other queries continue. Once `budget` is exhausted, the remaining queries are recorded as
+// failed. ERRORS: throws InputError if no seed returns its CLUSTER NODES.
 Evidence probe_cluster(Transport& transport, const ProbeOptions& options,
                        const sim::Budget& budget = {});
 

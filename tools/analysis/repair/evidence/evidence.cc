@@ -12,8 +12,28 @@ const node::NodeLine* View::self() const {
   return line == table.nodes.end() ? nullptr : &*line;
 }
 
+bool View::reaches_majority() const {
+  std::size_t owners = 0, flagged = 0;
+  for (const node::NodeLine& line : table.nodes) {
+    if (line.slots.empty() || line.replica) continue;
+    ++owners;
+    if (line.fail || line.pfail || line.no_addr) ++flagged;
+  }
+  return flagged == 0 || 2 * flagged < owners;
+}
+
 std::string View::location() const {
   return source + ":" + std::to_string(table.nodes.front().line);
+}
+
+std::uint64_t Statistics::count_calls(const std::string& command) const {
+  const auto entry = calls.find(command);
+  return entry == calls.end() ? 0 : entry->second;
+}
+
+std::uint64_t Statistics::count_flushes() const {
+  return count_calls("flushall") + count_calls("flushdb") + count_calls("sflush") +
+         count_calls("cluster|flushslot");
 }
 
 std::optional<std::uint64_t> NodeFacts::count_keys() const {

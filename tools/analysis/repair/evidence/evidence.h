@@ -35,7 +35,8 @@ struct View {
   bool partial = false;        // lines may be missing, so an absent node or slot proves nothing
 
   bool has_all_columns() const { return format == Format::nodes || format == Format::nodes_conf; }
-  std::string location() const;  // FILE:LINE of the first line
+  bool reaches_majority() const;  // false if it flags at least half of the slot owners
+  std::string location() const;   // FILE:LINE of the first line
   // Returns the line flagged myself. Null in an excerpt and in the last three formats.
   const node::NodeLine* self() const;
 };
@@ -65,11 +66,32 @@ struct MemoryUse {
   std::uint64_t evicts_above = 0;   // maxmemory; 0 without a limit or with noeviction
 };
 
+// A position in a replication stream, from one reply to INFO.
+struct ReplicationState {
+  // master_replid and master_replid2; not safe to print. Offsets compare only within one history.
+  std::string id = {}, previous_id = {};
+  std::optional<std::uint64_t> offset = {};  // bytes
+  std::optional<std::uint64_t> keys = {};    // in all databases
+};
+
+// Counts of events since the node's start or the last CONFIG RESETSTAT.
+struct Statistics {
+  // Executions by command, such as "cluster|forget". Empty if INFO commandstats was not read.
+  std::map<std::string, std::uint64_t> calls = {};
+  std::uint64_t expired = 0;   // keys and hash fields
+  std::uint64_t evicted = 0;   // keys
+  std::uint64_t rejected = 0;  // commands of the replication stream that failed
+
+  std::uint64_t count_calls(const std::string& command) const;
+  std::uint64_t count_flushes() const;  // commands that delete a database or whole slots
+};
+
 // The facts about a node other than its view. All are optional.
 struct NodeFacts {
-  std::string failure = {};  // the query that failed, and why
-  std::string version = {};  // "redis-7.0.15"
-  std::string run_id = {};   // changes with each restart; not safe to print
+  std::string failure = {};        // the first query that failed, and why
+  std::string version = {};        // "redis-7.0.15"
+  std::string run_id = {};         // changes with each restart; not safe to print
+  std::string other_product = {};  // "Dragonfly", if INFO shows neither Redis nor Valkey
   bool cluster_down = false;
   bool loading = false;
   // The ids of the nodes in its shard. Read only from a master that lists a failing master, on
@@ -85,12 +107,21 @@ struct NodeFacts {
   bool prefers_hostnames = false;  // in redirections; false if CONFIG is denied
   bool reports_replica = false;    // in INFO replication
   bool master_link_down = false;
-  std::optional<std::uint64_t> link_down_seconds = {};   // unset if it never had a link
-  std::optional<std::uint64_t> replication_offset = {};  // replicas only
+  std::optional<std::uint64_t> link_down_seconds = {};  // unset if it never had a link
+  bool syncing = false;                                 // a full sync is in progress
+  Address master_address = {};  // to which a replica connects; the host can be "?"
+  ReplicationState replication = {};
+  std::optional<ReplicationState> master_replication = {};  // read just before `replication`
+  std::size_t active_replicas = 0;  // online, and with an acknowledgement in the last 2 s
+  // Set only if min-replicas-to-write is. The second is unset if CONFIG is denied.
+  std::optional<std::uint64_t> good_replicas = {}, required_replicas = {};
+  std::optional<bool> append_only = {};
+  Statistics statistics = {};
   std::optional<MemoryUse> memory = {};
   // From INFO keyspace: the key count of each database that has keys.
   std::optional<std::map<std::uint32_t, std::int64_t>> databases = {};
   NodeKeys keys = {};           // masters only; summed over all databases
+  NodeKeys replica_keys = {};   // likewise, for a replica that has lost its master
   std::int64_t uncounted = 0;   // INFO keyspace minus the sum of `keys`
   bool jobs_listed = false;     // its atomic slot migrations were read
   std::uint16_t peer_port = 0;  // the port for MIGRATE and MEET, if not the listed one
@@ -121,6 +152,7 @@ struct Evidence {
   std::string dialect = {};                // the rules that the model uses
   bool dialect_guessed = false;            // neither reported nor specified
   std::set<std::string> versions = {};     // as reported: "redis-7.0.15"
+  std::string other_server = {};           // why the servers are probably not Redis or Valkey
   bool redacted = false;                   // the input has shortened ids or invalid addresses
   bool other_databases = false;            // some node has keys outside database 0
   std::vector<std::string> migrate_auth = {};  // for display: AUTH <password>, with placeholders

@@ -18,6 +18,7 @@ bool read_database(std::string_view name, std::string_view value, NodeFacts& fac
   if (!database || !count || *count < 0 || *count > kMaxKeyCount) return false;
   if (!facts.databases) facts.databases.emplace();
   (*facts.databases)[*database] = *count;
+  facts.replication.keys = facts.count_keys();
   return facts.databases->size() <= kMaxDatabases;
 }
 
@@ -33,6 +34,51 @@ void read_memory_limit(std::string_view name, std::string_view value, NodeFacts&
   }
 }
 
+// Returns false for a malformed link status or offset.
+bool read_replication(std::string_view name, std::string_view value, NodeFacts& facts) {
+  const auto number = read_digits<std::uint64_t>(value);
+  if (name == "role") facts.reports_replica = value == "slave" || value == "replica";
+  if (name == "master_host") facts.master_address.host = node::is_host(value) ? value : "?";
+  if (name == "master_port")
+    facts.master_address.port = read_digits<std::uint16_t>(value).value_or(0);
+  if (name == "master_link_status") {
+    facts.master_link_down = value == "down";
+    return facts.master_link_down || value == "up";
+  }
+  if (name == "master_link_down_since_seconds") facts.link_down_seconds = number;
+  if (name == "master_sync_in_progress") facts.syncing = value == "1";
+  if (name == "master_replid") facts.replication.id = value;
+  if (name == "master_replid2" && value.find_first_not_of('0') != value.npos)
+    facts.replication.previous_id = value;
+  // "slave0", "ip=10.0.0.2,port=6379,state=online,offset=14,lag=0"
+  if (const auto lag = value.find(",lag="); lag != value.npos && name.starts_with("slave")) {
+    const auto seconds = read_digits<std::uint64_t>(split(value.substr(lag + 5), ',').front());
+    if (seconds && *seconds <= 2 && value.find("state=online") != value.npos)
+      ++facts.active_replicas;
+  }
+  if (name == "min_slaves_good_slaves") {
+    facts.good_replicas = number;
+    if (number == 0u) facts.refuses_writes = "has too few replicas for min-replicas-to-write";
+  }
+  if (name != "slave_repl_offset" && (name != "master_repl_offset" || facts.reports_replica))
+    return true;
+  facts.replication.offset = number;
+  return number.has_value();
+}
+
+// "cmdstat_cluster|forget", "calls=1,usec=20"
+void read_statistic(std::string_view name, std::string_view value, Statistics& statistics) {
+  const auto read = [](std::string_view text) {
+    return std::min<std::uint64_t>(read_digits<std::uint64_t>(text).value_or(0), INT64_MAX / 8);
+  };
+  if (name.starts_with("cmdstat_") && value.starts_with("calls="))
+    statistics.calls[std::string(name.substr(8))] = read(split(value.substr(6), ',').front());
+  if (name == "expired_keys" || name == "expired_subkeys" || name == "expired_fields")
+    statistics.expired += read(value);
+  if (name == "evicted_keys") statistics.evicted = read(value);
+  if (name == "unexpected_error_replies") statistics.rejected = read(value);
+}
+
 // Removes the longest prefix that consists of `characters` from `text`, and returns it.
 std::string_view take_prefix(std::string_view& text, std::string_view characters) {
   const std::string_view prefix = text.substr(0, text.find_first_not_of(characters));
@@ -44,11 +90,14 @@ std::string_view take_prefix(std::string_view& text, std::string_view characters
 
 bool read_info_line(std::string_view line, NodeFacts& facts) {
   if (line.ends_with('\r')) line.remove_suffix(1);
-  if (line == "# Keyspace") facts.databases.emplace();
+  if (line == "# Keyspace") {
+    facts.databases.emplace();
+    facts.replication.keys = 0;
+  }
   const std::string_view name = line.substr(0, line.find(':'));
   const std::string_view value = line.substr(std::min(name.size() + 1, line.size()));
   // Redis 8 also has fields such as db0_distrib_strings_sizes.
-  if (name.starts_with("db") && name.find('_') == name.npos)
+  if (name.starts_with("db") && read_digits<std::uint64_t>(name.substr(2)))
     return read_database(name, value, facts);
   const auto number = read_digits<std::uint64_t>(value);
   if (name.ends_with("_version")) {
@@ -58,18 +107,19 @@ bool read_info_line(std::string_view line, NodeFacts& facts) {
   }
   if (name == "run_id") facts.run_id = value;
   if (name == "loading") facts.loading = value == "1";
-  if (name == "role") facts.reports_replica = value == "slave" || value == "replica";
-  if (name == "master_link_status") facts.master_link_down = value == "down";
-  if (name == "master_link_down_since_seconds") facts.link_down_seconds = number;
-  if (name == "slave_repl_offset") facts.replication_offset = number;
+  if (name == "aof_enabled") facts.append_only = value == "1";
+  // These servers also report a redis_version.
+  for (const char* product : {"Dragonfly", "Garnet", "Kvrocks"}) {
+    if (name.ends_with("_version") && name.starts_with(to_lower(product)))
+      facts.other_product = product;
+  }
+  read_statistic(name, value, facts.statistics);
   if (name == "used_memory" && number) facts.memory = MemoryUse{.used = *number};
   if (facts.memory) read_memory_limit(name, value, facts);
   if (name == "paused_actions") facts.paused = value != "none";
   if (line == "rdb_last_bgsave_status:err" || line == "aof_last_write_status:err")
     facts.cannot_persist = true;
-  if (line == "min_slaves_good_slaves:0")
-    facts.refuses_writes = "has too few replicas for min-replicas-to-write";
-  return true;
+  return read_replication(name, value, facts);
 }
 
 std::set<std::string> parse_versions(std::string_view info) {
@@ -97,7 +147,9 @@ std::map<std::string, std::string> parse_cluster_fields(std::string_view text) {
     const std::string name(take_prefix(text, kWord));
     const bool assigned = take_prefix(text, "\"' :=>\\").find_first_of(":=") != text.npos;
     if (!assigned || text.starts_with(kPrefix)) continue;
-    const std::string_view value = take_prefix(text, kWord);
+    // Without line breaks, the next field follows at once.
+    const std::string_view value =
+        text.substr(0, std::min(text.find_first_not_of(kWord), text.find(kPrefix)));
     if (!value.empty() && fields[name] != "fail") fields[name] = value;
   }
   return fields;

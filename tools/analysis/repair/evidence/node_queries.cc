@@ -1,5 +1,7 @@
 #include "tools/analysis/repair/evidence/node_queries.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <numeric>
 
@@ -32,7 +34,8 @@ void append_scalars(const Reply& reply, std::vector<std::string>& values) {
 // ERRORS: throws ConnectionError unless the reply has this type.
 void require_type(const Reply& reply, Reply::Type type, const std::string& command) {
   if (reply.type == type) return;
-  throw ConnectionError(command + ": " + (reply.is_error() ? reply.text : "unexpected reply"));
+  if (reply.is_error()) throw QueryRefused(command + ": " + reply.text);
+  throw ConnectionError(command + ": unexpected reply");
 }
 
 Reply query(Session& session, const Args& args, Reply::Type type) {
@@ -85,6 +88,13 @@ class CountQuery {
     return parse(session.call_all(commands_), database);
   }
 
+  // For a server that refuses INFO. The result has no meaningful `uncounted`.
+  KeyCounts run_without_total(Session& session) const {
+    std::vector<Reply> replies = session.call_all(commands_);
+    replies.back() = Reply::bulk("# Keyspace");
+    return parse(replies, 0);
+  }
+
   // Returns nullopt if the server refuses the transaction.
   std::optional<KeyCounts> run_atomically(Session& session, std::uint32_t database) const {
     const std::vector<Reply> results = run_transaction(session, commands_);
@@ -124,6 +134,15 @@ class CountQuery {
   std::vector<Args> commands_;
 };
 
+const CountQuery& get_all_slots_query() {
+  static const CountQuery all_slots = [] {
+    std::vector<Slot> slots(protocol::kSlots);
+    std::iota(slots.begin(), slots.end(), Slot{0});
+    return CountQuery(std::move(slots));
+  }();
+  return all_slots;
+}
+
 // In a small database, one SCAN shows which slots to count. Returns nullopt unless these slots
 // account for all visible keys at one instant. Servers that hide keys have only database 0.
 std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t database,
@@ -142,19 +161,14 @@ std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t dat
 // so such keys show only in the total. Under client writes the total is comparable only if it is
 // read in the same transaction.
 KeyCounts count_all_slots(Session& session, std::uint32_t database, bool hides_keys) {
-  static const CountQuery all_slots = [] {
-    std::vector<Slot> slots(protocol::kSlots);
-    std::iota(slots.begin(), slots.end(), Slot{0});
-    return CountQuery(std::move(slots));
-  }();
+  const CountQuery& all_slots = get_all_slots_query();
   KeyCounts counts = all_slots.run(session, database);
   const auto is_unchanged = [&] { return all_slots.run(session, database) == counts; };
   // Concurrent writes can mask hidden keys in one pass, so confirm the counts with a second.
   if (counts.uncounted == 0 && (!hides_keys || is_unchanged())) return counts;
   if (auto atomic = all_slots.run_atomically(session, database)) return *std::move(atomic);
   if (is_unchanged()) return counts;
-  if (hides_keys)
-    throw ConnectionError("key counts are changing, and the server refuses MULTI/EXEC");
+  if (hides_keys) throw QueryRefused("key counts are changing, and the server refuses MULTI/EXEC");
   counts.uncounted = 0;  // every slot was counted, and writes explain the difference
   return counts;
 }
@@ -204,17 +218,11 @@ bool lists_unassigned_slot(const View& view) {
   return assigned < protocol::kSlots;
 }
 
-// Reads lines such as "cmdstat_cluster|forget:calls=1,usec=20".
-std::set<std::string> query_subcommands(Session& session) {
-  constexpr std::string_view kPrefix = "cmdstat_cluster|";
-  const Reply stats = session.call({"INFO", "commandstats"});
-  std::set<std::string> names;
-  for (std::string_view line : split(stats.text, '\n')) {
-    if (!line.starts_with(kPrefix) || line.find(":calls=0,") != line.npos) continue;
-    line.remove_prefix(kPrefix.size());
-    names.emplace(line.substr(0, line.find(':')));
+void read_info_reply(Session& session, NodeFacts& facts) {
+  const std::string info = query(session, {"INFO"}, Reply::Type::bulk).text;
+  for (const std::string_view line : split(info, '\n')) {
+    if (!read_info_line(line, facts)) throw ConnectionError("INFO: unexpected reply");
   }
-  return names;
 }
 
 }  // namespace
@@ -235,7 +243,7 @@ View query_view(Session& session, const Address& address) {
   return view;
 }
 
-void query_status(Session& session, View& view, NodeFacts& facts) {
+void query_cluster_state(Session& session, View& view, NodeFacts& facts) {
   const std::string status = query(session, {"CLUSTER", "INFO"}, Reply::Type::bulk).text;
   // The server omits the counters that are 0.
   facts.has_received_votes = status.find("_messages_auth-ack_received:") != status.npos;
@@ -246,11 +254,10 @@ void query_status(Session& session, View& view, NodeFacts& facts) {
     throw ConnectionError("CLUSTER INFO: unexpected reply");
   }
   view.table.current_epoch = *epoch;
+}
 
-  const std::string info = query(session, {"INFO"}, Reply::Type::bulk).text;
-  for (const std::string_view line : split(info, '\n')) {
-    if (!read_info_line(line, facts)) throw ConnectionError("INFO: unexpected reply");
-  }
+void query_status(Session& session, const View& view, NodeFacts& facts) {
+  read_info_reply(session, facts);
   if (facts.version.empty()) throw ConnectionError("INFO: no server version in the reply");
   if (facts.loading) throw ConnectionError("it is loading its data set");
   const bool lists_failing_master = std::ranges::any_of(view.table.nodes, [](const auto& line) {
@@ -260,9 +267,34 @@ void query_status(Session& session, View& view, NodeFacts& facts) {
   if (lists_failing_master && view.self()->master && (product == "valkey" || release >= 800)) {
     facts.shard = query_shard(session, view.self()->id);
   }
-  if (lists_unassigned_slot(view)) facts.subcommands = query_subcommands(session);
+  if (facts.good_replicas) {
+    facts.required_replicas =
+        read_number<std::uint64_t>(query_parameter(session, "min-replicas-to-write"));
+    if (facts.required_replicas > facts.good_replicas) {
+      facts.refuses_writes =
+          fmt::format("has too few replicas for min-replicas-to-write ({} of {})",
+                      *facts.good_replicas, *facts.required_replicas);
+    }
+  }
   // Depending on its settings, the server refuses both writes and PING, or neither.
   if (facts.cannot_persist) facts.cannot_persist = session.call({"PING"}).is_error();
+}
+
+void query_statistics(Session& session, const View& view, NodeFacts& facts) {
+  constexpr std::string_view kPrefix = "cluster|";
+  const Reply stats = session.call({"INFO", "commandstats"});
+  for (const std::string_view line : split(stats.text, '\n')) read_info_line(line, facts);
+  if (!lists_unassigned_slot(view)) return;
+  for (const auto& [name, calls] : facts.statistics.calls) {
+    if (name.starts_with(kPrefix) && calls > 0)
+      facts.subcommands.insert(name.substr(kPrefix.size()));
+  }
+}
+
+ReplicationState query_replication(Session& session) {
+  NodeFacts facts;
+  read_info_reply(session, facts);
+  return facts.replication;
 }
 
 void query_write_pause(Session& session, const node::NodeLine& self, NodeFacts& facts) {
@@ -302,9 +334,14 @@ std::uint16_t query_peer_port(Session& session, const node::NodeLine& self, bool
 }
 
 void query_key_counts(Session& session, NodeFacts& facts) {
-  const bool hides_keys = protocol::find_dialect(find_nearest_dialect(facts.version))
-                              ->has(protocol::Rule::unowned_keys_hidden);
-  facts.databases = parse_keyspace(session.call({"INFO", "keyspace"}));
+  const auto dialect = protocol::find_dialect(find_nearest_dialect(facts.version));
+  const bool hides_keys = !dialect || dialect->has(protocol::Rule::unowned_keys_hidden);
+  const Reply keyspace = session.call({"INFO", "keyspace"});
+  if (keyspace.is_error()) {
+    for (const auto& [slot, count] : get_all_slots_query().run_without_total(session).by_slot)
+      facts.keys.slots[slot].count = static_cast<std::uint64_t>(count);
+  }
+  facts.databases = parse_keyspace(keyspace);
   NodeKeys keys{.complete = true};
   std::int64_t uncounted = 0;
   for (const auto& [database, total] : *facts.databases) {
@@ -318,6 +355,16 @@ void query_key_counts(Session& session, NodeFacts& facts) {
   }
   facts.keys = std::move(keys);
   facts.uncounted = uncounted;
+}
+
+void query_replica_keys(Session& session, NodeFacts& facts) {
+  NodeFacts counted{.version = facts.version};
+  try {
+    query_key_counts(session, counted);
+    facts.replica_keys = std::move(counted.keys);
+  } catch (const QueryRefused&) {
+    // The total from INFO remains.
+  }
 }
 
 void query_key_names(Session& session, Slot slot, SlotKeys& keys) {

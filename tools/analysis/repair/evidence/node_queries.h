@@ -7,13 +7,25 @@
 
 namespace slotlab::repair {
 
+// An error reply. Unlike after any other ConnectionError, the session remains usable.
+class QueryRefused : public cluster::ConnectionError {
+ public:
+  explicit QueryRefused(const std::string& message) : ConnectionError(message) {}
+};
+
 // Sends CLUSTER NODES. The result has a `myself` line.
 // ERRORS: also throws InputError for a malformed line.
 View query_view(Session& session, const Address& address);
 
-// Sends CLUSTER INFO, INFO and, if needed, CLUSTER SHARDS, INFO commandstats and PING. A node that
-// is loading its data set is an error.
-void query_status(Session& session, View& view, NodeFacts& facts);
+// Sends CLUSTER INFO.
+void query_cluster_state(Session& session, View& view, NodeFacts& facts);
+// Sends INFO and, if needed, CLUSTER SHARDS, CONFIG GET and PING. A node that is loading its data
+// set is an error.
+void query_status(Session& session, const View& view, NodeFacts& facts);
+// Sends INFO commandstats. Error replies are ignored.
+void query_statistics(Session& session, const View& view, NodeFacts& facts);
+// Sends INFO.
+ReplicationState query_replication(Session& session);
 
 // Returns the port at which other nodes reach this one, or 0 for the port in `self`. CLUSTER NODES
 // lists the port for the client's kind of connection, but MIGRATE uses TLS exactly if tls-cluster
@@ -24,8 +36,10 @@ std::uint16_t query_peer_port(Session& session, const node::NodeLine& self, bool
 bool query_prefers_hostnames(Session& session);
 
 // Counts the keys of each slot in all databases, and leaves any of them selected.
-// REQUIRES: query_status() has succeeded, and database 0 is selected.
+// If INFO is refused, it counts database 0 before it throws. REQUIRES: database 0 is selected.
 void query_key_counts(Session& session, NodeFacts& facts);
+// Likewise sets NodeFacts::replica_keys. Error replies are ignored.
+void query_replica_keys(Session& session, NodeFacts& facts);
 
 // Adds the names of the slot's keys in the selected database.
 void query_key_names(Session& session, protocol::Slot slot, SlotKeys& keys);

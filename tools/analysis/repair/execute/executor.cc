@@ -5,11 +5,13 @@
 #include <algorithm>
 #include <tuple>
 
+#include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
-#include "tools/analysis/repair/execute/plan_runner.h"
+#include "tools/analysis/repair/execute/key_checks.h"
 #include "tools/analysis/repair/findings/checks.h"
+#include "tools/analysis/repair/findings/replica_data.h"
 #include "tools/analysis/repair/plan/hazards.h"
 #include "tools/analysis/repair/plan/steps.h"
 
@@ -23,6 +25,9 @@ constexpr sim::Duration kFirstPause = sim::milliseconds(20);
 constexpr sim::Duration kWatchTime = sim::milliseconds(100);
 // After a change, cluster_state and replication links can lag behind the node tables.
 constexpr sim::Duration kGracePeriod = sim::seconds(5);
+// A working replica starts its sync within this time: it retries every second, and by default the
+// master waits 5 s for further replicas (repl-diskless-sync-delay).
+constexpr sim::Duration kReconnectTime = sim::seconds(8);
 // Before a slot is migrated back. On Valkey, a heartbeat from before the first handover would end
 // the new import early, and the keys that have not moved would be deleted.
 constexpr sim::Duration kHeartbeatDrainTime = sim::seconds(2);
@@ -76,7 +81,7 @@ std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet&
   for (const auto& [name, member] : topology.members) {
     if (member.line.replica || member.is_down()) continue;
     if (!member.facts.keys.complete) return std::nullopt;
-    for (const auto& [slot, keys] : member.facts.keys.slots) count += slots[slot] ? keys.count : 0;
+    count += count_keys_in(member.facts.keys, slots);
   }
   return count;
 }
@@ -89,40 +94,6 @@ std::string find_stale_view(const Topology& topology) {
     }
   }
   return "";
-}
-
-// Valkey omits imported keys from INFO keyspace, and Redis from the counts of slots.
-std::uint64_t count_received_keys(const Topology& topology, const MigrationJob& job,
-                                  Sessions& sessions) {
-  const Member* source = topology.find_by_id(job.source);
-  const Member* target = topology.find_by_id(job.target);
-  if (source == nullptr || target == nullptr || !source->facts.databases) return 0;
-  auto count = static_cast<std::uint64_t>(std::max<std::int64_t>(target->facts.uncounted, 0));
-  for (const auto& [database, keys] : *source->facts.databases) {
-    std::vector<protocol::Args> commands = {{"SELECT", std::to_string(database)}};
-    for (const protocol::SlotRange& range : job.slots) {
-      for (int slot = range.first; slot <= range.last; ++slot) {
-        commands.push_back({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
-      }
-    }
-    for (const protocol::Reply& reply : sessions.call_all(target->name, commands)) {
-      if (reply.is_error()) throw make_error_stop(target->name, commands.back(), reply.text);
-      count += static_cast<std::uint64_t>(reply.number);
-    }
-  }
-  return count;
-}
-
-// By job id, the number of keys that the target of an active atomic migration has received.
-std::map<std::string, std::uint64_t> measure_migrations(const Evidence& evidence,
-                                                        Transport& transport) {
-  const Topology topology = merge_views(evidence);
-  Sessions sessions(transport, topology);
-  std::map<std::string, std::uint64_t> received;
-  for (const ActiveMigration& migration : find_active_migrations(evidence.jobs)) {
-    received[migration.job.id] = count_received_keys(topology, migration.job, sessions);
-  }
-  return received;
 }
 
 // Adds the second half of Candidate::returns_slot, for those of `slots` that have reached `owner`.
@@ -158,6 +129,7 @@ class Executor {
   void run() {
     diagnose_cluster(probe_cluster(environment_.transport, options_.probe, options_.plan.budget));
     known_slots_ = find_open_slots(topology());
+    start_ = topology();
     for (unsigned retries = 0;; ++retries) {
       try {
         if (retries > 0) {
@@ -219,6 +191,10 @@ class Executor {
                                    name)};
     }
     require_no_restart();
+    for (const auto& [name, member] : start_.members) {
+      const Member* now = topology().find_by_id(member.line.id);
+      if (now != nullptr && !now->line.replica) require_no_flush(member, now->facts.statistics);
+    }
     const SlotSet opened = find_open_slots(topology()) & ~known_slots_;
     if (opened.none()) return;
     throw RepairStop{RepairOutcome::drift, "another tool or a restart has opened slot " +
@@ -281,17 +257,46 @@ class Executor {
       throw RepairStop{RepairOutcome::drift, "the target has failed; restart it before the repair"};
     if (!confirmed_.contains(repair, to_slot_set(finding.slots))) confirm();
     if (finding.status && finding.status->is_healthy()) environment_.wait(kHeartbeatDrainTime);
-    if (finding.migration && !have_migrations_stalled()) return wait_for_gossip();
+    if (finding.migration && !can_lose_keys(finding.migration->job) && !have_migrations_stalled())
+      return wait_for_gossip();
     sessions.disconnect();  // servers and proxies close connections that were idle at the prompt
     sessions.require_no_other_tool();
     sessions.require_masters_unchanged();
+    for (const oper::Step& step : finding.commands) {
+      if (is_cluster_command(step, "FAILOVER"))
+        sessions.require_same_data(topology().at(step.to.value));
+    }
     execute(finding, repair, sessions);
     backoff_ = Backoff(kFirstPause);
     return true;
   }
 
+  bool can_lose_keys(const MigrationJob& job) const {
+    return find_incompatible_node(topology(), *topology().find_by_id(job.source),
+                                  *topology().find_by_id(job.target)) != nullptr;
+  }
+
+  // A promoted or emptied master makes replicas sync, and a failover before that loses keys. A plan
+  // may also be withheld for a replica that is about to reconnect.
+  bool expects_replica() const {
+    const bool withheld = std::ranges::any_of(
+        last_.plans.repairs, [](const Repair& each) { return !each.no_plan_reason.empty(); });
+    for (const auto& [name, replica] : topology().members) {
+      if (replica.master.empty() || replica.is_down() || topology().at(replica.master).is_down() ||
+          describe_broken_link(last_.evidence, replica).empty())
+        continue;
+      const bool changed = changed_.contains(replica.line.master_id);
+      if (changed && (replica.facts.syncing || replica.facts.loading)) return true;
+      if ((changed || withheld) && backoff_.elapsed() < kReconnectTime) return true;
+    }
+    return false;
+  }
+
   bool may_change_by_itself() const {
     const Status status = last_.diagnosis.status();
+    if (expects_replica()) return true;
+    // A failover in progress can look like two masters of one slot, and so can a returning master.
+    if (has_disputed_slots(topology()) && backoff_.elapsed() < kGracePeriod) return true;
     if (status != Status::failed && !find_stale_view(topology()).empty()) return true;
     if (status == Status::passed) return false;
     if (has_finding(last_.diagnosis, FindingKind::cluster_state)) return true;  // after a restart
@@ -335,8 +340,36 @@ class Executor {
     return true;
   }
 
+  // The planner and the confirmation establish all of this. A bug in them must not reach a node.
+  void assert_executable(const Finding& finding, const Repair& repair) const {
+    SIM_ASSERT(last_.evidence.live && !last_.evidence.redacted && repair.has_plan());
+    SIM_ASSERT(!repair.waits && confirmed_.contains(repair, to_slot_set(finding.slots)));
+    SIM_ASSERT(options_.plan.allow_data_loss ||
+               (repair.discards.empty() && !finding.discards_data));
+    SIM_ASSERT(options_.plan.include_warnings || !finding.warning);
+    SIM_ASSERT(last_.diagnosis.impact.split.none());
+    SIM_ASSERT(!repair.verification || repair.verification->fault_free.passed());
+    if (repair.kind == RepairKind::node_commands) return;
+    SIM_ASSERT(repair.verification && last_.diagnosis.blockers.empty());
+    if (!repair.is_per_slot()) return;
+    for (const oper::Step& step : repair.chosen.plan) {
+      const Member& member = topology().at(step.to.value);
+      SIM_ASSERT(member.replied && member.facts.failure.empty(), member.name);
+      if (!step.move || !finding.status->may_have_keys(member.name)) continue;
+      SIM_ASSERT(!find_replica_obstacle({last_.evidence, topology(), *finding.status}, member,
+                                        topology().at(step.move->to.value)),
+                 member.name);
+    }
+  }
+
   void execute(const Finding& finding, const Repair& repair, Sessions& sessions) {
+    assert_executable(finding, repair);
     const oper::Plan& plan = repair.chosen.plan;
+    for (const oper::Step& step : plan) {
+      changed_.insert(topology().at(step.to.value).line.id);
+      if (step.move && finding.status->may_have_keys(step.to.value))
+        receivers_.insert(topology().at(step.move->to.value).line.id);
+    }
     PlanRunner runner(environment_, topology(), sessions, plan);
     environment_.observer.on_plan_start(last_);
     if (repair.chosen.returns_slot) {
@@ -387,14 +420,37 @@ class Executor {
     const Status status = last_.diagnosis.status();
     const std::string stale = find_stale_view(topology());
     result_.keys_after = count_keys(topology(), result_.slots);
+    if (result_.slots.any() && result_.keys_after)
+      verify_key_total(environment_, start_, topology());
     if (status == Status::failed) {
       result_.outcome = RepairOutcome::unrepaired;
       result_.reason = last_.plans.next ? "a problem remains although its plan was executed" : "";
       return;
     }
-    const bool verified = status == Status::passed && stale.empty();
+    const bool verified = status == Status::passed && stale.empty() && result_.keys_after;
     result_.outcome = verified ? RepairOutcome::verified : RepairOutcome::unverified;
     result_.reason = stale.empty() ? "" : "the slot map of " + stale + " is not current";
+    if (verified) verify_replicas();
+  }
+
+  void verify_replicas() const try {
+    for (const auto& [name, master] : topology().members) {
+      const SlotSet slots = master.slots & result_.slots;
+      if (count_keys_in(master.facts.keys, slots) == 0) continue;
+      verify_replica_keys(environment_, topology(), master, slots);
+      if (!receivers_.contains(master.line.id) ||
+          !list_running_replicas(topology(), master).empty())
+        continue;
+      for (const Member* replica : topology().list_replicas(master)) {
+        if (!replica->has_lost_address())
+          throw RepairStop{.reason = fmt::format("replica {} of {} is down", replica->name, name)};
+      }
+    }
+  } catch (const RepairStop& stop) {
+    if (stop.outcome != RepairOutcome::failed) throw;
+    throw RepairStop{
+        RepairOutcome::unverified,
+        "the slots are repaired, but their keys may be missing after a failover: " + stop.reason};
   }
 
   const RepairEnvironment& environment_;
@@ -406,6 +462,8 @@ class Executor {
   PlanSet confirmed_, completed_;
   std::map<std::pair<std::string, std::string>, SlotSet> returns_;  // by target and source
   std::map<std::string, std::string> run_ids_;  // of the nodes in plans for slots, by node id
+  Topology start_;                              // of the first diagnosis
+  Names changed_, receivers_;  // the ids of the nodes in executed plans, and of those sent keys
   bool retried_ = false;
   SlotSet known_slots_;  // open at the start, or opened by a plan
 };

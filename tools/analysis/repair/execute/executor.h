@@ -21,7 +21,7 @@ struct Assessment {
 };
 
 // The copy of a duplicate key that is about to be deleted, or a key that MIGRATE has sent to a
-// server outside the cluster.
+// server outside the cluster or to a master that fails to replicate it.
 struct LosingCopy {
   std::string node;
   std::uint32_t database = 0;
@@ -59,13 +59,14 @@ struct RepairOptions {
 };
 
 enum class RepairOutcome : std::uint8_t {
-  verified,    // the last diagnosis is clean, and all nodes agree on the slot owners
+  verified,    // the last diagnosis is clean, all nodes agree, and the keys are accounted for
   unverified,  // it has no problem, but some facts are unknown
   unrepaired,  // a problem remains, and has no plan that may be executed
   declined,    // RepairObserver::confirm() returned false
   drift,       // the cluster differs from the diagnosis, or another tool is changing it
   failed,      // an error reply or a missing reply
   interrupted,
+  keys_lost,  // a node was flushed, or keys are missing without a client's command or expiry
 };
 
 struct RepairResult {

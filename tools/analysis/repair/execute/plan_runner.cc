@@ -4,9 +4,12 @@
 
 #include <algorithm>
 #include <span>
+#include <utility>
 
+#include "sim/base/assert.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
+#include "tools/analysis/repair/execute/key_checks.h"
 #include "tools/analysis/repair/plan/steps.h"
 #include "tools/cluster/actor_driver.h"
 
@@ -153,6 +156,10 @@ PlanRunner::PlanRunner(const RepairEnvironment& environment, const Topology& top
 }
 
 void PlanRunner::run(oper::Plan plan, const std::string& title) {
+  for (const std::string& name : list_plan_nodes(plan)) {
+    const auto& bound = config_.binding.nodes.identities;
+    SIM_ASSERT(std::ranges::count(bound, name, &protocol::Identity::name) == 1, name);
+  }
   title_ = title;
   environment_.context.on_progress(title);
   sync_slot_states(plan);
@@ -221,8 +228,10 @@ void PlanRunner::sync_slot_states(const oper::Plan& plan) {
 void PlanRunner::before_batch(const oper::Operator& op) {
   const oper::MigrateKeys& move = *current_step(op).move;
   sync_slot_states(op.plan());
-  if (last_key_list_.items.empty()) return;  // the checks have just run
-  const bool replicated = !topology_.list_replicas(topology_.at(move.to.value)).empty();
+  const Member& target = topology_.at(move.to.value);
+  const bool replicated = !topology_.list_replicas(target).empty();
+  if (replicated) require_replication(target);
+  if (!replicated && last_key_list_.items.empty()) return;  // the checks have just run
   if (++batches_ % kBatchesPerViewCheck != 0 && !replicated) return;
   oper::Plan checks;
   for (std::size_t i = op.state().finished; i > 0 && is_check(op.plan()[i - 1]); --i) {
@@ -230,6 +239,25 @@ void PlanRunner::before_batch(const oper::Operator& op) {
   }
   drive(std::move(checks));
   environment_.context.on_progress(fmt::format("{}: {} moved", title_, format_count(keys_, "key")));
+}
+
+// Each batch, and the handover, waits until the target's replicas have the previous batch.
+void PlanRunner::require_replication(const Member& target) try {
+  const std::uint64_t before =
+      std::exchange(dropped_, await_replicas(environment_, topology_, sessions_, target));
+  if (!last_key_list_.items.empty() && dropped_ > before) {
+    throw RepairStop{.reason =
+                         "a replica of " + target.name +
+                         " has rejected a command or evicted a key, so it may lack moved keys. "
+                         "Read its log, and give it a full sync before any failover"};
+  }
+  first_key_.reset();
+} catch (RepairStop& stop) {
+  if (const std::optional<LosingCopy> copy = std::exchange(first_key_, std::nullopt)) {
+    environment_.observer.save(*copy);
+    if (!stop.reason.empty()) stop.reason += ". The last key moved is also in the duplicates file";
+  }
+  throw;
 }
 
 Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
@@ -260,6 +288,7 @@ Reply PlanRunner::migrate_first_key(const oper::Operator& op, const oper::Reques
   Reply reply = execute(op, request, args);
   if (!before || sessions_.count_restores(target.name) != before) {
     routed_.insert(request.node);
+    if (reply == Reply::ok()) first_key_ = copy;
   } else if (reply == Reply::ok()) {
     if (copy) environment_.observer.save(*copy);
     throw RepairStop{
@@ -279,6 +308,7 @@ Reply PlanRunner::execute(const oper::Operator& op, const oper::Request& request
   const bool migrates = request.purpose == Purpose::migrate;
   const bool changes = migrates || request.purpose == Purpose::delete_copy ||
                        (request.purpose == Purpose::command && !is_check(step));
+  SIM_ASSERT(args.front() != "DEL" || dumped_key_ == args[1]);
   if (changes) {
     environment_.observer.on_command(request);
     ++environment_.result.commands;
@@ -302,7 +332,9 @@ void PlanRunner::inspect_reply(const oper::Operator& op, const oper::Request& re
                                const Reply& reply) {
   if (request.purpose == Purpose::read_ttl) {
     ttl_ms_ = static_cast<std::uint64_t>(std::max<std::int64_t>(reply.number, 0));
-  } else if (request.purpose == Purpose::read_value && reply.type == Reply::Type::bulk) {
+  } else if (request.purpose == Purpose::read_value) {
+    dumped_key_ = request.args[1].text;
+    if (reply.type != Reply::Type::bulk) return;
     environment_.observer.save(
         {request.node, op.state().cursor.database(), request.args[1].text, ttl_ms_, reply.text});
     ++environment_.result.duplicates;

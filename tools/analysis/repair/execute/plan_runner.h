@@ -34,7 +34,7 @@ class Backoff {
 
 class PlanRunner {
  public:
-  // REQUIRES: the plans to run name no other nodes than `plan`.
+  // The plans to run may name no other nodes than `plan`.
   PlanRunner(const RepairEnvironment& environment, const Topology& topology, Sessions& sessions,
              const oper::Plan& plan);
 
@@ -48,6 +48,7 @@ class PlanRunner {
   void before_command(const oper::Operator& op, Backoff& polls);
   void sync_slot_states(const oper::Plan& plan);
   void before_batch(const oper::Operator& op);
+  void require_replication(const Member& target);
   protocol::Reply send(const oper::Operator& op, const protocol::Args& args);
   protocol::Reply execute(const oper::Operator& op, const oper::Request& request,
                           const protocol::Args& args);
@@ -69,6 +70,9 @@ class PlanRunner {
   std::uint64_t ttl_ms_ = 0;       // of the losing copy that is being read
   protocol::Reply last_key_list_;  // to detect a migration without progress
   unsigned repeated_key_lists_ = 0;
+  std::uint64_t dropped_ = 0;              // the last result of await_replicas()
+  std::optional<std::string> dumped_key_;  // the last losing copy that was saved or found missing
+  std::optional<LosingCopy> first_key_;    // moved, and not yet known to be on the replicas
 };
 
 // Returns the slots in which `node` hides keys. Pipelines the transaction of make_locate_repair()

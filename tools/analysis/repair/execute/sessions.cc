@@ -7,6 +7,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
+#include "tools/analysis/repair/evidence/info_text.h"
 
 namespace slotlab::repair {
 namespace {
@@ -36,15 +37,6 @@ std::uint64_t count_calls(const Topology& topology, const Member& member, const 
   return product == "valkey" && !topology.list_replicas(member).empty() ? 2 : 1;
 }
 
-// `stats` is the reply to INFO commandstats: "cmdstat_migrate:calls=3,usec=...".
-std::uint64_t read_calls(std::string_view stats, const std::string& command) {
-  const std::string prefix = "cmdstat_" + command + ":calls=";
-  const auto start = stats.find(prefix);
-  if (start == stats.npos) return 0;
-  stats.remove_prefix(start + prefix.size());
-  return read_digits<std::uint64_t>(stats.substr(0, stats.find(','))).value_or(0);
-}
-
 bool is_queried_master(const Member& member) {
   return member.replied && !member.line.replica && member.facts.failure.empty();
 }
@@ -53,10 +45,11 @@ bool is_queried_master(const Member& member) {
 const char* find_change(const node::NodeLine& before, const node::NodeLine& now) {
   if (now.id != before.id) return "node id";
   if (now.replica != before.replica) return "role";
+  if (now.replica && now.master_id != before.master_id) return "master";
   if (make_slot_set(now) != make_slot_set(before)) return "set of slots";
   if (now.migrating != before.migrating || now.importing != before.importing)
     return "set of open slots";
-  return now.epoch != before.epoch ? "config epoch" : nullptr;
+  return !now.replica && now.epoch != before.epoch ? "config epoch" : nullptr;
 }
 
 }  // namespace
@@ -71,6 +64,13 @@ RepairStop make_error_stop(const std::string& node, const Args& args, const std:
   return {code == "MOVED" || code == "ASK" ? RepairOutcome::drift : RepairOutcome::failed,
           fmt::format("{} on {} failed: {}", name_command(args), node, error),
           std::ranges::count(kTemporary, code) > 0};
+}
+
+void require_no_flush(const Member& member, const Statistics& now) {
+  const Statistics& before = member.facts.statistics;
+  if (before.calls.empty() || now.count_flushes() <= before.count_flushes()) return;
+  throw RepairStop{RepairOutcome::keys_lost,
+                   "a client has flushed " + member.name + " during the repair"};
 }
 
 std::vector<Reply> Sessions::call_all(const std::string& node, const std::vector<Args>& commands,
@@ -106,16 +106,40 @@ std::string Sessions::query(const std::string& node, const Args& args) {
   throw make_error_stop(node, args, reply.is_error() ? reply.text : "unexpected reply");
 }
 
-void Sessions::require_unchanged(const Member& master) try {
+NodeFacts Sessions::read_info(const std::string& node, const std::vector<std::string>& sections) {
+  std::vector<Args> commands;  // servers before 7.0 accept only one section
+  for (const std::string& section : sections) commands.push_back({"INFO", section});
+  NodeFacts facts;
+  for (const Reply& reply : call_all(node, commands)) {
+    bool valid = reply.type == Reply::Type::bulk;
+    for (const std::string_view line : split(reply.text, '\n'))
+      valid = valid && read_info_line(line, facts);
+    if (!valid)
+      throw make_error_stop(node, {"INFO"}, reply.is_error() ? reply.text : "unexpected reply");
+  }
+  return facts;
+}
+
+void Sessions::require_unchanged(const Member& member) try {
   const node::NodesText table =
-      node::parse_nodes_text(query(master.name, {"CLUSTER", "NODES"}), master.name);
+      node::parse_nodes_text(query(member.name, {"CLUSTER", "NODES"}), member.name);
   const auto self = std::ranges::find_if(table.nodes, &node::NodeLine::myself);
-  const char* change = self == table.nodes.end() ? "node id" : find_change(master.line, *self);
+  const char* change = self == table.nodes.end() ? "node id" : find_change(member.line, *self);
   if (change == nullptr) return;
   throw RepairStop{RepairOutcome::drift, fmt::format("the {} of {} has changed since the diagnosis",
-                                                     change, master.name)};
+                                                     change, member.name)};
 } catch (const InputError&) {
-  throw make_error_stop(master.name, {"CLUSTER", "NODES"}, "malformed reply");
+  throw make_error_stop(member.name, {"CLUSTER", "NODES"}, "malformed reply");
+}
+
+void Sessions::require_same_data(const Member& replica) {
+  require_unchanged(replica);
+  const NodeFacts now = read_info(replica.name, {"server", "replication", "commandstats"});
+  require_no_flush(replica, now.statistics);
+  if (now.run_id == replica.facts.run_id && now.replication.id == replica.facts.replication.id)
+    return;
+  throw RepairStop{RepairOutcome::drift,
+                   replica.name + " has restarted or resynchronized since the diagnosis"};
 }
 
 void Sessions::require_masters_unchanged() {
@@ -125,16 +149,17 @@ void Sessions::require_masters_unchanged() {
 }
 
 std::optional<std::uint64_t> Sessions::count_restores(const std::string& node) {
-  const std::string stats = query(node, {"INFO", "commandstats"});
-  if (stats.find("cmdstat_") == stats.npos) return std::nullopt;
-  return read_calls(stats, "restore-asking");
+  const Statistics stats = read_info(node, {"commandstats"}).statistics;
+  if (stats.calls.empty()) return std::nullopt;
+  return stats.count_calls("restore-asking");
 }
 
 void Sessions::require_no_other_tool() {
   for (const auto& [name, member] : topology_.members) {
     if (!is_queried_master(member)) continue;
-    const std::string stats = query(name, {"INFO", "commandstats"});
-    const std::uint64_t calls = read_calls(stats, "migrate") + read_calls(stats, "cluster|setslot");
+    const Statistics stats = read_info(name, {"commandstats"}).statistics;
+    require_no_flush(member, stats);
+    const std::uint64_t calls = stats.count_calls("migrate") + stats.count_calls("cluster|setslot");
     std::optional<std::uint64_t>& expected = peers_[name].expected_calls;
     if (expected && calls > *expected) {
       throw RepairStop{RepairOutcome::drift,

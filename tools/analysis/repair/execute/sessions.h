@@ -30,11 +30,17 @@ class Sessions {
 
   void disconnect();
 
-  // Throws RepairStop unless the master's own line of CLUSTER NODES is as diagnosed.
-  void require_unchanged(const Member& master);
+  // Returns the facts in these sections of INFO.
+  NodeFacts read_info(const std::string& node, const std::vector<std::string>& sections);
+
+  // Throws RepairStop unless the node's own line of CLUSTER NODES is as diagnosed.
+  void require_unchanged(const Member& member);
   void require_masters_unchanged();
+  // Also throws if the replica has restarted, changed its history or been flushed.
+  void require_same_data(const Member& replica);
   // Throws RepairStop if, since the first call, a master has executed more MIGRATE or SETSLOT
-  // commands than were sent here. Servers before 7.0 count only MIGRATE separately.
+  // commands than were sent here. Servers before 7.0 count only MIGRATE separately. Also throws if
+  // a master has been flushed since the diagnosis.
   void require_no_other_tool();
   // Returns the number of keys that MIGRATE has sent to the node, or nullopt if it has no
   // statistics.
@@ -52,6 +58,9 @@ class Sessions {
   const Topology& topology_;
   std::map<std::string, Peer> peers_;
 };
+
+// Throws RepairStop if `now` counts a flush that the member's statistics do not.
+void require_no_flush(const Member& member, const Statistics& now);
 
 // Describes an error reply, and decides whether it is temporary.
 RepairStop make_error_stop(const std::string& node, const protocol::Args& args,

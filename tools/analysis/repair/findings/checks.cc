@@ -36,6 +36,19 @@ void add_forget(oper::Plan& plan, const Topology& topology, const Member& stale)
   }
 }
 
+void add_slots_command(oper::Plan& plan, const Member& to, const std::string& name,
+                       const std::vector<protocol::Slot>& slots) {
+  const bool ranges = to.facts.version.empty() || parse_release(to.facts.version).second >= 700;
+  std::vector<oper::CommandArg> args = {"CLUSTER", ranges ? name + "RANGE" : name};
+  for (std::size_t i = 0; i < slots.size(); ++i) {
+    const bool first = i == 0 || slots[i - 1] + 1 != slots[i];
+    const bool last = i + 1 == slots.size() || slots[i] + 1 != slots[i + 1];
+    if (first || !ranges) args.emplace_back(std::to_string(slots[i]));
+    if (last && ranges) args.emplace_back(std::to_string(slots[i]));
+  }
+  add_command(plan, to, std::move(args));
+}
+
 std::string describe_flags(const Member& member) {
   return fmt::format("is flagged {} by {}", format_names(member.flags),
                      format_names(member.flagged_by));

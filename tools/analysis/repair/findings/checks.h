@@ -21,6 +21,9 @@ void check_versions(const Evidence& evidence, Diagnosis& out);
 // Open, unowned and disputed slots, orphaned keys and atomic slot migrations.
 // REQUIRES: the checks above have run.
 void check_slots(const Evidence& evidence, Diagnosis& out);
+// Masters that claim the same slots and cannot reach each other. Also amends the findings whose
+// advice would connect such masters. REQUIRES: the checks above have run.
+void check_split_brain(const Evidence& evidence, Diagnosis& out);
 // CLUSTER INFO and log messages, as far as no other finding explains them.
 void check_reported_state(const Evidence& evidence, Diagnosis& out);
 
@@ -30,6 +33,16 @@ void add_meet(oper::Plan& plan, const Member& to, const Member& peer);
 void add_replicate(oper::Plan& plan, const Member& to, const Member& master);
 // Sends CLUSTER FORGET to every node that may be running and may list `stale`.
 void add_forget(oper::Plan& plan, const Topology& topology, const Member& stale);
+// `name` is ADDSLOTS or DELSLOTS. Uses the RANGE form unless the node is known to lack it.
+void add_slots_command(oper::Plan& plan, const Member& to, const std::string& name,
+                       const std::vector<protocol::Slot>& slots);
+
+// Whether a server of version `reader` accepts the snapshots and MIGRATE payloads of `writer`. True
+// if either is unknown.
+bool can_load(const std::string& reader, const std::string& writer);
+// Returns `target` or a replica of it that cannot load the keys of `source`, or null.
+const Member* find_incompatible_node(const Topology& topology, const Member& source,
+                                     const Member& target);
 
 // Returns "is flagged fail by 10.0.0.1:6379".
 std::string describe_flags(const Member& member);

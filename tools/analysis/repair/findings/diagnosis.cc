@@ -20,17 +20,46 @@ bool is_addressable(const Topology& topology, const oper::Plan& plan) {
   return true;
 }
 
+// Redis and Valkey need a separate port for the cluster bus.
+// SOURCE: the output of Dragonfly in dragonflydb/dragonfly#1298.
+std::string detect_other_server(const Evidence& evidence) {
+  for (const auto& [id, facts] : evidence.nodes) {
+    if (!facts.other_product.empty()) return "INFO shows " + facts.other_product;
+  }
+  const auto lacks_bus = [](const View& view) {
+    return view.has_all_columns() && std::ranges::all_of(view.table.nodes, [](const auto& line) {
+             return line.epoch == 0 && line.port != 0 && line.bus_port == line.port;
+           });
+  };
+  if (std::ranges::none_of(evidence.views, lacks_bus)) return evidence.other_server;
+  return "every node has epoch 0 and no separate cluster bus port, as in Dragonfly";
+}
+
 }  // namespace
 
 std::string_view finding_kind_name(FindingKind kind) {
-  constexpr std::string_view kNames[] = {
-      "separate-clusters", "changed-addresses", "partition",
-      "lost-quorum",       "failed-master",     "unjoined-node",
-      "unknown-node",      "no-slots",          "cluster-state",
-      "slot-state",        "hidden-keys",       "atomic-migration",
-      "epoch-collision",   "wrong-role",        "incompatible-versions",
-      "log-message",       "failed-replica",    "stale-entry",
-      "handshake",         "shard-id"};
+  constexpr std::string_view kNames[] = {"separate-clusters",
+                                         "split-brain",
+                                         "changed-addresses",
+                                         "partition",
+                                         "lost-quorum",
+                                         "failed-master",
+                                         "unjoined-node",
+                                         "unknown-node",
+                                         "no-slots",
+                                         "cluster-state",
+                                         "slot-state",
+                                         "hidden-keys",
+                                         "atomic-migration",
+                                         "epoch-collision",
+                                         "wrong-role",
+                                         "stale-replica",
+                                         "incompatible-versions",
+                                         "log-message",
+                                         "failed-replica",
+                                         "stale-entry",
+                                         "handshake",
+                                         "shard-id"};
   static_assert(std::size(kNames) == static_cast<std::size_t>(FindingKind::shard_id) + 1);
   return kNames[static_cast<std::size_t>(kind)];
 }
@@ -61,6 +90,11 @@ Diagnosis diagnose(const Evidence& evidence) {
   out.topology = merge_views(evidence);
   out.unknown = evidence.unknown;
   out.anomalies = evidence.anomalies;
+  out.other_server = detect_other_server(evidence);
+  if (!out.other_server.empty()) {
+    out.unknown.emplace_back("the state of the slots: the checks apply only to Redis and Valkey");
+    return out;
+  }
   if (check_one_cluster(out)) {
     check_completeness(evidence, out);
     check_failures(evidence, out);
@@ -68,6 +102,7 @@ Diagnosis diagnose(const Evidence& evidence) {
     check_replication(evidence, out);
     check_versions(evidence, out);
     check_slots(evidence, out);
+    check_split_brain(evidence, out);
   }
   check_reported_state(evidence, out);
   for (Finding& finding : out.findings) {

@@ -16,6 +16,7 @@ namespace slotlab::repair {
 // In the order of the report. docs/reference/diagnose.md describes each kind.
 enum class FindingKind : std::uint8_t {
   separate_clusters,
+  split_brain,
   changed_addresses,
   partition,
   lost_quorum,
@@ -29,6 +30,7 @@ enum class FindingKind : std::uint8_t {
   atomic_migration,  // has Finding::migration
   epoch_collision,
   wrong_role,
+  stale_replica,
   incompatible_versions,
   log_message,
   failed_replica,
@@ -58,6 +60,9 @@ struct Finding {
   // handshake completes, and has OnError::retry.
   oper::Plan commands = {};
   bool discards_data = false;  // `commands` can lose keys or acknowledged writes
+  // The following texts have no final period.
+  std::string loss = {};      // the keys that `commands` delete, as far as they were counted
+  std::string withheld = {};  // why there are no `commands`
 };
 
 // The effect on clients.
@@ -66,6 +71,8 @@ struct Impact {
   Names refusing;          // nodes that report cluster_state:fail; FILE:LINE if the node is unknown
   SlotSet unserved;        // without an owner, or the owner is down
   SlotSet misrouted;       // some requests can fail, or miss keys that exist
+  SlotSet split;           // two masters accept writes
+  Names stale_replicas;    // they lack keys of their master, or cannot follow it
   SlotSet redirected;      // served through ASK
   bool no_quorum = false;  // some node reaches no majority of the masters
 };
@@ -75,6 +82,7 @@ struct Diagnosis {
   Impact impact;
   std::vector<Finding> findings;  // problems, then warnings; each ordered by kind
   bool covered = true;            // every complete view assigns all slots
+  std::string other_server;       // why the servers are probably not Redis or Valkey
   Names missing;                  // masters that may be running, but whose view was not read
   Names migrations_unknown_at;    // masters whose atomic slot migrations were not read
   // Messages without a final period.

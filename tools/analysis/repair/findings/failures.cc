@@ -8,6 +8,7 @@
 
 #include "sim/base/quantities.h"
 #include "tools/analysis/repair/findings/checks.h"
+#include "tools/analysis/repair/findings/replica_data.h"
 
 namespace slotlab::repair {
 namespace {
@@ -18,7 +19,7 @@ constexpr const char* kRestartMaster =
 
 std::string describe_candidate(const Member& replica) {
   std::vector<std::string> facts;
-  if (const auto offset = replica.facts.replication_offset)
+  if (const auto offset = replica.facts.replication.offset)
     facts.push_back("offset " + format_number(*offset));
   if (const auto keys = replica.facts.count_keys()) facts.push_back(format_count(*keys, "key"));
   // A time longer than that since the master's failure means that the replica is stale.
@@ -40,9 +41,7 @@ class FailureCheck {
     for (const auto& [viewer, view] : topology_.views) {
       if (view.partial) continue;
       complete_ = true;
-      std::size_t flagged = 0;
-      for (const Member* owner : owners_) flagged += owner->flagged_by.count(viewer);
-      if (flagged > 0 && !is_majority(owners_.size() - flagged)) out.impact.no_quorum = true;
+      if (!view.reaches_majority()) out.impact.no_quorum = true;
     }
   }
 
@@ -253,8 +252,8 @@ class FailureCheck {
     if (master.flags.contains("noaddr") ||
         (master.has_lost_address() && master.peer_address.is_known())) {
       finding.problem +=
-          "A node with another id has replied at its address, so it has moved or lost its "
-          "nodes.conf. ";
+          "A node with another id has probably replied at its address: it may have moved or lost "
+          "its nodes.conf. ";
     }
     const std::vector<const Member*> replicas = list_running_replicas(topology_, master);
     if (has_quorum() && master.flags == Names{"fail?"} && master.unknown_to.empty()) {
@@ -296,17 +295,6 @@ class FailureCheck {
            "which excludes a replica that has restarted or was disconnected for too long";
   }
 
-  // Returns the replica with the highest offset, or null if that is unknown.
-  const Member* select_replica(const std::vector<const Member*>& replicas) const {
-    if (replicas.size() == 1 && !evidence_.live) return replicas.front();
-    for (const Member* replica : replicas) {
-      if (!replica->facts.replication_offset || !replica->facts.failure.empty()) return nullptr;
-    }
-    return *std::ranges::max_element(replicas, {}, [](const Member* replica) {
-      return std::pair(*replica->facts.replication_offset, replica->facts.count_keys().value_or(0));
-    });
-  }
-
   void propose_failover(const Member& master, const std::vector<const Member*>& replicas,
                         Finding& finding) const {
     Names candidates;
@@ -316,25 +304,26 @@ class FailureCheck {
                     format_names(candidates), replicas.size() == 1 ? "was" : "were",
                     explain_no_election(master, replicas));
     const char* mode = can_elect(master) ? "FORCE" : "TAKEOVER";
-    const Member* chosen = select_replica(replicas);
+    const Promotion promotion = select_promotion(evidence_, topology_, master);
+    const Member* chosen = promotion.replica;
     finding.data_at_risk =
-        "a failover keeps the replica's keys and loses the writes that it did not receive";
-    if (chosen &&
-        (chosen->facts.count_keys() == 0u || chosen->facts.replication_offset.value_or(2) <= 1)) {
-      finding.data_at_risk += fmt::format("; {} may have received none", chosen->name);
-    }
+        "a failover keeps the promoted replica's keys and loses the writes that it did not "
+        "receive. The other replicas, and the master if it returns, replace their keys with these";
     if (!can_elect(master))
       finding.data_at_risk +=
           ". If the master still runs behind a partition, TAKEOVER creates a second owner";
     finding.next_step = fmt::format(
-        "{}{} If it is permanently down, check with INFO replication and INFO keyspace that {} has "
-        "the data, then send it CLUSTER FAILOVER {}.",
-        kRestartMaster,
+        "{}{} If it is permanently down, {}, then send it CLUSTER FAILOVER {}.", kRestartMaster,
         master.unknown_to.empty() ? "" : " Then send CLUSTER MEET with its address to the voters.",
-        chosen ? chosen->name : "the replica with the highest offset", mode);
+        chosen
+            ? "check with INFO replication and INFO keyspace that " + chosen->name + " has the data"
+            : kChooseReplica,
+        mode);
+    finding.withheld = promotion.obstacle;
     if (chosen == nullptr || !complete_) return;
     add_command(finding.commands, *chosen, {"CLUSTER", "FAILOVER", mode});
     finding.discards_data = true;
+    finding.loss = promotion.loss;
   }
 
   void propose_reassignment(const Member& master, Finding& finding) const {
@@ -353,8 +342,16 @@ class FailureCheck {
     const Member* successor = select_successor();
     if (successor == nullptr || !master.flags.contains("fail")) return;
     if (!std::ranges::all_of(topology_.list_replicas(master), &Member::is_retired)) return;
+    for (const auto& [name, member] : topology_.members) {
+      const std::uint64_t keys = count_keys_in(member.facts.replica_keys, master.slots);
+      if (keys == 0 && !has_hidden_foreign_keys(topology_, member)) continue;
+      finding.withheld = name + " replicates another master, but may still have these keys";
+      finding.next_step = "Save the data of " + name + " before it syncs. " + finding.next_step;
+      return;
+    }
     add_forget(finding.commands, topology_, master);
-    add_command(finding.commands, *successor, make_addslots(*successor, finding.slots));
+    add_slots_command(finding.commands, *successor, "ADDSLOTS", finding.slots);
+    finding.loss = "Their number is unknown, because no running node has a copy";
     finding.discards_data = true;
   }
 
@@ -371,19 +368,6 @@ class FailureCheck {
       if (!successor || member.slots.count() < successor->slots.count()) successor = &member;
     }
     return successor;
-  }
-
-  static std::vector<oper::CommandArg> make_addslots(const Member& to,
-                                                     const std::vector<protocol::Slot>& slots) {
-    const bool ranges = parse_release(to.facts.version).second >= 700;
-    std::vector<oper::CommandArg> args = {"CLUSTER", ranges ? "ADDSLOTSRANGE" : "ADDSLOTS"};
-    for (std::size_t i = 0; i < slots.size(); ++i) {
-      const bool first = i == 0 || slots[i - 1] + 1 != slots[i];
-      const bool last = i + 1 == slots.size() || slots[i] + 1 != slots[i + 1];
-      if (first || !ranges) args.emplace_back(std::to_string(slots[i]));
-      if (last && ranges) args.emplace_back(std::to_string(slots[i]));
-    }
-    return args;
   }
 
   const Evidence& evidence_;

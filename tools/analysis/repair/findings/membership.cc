@@ -123,9 +123,12 @@ class MembershipCheck {
                                            describe_flags(member)),
                     .next_step = "If it will return, restart it with its nodes.conf."};
     if (member.has_lost_address()) {
-      finding.problem += ". A node with another id has taken its address";
+      finding.problem += member.peer_address.is_known() ? ". A node with another id has its address"
+                         : member.flags.contains("noaddr")
+                             ? ". A node with another id has probably taken its address"
+                             : ". No address is listed for it";
       finding.next_step =
-          "If that node has lost its nodes.conf and has not joined, join it with CLUSTER MEET and "
+          "If a node has lost its nodes.conf and has not joined, join it with CLUSTER MEET and "
           "CLUSTER REPLICATE.";
     }
     if (!member.line.replica) {

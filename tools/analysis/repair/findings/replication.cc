@@ -3,7 +3,9 @@
 
 #include <algorithm>
 
+#include "sim/base/quantities.h"
 #include "tools/analysis/repair/findings/checks.h"
+#include "tools/analysis/repair/findings/replica_data.h"
 
 namespace slotlab::repair {
 namespace {
@@ -47,11 +49,9 @@ class ReplicationCheck {
            fmt::format("{} is a replica of {}, which has failed and owns no slot", replica.name,
                        master.name),
            "Send it CLUSTER REPLICATE with the id of a running master. That replaces its keys.");
-    } else if (replica.facts.master_link_down && !master.is_down()) {
-      warn(FindingKind::failed_replica, replica,
-           fmt::format("Replica {} is not connected to its master {}", replica.name, master.name),
-           "If that persists, read its log: check masterauth, tls-replication and the master's "
-           "client-output-buffer-limit.");
+    } else if (!master.is_down()) {
+      check_link(replica, master);
+      check_keys(replica, master);
     }
     if (has_open_slots(replica) && master.replied && !has_open_slots(master)) {
       warn(FindingKind::wrong_role, replica,
@@ -68,6 +68,111 @@ class ReplicationCheck {
            "If the node does not start, back up the file and copy the master's shard-id to the "
            "replica's line.");
     }
+  }
+
+  // Returns the address at which the replica looks for its master, if the master is not there.
+  std::string find_dead_address(const Member& replica, const Member& master) const {
+    const auto differs = [&](const Address& used) {
+      return master.peer_address.is_known() &&
+             (used.host != master.peer_address.host ||
+              (used.port != master.peer_address.port && used.port != master.line.port));
+    };
+    const Address& used = replica.facts.master_address;
+    if (used.port != 0)
+      return replica.facts.master_link_down && !replica.facts.syncing && differs(used) ? used.text()
+                                                                                       : "";
+    const auto line = master.seen_by.find(replica.name);
+    if (line == master.seen_by.end() || line->second.connected || master.moved) return "";
+    const Address listed = get_address(line->second);
+    return listed.is_known() && differs(listed) ? listed.text() : "";
+  }
+
+  void report_stale_replica(const Member& replica, std::string problem, std::string data_at_risk,
+                            std::string next_step) {
+    Finding& finding =
+        warn(FindingKind::stale_replica, replica, std::move(problem), std::move(next_step));
+    finding.warning = false;
+    finding.data_at_risk = std::move(data_at_risk);
+    out_.impact.stale_replicas.insert(replica.name);
+  }
+
+  void check_link(const Member& replica, const Member& master) {
+    if (const std::string address = find_dead_address(replica, master); !address.empty()) {
+      return report_stale_replica(
+          replica,
+          fmt::format("Replica {} cannot replicate: it connects to {}, but its master is at {}",
+                      replica.name, address, master.name),
+          "the writes since it lost its link, if it is promoted",
+          "Check cluster-announce-ip and cluster-announce-port on the master. Then send the "
+          "replica CLUSTER MEET with the master's address, and CLUSTER REPLICATE with its id. Do "
+          "not fail over to it before INFO replication shows master_link_status:up.");
+    }
+    if (!replica.facts.master_link_down) return;
+    const auto own = replica.facts.count_keys(), expected = master.facts.count_keys();
+    warn(FindingKind::failed_replica, replica,
+         fmt::format("Replica {} is not connected to its master {}{}. Clients that read from it "
+                     "get outdated data, and a failover to it loses the writes that it lacks",
+                     replica.name, master.name,
+                     own && expected ? fmt::format(" (keys: {} on the replica, {} on the master)",
+                                                   format_number(*own), format_number(*expected))
+                                     : ""),
+         "If that persists, read its log: check masterauth, tls-replication and the master's "
+         "client-output-buffer-limit.");
+  }
+
+  void check_keys(const Member& replica, const Member& master) {
+    constexpr const char* kForceFullSync =
+        "Do not fail over to it. Check its version and its log, then restart it with its "
+        "nodes.conf and without its data files, so that it gets a full sync.";
+    if (replica.facts.master_link_down) return;
+    if (const std::uint64_t missing = count_missing_keys(evidence_, replica, master)) {
+      return report_stale_replica(
+          replica,
+          fmt::format("Replica {} is connected, but lacks {} of its master {}", replica.name,
+                      format_count(missing, "key"), master.name),
+          "these keys, if it is promoted", kForceFullSync);
+    }
+    // Pasted replies may lack the offsets, and may be from different times.
+    const auto own = replica.facts.count_keys(), expected = master.facts.count_keys();
+    if (evidence_.live || !own || !expected || 2 * *own >= *expected) return;
+    out_.anomalies.push_back("the replica " + replica.name + " probably lacks keys");
+    warn(
+        FindingKind::stale_replica, replica,
+        fmt::format("Replica {} has {}, and its master {} has {}. Unless it was still syncing, "
+                    "clients that read from it miss keys, and a failover to it deletes them",
+                    replica.name, format_count(*own, "key"), master.name, format_number(*expected)),
+        std::string("Compare INFO on both nodes again. If the difference remains: ") +
+            kForceFullSync);
+  }
+
+  // The effect on clients and the repair were observed on Redis 8.8.0.
+  void report_replica_with_slots(const Member& replica) {
+    const SlotSet claimed = make_slot_set(replica.line);
+    SlotSet served;
+    for (const auto& [name, member] : topology_.members) {
+      if (!member.is_down()) served |= member.slots;
+    }
+    Finding& finding = warn(FindingKind::wrong_role, replica,
+                            fmt::format("{} is listed as a replica, but with slots", replica.name),
+                            "Back up its data, and compare ROLE on it with its line in the CLUSTER "
+                            "NODES output of every node.");
+    finding.warning = false;
+    out_.blockers.push_back(finding.problem);
+    const auto lists_slots = [](const auto& each) { return !each.second.slots.empty(); };
+    if (!replica.line.myself || (claimed & ~served).any() ||
+        std::ranges::any_of(replica.seen_by, lists_slots))
+      return;
+    finding.slots = list_slots(claimed);
+    out_.impact.misrouted |= claimed;
+    finding.problem = fmt::format(
+        "Replica {} claims {} ({}) in its own view. Clients that load the topology from it get "
+        "READONLY for writes, and can get nil for existing keys",
+        replica.name, format_count(claimed.count(), "slot"), format_slot_list(finding.slots));
+    finding.data_at_risk = "the keys of these slots on their owner, if the replica is promoted";
+    finding.next_step =
+        "Remove the slots from the replica's view. Gossip then tells it their owner. Do not fail "
+        "over to it before that.";
+    add_slots_command(finding.commands, replica, "DELSLOTS", finding.slots);
   }
 
   void report_failed_replica(const Member& replica) {
@@ -108,8 +213,9 @@ class ReplicationCheck {
                             ? "Back up its data. Restart its master and join it with CLUSTER MEET; "
                               "otherwise restore the keys from that backup."
                             : "Add the replica's CLUSTER NODES output. Restart the master; if it "
-                              "is permanently down and the replica still lists it, CLUSTER "
-                              "FAILOVER TAKEOVER on the replica keeps the keys.";
+                              "is permanently down and the replica still lists it, check with INFO "
+                              "keyspace that the replica has the data, then send it CLUSTER "
+                              "FAILOVER TAKEOVER.";
   }
 
   void report_chain(const Member& replica, const Member& master) {
@@ -129,8 +235,8 @@ class ReplicationCheck {
     finding.data_at_risk =
         "these replicas may have the only copy of the keys of the slots without an owner";
     finding.next_step =
-        "Back up their data. Send CLUSTER FAILOVER TAKEOVER to the one with the highest offset in "
-        "INFO replication, then run slotlab diagnose again.";
+        fmt::format("First {}. Send it CLUSTER FAILOVER TAKEOVER, then run slotlab diagnose again.",
+                    kChooseReplica);
   }
 
   void check_listed_role(const Member& member) {
@@ -138,14 +244,7 @@ class ReplicationCheck {
     for (const auto& [viewer, line] : member.seen_by) {
       if (line.replica != member.line.replica) viewers.insert(viewer);
     }
-    if (member.line.replica && !member.line.slots.empty()) {
-      warn(FindingKind::wrong_role, member,
-           fmt::format("{} is listed as a replica, but with slots", member.name),
-           "Back up its data, and compare ROLE on it with its line in the CLUSTER NODES output of "
-           "every node.")
-          .warning = false;
-      out_.blockers.push_back(out_.findings.back().problem);
-    }
+    if (member.line.replica && !member.line.slots.empty()) report_replica_with_slots(member);
     if (viewers.empty() || member.is_down()) return;
     warn(FindingKind::wrong_role, member,
          fmt::format("{} is a {}, but is listed as a {} by {}", member.name,
@@ -166,7 +265,10 @@ class ReplicationCheck {
     const Names owners = list_unreplicated_owners(topology_);
     // REPLICATE would overwrite data files that may have the keys of the slots that are not served.
     if (topology_.unowned.any() || out_.impact.unserved.any()) return;
-    if (empty.empty() || owners.empty()) return;
+    const auto is_excerpt = [](const auto& each) {
+      return each.second.partial && each.second.format != View::Format::check;
+    };
+    if (empty.empty() || owners.empty() || std::ranges::any_of(topology_.views, is_excerpt)) return;
     out_.findings.push_back(
         {.kind = FindingKind::wrong_role,
          .warning = true,

@@ -113,6 +113,11 @@ void check_writes(const Member& member, Diagnosis& out) {
     cause = "appears to have paused writes, because of CLIENT PAUSE, a failover or a slot handover";
     next_step = "If that persists and no failover or migration is running, send it CLIENT UNPAUSE.";
   }
+  const NodeFacts& facts = member.facts;
+  if (cause.empty() && facts.good_replicas && !facts.required_replicas &&
+      *facts.good_replicas < out.topology.list_replicas(member).size()) {
+    cause = "may have too few replicas for min-replicas-to-write, whose value was not read";
+  }
   if (!member.is_owner() || cause.empty()) return;
   out.anomalies.push_back("writes to the slots of " + member.name + " probably fail");
   out.findings.push_back({.kind = FindingKind::cluster_state,

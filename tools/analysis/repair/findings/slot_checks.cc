@@ -91,6 +91,15 @@ class SlotCheck {
                                        "slotlab repair --from HOST:PORT.",
                     .self_healing = migration.in_handover,
                     .migration = migration};
+    // SOURCE: docs/findings.md, findings 2 and 3.
+    if (const Member* old = find_incompatible_node(topology_, *source, *target)) {
+      finding.data_at_risk = fmt::format(
+          "the keys of these slots: {} runs {} and can reject those of {}, although "
+          "the migration succeeds",
+          old->name, old->facts.version, source->facts.version);
+      if (!migration.in_handover)
+        finding.next_step = "Cancel it now with slotlab repair --from HOST:PORT.";
+    }
     // The target's keys are copies, not orphans.
     NodeKeys& keys = topology_.members.at(target->name).facts.keys;
     for (const protocol::Slot slot : finding.slots) keys.slots.erase(slot);

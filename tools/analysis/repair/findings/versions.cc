@@ -15,11 +15,6 @@ std::uint8_t find_rdb_version(const std::string& version) {
   return protocol::find_rdb_version(product, release);
 }
 
-bool can_load(const std::string& reader, const std::string& writer) {
-  return reader.empty() || writer.empty() ||
-         protocol::can_load_rdb(find_rdb_version(reader), find_rdb_version(writer));
-}
-
 constexpr const char* kBusIncompatibilities =
     "Redis 4.0 changed the cluster bus protocol, and nodes before 7.0 drop the packets of some "
     "releases since 7.2 (redis/redis#12685)";
@@ -39,8 +34,9 @@ void check_replica_version(const Member& replica, Diagnosis& out) {
       fmt::format(
           "Replica {} runs {} and may be unable to load snapshots of its master {}, which runs {}",
           replica.name, replica.facts.version, master.name, master.facts.version),
-      "Run the master's version on the replica. Do not fail over to it unless INFO replication "
-      "shows master_link_status:up.");
+      "Restart the replica with the master's version and without its data files, so that it gets a "
+      "full sync. Do not fail over to it before that: even with master_link_status:up, it can "
+      "lack keys that it has rejected.");
   finding.nodes = {replica.name};
 }
 
@@ -99,6 +95,20 @@ void check_bus_versions(const Evidence& evidence, Diagnosis& out) {
 }
 
 }  // namespace
+
+bool can_load(const std::string& reader, const std::string& writer) {
+  return reader.empty() || writer.empty() ||
+         protocol::can_load_rdb(find_rdb_version(reader), find_rdb_version(writer));
+}
+
+const Member* find_incompatible_node(const Topology& topology, const Member& source,
+                                     const Member& target) {
+  if (!can_load(target.facts.version, source.facts.version)) return &target;
+  for (const Member* replica : topology.list_replicas(target)) {
+    if (!can_load(replica->facts.version, source.facts.version)) return replica;
+  }
+  return nullptr;
+}
 
 void check_versions(const Evidence& evidence, Diagnosis& out) {
   const std::size_t before = out.findings.size();

@@ -58,6 +58,8 @@ class ArrayReplyParser {
   }
 
   void run() {
+    const std::size_t first_view = text_.views.size();
+    bool skipped_node = false;
     while (at_ < values_.size()) {
       const std::size_t start = at_;
       if (read_shard() || read_slot_range()) {
@@ -65,9 +67,13 @@ class ArrayReplyParser {
         continue;
       }
       if (view_ != nullptr && is_ellipsis(peek())) view_->partial = true;
+      skipped_node = skipped_node || is_full_id(peek());
       if (equals_ignore_case(peek(), "cluster")) view_ = nullptr;  // the next command
       ++at_;
     }
+    // Its entry was not understood, so its slots must not count as unassigned.
+    for (std::size_t i = first_view; skipped_node && i < text_.views.size(); ++i)
+      text_.views[i].partial = true;
   }
 
  private:
@@ -122,7 +128,7 @@ class ArrayReplyParser {
     out.replica = fields["role"] == "replica";
     out.fail = fields["health"].starts_with("fail");
     if (out.replica) {
-      text_.evidence.nodes[out.id].replication_offset =
+      text_.evidence.nodes[out.id].replication.offset =
           read_digits<std::uint64_t>(fields["replication-offset"]);
     }
     return out;

@@ -186,7 +186,7 @@ class CommandReplyParser {
 
   std::string location(std::size_t line) const { return text_.file + ":" + std::to_string(line); }
 
-  void report_anomaly(std::size_t line, const char* reason) {
+  void report_anomaly(std::size_t line, const std::string& reason) {
     if (!anomaly_reported_) text_.evidence.anomalies.push_back(location(line) + ": " + reason);
     anomaly_reported_ = true;
   }
@@ -230,7 +230,12 @@ class CommandReplyParser {
 
   // Replies to INFO have no delimiter, so they are attributed only if one node was queried.
   void read_info(std::string_view line) {
-    read_info_line(line, out_.facts[info_addresses_.size() == 1 ? *info_addresses_.begin() : ""]);
+    NodeFacts& facts = out_.facts[info_addresses_.size() == 1 ? *info_addresses_.begin() : ""];
+    if (!read_info_line(line.substr(0, line.find_last_not_of(" \t") + 1), facts)) {
+      text_.add_error({line_}, "cannot read the value in " + quote_pasted(line));
+      facts.databases.reset();
+      facts.replication.keys.reset();
+    }
     if (info_addresses_.size() > 1 && has_substring(line, ":keys=")) {
       report_anomaly(line_, "the node of this reply is unknown; put each reply after its command");
     }
@@ -251,7 +256,8 @@ class CommandReplyParser {
     } else if (in_jobs_ && (is_field_name(value) || value.starts_with("(empty"))) {
       job_field_ = is_field_name(value);
     } else if (!is_decoration(tokens)) {
-      report_anomaly(line_, "this line is not understood and may be an error");
+      report_anomaly(line_,
+                     "this line is not understood and may be an error: " + quote_pasted(line));
     }
   }
 
@@ -262,7 +268,8 @@ class CommandReplyParser {
         {"cluster_slots_fail", "0"},   {"loading", "0"}};
     for (const auto& [field, healthy] : kHealthy) {
       if (name == field && value != healthy)
-        report_anomaly(line_, "this value indicates an unhealthy node");
+        report_anomaly(line_, "this value is not that of a healthy node: " +
+                                  quote_pasted(std::string(name) + ":" + std::string(value)));
     }
     if (name == "cluster_slot_migration_active_tasks" && value != "0") {
       report_anomaly(line_, "an atomic slot migration is in progress");

@@ -25,7 +25,32 @@ constexpr const char* kRedirectionLoop =
     "A client gave up after too many redirections: nodes disagree about a slot's owner, or it "
     "cannot reach that owner";
 
+constexpr const char* kNoMasterAddress =
+    "The node has recorded '?' as its master's address, and cannot replicate. Clients that read "
+    "from it get outdated data";
+constexpr const char* kNoMasterLink =
+    "A replica cannot connect to its master. Clients that read from it get outdated data";
+constexpr const char* kCompareAddresses =
+    "Add the CLUSTER NODES and INFO replication output of this node and of its master: they show "
+    "whether it has the master's current address. Do not fail over to it.";
+constexpr const char* kMasterReplied = "replied to PING";
+
 constexpr MessagePattern kMessagePatterns[] = {
+    {"Connecting to MASTER ?:", kNoMasterAddress, kCompareAddresses, Topic::other, kMasterReplied},
+    {"Connecting to PRIMARY ?:", kNoMasterAddress, kCompareAddresses, Topic::other, kMasterReplied},
+    {"Unable to connect to MASTER", kNoMasterLink, kCompareAddresses, Topic::other, kMasterReplied},
+    {"Unable to connect to PRIMARY", kNoMasterLink, kCompareAddresses, Topic::other,
+     kMasterReplied},
+    {"Timeout connecting to the ", kNoMasterLink, kCompareAddresses, Topic::other, kMasterReplied},
+    {"Error condition on socket for SYNC", kNoMasterLink, kCompareAddresses, Topic::other,
+     kMasterReplied},
+    {"Unable to AUTH to ", "A replica cannot log in to its master, and does not replicate",
+     "Correct masterauth and masteruser on it. Do not fail over to it before it has synced.",
+     Topic::other, "Finished with success"},
+    {"== CRITICAL == This replica is sending an error",
+     "A replica has rejected a command of its master, so it may lack keys although its link is up",
+     "Do not fail over to it. Run the master's version on it, and restart it without its data "
+     "files, so that it gets a full sync."},
     {"Nodes don't agree about configuration", "The nodes have different slot maps", kCollectViews},
     {"Not all 16384 slots are covered", "Some slots have no reachable owner", kCollectViews,
      Topic::unserved_slots},

@@ -49,6 +49,36 @@ bool is_slot_column(std::string_view token) {
   return consists_of(token, "0123456789-") && !token.starts_with('-');
 }
 
+bool is_quoted_slot(std::string_view token) {
+  const std::vector<std::string_view> parts = split_at_any(token, "\"'`\\");
+  return parts.size() == 1 && is_slot_column(parts.front());
+}
+
+// A logger that removes line breaks joins the last column of a line to the id of the next, perhaps
+// with a separator: "0-5460|<id>".
+std::vector<std::string_view> split_columns(std::string_view line) {
+  constexpr std::size_t kIdSize = 40;
+  const std::vector<std::string_view> tokens = split_whitespace(line);
+  std::vector<std::string_view> columns;
+  bool in_node_line = false;
+  for (std::size_t i = 0; i < tokens.size(); ++i) {
+    std::string_view token = tokens[i];
+    const bool starts = i + 2 < tokens.size() && is_flags_column(tokens[i + 2]);
+    if (starts && in_node_line && token.size() > kIdSize) {
+      std::string_view last = token.substr(0, token.size() - kIdSize);
+      const std::string_view id = token.substr(last.size());
+      last = last.substr(0, last.find_last_not_of(",;|") + 1);
+      if (is_full_id(id) && (is_slot_column(last) || last.ends_with("connected"))) {
+        columns.push_back(last);
+        token = id;
+      }
+    }
+    in_node_line = in_node_line || starts;
+    columns.push_back(token);
+  }
+  return columns;
+}
+
 class NodeLineParser {
  public:
   explicit NodeLineParser(PastedText& text) : text_(text) {}
@@ -60,7 +90,7 @@ class NodeLineParser {
 
  private:
   void read(PastedLine& line) {
-    const std::vector<std::string_view> tokens = split_whitespace(line.text);
+    const std::vector<std::string_view> tokens = split_columns(line.text);
     if (tokens.empty()) {
       after_blank_ = true;
       return;
@@ -78,6 +108,7 @@ class NodeLineParser {
       finish_node();
       const std::size_t end = i + 1 < starts.size() ? starts[i + 1] : tokens.size();
       columns_.assign(tokens.data() + starts[i], tokens.data() + end);
+      if (i > 0) check_joined_id(line);
       first_line_ = &line;
       line.recognized = true;
     }
@@ -89,6 +120,17 @@ class NodeLineParser {
       after_omission_ = false;
       if (has_substring(to_lower(line.text), "cluster nodes")) view_ = nullptr;
     }
+  }
+
+  // The first column may have absorbed the last slot range of the previous node.
+  void check_joined_id(const PastedLine& line) {
+    const std::string_view id = columns_.front();
+    const auto dash = id.find('-');
+    const bool has_range = dash != id.npos && consists_of(id.substr(0, dash), kDigits);
+    if (!has_range && !has_arrow(id) && !(id.size() > 40 && consists_of(id.substr(0, 1), kDigits)))
+      return;
+    text_.add_error(line, "expected slots and a node id, found " + quote_pasted(id));
+    mark_omission();
   }
 
   static std::vector<std::size_t> find_starts(Columns tokens) {
@@ -141,7 +183,7 @@ class NodeLineParser {
         consists_of(address.substr(colon + 1), kDigits)) {
       return std::string(column);
     }
-    text_.reject_address(*first_line_);
+    text_.reject_address(column, *first_line_);
     return ":0@0";
   }
 
@@ -164,10 +206,16 @@ class NodeLineParser {
     bool closed = out[7] != columns_[7];
     for (std::size_t i = kFixedColumns; i < columns_.size() && !closed; ++i) {
       const std::string_view column = trim_last_column(columns_[i]);
-      if (column.empty() || column == "vars") break;
+      if (column == "vars") break;
+      if (column.empty() && !is_quoted_slot(columns_[i])) break;
       if (!is_slot_column(column)) {
-        text_.add_error(*first_line_, "expected a slot; the rest of the line is ignored");
-        if (is_ellipsis(column) || column.find_first_of(kDigits) != column.npos) mark_omission();
+        text_.add_error(*first_line_, "expected a slot, found " + quote_pasted(columns_[i]) +
+                                          "; the rest of the line is ignored");
+        // Other text can follow a complete line, but a master's first slot may be hidden in it.
+        if (is_ellipsis(column) || columns_[i].find_first_of(kDigits) != column.npos ||
+            (i == kFixedColumns && out[3] == "-") ||
+            (i + 1 < columns_.size() && is_slot_column(columns_[i + 1])))
+          mark_omission();
         break;
       }
       out.push_back(restore_slot_column(column));
@@ -224,6 +272,9 @@ class NodeLineParser {
     const std::uint64_t ping = read_number<std::uint64_t>(columns_[4]).value_or(0);
     const std::uint64_t pong = read_number<std::uint64_t>(columns_[5]).value_or(0);
     view_->latest_time = std::max({view_->latest_time, ping, pong});
+    // SOURCE: Kvrocks, Cluster::genNodesDescription. Redis and Valkey never ping themselves.
+    if (line.myself && ping > 0 && pong == ping + 1)
+      text_.evidence.other_server = "a node reports that it pings itself, as in Kvrocks";
     if (line.fail || line.pfail) view_->failing_since[line.id] = ping;
     line.line = first_line_->number;
     view_->table.nodes.push_back(std::move(line));

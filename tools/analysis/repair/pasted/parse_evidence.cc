@@ -98,6 +98,7 @@ void add_cluster_info(const ClusterInfo& info, Evidence& evidence) {
 void add_replies(const CommandReplies& replies, Evidence& evidence) {
   for (const auto& [address, facts] : replies.facts) {
     evidence.other_databases = evidence.other_databases || facts.uses_other_databases();
+    if (!facts.other_product.empty()) evidence.other_server = "INFO shows " + facts.other_product;
     if (!facts.version.empty()) evidence.versions.insert(facts.version);
     if (const auto id = find_node_id(evidence, address)) {
       evidence.nodes[*id] = facts;
@@ -119,6 +120,14 @@ std::string decode_file(const std::string& bytes) {
   std::string text;
   for (std::size_t i = 2; i + 1 < bytes.size(); i += 2) text += bytes[i + 1] == 0 ? bytes[i] : '?';
   return text;
+}
+
+// "7:M 02 Mar 2026 10:00:01.411 # ..."
+bool is_server_log(std::string_view text) {
+  return std::ranges::any_of(split_whitespace(text), [](std::string_view token) {
+    return (token.ends_with(":M") || token.ends_with(":S")) &&
+           consists_of(token.substr(0, token.size() - 2), kDigits);
+  });
 }
 
 void select_dialect(Evidence& evidence) {
@@ -153,6 +162,12 @@ Evidence parse_evidence(const std::vector<scenario::NodesDump>& files) {
   if (views.empty() && evidence.infos.empty() && evidence.messages.empty() &&
       evidence.versions.empty()) {
     if (!errors.empty()) throw errors.front();
+    if (is_server_log(files.front().text)) {
+      throw InputError(files.front().file, {},
+                       "this server log has no error message that slotlab knows, and a log does "
+                       "not show the state of a cluster; pass the output of CLUSTER NODES from "
+                       "every node, or use --from HOST:PORT");
+    }
     throw InputError(files.front().file, {},
                      "no cluster state found; expected the output of CLUSTER NODES, SHARDS, SLOTS "
                      "or INFO or of redis-cli --cluster check, or nodes.conf");

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <boost/crc.hpp>
+#include <cctype>
+#include <utility>
 
 #include "sim/base/text.h"
 
@@ -80,6 +82,23 @@ std::vector<PastedLine> split_pasted_lines(std::string_view text) {
   return lines;
 }
 
+std::string quote_pasted(std::string_view text) {
+  constexpr std::size_t kMaxBytes = 120;
+  const std::string lower = to_lower(text);
+  for (const char* word : {" -a ", "auth ", "auth2 ", "auth=", "auth:", "pass", "://"}) {
+    if (has_substring(lower, word)) return "text that may contain a password";
+  }
+  std::string out;
+  for (const char byte : text.substr(0, kMaxBytes)) {
+    const auto code = static_cast<unsigned char>(byte);
+    const bool plain =
+        (code < 0x80 && std::isalnum(code) != 0) || has_substring(" .,:_@/=+?[]#", {&byte, 1}) ||
+        (byte == '-' && !out.empty()) || ((byte == '<' || byte == '>') && out.ends_with('-'));
+    out += plain ? std::string(1, byte) : fmt::format("\\x{:02x}", code);
+  }
+  return "'" + out + (text.size() > kMaxBytes ? "...'" : "'");
+}
+
 bool is_ellipsis(std::string_view line) {
   return consists_of(line, ".[]()<> ") && has_substring(line, "..");
 }
@@ -106,6 +125,8 @@ void PastedText::add_error(const PastedLine& line, const std::string& message) {
 
 std::string PastedText::read_id(std::string_view text) {
   if (is_full_id(text)) return std::string(text);
+  if (!std::exchange(has_invalid_id, true))
+    evidence.unknown.push_back(fmt::format("{}: {} is not a node id", file, quote_pasted(text)));
   evidence.redacted = true;
   boost::crc_32_type hash;
   hash.process_bytes(text.data(), text.size());
@@ -118,13 +139,14 @@ void PastedText::read_address(std::string_view text, const PastedLine& line, nod
     out.ip = address->host;
     out.port = address->port;
   } else if (!text.starts_with(':')) {
-    reject_address(line);
+    reject_address(text, line);
   }
 }
 
-void PastedText::reject_address(const PastedLine& line) {
+void PastedText::reject_address(std::string_view text, const PastedLine& line) {
   evidence.redacted = true;
-  add_error(line, "expected an IP address or a host name, and a port; the address is ignored");
+  add_error(line, "expected an IP address or a host name, and a port, found " + quote_pasted(text) +
+                      "; the address is ignored");
 }
 
 }  // namespace slotlab::repair

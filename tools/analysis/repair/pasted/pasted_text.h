@@ -31,6 +31,7 @@ struct PastedText {
   std::vector<PastedLine> lines;
   std::vector<PastedView> views = {};
   std::vector<InputError> errors = {};  // lines or fields that were skipped
+  bool has_invalid_id = false;          // the first one was reported
 
   PastedView& start_view(View::Format format, PastedLine& line);
   void add_error(const PastedLine& line, const std::string& message);
@@ -38,8 +39,8 @@ struct PastedText {
   std::string read_id(std::string_view text);
   // Sets the address of `out` from HOST:PORT, or calls reject_address().
   void read_address(std::string_view text, const PastedLine& line, node::NodeLine& out);
-  // Records an error that does not quote the address, and sets Evidence::redacted.
-  void reject_address(const PastedLine& line);
+  // Records an error, and sets Evidence::redacted.
+  void reject_address(std::string_view text, const PastedLine& line);
 };
 
 // Splits text into lines, including those that a log record embeds with \n. Removes colours, HTML
@@ -63,6 +64,9 @@ inline bool is_full_id(std::string_view text) {
 inline bool has_substring(std::string_view text, std::string_view part) {
   return text.find(part) != text.npos;
 }
+// Returns the start of `text` in quotes, with \xNN for each byte that a shell or a terminal could
+// interpret. Text that may contain a password is omitted.
+std::string quote_pasted(std::string_view text);
 // Whether the line is "...", "[...]" or the like.
 bool is_ellipsis(std::string_view line);
 // Splits at each of the `separators` and drops empty parts.

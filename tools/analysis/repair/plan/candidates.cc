@@ -1,6 +1,7 @@
 // Plans for nodes, hidden keys and atomic slot migrations, and the unsafe actions.
 #include "tools/analysis/repair/plan/candidates.h"
 
+#include "sim/base/assert.h"
 #include "tools/analysis/repair/plan/steps.h"
 
 namespace slotlab::repair {
@@ -36,6 +37,7 @@ oper::Step make_handover_check(const std::string& node, bool target_driven) {
 }  // namespace
 
 Candidate make_node_repair(const Topology& topology, const Finding& finding) {
+  SIM_ASSERT(!finding.commands.empty());
   Candidate repair{.summary = "connect the nodes", .postconditions = {"views-agree"}};
   Names joined;  // joining can change a node's role and epoch
   for (oper::Step command : finding.commands) {
@@ -52,6 +54,8 @@ Candidate make_node_repair(const Topology& topology, const Finding& finding) {
   }
   if (finding.kind == FindingKind::stale_entry)
     repair.summary = "forget " + format_names(finding.nodes);
+  if (finding.kind == FindingKind::wrong_role && !finding.slots.empty())
+    repair.summary = "remove the slots from the view of " + format_names(finding.nodes);
   if (finding.kind != FindingKind::failed_master) return repair;
   const Member& master = topology.at(*finding.nodes.begin());
   const oper::Step& last = finding.commands.back();
@@ -66,6 +70,7 @@ Candidate make_node_repair(const Topology& topology, const Finding& finding) {
 
 Candidate make_locate_repair(const Member& node, const std::string& peer, Slot slot) {
   const std::string& name = node.name;
+  SIM_ASSERT(!node.line.replica && !node.slots[slot] && peer != name, name);
   oper::Step check = make_identity_check(node);
   check.expect.push_back(make_node_condition(Test::migrating, "", slot));
   check.expect.push_back(make_node_condition(Test::importing, "", slot));

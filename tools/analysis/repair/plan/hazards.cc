@@ -88,8 +88,8 @@ std::optional<Obstacle> find_unusable_node(const SlotContext& context) {
   for (const std::string& peer : list_failed_peers(context)) {
     if (!has_live_replica(context, peer)) continue;
     return Obstacle{peer + " has failed, and its replica may have keys of the slot",
-                    "Restart it, or promote the replica with CLUSTER FAILOVER TAKEOVER. Then run "
-                    "slotlab diagnose again."};
+                    "Restart it. Otherwise save the replica's data, check with INFO keyspace that "
+                    "it has keys, and promote it with CLUSTER FAILOVER TAKEOVER."};
   }
   for (const Names* nodes : {&context.status.claimants, &context.status.holders}) {
     for (const std::string& node : *nodes) {
@@ -134,7 +134,7 @@ std::optional<Obstacle> find_migrate_obstacle(const SlotContext& context,
                     "Make that node accept writes, then run slotlab repair."};
   }
   if (!target.peer_address.is_known()) return Obstacle{target.name + " has no address", ""};
-  return std::nullopt;
+  return find_replica_obstacle(context, context.topology.at(move.from.value), target);
 }
 
 // Returns the migrations of the plan that may move keys.
@@ -390,6 +390,11 @@ std::optional<Obstacle> find_plan_obstacle(const SlotContext& context, const Dia
   for (const oper::MigrateKeys& move : list_moves(context, candidate)) {
     if (auto obstacle = find_migrate_obstacle(context, diagnosis, move)) return obstacle;
   }
+  if (candidate.returns_slot) {
+    const Member& source = context.topology.at(*context.status.claimants.begin());
+    const Member& target = context.topology.at(candidate.owner);
+    if (auto obstacle = find_replica_obstacle(context, target, source)) return obstacle;
+  }
   const Member* demoted = find_demoted(context, finding, candidate);
   if (demoted == nullptr || !may_have_foreign_keys(context, *demoted)) return std::nullopt;
   return Obstacle{
@@ -458,11 +463,14 @@ std::vector<std::string> list_known_risks(const SlotContext& context, const Find
   add_absent_masters(context, candidate, risks);
   add_undone_failover(context, candidate, risks);
   add_lost_open_states(context, candidate, risks);
-  const auto move = std::ranges::find_if(
-      candidate.plan, [](const oper::Step& step) { return step.move.has_value(); });
-  if (move != candidate.plan.end() && !context.topology.at(move->move->to.value).facts.memory) {
-    risks.push_back(move->move->to.value + " may evict keys at maxmemory: its INFO was not read");
-  }
+  const std::vector<oper::MigrateKeys> moves = list_moves(context, candidate);
+  if (moves.empty()) return risks;
+  const Member& target = context.topology.at(candidate.owner);
+  for (std::string& risk :
+       list_durability_risks(context, context.topology.at(moves.back().from.value), target))
+    risks.push_back(std::move(risk));
+  if (!target.facts.memory)
+    risks.push_back(target.name + " may evict keys at maxmemory: its INFO was not read");
   return risks;
 }
 

@@ -26,6 +26,13 @@ std::string describe_pending_change(const SlotContext& context, const Diagnosis&
 std::optional<Obstacle> find_plan_obstacle(const SlotContext& context, const Diagnosis& diagnosis,
                                            const Finding& finding, const Candidate& candidate);
 
+// Returns a reason for which keys from `source` may not reach `target` and its replicas.
+std::optional<Obstacle> find_replica_obstacle(const SlotContext& context, const Member& source,
+                                              const Member& target);
+// Lists the ways in which a key can be less durable on `target` than the operator expects.
+std::vector<std::string> list_durability_risks(const SlotContext& context, const Member& source,
+                                               const Member& target);
+
 // Whether the slot can and must be migrated back after the plan, to avoid a server bug.
 bool needs_round_trip(const SlotContext& context, const Finding& finding,
                       const Candidate& candidate);

@@ -9,6 +9,8 @@
 
 #include "models/protocol/dialect.h"
 #include "models/protocol/rules.h"
+#include "sim/base/assert.h"
+#include "sim/base/quantities.h"
 #include "tools/analysis/repair/plan/hazards.h"
 #include "tools/analysis/repair/plan/steps.h"
 
@@ -42,12 +44,14 @@ std::vector<std::string> list_crash_risks(const PlanVerification& verification) 
   if (verification.with_crash->verdict == sim::Verdict::inconclusive) {
     return {"the effect of a crash during the repair is unknown: that search was inconclusive"};
   }
+  const char* documented = verification.with_crash->scenario.servers.persist_keys
+                               ? " (asynchronous replication)"
+                               : " (no append-only file, or asynchronous replication)";
   std::vector<std::string> effects;
   for (const PlanViolation& violation : verification.with_crash->violations) {
     if (violation.severity == sim::Severity::transient) continue;
-    effects.push_back(
-        describe_violation(violation) +
-        (violation.severity == sim::Severity::documented ? " (asynchronous replication)" : ""));
+    effects.push_back(describe_violation(violation) +
+                      (violation.severity == sim::Severity::documented ? documented : ""));
   }
   if (effects.empty()) return {};
   return {fmt::format("a crash before the cluster has converged {}. No candidate plan does better",
@@ -74,6 +78,7 @@ class FindingPlanner {
   // `obstacle` applies to all plans for slots. Returns the number of explored states.
   std::uint64_t run(const std::optional<Obstacle>& obstacle) {
     if (repair_.kind == RepairKind::node_commands) {
+      repair_.no_plan_reason = finding_.withheld;
       if (!finding_.commands.empty()) plan_node_commands();
     } else if (obstacle) {
       withhold(*obstacle);
@@ -121,8 +126,9 @@ class FindingPlanner {
     repair_.verification = std::move(verification);
   }
 
-  // Models a slot of a master that has keys. REQUIRES: it has a slot.
+  // Models a slot of a master that has keys.
   void select_slot_of(const Member& master) {
+    SIM_ASSERT(master.is_owner(), master.name);
     context_.slot = list_slots(master.slots).front();
     context_.status = {.claimants = {master.name}, .holders = {master.name}};
   }
@@ -151,6 +157,7 @@ class FindingPlanner {
     repair_.discards = promotes ? "the writes that " + last.to.value + " has not received"
                        : failed ? "all keys of " + *finding_.nodes.begin()
                                 : "the data that is listed as at risk";
+    repair_.loss = finding_.loss;
   }
 
   std::optional<CancelPlan> prepare_cancellation() {
@@ -245,6 +252,8 @@ class FindingPlanner {
                   [&](const std::string& node) { return !context_.is_live_master(node); });
     std::optional<Obstacle> obstacle = find_slot_obstacle(context_, diagnosis_, finding_);
     if (obstacle) return withhold(*obstacle);
+    if (context_.status.is_healthy() && !context_.is_live_master(*finding_.nodes.begin()))
+      return withhold({*finding_.nodes.begin() + " is not a running master", ""});
     const std::vector<Candidate> candidates = generate_candidates();
     if (candidates.empty()) return withhold({"no master can take the slot", ""});
     obstacle = find_plan_obstacle(context_, diagnosis_, finding_, candidates.front());
@@ -252,8 +261,19 @@ class FindingPlanner {
     choose(candidates);
     if (!repair_.has_plan()) return;
     repair_.discards = describe_discarded_data(context_, finding_, repair_.chosen);
+    if (!repair_.discards.empty()) repair_.loss = count_exposed_keys();
     std::ranges::move(list_known_risks(context_, finding_, repair_.chosen),
                       std::back_inserter(repair_.risks));
+  }
+
+  // The keys of a master that is down or forgotten cannot be counted, so this gives the others.
+  std::string count_exposed_keys() const {
+    const auto stored = topology_.at(repair_.chosen.owner).facts.count_keys();
+    if (!context_.evidence.live || !stored) return "";
+    std::uint64_t found = 0;
+    for (const auto& [node, count] : finding_.keys) found += count;
+    return fmt::format("The running masters have {} of these slots, and {} has {} in all",
+                       format_count(found, "key"), repair_.chosen.owner, format_number(*stored));
   }
 
   // Takes the first of the candidates that pass and have the lowest risk.
@@ -300,11 +320,16 @@ class FindingPlanner {
 };
 
 std::vector<std::string> list_assumptions(const Evidence& evidence, const Topology& topology) {
+  const Names volatile_masters = list_volatile_masters(topology);
   std::vector<std::string> assumptions = {
       "the model has one slot with sample keys in database 0, the masters involved (plus "
       "others, to make three), and one synchronized replica of each that has any",
-      "no clients, pauses, partitions or MIGRATE timeouts; default server settings; keys survive a "
-      "restart; bounded message queues"};
+      fmt::format("no clients, pauses, partitions or MIGRATE timeouts; default server settings; "
+                  "{}; bounded message queues",
+                  volatile_masters.empty() ? "keys survive a restart"
+                                           : "a crash loses the node's keys (no append-only file "
+                                             "on " +
+                                                 format_names(volatile_masters) + ")")};
   const std::string& dialect = evidence.dialect;
   if (evidence.dialect_guessed) {
     assumptions.push_back("server version unknown: checked as " + dialect +
@@ -350,6 +375,9 @@ void add_unsafe_actions(const Evidence& evidence, Diagnosis& diagnosis, const Pl
 
 RepairPlans plan_repairs(const Evidence& evidence, Diagnosis& diagnosis, const PlanOptions& options,
                          const AnalysisContext& context) {
+  for (const View& view : evidence.views) {
+    SIM_ASSERT(view.self() == nullptr || diagnosis.topology.find_by_id(view.self()->id) != nullptr);
+  }
   RepairPlans plans;
   for (const Finding& finding : diagnosis.findings) plans.repairs.push_back({classify(finding)});
   std::optional<Obstacle> obstacle, disputed;

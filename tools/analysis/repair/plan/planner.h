@@ -25,6 +25,7 @@ struct Repair {
   std::optional<PlanVerification> verification = {};  // unset if the model was not used
   // The following texts have no final period.
   std::string discards = {};            // the data that the plan gives up; requires consent
+  std::string loss = {};                // the key counts for `discards`; one or more sentences
   std::vector<std::string> risks = {};  // remaining risks; they do not block the plan
   std::string no_plan_reason = {};
   bool waits = false;  // a later diagnosis is likely to differ; a plan is only a preview

@@ -1,6 +1,7 @@
 // Plans for a slot that is open, unowned or disputed, or that has orphaned keys.
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "tools/analysis/repair/plan/candidates.h"
 #include "tools/analysis/repair/plan/steps.h"
 
@@ -150,6 +151,7 @@ class PlanBuilder {
   }
 
   void move_keys(const std::string& from, OnDuplicate duplicates) {
+    SIM_ASSERT(from != owner_, from);
     oper::Step step = oper::make_migrate_step(context_.slot, from, owner_);
     step.move->batch = options_.batch;
     step.move->timeout_ms = options_.timeout_ms;
@@ -296,6 +298,9 @@ std::vector<Candidate> generate_closures(const SlotContext& context,
 
 Candidate make_migration(const SlotContext& context, const MigrateOptions& options,
                          const std::string& target) {
+  SIM_ASSERT(context.status.is_healthy() && context.is_live_master(target) &&
+                 !context.status.claimants.contains(target),
+             target);
   Candidate candidate =
       PlanBuilder(context, options, target).migrate_from(*context.status.claimants.begin());
   candidate.summary = "migrate the slot to " + target;
@@ -311,6 +316,11 @@ RepairKind classify_slot_repair(const SlotStatus& status) {
 
 std::vector<Candidate> generate_slot_repairs(const SlotContext& context,
                                              const MigrateOptions& options) {
+  const SlotStatus& status = context.status;
+  SIM_ASSERT(!status.is_healthy() && options.batch > 0);
+  for (const Names* nodes : {&status.claimants, &status.holders, &status.possible_holders}) {
+    for (const std::string& node : *nodes) SIM_ASSERT(context.is_live_master(node), node);
+  }
   const RepairKind kind = classify_slot_repair(context.status);
   if (kind == RepairKind::assign_slot) return generate_assignments(context, options);
   if (kind == RepairKind::close_slot) return generate_closures(context, options);

@@ -261,6 +261,14 @@ scenario::Scenario reduce_to_slot(const SlotContext& context, const oper::Plan& 
   return SlotScenarioBuilder(context, with_replicas).build(plan);
 }
 
+Names list_volatile_masters(const Topology& topology) {
+  Names masters;
+  for (const auto& [name, member] : topology.members) {
+    if (!member.line.replica && member.facts.append_only == false) masters.insert(name);
+  }
+  return masters;
+}
+
 std::string make_key_in_slot(Slot slot, int number) {
   static const std::vector<int> least_tags = [] {
     std::vector<int> tags(protocol::kSlots, -1);

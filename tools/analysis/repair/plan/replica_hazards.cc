@@ -1,0 +1,70 @@
+// A key that moves must reach the target's replicas: the source deletes it on its own replicas, and
+// a failover of the target keeps only what the promoted replica has.
+#include <fmt/format.h>
+
+#include "tools/analysis/repair/findings/checks.h"
+#include "tools/analysis/repair/findings/replica_data.h"
+#include "tools/analysis/repair/plan/hazards.h"
+
+namespace slotlab::repair {
+
+std::optional<Obstacle> find_replica_obstacle(const SlotContext& context, const Member& source,
+                                              const Member& target) {
+  const Topology& topology = context.topology;
+  if (const Member* old = find_incompatible_node(topology, source, target)) {
+    return Obstacle{
+        fmt::format("{} runs {} and rejects the keys of {}, which runs {}{}", old->name,
+                    old->facts.version, source.name, source.facts.version,
+                    old == &target ? ""
+                                   : ". A failover to this replica would delete the moved keys "
+                                     "(docs/findings.md, 2)"),
+        fmt::format("Restart {} with {}{}, then run slotlab repair.", old->name,
+                    source.facts.version,
+                    old == &target ? "" : " and without its data files, wait for its full sync")};
+  }
+  const auto describe_risk = [&](const Member& replica, const std::string& state) {
+    return fmt::format("replica {} of {} {}, so a failover could delete the moved keys",
+                       replica.name, target.name, state);
+  };
+  const std::vector<const Member*> running = list_running_replicas(topology, target);
+  for (const Member* replica : running) {
+    if (count_missing_keys(context.evidence, *replica, target) > 0) {
+      return Obstacle{describe_risk(*replica, "lacks keys of its master"),
+                      "Give that replica a full sync, then run slotlab repair."};
+    }
+    const std::string state = describe_broken_link(context.evidence, *replica);
+    if (state.empty()) continue;
+    return Obstacle{describe_risk(*replica, state),
+                    fmt::format("Run slotlab repair again when INFO replication on {} shows "
+                                "master_link_status:up.",
+                                replica->name),
+                    /*temporary=*/replica->facts.syncing || replica->facts.loading};
+  }
+  if (!running.empty()) return std::nullopt;
+  for (const Member* replica : topology.list_replicas(target)) {
+    if (replica->has_lost_address()) continue;  // a stale entry
+    return Obstacle{describe_risk(*replica, "is down"),
+                    fmt::format("Restart {} and wait for its sync, or give {} another replica. If "
+                                "it will not return, remove it with CLUSTER FORGET. Then run "
+                                "slotlab repair.",
+                                replica->name, target.name)};
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string> list_durability_risks(const SlotContext& context, const Member& source,
+                                               const Member& target) {
+  std::vector<std::string> risks;
+  if (list_running_replicas(context.topology, target).empty() &&
+      !list_running_replicas(context.topology, source).empty()) {
+    risks.push_back(target.name + " has no replica, so the moved keys will have only one copy");
+  }
+  if (target.facts.append_only == false) {
+    risks.push_back(target.name +
+                    " has no append-only file: if it restarts before a snapshot or a failover, the "
+                    "moved keys are lost, also on its replicas");
+  }
+  return risks;
+}
+
+}  // namespace slotlab::repair

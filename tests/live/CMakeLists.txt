@@ -57,6 +57,7 @@ foreach(server IN LISTS servers)
   set_property(TEST live_repair_rest_${release} APPEND PROPERTY LABELS exhaustive)
   simulated_test(repair_faults SampledFaults)
   simulated_test(repair_all_faults AllFaults exhaustive)
+  simulated_test(repair_generated GeneratedRepairs)
 
   # Directed replay uses virtual time, so it tolerates load.
   set(replay FILE replay_test.py ARGS --server=${server} -k)

@@ -1,0 +1,209 @@
+// Repairs generated broken clusters on server binaries, in virtual time. Each state comes from a
+// script of `fuzz --server` that stops at a random event. After a successful repair, each shard
+// that it changed is failed over. Every key that a master had before must then be readable, unless
+// a plan announced a loss, or the cluster also loses the key without the repair.
+//
+// SLOTLAB_SERVER selects the binary, SLOTLAB_CASES the number of broken states, and SLOTLAB_SEED
+// the first seed.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+#include "models/scenario/server_options.h"
+#include "sim/os/pinned_workers.h"
+#include "tools/analysis/fuzz/server/generator.h"
+#include "tools/analysis/fuzz/server/script_runner.h"
+#include "tools/analysis/repair/execute/executor.h"
+
+namespace slotlab::repair::generated {
+namespace {
+
+using cluster::ProcessCluster;
+
+std::uint64_t read_setting(const char* name, std::uint64_t fallback) {
+  const char* const value = std::getenv(name);
+  return value ? std::strtoull(value, nullptr, 10) : fallback;
+}
+
+bool is_master(ProcessCluster& cluster, const std::string& node) {
+  const auto role = cluster.query(node, {"ROLE"});
+  return role && !role->items.empty() && role->items.front().text == "master";
+}
+
+// Returns those of `keys` that a running master stores. Unlike KEYS, DEBUG also finds hidden keys.
+Names find_stored_keys(ProcessCluster& cluster, const Names& keys) {
+  Names stored;
+  for (const cluster::Endpoint& node : cluster.endpoints()) {
+    if (!is_master(cluster, node.name)) continue;
+    for (const std::string& key : keys) {
+      const auto reply = cluster.query(node.name, {"DEBUG", "OBJECT", key});
+      if (reply && !reply->is_error()) stored.insert(key);
+    }
+  }
+  return stored;
+}
+
+bool is_readable(ProcessCluster& cluster, const std::string& key) {
+  return std::ranges::any_of(cluster.endpoints(), [&](const cluster::Endpoint& node) {
+    const auto reply = cluster.query(node.name, {"EXISTS", key});
+    return reply && !reply->is_error() && reply->number == 1;
+  });
+}
+
+// Runs a prefix of the script and ends its faults, except for half of the crashes. Returns the keys
+// that any node lists, and those of the scenario.
+Names break_cluster(const scenario::Scenario& scenario, const scenario::CompiledScenario& compiled,
+                    ProcessCluster& cluster, std::uint64_t seed) {
+  fuzz::server::RunContext context(scenario, compiled, cluster, {.seed = seed});
+  sim::Random random = context.make_random("stop");
+  const std::uint64_t last = random.between(2, 3 * scenario::script_steps(scenario).size());
+  std::uint64_t events = 0;
+  context.on_step = context.on_fault = [&] { ++events; };
+  fuzz::server::ScriptRunner script(context);
+  script.start();
+  context.advance(sim::seconds(200), [&] { return events >= last || script.is_idle(); });
+  const bool restarts = random.bernoulli(1, 2);
+  for (const sim::Fault& fault : std::vector(context.active_faults())) {
+    if (restarts || fault.kind != sim::FaultKind::crash) context.recover(fault);
+  }
+  cluster.advance(random.bernoulli(1, 3) ? sim::milliseconds(500)
+                                         : sim::Duration{3 * context.node_timeout().us});
+  Names keys;
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    for (const auto& in_slot : node.keys) {
+      for (const auto& name : in_slot.names) keys.insert(name.value);
+    }
+    const auto listed = cluster.query(node.name.value, {"KEYS", "*"});
+    for (const protocol::Reply& key : listed ? listed->items : std::vector<protocol::Reply>())
+      keys.insert(key.text);
+  }
+  return keys;
+}
+
+class PlanRecorder final : public RepairObserver {
+ public:
+  bool confirm(const Assessment&) override { return true; }
+  void save(const LosingCopy&) override {}
+  void on_plan_start(const Assessment& assessment) override {
+    const Repair& repair = assessment.plans.repairs[*assessment.plans.next];
+    announced_loss = announced_loss || !repair.discards.empty();
+    summaries.push_back(repair.chosen.summary);
+    for (const oper::Step& step : repair.chosen.plan) changed.insert(step.to.value);
+  }
+
+  bool announced_loss = false;
+  Names changed;  // addresses
+  std::vector<std::string> summaries;
+};
+
+// TAKEOVER needs no majority, and does not wait for the replica to catch up.
+void fail_over(ProcessCluster& cluster, const Topology& topology, const Names& changed) {
+  for (const std::string& name : changed) {
+    if (!topology.members.contains(name) || !topology.at(name).is_owner()) continue;
+    for (const Member* replica : topology.list_replicas(topology.at(name))) {
+      if (!replica->replied) continue;
+      const auto& nodes = cluster.endpoints();
+      const auto node = std::ranges::find(nodes, replica->name, &cluster::Endpoint::address);
+      cluster.query(node->name, {"CLUSTER", "FAILOVER", "TAKEOVER"});
+      cluster.advance(sim::seconds(2));
+      break;
+    }
+  }
+  cluster.advance(sim::seconds(2));
+}
+
+std::string describe_failure(const RepairResult& result) {
+  std::string text = result.reason;
+  for (std::size_t i = 0; i < result.last.plans.repairs.size(); ++i) {
+    const Finding& finding = result.last.diagnosis.findings[i];
+    const Repair& repair = result.last.plans.repairs[i];
+    if (finding.warning) break;
+    text += fmt::format("\n  {}: {}{}", finding.problem, repair.no_plan_reason, repair.discards);
+  }
+  return text;
+}
+
+// Returns the outcome, or an empty string if the cluster is not broken.
+std::string repair_state(ProcessCluster& cluster, const Names& names, std::uint64_t seed,
+                         VerificationCache& cache) {
+  const auto transport =
+      make_backend_transport(cluster, {.timeout = sim::seconds(1), .pipelined = true});
+  RepairOptions options{.plan = {.allow_data_loss = seed % 2 == 0, .cache = &cache},
+                        .max_wait = sim::seconds(15),
+                        .stall_time = sim::seconds(4)};
+  for (const cluster::Endpoint& node : cluster.endpoints()) {
+    if (options.probe.seeds.empty() && is_master(cluster, node.name))
+      options.probe.seeds.push_back(*parse_address(node.address()));
+  }
+  if (options.probe.seeds.empty() || !cluster.failures().empty()) return "";
+  const Diagnosis diagnosis = diagnose(probe_cluster(*transport, options.probe));
+  if (diagnosis.status() != Status::failed) return "";
+  const Names stored = find_stored_keys(cluster, names);
+  const auto start = cluster.save();
+  PlanRecorder plans;
+  const RepairResult result = repair_cluster(*transport, options, plans);
+  const bool repaired = result.status() == Status::passed;
+  if (repaired) fail_over(cluster, result.last.diagnosis.topology, plans.changed);
+  Names lost = plans.announced_loss || plans.changed.empty() ? Names() : stored;
+  const Names remaining = find_stored_keys(cluster, lost);
+  std::erase_if(lost, [&](const std::string& key) {
+    return repaired ? is_readable(cluster, key) : remaining.contains(key);
+  });
+  if (!lost.empty()) {
+    cluster.restore(*start);
+    cluster.advance(sim::seconds(30));
+    lost = find_stored_keys(cluster, lost);
+  }
+  EXPECT_EQ(lost, Names()) << "seed " << seed;
+  const std::string outcome = !lost.empty()           ? "LOSS"
+                              : !repaired             ? "not repaired"
+                              : plans.changed.empty() ? "healed"
+                                                      : "repaired";
+  fmt::print("seed {}: {}: {} {}\n", seed, outcome, plans.summaries,
+             repaired ? "" : describe_failure(result));
+  std::fflush(stdout);
+  return outcome;
+}
+
+void repair_states() {
+  const char* const server = std::getenv("SLOTLAB_SERVER");
+  const cluster::ServerBinaries binaries = {
+      {"", cluster::identify_server(server ? server : "redis-server")}};
+  std::map<std::string, int> outcomes;
+  std::uint64_t left = read_setting("SLOTLAB_CASES", 6);
+  for (std::uint64_t seed = read_setting("SLOTLAB_SEED", 1); left > 0;) {
+    const std::uint64_t group = seed / fuzz::server::kSeedsPerGroup;
+    const std::uint64_t end = (group + 1) * fuzz::server::kSeedsPerGroup;
+    scenario::Scenario setup = fuzz::server::generate_scenario(seed, binaries);
+    setup.script.reset();
+    if (std::ranges::none_of(setup.nodes, [](auto& node) { return node.replica_of.has_value(); })) {
+      seed = end;
+      continue;
+    }
+    const auto compiled = scenario::build(scenario::replace_dialects_with_binaries(setup));
+    ProcessCluster cluster(setup, {.binaries = binaries, .simulation = {.seed = group}});
+    const auto start = cluster.save();
+    VerificationCache cache;
+    for (; seed < end && left > 0; ++seed) {
+      cluster.restore(*start);
+      cluster.simulation().reseed(seed, {});
+      const Names keys =
+          break_cluster(fuzz::server::generate_scenario(seed, binaries), compiled, cluster, seed);
+      const std::string outcome = repair_state(cluster, keys, seed, cache);
+      if (outcome.empty()) continue;
+      ++outcomes[outcome];
+      --left;
+    }
+  }
+  fmt::print("{}\n", outcomes);
+  EXPECT_GT(outcomes["repaired"], 0);
+}
+
+TEST(GeneratedRepairs, LoseNoKey) {
+  os::run_pinned_workers(1, [](unsigned) { repair_states(); });
+}
+
+}  // namespace
+}  // namespace slotlab::repair::generated

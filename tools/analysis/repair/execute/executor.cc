@@ -177,14 +177,21 @@ class Executor {
     }
     const Names before = list_member_ids();
     const auto owners = list_running_owners();
+    const Topology previous = topology();
     diagnose_cluster(probe(ProbeScope::topology_and_data));
     if (std::ranges::none_of(before,
                              [&](const auto& id) { return topology().names.contains(id); })) {
       throw RepairStop{RepairOutcome::drift, "another cluster replies at the given address"};
     }
     // The slots of a forgotten master look unassigned, although it still has their keys.
-    for (const auto& [id, name] : owners) {
-      if (topology().names.contains(id)) continue;
+    for (const auto& owner : owners) {
+      const std::string &id = owner.first, &name = owner.second;
+      // Gossip repeats a FORGET for 60 s, so a node can drop a master that it has just met.
+      const Member* now = topology().find_by_id(id);
+      const auto knew = [&](const std::string& viewer) {
+        return previous.at(name).seen_by.contains(viewer);
+      };
+      if (now != nullptr && std::ranges::none_of(now->unknown_to, knew)) continue;
       throw RepairStop{RepairOutcome::drift,
                        fmt::format("the cluster has forgotten the running master {0}. Wait 60 "
                                    "seconds for CLUSTER FORGET to expire, then add --from {0}",

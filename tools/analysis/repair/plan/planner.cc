@@ -320,7 +320,8 @@ class FindingPlanner {
 };
 
 std::vector<std::string> list_assumptions(const Evidence& evidence, const Topology& topology) {
-  const Names volatile_masters = list_volatile_masters(topology);
+  const Names volatile_masters =
+      find_active_migrations(evidence.jobs).empty() ? list_volatile_masters(topology) : Names();
   std::vector<std::string> assumptions = {
       "the model has one slot with sample keys in database 0, the masters involved (plus "
       "others, to make three), and one synchronized replica of each that has any",

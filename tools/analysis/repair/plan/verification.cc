@@ -209,7 +209,9 @@ PlanVerification verify_repair(const SlotContext& context, const Candidate& cand
   add_plan_checks(check.scenario, context.status, candidate);
   VerificationResult with_crash = check;
   with_crash.scenario.faults.emplace_back().any = true;
-  with_crash.scenario.servers.persist_keys = list_volatile_masters(context.topology).empty();
+  // With an atomic migration, rating each loss of keys makes the search take minutes.
+  with_crash.scenario.servers.persist_keys = list_volatile_masters(context.topology).empty() ||
+                                             !find_active_migrations(context.evidence.jobs).empty();
   add_check(check.scenario, Modality::eventually_always, "procedure-terminates");
   PlanVerification out{run_verification(context, check)};
   if (out.fault_free.passed()) out.with_crash = run_verification(context, with_crash);

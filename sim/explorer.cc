@@ -148,6 +148,7 @@ class Exploration {
     if (options_.communicator == nullptr || options_.communicator->rank() == 0) check_liveness();
     withdraw_approximate_verdicts();
     result_.bounds = space_.bounds();
+    result_.omission = space_.describe_omission();
     if (options_.communicator != nullptr) share_result(*options_.communicator);
     result_.seconds = stopwatch_.seconds();
     result_.cpu_seconds = stopwatch_.cpu_seconds();
@@ -233,7 +234,6 @@ class Exploration {
     result_.states_bytes = search().states_bytes();
     result_.tables_bytes = space_.memory_bytes();
     result_.sent_bytes = search().sent_bytes();
-    result_.spilled_bytes = search().spilled_bytes();
     result_.statistics = space_.statistics();
     if (search().lookups() != 0) {
       result_.statistics.push_back({"transition cache lookups", search().lookups()});

@@ -53,7 +53,6 @@ struct ExploreResult {
   double seconds = 0;
   double cpu_seconds = 0;
   std::uint64_t peak_memory_bytes = 0;  // of the whole process
-  std::uint64_t spilled_bytes = 0;      // on disk
   std::uint64_t frontier_size = 0;      // states found but not expanded
   // Estimated number of undiscovered states, extrapolated from the sizes of the last levels. Unset
   // if the search is complete or the levels are not shrinking.
@@ -67,12 +66,13 @@ struct ExploreResult {
   double collision_probability = 0;  // upper bound for an undetected fingerprint collision
   std::vector<PropertyResult> properties;
   std::vector<Bound> bounds;
+  std::string omission;  // see Space::describe_omission(); the verdicts ignore it
   std::vector<Space::Statistic> statistics;
 };
 
 // Explores `space` and checks all its properties.
 // ERRORS: throws std::invalid_argument if an option is out of range, and InputError if a checkpoint
-// cannot be resumed or the spill file cannot be used.
+// cannot be resumed.
 ExploreResult explore(Space& space, const ExploreOptions& options);
 
 }  // namespace slotlab::sim

@@ -46,7 +46,6 @@ MEASURED = (
     "cpu_seconds",
     "peak_memory_bytes",
     "visited_bytes",
-    "spilled_bytes",
     "states_bytes",
     "tables_bytes",
     "sent_bytes",

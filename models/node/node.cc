@@ -12,6 +12,7 @@
 #include "models/node/migration/reconcile.h"
 #include "models/node/modules.h"
 #include "models/node/persistence/persistence.h"
+#include "models/node/replication.h"
 #include "models/node/served_settings.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/rules.h"
@@ -69,6 +70,26 @@ void Node::encode(sim::Encoder& out) const {
   if (settings_->power_loss) sim::encode(out, state_.synced);
   if (!settings_->persist_keys) sim::encode(out, state_.dump);
   if (settings_->mixed_versions) sim::encode(out, settings_->upgrade != nullptr);
+}
+
+// A manual failover compares only two byte counts. The model counts commands and no PINGs, so it
+// cannot decide whether those of unrelated streams are equal. Valkey resets a replica's offset when
+// it changes shards.
+// SOURCE: Redis 8.8.0, clusterHandleManualFailover in src/cluster_legacy.c.
+std::string Node::describe_omission() const {
+  const ManualFailover& manual = state_.memory.manual;
+  if (!manual.offset_known || manual.can_start || !settings_->has_writers ||
+      settings_->dialect.descends_from(protocol::Release::valkey_8_0)) {
+    return {};
+  }
+  const History& history = state_.memory.history;
+  const bool follows_stream =
+      !needs_full_sync(state_) || (history.id.is_set() && !history.from_disk);
+  const bool may_be_equal = manual.master_offset == 0 || state_.memory.offset != 0;
+  if (follows_stream || !may_be_equal || has_reached_paused_offset(state_)) return {};
+  return "CLUSTER FAILOVER reaches " + settings_->directory[me()].name +
+         " before its first sync. Redis promotes it if the offsets happen to be equal, which the "
+         "model omits; wait for master_link_status:up, or use fuzz --server";
 }
 
 void Node::enabled_steps(std::vector<sim::EnabledStep>& out) const {

@@ -1,6 +1,6 @@
 // Detects stuck failovers: a master is permanently down and none of its replicas can win an
-// election. The check uses the current views of voters and replicas and ignores messages in flight,
-// so it can fail transiently.
+// election. The nodes' own rules decide this, on copies of their current states. Messages in flight
+// are ignored, so the check can fail transiently.
 #include "models/properties/failover.h"
 
 #include <fmt/format.h>
@@ -9,7 +9,8 @@
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/election.h"
-#include "models/node/ownership/slot_table.h"
+#include "models/node/failover/peer_state.h"
+#include "models/node/heartbeat.h"
 #include "models/properties/view.h"
 
 namespace slotlab::properties {
@@ -34,28 +35,64 @@ bool has_successor(const ActorRoles& roles, const sim::SystemView& view, sim::Ac
   });
 }
 
-struct VoteCount {
-  std::size_t denials = 0;  // voters that know of a claim with a higher config epoch
-  std::size_t voters = 0;
+// A copy of a node at a later time: it has flagged `master` FAIL, and its cooldowns have ended.
+struct LaterNode {
+  LaterNode(const sim::Actor& actor, NodeId master)
+      : state(static_cast<const node::Node&>(actor).state()),
+        context{state, static_cast<const node::Node&>(actor).settings(), effects} {
+    if (node::NodeRecord* record = context.find(master)) record->fail = true;
+    state.memory.rejoin_delay = node::RejoinDelay::none;
+    node::update_peer_state(context, master,
+                            [](node::PeerState& peer) { peer.voted_recently = false; });
+  }
+
+  node::NodeState state;
+  sim::Effects effects;
+  node::Context context;
 };
 
-// Counts the live voters, and those that would deny the replica a vote because its view of its
-// master's slots is stale.
-VoteCount count_votes(const ActorRoles& roles, const sim::SystemView& view,
-                      const node::NodeState& replica, NodeId master) {
-  const protocol::SlotSet claimed = replica.config.owner.slots_of(master);
-  const auto record = replica.config.nodes.find(master);
-  VoteCount result;
-  if (record == replica.config.nodes.end()) return result;
-  for (const sim::ActorId id : roles.nodes) {
-    if (!is_live(view, id)) continue;
-    const node::NodeState& voter = node_state(view, id);
-    if (!node::is_voter(voter, voter.config.me)) continue;
-    ++result.voters;
-    const NodeId newer = node::find_newer_owner(voter, claimed, record->second.config_epoch);
-    if (newer != protocol::kNoNode) ++result.denials;
+bool can_communicate(const sim::SystemView& view, sim::ActorId a, sim::ActorId b) {
+  const auto is_cut = [&](sim::ActorId from, sim::ActorId to) {
+    const std::size_t pair = sim::index(from) * view.system().actor_count() + sim::index(to);
+    return view.environment().link_status[pair] == sim::LinkStatus::permanently_partitioned;
+  };
+  return !is_cut(a, b) && !is_cut(b, a);
+}
+
+std::string_view strip_label(std::string_view reason) {
+  return reason.substr(reason.find(": ") + 2);
+}
+
+// Returns why the replica `id` cannot replace `master`, or an empty string if it can.
+std::string describe_lost_election(const ActorRoles& roles, const sim::SystemView& view,
+                                   sim::ActorId id, NodeId master) {
+  const std::string& name = view.system().name(id);
+  LaterNode replica(view.actor(id), master);
+  const std::string_view obstacle =
+      node::check_election_preconditions(replica.state, replica.context.settings);
+  if (!obstacle.empty())
+    return fmt::format("{} starts no election ({})", name, strip_label(obstacle));
+
+  protocol::Header request =
+      node::build_packet(replica.context, protocol::PacketType::auth_request).header;
+  const std::size_t needed = node::quorum(replica.state);
+  std::size_t votes = 0;
+  std::string_view denial = "too few masters are reachable";
+  for (const sim::ActorId other : roles.nodes) {
+    if (!is_live(view, other) || !can_communicate(view, id, other)) continue;
+    const node::NodeState& current = node_state(view, other);
+    if (!node::is_voter(current, current.config.me)) continue;
+    LaterNode voter(view.actor(other), master);
+    // Each attempt has a new epoch, so one of them is new to every voter.
+    request.current_epoch = ++voter.state.config.current_epoch;
+    const std::string_view reason = node::check_vote_request(voter.context, request);
+    if (!reason.empty()) {
+      denial = strip_label(reason);
+    } else if (++votes == needed) {
+      return {};
+    }
   }
-  return result;
+  return fmt::format("{} would get {} of {} required votes ({})", name, votes, needed, denial);
 }
 
 // Describes the first permanently down master that has no successor and has live replicas, none of
@@ -73,24 +110,10 @@ std::string describe_stuck_failover(const ActorRoles& roles, const sim::SystemVi
           roles.directory[me.master].actor != dead) {
         continue;
       }
-      if (replica.memory.data_too_old) {
-        message = fmt::format(
-            "{} is permanently down, and {} starts no election because it has not synchronized "
-            "recently (cluster-replica-validity-factor)",
-            view.system().name(dead), view.system().name(id));
-        continue;
-      }
-      const VoteCount votes = count_votes(roles, view, replica, me.master);
-      if (votes.voters - votes.denials >= node::quorum(replica)) {
-        message.clear();
-        break;
-      }
-      message = fmt::format(
-          "{0} is permanently down, and {2} of {1} voters would reject {3}, which claims its "
-          "slots with a stale config epoch",
-          view.system().name(dead), votes.voters, votes.denials, view.system().name(id));
+      message = describe_lost_election(roles, view, id, me.master);
+      if (message.empty()) break;
     }
-    if (!message.empty()) return message;
+    if (!message.empty()) return view.system().name(dead) + " is permanently down, and " + message;
   }
   return "";
 }

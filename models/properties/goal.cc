@@ -88,12 +88,8 @@ struct Comparison {
 class Parser {
  public:
   Parser(std::string_view text, ActorRolesPtr roles, const std::vector<std::string>& names,
-         AliasResolver resolver, const ClusterSnapshot* snapshot)
-      : tokens_(tokenize(text)),
-        roles_(std::move(roles)),
-        names_(names),
-        resolver_(resolver),
-        snapshot_(snapshot) {}
+         const ClusterSnapshot* snapshot)
+      : tokens_(tokenize(text)), roles_(std::move(roles)), names_(names), snapshot_(snapshot) {}
 
   Predicate parse() {
     Predicate goal = parse_or();
@@ -153,7 +149,7 @@ class Parser {
     if (subject.text == "slots") return parse_slot_count();
     if (subject.text == "joined") return parse_joined();
     if (subject.text == "left") return parse_left();
-    const PropertyInfo* entry = find_property(resolver_(subject.text));
+    const PropertyInfo* entry = find_property(subject.text);
     if (entry == nullptr) {
       fail_at(subject,
               "expected a condition such as 'A.owner(7) = B', or a property from "
@@ -240,7 +236,7 @@ class Parser {
     if (field.text == "importing")
       return parse_slot_test(actor, &node::DurableState::importing_from);
     if (field.text == "epoch") return parse_epoch_test(actor);
-    if (resolver_(field.text) == "current-epoch") {
+    if (field.text == "current-epoch") {
       const Comparison expected = parse_comparison();
       return [=](const SystemView& v) {
         return expected.matches(node_state(v, actor).config.current_epoch);
@@ -412,7 +408,7 @@ class Parser {
   std::size_t parse_keyword_value(const std::vector<std::string>& keywords) {
     expect("=");
     const Token word = consume();
-    const auto it = std::find(keywords.begin(), keywords.end(), resolver_(word.text));
+    const auto it = std::find(keywords.begin(), keywords.end(), word.text);
     if (it == keywords.end()) {
       std::string list;
       for (const std::string& each : keywords) list += (list.empty() ? "" : ", ") + each;
@@ -424,7 +420,7 @@ class Parser {
   NodeId parse_node_value() {
     const Token name = consume();
     const NodeId id = roles_->directory.by_name(name.text);
-    if (id == protocol::kNoNode && resolver_(name.text) != "none") {
+    if (id == protocol::kNoNode && name.text != "none") {
       fail_at(name, "expected a node or 'none'");
     }
     return id;
@@ -442,21 +438,19 @@ class Parser {
   std::size_t index_ = 0;
   ActorRolesPtr roles_;
   const std::vector<std::string>& names_;
-  AliasResolver resolver_;
   const ClusterSnapshot* snapshot_;  // may be null
 };
 
 }  // namespace
 
 Predicate parse_goal(std::string_view text, const ActorRolesPtr& roles,
-                     const std::vector<std::string>& names, AliasResolver resolver,
-                     const ClusterSnapshot* snapshot) {
+                     const std::vector<std::string>& names, const ClusterSnapshot* snapshot) {
   // The length limit bounds the recursion depth of the parser and of the predicate.
   if (text.size() > kMaxGoalBytes) {
     throw InputError(kGoal, position_at_offset(text, kMaxGoalBytes),
                      fmt::format("longer than {} bytes", kMaxGoalBytes));
   }
-  return Parser(text, roles, names, resolver, snapshot).parse();
+  return Parser(text, roles, names, snapshot).parse();
 }
 
 }  // namespace slotlab::properties

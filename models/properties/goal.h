@@ -28,21 +28,16 @@ namespace slotlab::properties {
 struct ClusterSnapshot;
 struct SnapshotResult;
 
-// Returns the canonical spelling of a keyword or property name.
-using AliasResolver = std::string (*)(std::string_view);
-
 // Compiles a goal expression. `names` holds the actor names, indexed by ActorId.
-// `resolver` must not be null. It is not applied to actor names, keys or key values.
 // If the state is derived from `snapshot`, terms that it cannot decide are errors.
 // ERRORS: throws InputError with the column and the expected token.
 sim::Predicate parse_goal(std::string_view text, const ActorRolesPtr& roles,
-                          const std::vector<std::string>& names, AliasResolver resolver,
+                          const std::vector<std::string>& names,
                           const ClusterSnapshot* snapshot = nullptr);
 
 // Evaluates a goal on a snapshot. Terms about all nodes ignore those outside the cluster. The
 // verdict is `inconclusive` if the state of a node is unknown.
 // ERRORS: as for parse_goal().
-SnapshotResult evaluate_goal(std::string_view text, const ClusterSnapshot& snapshot,
-                             AliasResolver resolver);
+SnapshotResult evaluate_goal(std::string_view text, const ClusterSnapshot& snapshot);
 
 }  // namespace slotlab::properties

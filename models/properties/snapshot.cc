@@ -218,8 +218,7 @@ std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string_vi
   return results;
 }
 
-SnapshotResult evaluate_goal(std::string_view text, const ClusterSnapshot& snapshot,
-                             AliasResolver resolver) {
+SnapshotResult evaluate_goal(std::string_view text, const ClusterSnapshot& snapshot) {
   const NodesById nodes = index_nodes(snapshot);
   std::string error = describe_unknown_node(snapshot);
   if (error.empty()) error = find_invalid_ids(nodes, snapshot);
@@ -230,8 +229,7 @@ SnapshotResult evaluate_goal(std::string_view text, const ClusterSnapshot& snaps
     const NodeSnapshot* node = nodes.at(members->directory.identities[sim::index(actor)].id);
     return node != nullptr && is_outside_cluster(*node, snapshot);
   });
-  const sim::Predicate goal =
-      parse_goal(text, members, state.system().spec().names, resolver, &snapshot);
+  const sim::Predicate goal = parse_goal(text, members, state.system().spec().names, &snapshot);
   return {.verdict = goal(state) ? sim::Verdict::holds : sim::Verdict::violated};
 }
 

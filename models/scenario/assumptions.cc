@@ -9,7 +9,7 @@
 
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
-#include "models/scenario/server_options.h"
+#include "models/scenario/requests.h"
 
 namespace slotlab::scenario {
 namespace {
@@ -179,7 +179,7 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (const auto rules = find_missing_rules(layout, settings); !rules.empty()) {
     list.push_back({"missing-rules", fmt::format("not modelled: {}", fmt::join(rules, ", "))});
   }
-  if (const auto ignored = list_server_only_settings(scenario); !ignored.empty()) {
+  if (const auto ignored = list_unhonoured(scenario, kModelFeatures); !ignored.empty()) {
     list.push_back(
         {"server-only", fmt::format("ignored by the model: {}", fmt::join(ignored, ", "))});
   }

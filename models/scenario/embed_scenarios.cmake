@@ -1,11 +1,12 @@
 # Generates a C++ source file that embeds all scenario files in the program.
 # cmake -DROOT=<source directory> -DOUTPUT=<file.cc> -P embed_scenarios.cmake
 include("${ROOT}/cmake/literals.cmake")
-file(GLOB_RECURSE names RELATIVE "${ROOT}" "${ROOT}/scenarios/*.yaml")
+file(GLOB_RECURSE names RELATIVE "${ROOT}/scenarios" "${ROOT}/scenarios/*.yaml")
+list(TRANSFORM names REPLACE "\\.yaml$" "")
 list(SORT names)
 set(entries "")
 foreach(name IN LISTS names)
-  file(READ "${ROOT}/${name}" text)
+  file(READ "${ROOT}/scenarios/${name}.yaml" text)
   slotlab_literals("${text}" literals)
   string(APPEND entries "    {\"${name}\",\n${literals}    },\n")
 endforeach()

@@ -13,6 +13,16 @@ namespace {
 
 constexpr std::size_t kMaxElections = 254;
 
+// Whether the fault can keep one node from answering another.
+bool can_silence_node(const Scenario& scenario, const FaultSpec& fault) {
+  if (fault_syntax(fault.kind).targets_operators() || !is_modelled(fault.kind)) return false;
+  if (fault.kind != sim::FaultKind::partition || fault.any) return true;
+  const auto is_node = [&](const auto& name) { return scenario.node(name.value) != nullptr; };
+  const auto second = fault.actors.begin() + static_cast<std::ptrdiff_t>(fault.first_side_size);
+  return std::any_of(fault.actors.begin(), second, is_node) &&
+         std::any_of(second, fault.actors.end(), is_node);
+}
+
 // Returns an estimate of how often a master can be marked FAIL in one run.
 std::size_t count_failures(const Scenario& scenario) {
   std::set<std::string> initially_failing;
@@ -49,7 +59,9 @@ bool has_failure_detection(const Scenario& scenario) {
   if (scenario.servers.failure_detection.has_value()) return *scenario.servers.failure_detection;
   const auto is_replica = [](const NodeSpec& node) { return node.replica_of.has_value(); };
   const auto has_replica = [](const ViewSpec& view) { return !view.replicas.empty(); };
-  return std::ranges::any_of(scenario.nodes, is_replica) ||
+  const auto triggers = [&](const FaultSpec& fault) { return can_silence_node(scenario, fault); };
+  return std::ranges::any_of(scenario.faults, triggers) ||
+         std::ranges::any_of(scenario.nodes, is_replica) ||
          std::ranges::any_of(scenario.views, has_replica) ||
          sends_command(scenario, {"CLUSTER", "REPLICATE"});
 }

@@ -458,14 +458,6 @@ class DumpImporter {
 
 }  // namespace
 
-ImportResult import_dumps(const std::vector<NodesDump>& dumps, const ImportOptions& options) {
-  std::vector<NodesTable> tables;
-  for (const NodesDump& dump : dumps) {
-    tables.push_back({dump.file, node::parse_nodes_text(dump.text, dump.file)});
-  }
-  return import_tables(std::move(tables), options);
-}
-
 ImportResult import_tables(std::vector<NodesTable> tables, const ImportOptions& options) {
   return DumpImporter(std::move(tables), options).run();
 }

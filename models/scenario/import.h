@@ -42,9 +42,8 @@ struct ImportResult {
   std::vector<std::string> notes;                        // assumptions, as complete sentences
 };
 
-// ERRORS: throws InputError with file and line if a dump is malformed, does not have exactly one
-// `myself` line or comes from the same node as another, or if there are more than 100 nodes.
-ImportResult import_dumps(const std::vector<NodesDump>& dumps, const ImportOptions& options);
+// ERRORS: throws InputError with file and line if a dump does not have exactly one `myself` line
+// or comes from the same node as another, or if there are more than 100 nodes.
 ImportResult import_tables(std::vector<NodesTable> tables, const ImportOptions& options);
 
 // Returns the scenario as YAML, with the notes in a leading comment.

@@ -114,7 +114,8 @@ std::vector<std::string> Scenario::node_names() const {
   return names;
 }
 
-Expectation Scenario::expected(const std::string& check, const std::string& dialect) const {
+const ExpectSpec& Scenario::find_expect(const std::string& check,
+                                        const std::string& dialect) const {
   // A dialect that the scenario lists must match by name. Other names match any equivalent dialect.
   const bool listed =
       std::ranges::any_of(dialects, [&](const auto& each) { return each.value == dialect; });
@@ -128,7 +129,7 @@ Expectation Scenario::expected(const std::string& check, const std::string& dial
     if (general ? best == nullptr : matches(expect.dialect)) best = &expect;
   }
   SIM_ASSERT(best != nullptr, check);
-  return best->expectation;
+  return *best;
 }
 
 bool Scenario::operator==(const Scenario& other) const {

@@ -1,6 +1,6 @@
 // Loads and validates scenario files. Unknown keys, out-of-range values, undefined names and
 // properties without an expected verdict are errors: ignoring them would check a different scenario
-// than the author intended. Legacy spellings are accepted; see aliases.h.
+// than the author intended.
 #pragma once
 
 #include <string>

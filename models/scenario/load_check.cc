@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "models/properties/registry.h"
-#include "models/scenario/aliases.h"
 #include "models/scenario/load_parts.h"
 
 namespace slotlab::scenario {
@@ -15,7 +14,7 @@ const std::vector<std::string> kModalities = {"always", "eventually-always", "le
                                               "sometimes"};
 
 Sourced<std::string> read_property(const Value& value, const std::vector<std::string>& known) {
-  const std::string name = resolve_alias(AliasKind::property, value.text("the name of a property"));
+  const std::string name = value.text("the name of a property");
   if (std::ranges::find(known, name) == known.end()) {
     value.fail(fmt::format("{}: unknown property {}; expected {}{}", value.label(),
                            quote_input(name), format_alternatives(known),
@@ -40,7 +39,7 @@ void read_leads_to(const Value& item, const std::vector<std::string>& known,
                    std::vector<CheckSpec>& checks) {
   const MapReader map = item.open_map();
   if (map.size() != 1) item.expected("one pair such as 'crashed: slot-has-owner'");
-  const std::string from = resolve_alias(AliasKind::property, map.key(0).text);
+  const std::string from = map.key(0).text;
   if (std::find(known.begin(), known.end(), from) == known.end()) {
     map.fail_at_key(0, fmt::format("unknown property {}; expected {}{}", quote_input(from),
                                    format_alternatives(known), did_you_mean(from, known)));
@@ -52,12 +51,18 @@ void read_leads_to(const Value& item, const std::vector<std::string>& known,
   add_check(item, std::move(check), checks);
 }
 
-Expectation read_expectation(const Value& value, sim::Modality modality) {
+// Reads a verdict or, in place of 'violated', a severity.
+void read_expectation(const Value& value, sim::Modality modality, ExpectSpec& expect) {
   if (modality == sim::Modality::sometimes) {
-    return value.choice({"reached", "unreachable"}) == 0 ? Expectation::reached
-                                                         : Expectation::unreachable;
+    const bool is_reached = value.choice({"reached", "unreachable"}) == 0;
+    expect.expectation = is_reached ? Expectation::reached : Expectation::unreachable;
+    return;
   }
-  return value.choice({"holds", "violated"}) == 0 ? Expectation::holds : Expectation::violated;
+  std::vector<std::string> choices = {"holds", "violated"};
+  choices.insert(choices.end(), sim::kSeverityNames.begin(), sim::kSeverityNames.end());
+  const std::size_t choice = value.choice(choices);
+  expect.expectation = choice == 0 ? Expectation::holds : Expectation::violated;
+  expect.severity = sim::parse_severity(choices[choice]);
 }
 
 class ExpectReader {
@@ -69,17 +74,14 @@ class ExpectReader {
 
   // `dialect` is empty for the expectations of all dialects.
   void read(const Value& value, const std::string& dialect) {
-    const MapReader map = value.open_map().resolve_keys(
-        [](std::string_view key) { return resolve_dialect_name(resolve_property_name(key)); });
+    const MapReader map = value.open_map();
     for (std::size_t i = 0; i < map.size(); ++i) {
       const std::string& key = map.key(i).text;
       const auto check = std::find(names_.begin(), names_.end(), key);
       if (check != names_.end()) {
         const auto check_index = static_cast<std::size_t>(check - names_.begin());
-        out.push_back(
-            {.check = {.value = key, .at = map.key(i).at},
-             .dialect = dialect,
-             .expectation = read_expectation(map.item(i), scenario_.checks[check_index].modality)});
+        out.push_back({.check = {.value = key, .at = map.key(i).at}, .dialect = dialect});
+        read_expectation(map.item(i), scenario_.checks[check_index].modality, out.back());
       } else if (dialect.empty() && protocol::find_dialect(key)) {
         if (std::find(dialects_.begin(), dialects_.end(), key) == dialects_.end()) {
           map.fail_at_key(i, quote_input(key) + " is not among the dialects of this scenario");

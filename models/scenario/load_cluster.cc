@@ -8,7 +8,6 @@
 #include "models/node/persistence/nodes_text.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/rules.h"
-#include "models/scenario/aliases.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load.h"
 #include "models/scenario/load_parts.h"
@@ -32,7 +31,7 @@ std::vector<std::string> rule_names() {
 
 void read_slots(const Value& value, NodeSpec& node) {
   for (const Value& item : value.list("a slot")) {
-    if (resolve_alias(AliasKind::value, item.text("a slot")) == "anchor") {
+    if (item.text("a slot") == "anchor") {
       if (node.anchor) item.fail("'anchor' is given twice");
       node.anchor = true;
     } else {
@@ -147,7 +146,7 @@ std::string read_password(const Value& value) {
 Sourced<std::string> read_dialect(const Value& value) {
   const std::vector<std::string> known = protocol::dialect_names();
   value.suggest(known, true);
-  const std::string name = resolve_dialect_name(value.text("the name of a dialect"));
+  const std::string name = value.text("the name of a dialect");
   if (!protocol::find_dialect(name)) {
     value.fail(fmt::format(
         "{}: unknown dialect {}; expected {}, optionally with a rule toggled, such "
@@ -317,8 +316,7 @@ std::vector<RuleSetting> read_rules(const MapReader& top) {
   const auto value = top.find("rules");
   std::vector<RuleSetting> rules;
   if (!value) return rules;
-  const MapReader map = value->open_map().resolve_keys(
-      [](std::string_view key) { return resolve_alias(AliasKind::rule, key); });
+  const MapReader map = value->open_map();
   const std::vector<std::string> known = rule_names();
   for (std::size_t i = 0; i < map.size(); ++i) {
     const std::string& name = map.key(i).text;

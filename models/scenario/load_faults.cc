@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "models/scenario/aliases.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/server_options.h"
@@ -20,8 +19,7 @@ std::vector<std::string> operator_names(const Scenario& scenario) {
 
 // Exactly one key of the map must name a fault kind.
 const FaultSyntax& read_kind(const Value& value) {
-  const MapReader map = value.open_map().resolve_keys(
-      [](std::string_view key) { return resolve_alias(AliasKind::key, key); });
+  const MapReader map = value.open_map();
   const FaultSyntax* found = nullptr;
   std::vector<std::string> keys;
   for (const FaultSyntax& syntax : fault_syntax_table()) {

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <set>
 
-#include "models/scenario/aliases.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load_parts.h"
 #include "sim/base/text.h"
@@ -425,7 +424,7 @@ void check_setslots(const Scenario& scenario, const std::vector<OperatorSpec>& o
 std::optional<std::uint32_t> read_number_or(const Value& value, std::uint32_t max,
                                             const std::string& token) {
   const std::string text = value.is_scalar() ? value.text() : std::string();
-  if (resolve_alias(AliasKind::value, text) == token) return std::nullopt;
+  if (text == token) return std::nullopt;
   if (text.empty() || text.find_first_not_of("-0123456789") != std::string::npos) {
     value.expected(fmt::format("an integer from 1 to {}, or {}", max, quote_input(token)));
   }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "models/scenario/aliases.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load.h"
 #include "models/scenario/load_parts.h"
@@ -54,10 +53,10 @@ class ViewReader {
   }
 
  private:
-  // The name of a node takes precedence over an alias of 'none'.
+  // The name of a node takes precedence over 'none'.
   bool is_none(const Value& value) const {
     const std::string name = value.text("the name of a node, or 'none'");
-    return scenario_.node(name) == nullptr && resolve_alias(AliasKind::value, name) == "none";
+    return scenario_.node(name) == nullptr && name == "none";
   }
 
   std::optional<protocol::Epoch> epoch(const char* key) const {

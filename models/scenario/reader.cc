@@ -5,20 +5,9 @@
 
 #include <algorithm>
 
-#include "models/scenario/aliases.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
-namespace {
-
-// Resolves `name` only if that yields one of `allowed`, so that errors quote the input as written.
-std::string resolve_among(AliasKind kind, std::string_view name,
-                          const std::vector<std::string>& allowed) {
-  const std::string canonical = resolve_alias(kind, name);
-  return std::ranges::find(allowed, canonical) != allowed.end() ? canonical : std::string(name);
-}
-
-}  // namespace
 
 void Value::fail(const std::string& message) const { throw InputError(*file_, at_, message); }
 
@@ -59,9 +48,8 @@ std::uint64_t Value::number(std::uint64_t min, std::uint64_t max) const {
 bool Value::flag() const {
   if (schema_ != nullptr) schema_->flag = true;
   if (is_scalar() && !tree_->is_quoted) {
-    const std::string canonical = resolve_alias(AliasKind::value, tree_->text);
-    if (canonical == "true") return true;
-    if (canonical == "false") return false;
+    if (tree_->text == "true") return true;
+    if (tree_->text == "false") return false;
   }
   expected("true or false");
 }
@@ -75,7 +63,7 @@ void Value::suggest(const std::vector<std::string>& choices, bool allow_others) 
 std::size_t Value::choice(const std::vector<std::string>& choices) const {
   suggest(choices, false);
   if (!is_scalar()) expected(format_alternatives(choices));
-  const auto it = std::ranges::find(choices, resolve_among(AliasKind::value, tree_->text, choices));
+  const auto it = std::ranges::find(choices, tree_->text);
   if (it != choices.end()) return static_cast<std::size_t>(it - choices.begin());
   fail(fmt::format("{}: expected {}, found {}{}", label_, format_alternatives(choices), found(),
                    did_you_mean(tree_->text, choices)));
@@ -102,8 +90,7 @@ MapReader Value::map(const std::vector<std::string>& keys) const {
     schema_->additional.reset();  // discard what an earlier open_map() recorded
     for (const std::string& key : keys) schema_->keys.try_emplace(key);
   }
-  MapReader reader = open_map().resolve_keys(
-      [&](std::string_view key) { return resolve_among(AliasKind::key, key, keys); });
+  MapReader reader = open_map();
   for (std::size_t i = 0; i < reader.size(); ++i) {
     const std::string& key = reader.key(i).text;
     if (std::find(keys.begin(), keys.end(), key) != keys.end()) continue;
@@ -118,24 +105,9 @@ MapReader Value::open_map() const {
   return MapReader(*tree_, *this, schema_);
 }
 
-MapReader MapReader::resolve_keys(
-    const std::function<std::string(std::string_view)>& resolve) const {
-  MapReader resolved = *this;
-  for (std::size_t i = 0; i < size(); ++i) {
-    resolved.keys_[i].text = resolve(keys_[i].text);
-    for (std::size_t j = 0; j < i; ++j) {
-      if (resolved.keys_[j].text != resolved.keys_[i].text) continue;
-      fail_at_key(
-          i, fmt::format("duplicate key {}; first defined on line {} as {}",
-                         quote_input(keys_[i].text), keys_[j].at.line, quote_input(keys_[j].text)));
-    }
-  }
-  return resolved;
-}
-
 std::optional<Value> MapReader::find(std::string_view key) const {
   for (std::size_t i = 0; i < size(); ++i) {
-    if (keys_[i].text == key) return item(i);
+    if (tree_->keys[i].text == key) return item(i);
   }
   return std::nullopt;
 }
@@ -148,14 +120,14 @@ Value MapReader::require(std::string_view key) const {
 
 Value MapReader::item(std::size_t i) const {
   const Tree& value = tree_->items[i];
-  const Position at = value.kind == Tree::Kind::null ? keys_[i].at : value.at;
-  const std::string& key = keys_[i].text;
-  return Value(value, at, value_.file(), quote_input(key),
-               schema_ == nullptr ? nullptr : &schema_->at(key));
+  const Position at = value.kind == Tree::Kind::null ? key(i).at : value.at;
+  const std::string& name = key(i).text;
+  return Value(value, at, value_.file(), quote_input(name),
+               schema_ == nullptr ? nullptr : &schema_->at(name));
 }
 
 void MapReader::fail_at_key(std::size_t i, const std::string& message) const {
-  throw InputError(value_.file(), keys_[i].at, message);
+  throw InputError(value_.file(), key(i).at, message);
 }
 
 }  // namespace slotlab::scenario

@@ -1,10 +1,8 @@
 // Typed access to a Tree. Each accessor returns the requested type or throws an InputError that
-// states what was expected and what was found. Booleans, choices and fixed keys accept the legacy
-// spellings of aliases.h.
+// states what was expected and what was found.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -65,15 +63,12 @@ class Value {
 class MapReader {
  public:
   MapReader(const Tree& tree, const Value& value, SchemaNode* schema)
-      : tree_(&tree), keys_(tree.keys), value_(value), schema_(schema) {}
-  // Returns a reader in which each key is replaced by its canonical spelling, `resolve(key)`.
-  // ERRORS: throws InputError if two keys resolve to the same spelling.
-  MapReader resolve_keys(const std::function<std::string(std::string_view)>& resolve) const;
+      : tree_(&tree), value_(value), schema_(schema) {}
   std::optional<Value> find(std::string_view key) const;
   // ERRORS: throws InputError if the key is missing.
   Value require(std::string_view key) const;
   std::size_t size() const { return tree_->items.size(); }
-  const Key& key(std::size_t i) const { return keys_[i]; }
+  const Key& key(std::size_t i) const { return tree_->keys[i]; }
   // Returns the value of key `i`, labelled with that key.
   Value item(std::size_t i) const;
   Position at() const { return value_.at(); }
@@ -81,7 +76,6 @@ class MapReader {
 
  private:
   const Tree* tree_;
-  std::vector<Key> keys_;
   Value value_;
   SchemaNode* schema_;
 };

@@ -17,6 +17,7 @@
 #include "models/protocol/slots.h"
 #include "sim/base/input_error.h"
 #include "sim/property/property.h"
+#include "sim/property/severity.h"
 #include "sim/system/fault.h"
 
 namespace slotlab::scenario {
@@ -215,6 +216,7 @@ struct ExpectSpec {
   Sourced<std::string> check;  // CheckSpec::name()
   std::string dialect;         // empty: the default for all dialects
   Expectation expectation = Expectation::holds;
+  std::optional<sim::Severity> severity = {};  // of an expected violation; unset: any
   bool operator==(const ExpectSpec&) const = default;
 };
 
@@ -243,13 +245,16 @@ struct Scenario {
   std::vector<std::string> node_names() const;
   // Returns the expected verdict of `check` in `dialect`.
   // REQUIRES: both belong to this scenario.
-  Expectation expected(const std::string& check, const std::string& dialect) const;
+  const ExpectSpec& find_expect(const std::string& check, const std::string& dialect) const;
+  Expectation expected(const std::string& check, const std::string& dialect) const {
+    return find_expect(check, dialect).expectation;
+  }
   // Ignores the file name and source positions.
   bool operator==(const Scenario& other) const;
 };
 
-// Returns whether nodes detect failures and hold elections. By default they do if the cluster has a
-// replica or an operator creates one.
+// Returns whether nodes detect failures and hold elections. By default they do if a node can
+// crash, pause or be cut off from another, or if the cluster has or gets a replica.
 bool has_failure_detection(const Scenario& scenario);
 
 // Returns the number of elections that a search allows per run, 0..254. The default lets every

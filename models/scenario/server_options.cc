@@ -3,9 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
-#include "models/scenario/fault_syntax.h"
 #include "models/scenario/script.h"
 #include "sim/base/text.h"
 
@@ -97,26 +95,6 @@ std::vector<ServerOption> read_server_options(const Value& value) {
     check_server_option(value.file(), options.back());
   }
   return options;
-}
-
-std::vector<std::string> list_server_only_settings(const Scenario& scenario) {
-  std::set<std::string> settings;
-  const auto add_options = [&](const std::vector<ServerOption>& options) {
-    for (const ServerOption& option : options) settings.insert("option " + option.name.value);
-  };
-  add_options(scenario.servers.options);
-  for (const NodeSpec& node : scenario.nodes) {
-    add_options(node.options);
-    if (node.dialect.value.empty() && !node.binary.value.empty()) {
-      settings.insert("binary " + node.binary.value);
-    }
-  }
-  for (const FaultSpec& fault : scenario.faults) {
-    if (!fault.restart_binary.value.empty())
-      settings.insert("binary " + fault.restart_binary.value);
-    if (!is_modelled(fault.kind)) settings.insert(format_fault_name(fault));
-  }
-  return {settings.begin(), settings.end()};
 }
 
 }  // namespace slotlab::scenario

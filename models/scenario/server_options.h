@@ -23,7 +23,4 @@ std::vector<Sourced<std::string>> list_binary_names(const Scenario& scenario);
 void check_server_option(const std::string& file, const ServerOption& option);
 std::vector<ServerOption> read_server_options(const Value& value);
 
-// Describes each option, binary and fault that the model does not apply, such as "option hz".
-std::vector<std::string> list_server_only_settings(const Scenario& scenario);
-
 }  // namespace slotlab::scenario

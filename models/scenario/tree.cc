@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 
@@ -235,13 +236,25 @@ Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes)
 }
 
 std::string read_file(const std::string& path, std::size_t max_bytes) {
+  // Errors quote the file, and a link in a checkout can point to any file of the user.
+  const auto is_yaml = [](const std::filesystem::path& file) {
+    return file.extension() == ".yaml" || file.extension() == ".yml";
+  };
+  std::error_code error;
+  if (is_yaml(path) && std::filesystem::is_symlink(path, error) &&
+      !is_yaml(std::filesystem::canonical(path, error)) && !error) {
+    throw InputError(path, {}, "a symbolic link to another kind of file; expected a scenario file");
+  }
   std::ifstream in(path, std::ios::binary);
   const int open_errno = errno;
   if (!in && open_errno == ENOENT) {
     if (const BuiltinScenario* const builtin = find_builtin(path))
       return std::string(builtin->text);
   }
-  if (!in) throw InputError(path, {}, fmt::format("cannot be read: {}", std::strerror(open_errno)));
+  if (!in)
+    throw InputError(
+        path, {},
+        fmt::format("cannot be read: {}{}", std::strerror(open_errno), suggest_builtin(path)));
   std::string bytes(max_bytes + 1, '\0');
   in.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
   if (in.bad())

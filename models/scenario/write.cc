@@ -418,7 +418,8 @@ std::string format_expects(const Scenario& scenario) {
       if (!dialect.empty()) out += fmt::format("  {}:\n", dialect);
     }
     out += fmt::format("  {}{}: {}\n", dialect.empty() ? "" : "  ", expect.check.value,
-                       expectation_name(expect.expectation));
+                       expect.severity ? sim::severity_name(*expect.severity)
+                                       : expectation_name(expect.expectation));
   }
   return out;
 }

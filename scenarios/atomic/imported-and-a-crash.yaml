@@ -14,6 +14,8 @@ operator:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
 faults:
   - {crash: any, max: 1}
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner, no-key-loss]
   eventually-always: [views-agree, no-orphaned-keys]

@@ -13,6 +13,8 @@ operator:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
 faults:
   - {crash: any, max: 1}
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner, no-key-loss]
   eventually-always: [views-agree, no-orphaned-keys]

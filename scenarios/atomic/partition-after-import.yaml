@@ -16,6 +16,8 @@ clients:
     c: {program: ["SET {b}1 new"]}
 faults:
   - {partition: [B, A], symmetric: false, max: 1}
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, no-lost-writes]
 expect: {slot-has-owner: holds, no-lost-writes: violated}

@@ -20,6 +20,8 @@ operator:
 faults:
   - {crash: X, restart: never, between-steps: [1, 2]}
 network: {suppress-heartbeats: [[A, X], [X, A], [A, Y], [Y, A]]}
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
 expect: {slot-has-owner: violated}

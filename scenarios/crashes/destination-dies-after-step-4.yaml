@@ -20,6 +20,8 @@ operator:
 faults:
   - {crash: B, after-step: 4, restart: never}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   sometimes: [crashed]

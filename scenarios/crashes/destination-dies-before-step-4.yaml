@@ -22,6 +22,8 @@ operator:
 faults:
   - {crash: B, before-step: 4, restart: never}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree, no-open-slots, procedure-terminates]

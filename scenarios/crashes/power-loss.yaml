@@ -22,6 +22,8 @@ operator:
 faults:
   - {crash: any, power-loss: true, restart: anytime}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   sometimes: [crashed]

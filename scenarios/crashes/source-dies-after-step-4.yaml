@@ -22,6 +22,8 @@ operator:
 faults:
   - {crash: A, after-step: 4, restart: never}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree, procedure-terminates]

@@ -21,6 +21,8 @@ operator:
 faults:
   - {crash: A, before-step: 4, restart: never}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   sometimes: [crashed]

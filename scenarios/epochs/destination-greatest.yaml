@@ -21,6 +21,8 @@ operator:
 faults:
   - {crash: any, restart: anytime}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner, unique-epochs]
   eventually-always: [views-agree]

@@ -22,6 +22,8 @@ operator:
 faults:
   - {crash: any, restart: anytime}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree]

@@ -16,6 +16,8 @@ operator:
 faults:
   - {crash: B, max: 1}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [no-key-loss, slot-has-owner]
   sometimes: [crashed]

@@ -17,6 +17,8 @@ operator:
 faults:
   - {crash: A, max: 1}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree]

@@ -18,6 +18,8 @@ operator:
 faults:
   - {partition: [B, C], before-step: 4, heals: anytime}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree]

@@ -19,6 +19,8 @@ operator:
 faults:
   - {crash: [A, C], max: 2, between-steps: [2, 4], restart: never}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [one-owner, unique-epochs]
   eventually-always: [procedure-done, slot-has-owner]

@@ -22,6 +22,8 @@ operator:
 faults:
   - {crash: B, between-steps: [5, repair], restart: never}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree]

@@ -20,6 +20,8 @@ operator:
 faults:
   - {crash: B, between-steps: [5, 4], restart: anytime}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree, no-open-slots]

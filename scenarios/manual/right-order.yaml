@@ -24,6 +24,8 @@ operator:
 faults:
   - {crash: any, max: 1, restart: anytime}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree]

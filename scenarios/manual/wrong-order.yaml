@@ -24,6 +24,8 @@ operator:
 faults:
   - {crash: B, max: 1, between-steps: [5, 4], restart: never}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree]

@@ -23,6 +23,8 @@ operator:
 faults:
   - {partition: [B, A], symmetric: false, heals: anytime}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree]

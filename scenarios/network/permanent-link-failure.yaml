@@ -18,6 +18,8 @@ operator:
 faults:
   - {partition: [A, B], heals: never}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree]

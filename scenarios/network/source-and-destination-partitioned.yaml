@@ -22,6 +22,8 @@ operator:
 faults:
   - {partition: [A, B], max: 1, heals: anytime}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree]

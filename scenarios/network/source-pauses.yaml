@@ -22,6 +22,8 @@ operator:
 faults:
   - {pause: A, max: 2}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree]

@@ -25,6 +25,8 @@ operator:
 faults:
   - {partition: [B, C], heals: never}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree]

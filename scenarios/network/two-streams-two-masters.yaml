@@ -22,6 +22,8 @@ faults:
 
 network: {streams: 2, max-heartbeats-in-flight: 1}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree]

@@ -27,6 +27,8 @@ operator:
 faults:
   - {crash: X, max: 1, restart: never, before-step: add-slot}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   leads-to: [{procedure-done: slot-has-owner}]
   sometimes: [procedure-done]

@@ -19,6 +19,8 @@ operator:
 faults:
   - {crash: B, max: 1, restart: never}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree]

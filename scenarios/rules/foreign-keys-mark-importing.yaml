@@ -15,6 +15,8 @@ operator:
 faults:
   - {crash: B, max: 1}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, no-open-slots]
   sometimes: [crashed]

@@ -18,6 +18,8 @@ operator:
 faults:
   - {partition: [B, A], symmetric: false, heals: never}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   leads-to: [{procedure-done: views-agree}]
 

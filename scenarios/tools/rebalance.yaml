@@ -13,6 +13,8 @@ operator: {tool: rebalance 7.0, use-empty-masters: true, fair: true}
 faults:
   - {crash: B, max: 1}
 
+servers: {failure-detection: false}  # keeps the search exhaustive
+
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree, procedure-terminates]

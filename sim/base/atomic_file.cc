@@ -1,5 +1,6 @@
 #include "sim/base/atomic_file.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -17,24 +18,26 @@ std::string format_errno_message(const char* message) {
   return std::string(message) + ": " + std::strerror(errno);
 }
 
-// Follows a chain of symbolic links. Returns `path` itself if it is not a link.
-fs::path resolve_symlinks(const std::string& path) {
-  std::error_code error;
-  fs::path at = path;
-  for (int links = 0; links < 40 && fs::is_symlink(at, error); ++links) {
-    const fs::path to = fs::read_symlink(at, error);
-    if (error) break;
-    at = to.is_absolute() ? to : at.parent_path() / to;
-  }
-  return at;
-}
-
 }  // namespace
+
+std::FILE* create_new_file(const std::string& path, FileAccess access) {
+  ::unlink(path.c_str());
+  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+                                access == FileAccess::owner ? 0600 : 0666);
+  return descriptor < 0 ? nullptr : ::fdopen(descriptor, "wb");
+}
 
 std::optional<std::string> find_write_error(const std::string& path) {
   if (path.empty()) return "the path is empty";
-  const fs::path target = resolve_symlinks(path);
+  const fs::path target = path;
   std::error_code error;
+  // Systems link directories such as /tmp and /home, so those of an absolute path are accepted.
+  for (fs::path part = target; !part.empty(); part = part.parent_path()) {
+    if (fs::is_symlink(part, error)) {
+      return "'" + part.string() + "' is a symbolic link; give the path that it points to";
+    }
+    if (target.is_absolute()) break;
+  }
   const fs::file_status status = fs::status(target, error);
   if (fs::is_directory(status)) return "it is a directory";
   if (fs::exists(status) && !fs::is_regular_file(status)) {
@@ -49,16 +52,16 @@ std::optional<std::string> find_write_error(const std::string& path) {
   return std::nullopt;
 }
 
-std::optional<std::string> write_file_atomically(const std::string& path, std::string_view text) {
+std::optional<std::string> write_file_atomically(const std::string& path, std::string_view text,
+                                                 FileAccess access) {
   if (const auto reason = find_write_error(path)) return "cannot be written: " + *reason;
-  const std::string target = resolve_symlinks(path).string();
-  const std::string temp_path = target + ".part-" + std::to_string(::getpid());
-  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(temp_path.c_str(), "wb"),
+  const std::string temp_path = path + ".part-" + std::to_string(::getpid());
+  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(create_new_file(temp_path, access),
                                                        &std::fclose);
   if (!file) return format_errno_message("cannot be written");
   const bool written = std::fwrite(text.data(), 1, text.size(), file.get()) == text.size();
   const bool closed = std::fclose(file.release()) == 0;
-  if (written && closed && std::rename(temp_path.c_str(), target.c_str()) == 0) return std::nullopt;
+  if (written && closed && std::rename(temp_path.c_str(), path.c_str()) == 0) return std::nullopt;
   const std::string reason = format_errno_message("cannot be written");
   std::remove(temp_path.c_str());
   return reason;

@@ -2,17 +2,27 @@
 // over the target, so a full disk or a killed process never leaves the target partially written.
 #pragma once
 
+#include <cstdio>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace slotlab::sim {
 
-// Writes `text` to `path`, replacing an existing regular file. Follows symbolic links. Returns
-// nullopt on success, or an error such as "cannot be written: No space left on device".
+// Who may read a new file, subject to the umask.
+enum class FileAccess : bool { everyone, owner };
+
+// Creates a temporary file for writing. Replaces a leftover of that name, and never follows a
+// symbolic link. Returns null and sets errno on failure.
+std::FILE* create_new_file(const std::string& path, FileAccess access = FileAccess::everyone);
+
+// Writes `text` to `path`, replacing an existing regular file. Returns nullopt on success, or an
+// error such as "cannot be written: No space left on device".
 // ERRORS: rejects a target that is not a regular file (a device, FIFO or directory), because the
-// rename would replace it.
-std::optional<std::string> write_file_atomically(const std::string& path, std::string_view text);
+// rename would replace it. Rejects a symbolic link as the target, or as a directory of a relative
+// path, because a checkout can contain one.
+std::optional<std::string> write_file_atomically(const std::string& path, std::string_view text,
+                                                 FileAccess access = FileAccess::everyone);
 
 // Checks, without writing, whether write_file_atomically() can write `path`. Returns the reason if
 // it cannot, otherwise nullopt.

@@ -39,6 +39,7 @@ class BoundedSearch {
     search.properties = collector_.results();
     const ReachedLimits limits = runner_.finish();
     for (std::size_t p = 0; p < search.properties.size(); ++p) decide(p, limits.approximations[p]);
+    search.omission = limits.omission;
     search.bounds = model_.system->bounds();
     for (std::size_t i = 0; i < search.bounds.size(); ++i)
       search.bounds[i].hit = limits.bounds[i] != 0;

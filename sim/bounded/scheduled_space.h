@@ -40,6 +40,7 @@ class ScheduledSpace final : public Space {
     return space_.local_view(strip(state));
   }
   std::vector<Bound> bounds() const override { return space_.bounds(); }
+  std::string describe_omission() const override { return space_.describe_omission(); }
 
  private:
   struct Schedule {

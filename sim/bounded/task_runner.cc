@@ -37,6 +37,7 @@ void ReachedLimits::add(const ReachedLimits& other) {
   for (std::size_t p = 0; p < approximations.size(); ++p) {
     approximations[p] = std::max(approximations[p], other.approximations[p]);
   }
+  omission = std::max(omission, other.omission);
 }
 
 TaskRunner::TaskRunner(const BoundedModel& model, const BoundedOptions& options)
@@ -88,6 +89,7 @@ void TaskRunner::release(std::unique_ptr<TaskWorker>& worker) {
   for (std::size_t p = 0; p < model_.properties.size(); ++p) {
     limits.approximations.push_back(worker->space.describe_approximation(p));
   }
+  limits.omission = worker->space.describe_omission();
   limits_.add(limits);
   worker.reset();
 }

@@ -40,9 +40,10 @@ struct TaskWorker {
 struct ReachedLimits {
   std::vector<std::uint8_t> bounds;         // parallel to System::bounds()
   std::vector<std::string> approximations;  // by property; see Space::describe_approximation()
+  std::string omission;                     // see Space::describe_omission()
 
   void add(const ReachedLimits& other);
-  auto members() { return std::tie(bounds, approximations); }
+  auto members() { return std::tie(bounds, approximations, omission); }
 };
 
 // All ranks must call run() and finish() together.

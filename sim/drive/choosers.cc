@@ -28,12 +28,6 @@ std::size_t action_group(Action action) {
 
 }  // namespace
 
-UniformChooser::UniformChooser(std::uint64_t seed) : random_(Random(seed).stream("choice")) {}
-
-std::size_t UniformChooser::choose(const World&, const std::vector<Action>& enabled) {
-  return random_.below(enabled.size());
-}
-
 std::uint32_t KindWeights::weight_for(std::size_t group) const {
   if (group < 2) return group == 0 ? deliver : step;
   return group % 2 == 0 ? fault : recovery;

@@ -1,9 +1,5 @@
-// Seeded scheduling strategies for the random driver. A chooser selects the next action from the
-// enabled ones.
-//
-//   UniformChooser   selects every enabled action with equal probability
-//   KindChooser      selects an action kind by weight, then an action of that kind uniformly, so
-//                    that the many deliveries do not crowd out the few faults
+// The scheduling strategy of the random driver. KindChooser selects an action kind by weight, then
+// an action of that kind uniformly, so that the many deliveries do not crowd out the few faults.
 #pragma once
 
 #include <cstdint>
@@ -21,15 +17,6 @@ class Chooser {
   // Returns an index into `enabled`.
   // REQUIRES: `enabled` is not empty.
   virtual std::size_t choose(const World& world, const std::vector<Action>& enabled) = 0;
-};
-
-class UniformChooser : public Chooser {
- public:
-  explicit UniformChooser(std::uint64_t seed);
-  std::size_t choose(const World& world, const std::vector<Action>& enabled) override;
-
- private:
-  Random random_;
 };
 
 // Relative weights among the kinds that have an enabled action. A kind with weight 0 is selected

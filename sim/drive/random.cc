@@ -1,26 +1,12 @@
 #include "sim/drive/random.h"
 
-#include <memory>
-
 #include "sim/base/assert.h"
 
 namespace slotlab::sim {
-namespace {
-
-std::unique_ptr<Chooser> make_chooser(const RandomOptions& options) {
-  switch (options.chooser_kind) {
-    case ChooserKind::by_kind:
-      return std::make_unique<KindChooser>(options.seed, options.weights);
-    case ChooserKind::uniform:
-      return std::make_unique<UniformChooser>(options.seed);
-  }
-  SIM_ASSERT(false, std::string("invalid chooser kind"));
-}
-
-}  // namespace
 
 RunResult run_random(World& world, const RandomOptions& options) {
-  return run_with_chooser(world, *make_chooser(options), options.max_steps, options.record);
+  KindChooser chooser(options.seed, options.weights);
+  return run_with_chooser(world, chooser, options.max_steps, options.record);
 }
 
 RunResult run_with_chooser(World& world, Chooser& chooser, std::uint64_t max_steps,

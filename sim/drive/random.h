@@ -11,13 +11,10 @@
 
 namespace slotlab::sim {
 
-enum class ChooserKind : std::uint8_t { by_kind, uniform };
-
 struct RandomOptions {
   std::uint64_t seed = 1;
   std::uint64_t max_steps = 1000;  // Counts events of all kinds.
-  ChooserKind chooser_kind = ChooserKind::by_kind;
-  KindWeights weights = {};  // Used only by ChooserKind::by_kind.
+  KindWeights weights = {};
   RecordOptions record = {};
 };
 

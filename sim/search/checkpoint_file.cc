@@ -13,6 +13,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "sim/base/atomic_file.h"
+
 namespace slotlab::sim {
 
 namespace {
@@ -49,7 +51,7 @@ struct CheckpointWriter::State {
 CheckpointWriter::CheckpointWriter(const std::string& path) : state_(std::make_unique<State>()) {
   state_->path = path;
   state_->temp_path = path + ".part";
-  state_->file = std::fopen(state_->temp_path.c_str(), "wb");
+  state_->file = create_new_file(state_->temp_path);
   if (state_->file == nullptr) fail_with_errno(state_->temp_path, "write");
   std::setvbuf(state_->file, state_->buffer.data(), _IOFBF, state_->buffer.size());
   write_bytes(kMagic.data(), kMagic.size());

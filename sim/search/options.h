@@ -48,9 +48,6 @@ struct ExploreOptions {
   // Leave eventually_always and leads_to properties inconclusive. Checking them takes a second pass
   // and about 10 bytes per transition.
   bool skip_liveness = false;
-  // Directory to which the frontier and the parent log are spilled once 75 % of the memory budget
-  // is used. Empty disables spilling.
-  std::string spill_directory = {};
   CheckpointOptions checkpoint = {};
   // Connects the single-threaded processes of a distributed search. Null for a single process.
   Communicator* communicator = nullptr;

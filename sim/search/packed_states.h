@@ -14,7 +14,6 @@
 
 #include "sim/search/checkpoint_file.h"
 #include "sim/search/space.h"
-#include "sim/search/spill_file.h"
 
 namespace slotlab::sim {
 
@@ -37,20 +36,16 @@ class PackedBlock {
 
   std::size_t size() const { return size_; }
   bool full() const { return size_ == capacity_; }
-  std::uint64_t bytes() const { return rows_ ? capacity_ * layout_->stride : 0; }  // in memory
+  std::uint64_t bytes() const { return capacity_ * layout_->stride; }
   bool fits(const std::uint32_t* state) const;
   void append(const std::uint32_t* state);  // REQUIRES: !full() and fits(state)
   void load(std::size_t first, std::size_t count, std::uint32_t* out) const;
-  // Moves the rows to `file`, which must outlive the block. REQUIRES: full().
-  void spill(SpillFile& file);
 
  private:
   std::shared_ptr<const PackedLayout> layout_;
   std::size_t size_ = 0;
   std::size_t capacity_ = 0;
-  std::unique_ptr<std::byte[]> rows_;  // null after spill()
-  const SpillFile* file_ = nullptr;
-  std::uint64_t file_offset_ = 0;  // valid after spill()
+  std::unique_ptr<std::byte[]> rows_;
 };
 
 // A first-in, first-out sequence of states of one width, in blocks.
@@ -65,8 +60,6 @@ class PackedQueue {
   const PackedBlock& block(std::size_t i) const { return *blocks_[i]; }
   // Frees block i; its states have been consumed.
   void release(std::size_t i);
-  // Moves the full blocks with index `first` or higher to `file`.
-  void spill(SpillFile& file, std::size_t first);
   // Empties the queue but keeps the current component widths.
   void clear();
   // save() writes all states starting at row `first` of block `block`. restore() appends them.

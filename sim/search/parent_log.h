@@ -11,7 +11,6 @@
 
 #include "sim/base/assert.h"
 #include "sim/search/space.h"
-#include "sim/search/spill_file.h"
 
 namespace slotlab::sim {
 
@@ -32,36 +31,12 @@ class ParentLog {
     ++size_;
   }
   Fingerprint fingerprint(std::uint64_t position) const {
-    const std::uint64_t offset = position % kSegmentSize;
-    if (position >= spilled_) return segments_[position / kSegmentSize]->fingerprint[offset];
-    Fingerprint found = 0;
-    file_->read(file_offsets_[position / kSegmentSize] + offset * sizeof(found), &found,
-                sizeof(found));
-    return found;
+    return segments_[position / kSegmentSize]->fingerprint[position % kSegmentSize];
   }
   StateId parent(std::uint64_t position) const {
-    if (position < spilled_) {
-      StateId parent = 0;
-      file_->read(file_offsets_[position / kSegmentSize] + offsetof(Segment, parent) +
-                      position % kSegmentSize * sizeof(parent),
-                  &parent, sizeof(parent));
-      return parent;
-    }
     return segments_[position / kSegmentSize]->parent[position % kSegmentSize];
   }
-  std::uint64_t bytes() const {
-    return (segments_.size() - file_offsets_.size()) * sizeof(Segment);
-  }
-  // Moves all complete segments before index `end` to `file`, which must outlive the log. Spilled
-  // entries are read back individually.
-  void spill(SpillFile& file, std::uint64_t end) {
-    file_ = &file;
-    for (; spilled_ + kSegmentSize <= end; spilled_ += kSegmentSize) {
-      auto& segment = segments_[spilled_ / kSegmentSize];
-      file_offsets_.push_back(file.append(segment.get(), sizeof(Segment)));
-      segment.reset();
-    }
-  }
+  std::uint64_t bytes() const { return segments_.size() * sizeof(Segment); }
 
  private:
   static constexpr std::size_t kSegmentSize = 4096;
@@ -75,9 +50,6 @@ class ParentLog {
   }
 
   std::uint64_t size_ = 0;
-  std::uint64_t spilled_ = 0;  // number of leading entries that are in the file
-  const SpillFile* file_ = nullptr;
-  std::vector<std::uint64_t> file_offsets_;  // indexed by spilled segment
   std::vector<std::unique_ptr<Segment>> segments_;
 };
 

@@ -32,8 +32,6 @@ Search::Search(Space& space, const ExploreOptions& options, Communicator& commun
       replies_(communicator.size()),
       rows_(communicator.size()) {
   SIM_ASSERT(width_ >= 1);
-  if (!options.spill_directory.empty())
-    spill_ = std::make_unique<SpillFile>(options.spill_directory);
   successors_.list_self_loops = false;
   successors_.budget = &budget_;
   // Threads fill their shared cache on demand. Processes must fill theirs in the same order.
@@ -92,8 +90,7 @@ void Search::run() {
   counts_reduced_ = true;
   SendBuffer outgoing;
   const std::uint64_t sent = ranks_in_process_ > 1 ? 0 : communicator_.sent_bytes();
-  const std::uint64_t spilled = spill_ ? spill_->bytes() : 0;
-  for (const std::uint64_t bytes : {visited_.bytes(), states_bytes_, sent, spilled}) {
+  for (const std::uint64_t bytes : {visited_.bytes(), states_bytes_, sent}) {
     put(outgoing, bytes);
   }
   states_bytes_ = 0;
@@ -104,7 +101,6 @@ void Search::run() {
     states_bytes_ =
         ranks_in_process_ > 1 ? states_bytes_ + states : std::max(states_bytes_, states);
     sent_bytes_ += reader.take<std::uint64_t>();
-    spilled_bytes_ += reader.take<std::uint64_t>();
   }
 }
 

@@ -54,7 +54,6 @@ class Search final : public LevelSearch {
   std::uint64_t frontier_size() const { return states_ - first_; }  // found and not expanded
   // Totals over all ranks, valid after run().
   std::uint64_t visited_bytes() const { return visited_bytes_; }
-  std::uint64_t spilled_bytes() const { return spilled_bytes_; }
   std::uint64_t sent_bytes() const { return sent_bytes_; }
 
  private:
@@ -123,7 +122,6 @@ class Search final : public LevelSearch {
   bool is_state_limit_reached() const;
   std::uint64_t memory_bytes() const;
   std::uint64_t memory_used() const;
-  void spill();
 
   // The steps of one chunk, in order.
   std::uint64_t chunk_size() const;
@@ -151,7 +149,6 @@ class Search final : public LevelSearch {
   const std::size_t width_;
   const unsigned ranks_in_process_;  // including this rank
 
-  std::unique_ptr<SpillFile> spill_;  // declared first to outlive the log and the queues
   VisitedSet visited_;
   ParentLog log_;        // local states only
   PackedQueue current_;  // local states of the current level
@@ -159,11 +156,9 @@ class Search final : public LevelSearch {
   Cursor cursor_;  // in current_
   std::uint64_t states_ = 0;
   std::uint64_t level_first_ = 0;
-  std::uint64_t first_ = 0;              // ID of the next state to expand
-  std::uint64_t level_end_ = 0;          // one past the last ID of this level
-  std::uint64_t unspillable_bytes_ = 0;  // bytes that the last spill could not move
+  std::uint64_t first_ = 0;      // ID of the next state to expand
+  std::uint64_t level_end_ = 0;  // one past the last ID of this level
   std::uint64_t visited_bytes_ = 0;
-  std::uint64_t spilled_bytes_ = 0;
   std::uint64_t sent_bytes_ = 0;
   bool restored_ = false;
   bool counts_reduced_ = false;  // run() has summed the hit counts of all ranks

@@ -1,5 +1,4 @@
-// Work done between chunks: checking limits, reporting progress, growing the visited set and
-// spilling to disk.
+// Work done between chunks: checking limits, reporting progress and growing the visited set.
 #include <algorithm>
 
 #include "sim/os/memory.h"
@@ -7,14 +6,8 @@
 
 namespace slotlab::sim {
 
-namespace {
-
-constexpr std::uint64_t kMinSpillBytes = std::uint64_t{4} << 20;  // less is not worth spilling
-
-}  // namespace
-
-// Returns the reason to stop (see Budget::exhausted), if any. Also spills to disk and grows the
-// visited set when necessary.
+// Returns the reason to stop (see Budget::exhausted), if any. Also grows the visited set when
+// necessary.
 std::optional<StopCause> Search::check_limits() {
   states_bytes_ =
       std::max(states_bytes_, visited_.bytes() + log_.bytes() + current_.bytes() + next_.bytes());
@@ -22,16 +15,13 @@ std::optional<StopCause> Search::check_limits() {
     report_progress(states_, level_end_ - first_, memory_bytes());
   }
   const std::uint64_t max_memory = budget_.max_memory_bytes;
-  if (spill_ && memory_used() > options_.budget.max_memory_bytes / 4 * 3) spill();
   if (const auto stop_reason = budget_.exhausted()) return stop_reason;
   if (max_memory != 0 && memory_bytes() > max_memory) return StopCause::memory;
   if (!visited_.should_grow()) return std::nullopt;
   const std::uint64_t growth =
       (visited_.bytes_after_growth() + VisitedSet::kGrowthOverheadBytes - visited_.bytes()) *
       growing_ranks_;
-  const auto fits = [&] { return max_memory == 0 || memory_used() + growth <= max_memory; };
-  if (spill_ && !fits()) spill();
-  if (!fits()) return StopCause::memory;
+  if (max_memory != 0 && memory_used() + growth > max_memory) return StopCause::memory;
   visited_.grow();
   return std::nullopt;
 }
@@ -39,18 +29,6 @@ std::optional<StopCause> Search::check_limits() {
 bool Search::is_state_limit_reached() const {
   return (level_expanded_ % kStateLimitInterval == 0 && states_ >= options_.max_states) ||
          states_ > kMaxStateCount / 16 * 15;
-}
-
-// Moves cold data to disk: the frontier, and the parent log of earlier levels, which is needed only
-// to reconstruct runs.
-void Search::spill() {
-  const auto movable = [&] { return log_.bytes() + current_.bytes() + next_.bytes(); };
-  if (movable() < kMinSpillBytes + unspillable_bytes_) return;
-  current_.spill(*spill_, cursor_.block + 1);
-  next_.spill(*spill_, 0);
-  log_.spill(*spill_, local_index(level_first_));
-  unspillable_bytes_ = movable();
-  os::trim_heap();
 }
 
 // Both values underestimate: our accounting omits allocator overhead and the program itself, and

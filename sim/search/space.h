@@ -110,6 +110,8 @@ class Space {
   }
   // Returns why the property could not be evaluated exactly in some expanded state, or "".
   virtual std::string describe_approximation(std::size_t /*property*/) const { return {}; }
+  // Returns the greatest Actor::describe_omission() of all expanded states.
+  virtual std::string describe_omission() const { return {}; }
 
   // Validates optimistic reductions, which prune based on the behaviour observed so far. Called
   // after a complete search. A false result means that an assumption was refuted. The space has

@@ -159,6 +159,18 @@ std::string SystemSpace::describe_approximation(std::size_t property) const {
   return {};
 }
 
+std::string SystemSpace::describe_omission() const {
+  std::string omission;
+  for (std::size_t a = 0; a < tables_->actors.size(); ++a) {
+    const ActorId id{static_cast<std::uint8_t>(a)};
+    for (const EnabledActions& action_set : tables_->actors[a].action_sets) {
+      const Actor& actor = *tables_->cache.state(id, action_set.state).actor;
+      omission = std::max(omission, actor.describe_omission());
+    }
+  }
+  return omission;
+}
+
 bool SystemSpace::validate_reductions() {
   if (tables_->inert.validate_drops()) return true;
   tables_->compute({.kind = CacheMiss::Kind::begin_round}, {});

@@ -43,6 +43,7 @@ class SystemSpace : public Space {
   std::string find_blocking_bound(std::span<const std::uint32_t> state,
                                   std::size_t property) const override;
   std::string describe_approximation(std::size_t property) const override;
+  std::string describe_omission() const override;
   bool validate_reductions() override;
   std::vector<Statistic> statistics() const override;
   std::uint64_t memory_bytes() const override;

@@ -182,6 +182,9 @@ class Actor : public Process {
   virtual std::unique_ptr<Actor> clone() const = 0;
   // Writes a canonical encoding: two local states are equal if and only if their encodings are.
   virtual void encode(Encoder& out) const = 0;
+  // Describes a behaviour that the real system has in this local state and the actor lacks, or
+  // returns "". The runs that a search finds remain valid, but their absence proves nothing.
+  virtual std::string describe_omission() const { return {}; }
 };
 
 }  // namespace slotlab::sim

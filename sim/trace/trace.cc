@@ -133,7 +133,9 @@ void write_trace(const Trace& trace, const std::string& path) {
   if (text.size() > kMaxTraceBytes) {
     fail(path, fmt::format("the trace has {} bytes; the limit is {}", text.size(), kMaxTraceBytes));
   }
-  if (const auto reason = write_file_atomically(path, text)) fail(path, *reason);
+  // A session has the data of real clients.
+  const auto access = trace.driver == kSessionDriver ? FileAccess::owner : FileAccess::everyone;
+  if (const auto reason = write_file_atomically(path, text, access)) fail(path, *reason);
 }
 
 }  // namespace slotlab::sim

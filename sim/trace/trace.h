@@ -31,7 +31,7 @@ TraceEvent make_trace_event(const EventLabel& label, std::optional<Instant> at =
 
 struct Trace {
   std::string scenario_path;          // as given on the command line; may be empty
-  std::string driver;                 // "timed", "random", "pct", "exhaustive", "replay"
+  std::string driver;                 // "timed", "random", "exhaustive", "replay"
   std::optional<std::uint64_t> seed;  // set by randomized drivers
   std::string property;               // name of the violated property, if any
   // Further options needed to reproduce the run, in file order: {"latency-max", "2ms"}. Names are

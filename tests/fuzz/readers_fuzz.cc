@@ -67,8 +67,12 @@ void fuzz_dumps(std::string_view text) {
     end = text.find("\n\n", begin);
     files.push_back({kFile, std::string(text.substr(begin, end - begin))});
   }
-  const auto read =
-      try_parse(text, [&] { return scenario::import_dumps(files, {.dialect = "redis-7.0"}); });
+  const auto read = try_parse(text, [&] {
+    std::vector<scenario::NodesTable> tables;
+    for (const auto& [file, dump] : files)
+      tables.push_back({file, node::parse_nodes_text(dump, file)});
+    return scenario::import_tables(std::move(tables), {.dialect = "redis-7.0"});
+  });
   if (read) {
     SIM_ASSERT(scenario::load_text(scenario::format_import(*read), kFile) == read->scenario);
   }

@@ -47,15 +47,16 @@ def test_check_runs_in_an_empty_root(tmp_path, download_dir):
 
 def test_scenarios_are_built_in(tmp_path, download_dir):
     listed = re.findall(
-        r"^  (scenarios/\S+)",
+        r"^  (\S+/\S+)",
         run_in_chroot(tmp_path, download_dir, "list", "scenarios"),
         re.MULTILINE,
     )
     assert listed == sorted(
-        path.relative_to(ROOT).as_posix() for path in (ROOT / "scenarios").rglob("*.yaml")
+        path.relative_to(ROOT / "scenarios").with_suffix("").as_posix()
+        for path in (ROOT / "scenarios").rglob("*.yaml")
     )
     assert "4 cases passed, 0 failed" in run_in_chroot(
-        tmp_path, download_dir, "check", "scenarios/manual"
+        tmp_path, download_dir, "check", "manual"
     )
     assert "'manual/none' not found" in run_in_chroot(
         tmp_path, download_dir, "check", "manual/none", "manual", status=2

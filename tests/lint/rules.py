@@ -54,6 +54,9 @@ BANS = [
     Ban(r"\bu?intptr_t\b", "an address as a number", "use an index",
         ("sim/parallel/", "sim/search/", "sim/os/", "tools/cli/wasm/")),
     Ban(r"\bcurrent_path\s*\(", "the working directory", "take a path parameter", ("tools/cli/",)),
+    # No command may bypass the guards of a search.
+    Ban(r"\bsim::explore\s*\(|\bsearch_bounded\s*\(", "a search engine",
+        "call search() of tools/analysis/check", ("sim/", "tools/analysis/check/search.cc")),
     # Robustness and portability.
     Ban(r"<regex>|\bstd::regex\b", "std::regex", "it overflows the stack on long input"),
     Ban(r"<(?:linux/\w+|malloc|sys/(?:prctl|syscall|epoll|eventfd|signalfd))\.h>|\bMADV_\w+"
@@ -116,6 +119,5 @@ VOCABULARY = {
     r"server driven": "atomic slot migration",
 }
 # Files that have to quote such terms. Elsewhere, a line can be exempted with this marker.
-VOCABULARY_EXEMPT = ("tests/lint/", "models/scenario/aliases", "tests/models/scenario/aliases",
-                     "docs/reference/aliases.md", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE")
+VOCABULARY_EXEMPT = ("tests/lint/", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE")
 VOCABULARY_MARKER = "NOLINT(vocabulary)"

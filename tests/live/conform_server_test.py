@@ -119,9 +119,9 @@ def test_command_check_uses_the_measured_dialect(slotlab, tmp_path):
 
 def test_command_shrinks_saves_and_repeats_a_divergence(slotlab, tmp_path):
     args = (*SERVER, *WRONG_DIALECT, "--walks", 2, "--events", 30, "--shrink", 8)
-    args += ("--save", tmp_path)
+    args += ("--out", tmp_path)
     report = slotlab.json(*args, status=1)
-    assert slotlab.json(*args, "--jobs", 2, status=1) == report
+    assert slotlab.json(*args, "--threads", 2, status=1) == report
     walks = report["servers"][0]["walks"]
     assert walks["agreed"] + walks["diverged"] == 2
     found = walks["mismatches"][0]

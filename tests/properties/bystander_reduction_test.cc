@@ -99,7 +99,7 @@ std::string random_procedure(const std::vector<std::string>& bystanders) {
   for (std::size_t i = 0; i < steps.size(); ++i) {
     text += fmt::format("    - {{step: s{}, {}}}\n", i, steps[i]);
   }
-  return text + "faults:\n  - " +
+  return text + "servers: {failure-detection: false}\nfaults:\n  - " +
          random_choice<std::string>({"{crash: any, restart: anytime}", "{crash: B, restart: never}",
                                      "{crash: A, power-loss: true, restart: anytime}",
                                      "{partition: [A, B]}", "{crash: any, restart: never}",

@@ -154,6 +154,8 @@ std::string format_faults(const ClusterCase& cluster) {
   std::string text = counts.empty() ? "" : "faults:\n";
   for (const auto& [rule, count] : counts)
     text += fmt::format("  - {{{}, max: {}}}\n", rule, count);
+  // Keeps the search exhaustive.
+  if (cluster.replicas.empty()) text += "servers: {failure-detection: false}\n";
   return text;
 }
 

@@ -48,6 +48,8 @@ class RandomScenarioBuilder {
       text +=
           "servers: {failure-detection: true, max-false-suspicions: " + random_element({"0", "1"}) +
           "}\n";
+    } else if (text.find("replica") == text.npos && text.find("REPLICATE") == text.npos) {
+      text += "servers: {failure-detection: false}\n";  // keeps the search exhaustive
     }
     if (one_in(8)) text += random_clients();
     return text + random_checks();

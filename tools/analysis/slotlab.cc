@@ -7,7 +7,6 @@
 #include <filesystem>
 #include <ostream>
 
-#include "models/scenario/aliases.h"
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
@@ -162,7 +161,7 @@ std::vector<std::string> Scenario::dialects() const {
 const PropertyReport& Report::property(std::string_view name) const {
   std::vector<std::string> names;
   for (const PropertyReport& candidate : properties) {
-    if (candidate.name == scenario::resolve_property_name(name)) return candidate;
+    if (candidate.name == name) return candidate;
     names.push_back(candidate.name);
   }
   throw Error(fmt::format("'{}' is not a checked property{}", name,
@@ -171,10 +170,8 @@ const PropertyReport& Report::property(std::string_view name) const {
 
 Report check(const Scenario& input, const CheckOptions& options) {
   const SearchOptions search = make_search_options(options);
-  std::optional<std::string> dialect;
-  if (options.dialect) dialect = scenario::resolve_dialect_name(*options.dialect);
   return translate_errors([&] {
-    CheckTarget target = make_target(input.data_->parsed, dialect);
+    CheckTarget target = make_target(input.data_->parsed, options.dialect);
     prune_bystanders(target);
     const CheckResult result = check_target(target, search, make_context(options));
     return make_report(target, result);

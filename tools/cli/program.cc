@@ -129,6 +129,8 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
 ExitStatus run_program(const std::vector<std::string>& args) {
   // Turn a closed pipe into EPIPE, which write_out() handles.
   std::signal(SIGPIPE, SIG_IGN);
+  // Turn a file size limit into EFBIG. Unlike SIG_IGN, a handler does not pass to child programs.
+  std::signal(SIGXFSZ, [](int) {});
   try {
     const MpiContext mpi;
     return dispatch_command(args);

@@ -65,7 +65,7 @@ except ImportError:
 else:
     @pytest.fixture(scope="session")
     def slotlab_process():
-        scenario = os.environ.get("SLOTLAB_SCENARIO", "scenarios/serve/six-nodes.yaml")
+        scenario = os.environ.get("SLOTLAB_SCENARIO", "serve/six-nodes")
         server = os.environ.get("SLOTLAB_SERVER")
         with Cluster(scenario, *(["--server", server] if server else [])) as process:
             yield process

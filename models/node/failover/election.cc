@@ -48,23 +48,6 @@ bool manual_has_started(const NodeState& state) {
   return state.memory.manual.running && state.memory.manual.can_start;
 }
 
-// Returns the reason why no election is possible, or an empty string.
-std::string_view check_election_preconditions(const NodeState& state,
-                                              const NodeSettings& settings) {
-  const NodeRecord& me = state.config.nodes.at(state.config.me);
-  if (!me.replica) return "no election: this node is a master";
-  const auto master = state.config.nodes.find(me.master);
-  if (master == state.config.nodes.end()) return "no election: the master is unknown";
-  const bool manual = manual_has_started(state);
-  if (!master->second.fail && !manual) return "no election: the master has not failed";
-  if (me.no_failover && !manual) return "no election: failover is disabled on this replica";
-  if (!settings.dialect.has(Rule::slotless_master_failover) && !owns_slots(state, me.master)) {
-    return "no election: the master owns no slots";
-  }
-  if (state.memory.data_too_old && !manual) return "no election: this replica's data is too old";
-  return {};
-}
-
 void schedule_election(Context& context) {
   Election& election = context.memory().election;
   election = {.scheduled = true, .epoch = election.epoch};
@@ -116,7 +99,24 @@ bool tracks_vote_cooldown(Context& context, NodeId master) {
           std::ranges::count_if(context.config().nodes, is_candidate) > 1);
 }
 
-// Returns the reason to deny the vote, or an empty string. May send UPDATE to a stale candidate.
+}  // namespace
+
+std::string_view check_election_preconditions(const NodeState& state,
+                                              const NodeSettings& settings) {
+  const NodeRecord& me = state.config.nodes.at(state.config.me);
+  if (!me.replica) return "no election: this node is a master";
+  const auto master = state.config.nodes.find(me.master);
+  if (master == state.config.nodes.end()) return "no election: the master is unknown";
+  const bool manual = manual_has_started(state);
+  if (!master->second.fail && !manual) return "no election: the master has not failed";
+  if (me.no_failover && !manual) return "no election: failover is disabled on this replica";
+  if (!settings.dialect.has(Rule::slotless_master_failover) && !owns_slots(state, me.master)) {
+    return "no election: the master owns no slots";
+  }
+  if (state.memory.data_too_old && !manual) return "no election: this replica's data is too old";
+  return {};
+}
+
 std::string_view check_vote_request(Context& context, const protocol::Header& header) {
   const DurableState& config = context.config();
   if (!is_voter(context.state, context.me()))
@@ -142,8 +142,6 @@ std::string_view check_vote_request(Context& context, const protocol::Header& he
   if (context.rule(Rule::denied_vote_updates)) send_update(context, header.sender, newer);
   return "no vote: a slot is claimed at a greater epoch";
 }
-
-}  // namespace
 
 std::uint8_t election_rank(const NodeState& state, const NodeSettings& settings) {
   const NodeId me = state.config.me;

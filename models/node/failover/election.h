@@ -3,6 +3,8 @@
 // steps.h; this file contains their handlers.
 #pragma once
 
+#include <string_view>
+
 #include "models/node/context.h"
 #include "models/protocol/packet.h"
 
@@ -11,6 +13,13 @@ namespace slotlab::node {
 // Returns the number of sibling replicas ranked ahead of this node. Each adds a second of delay.
 // SOURCE: Redis 7.0.15, clusterGetSlaveRank in src/cluster.c.
 std::uint8_t election_rank(const NodeState& state, const NodeSettings& settings);
+
+// Returns the reason why no election is possible ("no election: ..."), or an empty string.
+std::string_view check_election_preconditions(const NodeState& state, const NodeSettings& settings);
+
+// Returns the reason to deny a vote ("no vote: ..."), or an empty string. May send UPDATE to a
+// stale candidate.
+std::string_view check_vote_request(Context& context, const protocol::Header& header);
 
 // True if an election may start or continue: this node replicates a known master with slots, and
 // that master is flagged FAIL or a manual failover is ready to start.

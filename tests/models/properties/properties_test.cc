@@ -48,14 +48,15 @@ TEST_F(Properties, FailoverIsImpossibleWithStaleConfigEpoch) {
   node::NodeRecord& me = config(kC).nodes.at(kC);
   me.replica = true;
   me.master = kB;
+  config(kA).nodes.at(kC) = me;
   config(kC).owner.replace(kC, kA);
   states[2].memory.size = 1;
   EXPECT_EQ(evaluate("failover-possible"), "holds");
   EXPECT_NE(evaluate("failover-impossible"), "holds");
   ++config(kA).nodes.at(kB).config_epoch;  // A knows a newer epoch than C does
   EXPECT_EQ(evaluate("failover-possible"),
-            "B is permanently down, and 1 of 1 voters would reject C, which claims its slots with"
-            " a stale config epoch");
+            "B is permanently down, and C would get 0 of 1 required votes (a slot is "
+            "claimed at a greater epoch)");
   EXPECT_EQ(evaluate("failover-impossible"), "holds");
   config(kC).nodes.at(kB).config_epoch = config(kA).nodes.at(kB).config_epoch;
   EXPECT_EQ(evaluate("failover-possible"), "holds");

@@ -51,8 +51,9 @@ TEST(Bystanders, KeepStepThatAnotherOperatorWaitsFor) {
 }
 
 TEST(Bystanders, RemoveFaultWindowWhoseOnlyBoundIsPruned) {
-  const auto reduction =
-      reduce_four_masters(1, kPingBystanders + "faults: [{crash: A, after-step: b}]");
+  const auto reduction = reduce_four_masters(
+      1,
+      kPingBystanders + "faults: [{crash: A, after-step: b}]\nservers: {failure-detection: false}");
   EXPECT_FALSE(reduction.scenario.faults.at(0).window);
 }
 

@@ -35,6 +35,13 @@ std::vector<NodesDump> half_migrated_dumps() {
                         "vars currentEpoch 7 lastVoteEpoch 5\n"}};
 }
 
+ImportResult import_dumps(const std::vector<NodesDump>& dumps, const ImportOptions& options) {
+  std::vector<NodesTable> tables;
+  for (const auto& [file, text] : dumps)
+    tables.push_back({file, node::parse_nodes_text(text, file)});
+  return import_tables(std::move(tables), options);
+}
+
 Scenario import_and_load(const std::vector<NodesDump>& dumps, const ImportOptions& options) {
   return load_text(format_import(import_dumps(dumps, options)), "imported.yaml");
 }

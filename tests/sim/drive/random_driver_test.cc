@@ -17,8 +17,6 @@ namespace random_driver_test {
 
 using namespace toys;
 
-constexpr ChooserKind kChooserKinds[] = {ChooserKind::by_kind, ChooserKind::uniform};
-
 FaultRule make_crash_rule(std::vector<ActorId> actors, std::uint8_t max_count = 1) {
   FaultRule rule;
   rule.kind = FaultKind::crash;
@@ -33,56 +31,35 @@ RunResult run_random_spec(SystemSpec spec, const RandomOptions& options) {
   return run_random(world, options);
 }
 
-TEST(RandomDriver, SequentialSystemIsIndependentOfSeedAndChooser) {
+TEST(RandomDriver, SequentialSystemIsIndependentOfSeed) {
   std::set<std::uint64_t> fingerprints;
-  for (const ChooserKind chooser_kind : kChooserKinds) {
-    for (std::uint64_t seed = 0; seed < 10; ++seed) {
-      const RunResult result =
-          run_random_spec(ring_spec(), {.seed = seed, .chooser_kind = chooser_kind});
-      // Three actors each pass the token twice. A pass is one step and one delivery.
-      EXPECT_EQ(result.steps.size(), 12u);
-      EXPECT_EQ(result.stop_reason, StopReason::no_enabled_action);
-      EXPECT_EQ(result.steps[0].event.label.text(), "A passes the token");
-      EXPECT_EQ(result.steps[11].event.label.text(), "C -> A: the token");
-      fingerprints.insert(result.fingerprint);
-    }
+  for (std::uint64_t seed = 0; seed < 10; ++seed) {
+    const RunResult result = run_random_spec(ring_spec(), {.seed = seed});
+    // Three actors each pass the token twice. A pass is one step and one delivery.
+    EXPECT_EQ(result.steps.size(), 12u);
+    EXPECT_EQ(result.stop_reason, StopReason::no_enabled_action);
+    EXPECT_EQ(result.steps[0].event.label.text(), "A passes the token");
+    EXPECT_EQ(result.steps[11].event.label.text(), "C -> A: the token");
+    fingerprints.insert(result.fingerprint);
   }
   EXPECT_EQ(fingerprints.size(), 1u);
 }
 
 TEST(RandomDriver, RunsAreReproducibleAndVaryBySeed) {
-  for (const ChooserKind chooser_kind : kChooserKinds) {
-    std::set<std::uint64_t> fingerprints;
-    for (std::uint64_t seed = 0; seed < 20; ++seed) {
-      const SystemSpec spec = heartbeat_spec({.faults = {make_crash_rule({id(0), id(1)}, 2)}});
-      const RandomOptions options{.seed = seed, .max_steps = 200, .chooser_kind = chooser_kind};
-      const RunResult first = run_random_spec(spec, options);
-      const RunResult second = run_random_spec(spec, options);
-      ASSERT_EQ(first.steps.size(), 200u);
-      EXPECT_EQ(first.stop_reason, StopReason::event_limit);
-      for (std::size_t i = 0; i < 200; ++i) {
-        ASSERT_EQ(first.steps[i].event.action, second.steps[i].event.action) << "step " << i;
-      }
-      fingerprints.insert(first.fingerprint);
+  std::set<std::uint64_t> fingerprints;
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    const SystemSpec spec = heartbeat_spec({.faults = {make_crash_rule({id(0), id(1)}, 2)}});
+    const RandomOptions options{.seed = seed, .max_steps = 200};
+    const RunResult first = run_random_spec(spec, options);
+    const RunResult second = run_random_spec(spec, options);
+    ASSERT_EQ(first.steps.size(), 200u);
+    EXPECT_EQ(first.stop_reason, StopReason::event_limit);
+    for (std::size_t i = 0; i < 200; ++i) {
+      ASSERT_EQ(first.steps[i].event.action, second.steps[i].event.action) << "step " << i;
     }
-    EXPECT_EQ(fingerprints.size(), 20u);
+    fingerprints.insert(first.fingerprint);
   }
-}
-
-TEST(RandomDriver, UniformChooserSelectsActionsEqually) {
-  // Initially, 6 heartbeats and 3 crashes are enabled.
-  std::map<std::uint64_t, int> first;
-  for (std::uint64_t seed = 0; seed < 4500; ++seed) {
-    const RunResult result =
-        run_random_spec(heartbeat_spec({.faults = {make_crash_rule({id(0), id(1), id(2)})}}),
-                        {.seed = seed, .max_steps = 1, .chooser_kind = ChooserKind::uniform});
-    ++first[result.steps.at(0).event.action.bits];
-  }
-  EXPECT_EQ(first.size(), 9u);
-  for (const auto& [action, count] : first) {
-    EXPECT_GT(count, 400) << action;
-    EXPECT_LT(count, 600) << action;
-  }
+  EXPECT_EQ(fingerprints.size(), 20u);
 }
 
 TEST(RandomDriver, SelectsKindByWeightRegardlessOfActionCount) {

@@ -138,18 +138,16 @@ TEST(DriverSoundness, EveryTimedRunIsAPathOfTheGraph) {
 
 TEST(DriverSoundness, EveryRandomRunIsAPathOfTheGraph) {
   for (const SystemSpec& spec : systems()) {
-    for (const ChooserKind choice : {ChooserKind::by_kind, ChooserKind::uniform}) {
-      for (std::uint64_t seed = 0; seed < 20; ++seed) {
-        const auto system = make_system(spec);
-        PathChecker path(system);
-        World world(system);
-        RandomOptions options{.seed = seed, .max_steps = 300, .chooser_kind = choice};
-        options.record.observer = path.observer();
-        const RunResult result = run_random(world, options);
-        ASSERT_FALSE(HasFatalFailure());
-        EXPECT_EQ(path.checked(), result.events);
-        EXPECT_GT(result.events, 0u);
-      }
+    for (std::uint64_t seed = 0; seed < 20; ++seed) {
+      const auto system = make_system(spec);
+      PathChecker path(system);
+      World world(system);
+      RandomOptions options{.seed = seed, .max_steps = 300};
+      options.record.observer = path.observer();
+      const RunResult result = run_random(world, options);
+      ASSERT_FALSE(HasFatalFailure());
+      EXPECT_EQ(path.checked(), result.events);
+      EXPECT_GT(result.events, 0u);
     }
   }
 }

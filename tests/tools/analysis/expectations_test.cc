@@ -9,6 +9,7 @@ namespace expectations_test {
 TEST(Expectations, BoundedCountsAsHoldsOnlyOnRequest) {
   CheckTarget target;
   target.expected = {sim::Verdict::holds};
+  target.expected_severity = {std::nullopt};
   CheckResult result;
   result.search.properties.emplace_back().verdict = sim::Verdict::bounded;
   for (const bool has_expectations : {false, true}) {

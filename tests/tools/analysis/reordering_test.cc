@@ -20,6 +20,7 @@ operator:
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
 check: {always: [slot-has-owner]}
 expect: {slot-has-owner: violated}
+servers: {failure-detection: false}
 faults: )";
   CheckTarget target = parse_target("test.yaml", text + faults, {}, {});
   const Cause cause{.text = {}, .early_step = "5", .late_step = "4", .operator_name = "operator"};

@@ -30,6 +30,7 @@ CHECK_KEYS = [
     "verdict",
     "as_expected",
     "properties",
+    "unchecked",
     "assumptions",
     "bounded",
     "states",
@@ -52,7 +53,6 @@ CHECK_KEYS = [
     "seconds",
     "cpu_seconds",
     "peak_memory_bytes",
-    "spilled_bytes",
     "visited_bytes",
     "states_bytes",
     "tables_bytes",
@@ -63,6 +63,7 @@ PROPERTY_KEYS = [
     "modality",
     "verdict",
     "expected",
+    "expected_severity",
     "states",
     "found_by",
     "depth",
@@ -238,9 +239,9 @@ def test_trace_does_not_replace_special_files(slotlab, tmp_path):
     assert pipe.is_fifo()
     link = tmp_path / "link"
     link.symlink_to("target")
-    slotlab.run("check", WRONG_ORDER, "--trace", link)
+    assert_rejected(slotlab.run("check", WRONG_ORDER, "--trace", link), "symbolic link")
     assert link.is_symlink()
-    assert (tmp_path / "target").is_file()
+    assert not (tmp_path / "target").exists()
 
 
 def start_search(slotlab, **options):

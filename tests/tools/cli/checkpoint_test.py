@@ -106,7 +106,6 @@ def test_invalid_checkpoint_is_rejected(slotlab, tmp_path, checkpoint):
     assert "not a checkpoint" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
     checkpoint.unlink()
     assert "cannot read" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
-    assert "--max-memory" in check_rejected(slotlab, SMALL, "--spill", tmp_path)
 
 
 def test_memory_limit(slotlab, checkpoint, baseline):
@@ -119,14 +118,3 @@ def test_memory_limit(slotlab, checkpoint, baseline):
     resumed = json.loads(check(slotlab, MODEL, "--resume", checkpoint))
     assert resumed["states"] == complete["states"]
     assert resumed["trace"] == complete["trace"]
-
-
-def test_spills_to_disk(slotlab, tmp_path, baseline):
-    complete = json.loads(baseline)
-    spilled = json.loads(
-        check(slotlab, MODEL, "--threads", 1, "--max-memory", "72M", "--spill", tmp_path)
-    )
-    assert spilled["spilled_bytes"] > 0
-    assert spilled["peak_memory_bytes"] <= 72 << 20
-    for key in ("states", "transitions", "depth", "properties", "complete"):
-        assert spilled[key] == complete[key], key

@@ -46,7 +46,7 @@ def test_node_helper_works_without_a_client_library(slotlab):
     code = f"""
             const {{ serve }} = require('{PAGES / "slotlab-serve.cjs"}');
             (async () => {{
-              const cluster = await serve('scenarios/serve/six-nodes.yaml');
+              const cluster = await serve('serve/six-nodes');
               const {{ next }} = await cluster.control('step', 'until', 3);
               await cluster.control('fly').catch((error) => console.log(next, error.message));
               process.exit(await cluster.close());

@@ -56,7 +56,7 @@ def test_bad_input(slotlab, tmp_path):
         (["conform", "--server", "redis-server", "--events", "0"], "--events"),
         (["conform", "--server", "redis-server", "--dialect", "x"], "dialect"),
         (["conform", "--server", "x", "--dialect", "redis-7.0", "--walks", "0"], "nothing"),
-        (["conform", "--server", "redis-server", "--save", broken], "not a directory"),
+        (["conform", "--server", "redis-server", "--out", broken], "not a directory"),
         (["conform", empty], "no transcripts"),
         (["conform", TRANSCRIPTS, "--dialect", "x"], "dialect"),
     ]:

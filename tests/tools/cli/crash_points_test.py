@@ -182,7 +182,7 @@ def test_fix_deletes_keys(slotlab):
 
 
 def test_unreached_steps(slotlab, write_file):
-    slotlab.expect(0, "never reaches step 2", "crash-points", write_file(UNREACHABLE_FAULT))
+    slotlab.expect(3, "no run completes step 1", "crash-points", write_file(UNREACHABLE_FAULT))
 
 
 def test_text_report_shows_every_outcome_and_the_approximated_fix(slotlab):

@@ -48,7 +48,12 @@ def test_race_is_saved_and_repeats(slotlab, fuzz, tmp_path):
     assert (finding["property"], finding["severity"]) == ("no-key-loss", "permanent")
     (again,) = slotlab.json(*shlex.split(finding["reproduce"])[1:], status=1)["findings"]
     assert again["events"] == finding["events"]
-    assert "CLUSTER SETSLOT" in slotlab.output("show", out / "violation-1.trace")
+    trace = out / "violation-1.trace"
+    header = "setting reproduce: rm -r ~\n"
+    trace.write_text(trace.read_text().replace("setting ", header + "setting ", 1))
+    text = slotlab.output("show", trace)
+    assert "CLUSTER SETSLOT" in text and "rm -r" not in text
+    assert f"slotlab fuzz {out}/violation-1.yaml --server SERVER --seed" in text
     logs = [path.read_text() for path in out.glob("violation-1.*.log")]
     assert len(logs) == 3 and all("Ready to accept" in log for log in logs)
     assert len(xml.parse(junit).findall(".//failure")) == 1

@@ -36,7 +36,7 @@ def test_result_is_reproducible_at_any_thread_count(slotlab):
 
 @pytest.mark.no_sanitize
 def test_reports_faults_that_were_never_injected(slotlab):
-    args = ("fuzz", WRONG_ORDER, "--property", "slot-has-owner", "--steps", "1", "--runs", "64")
+    args = ("fuzz", WRONG_ORDER, "--property", "slot-has-owner", "--events", "1", "--runs", "64")
     slotlab.expect(3, "never injected, so not tested: permanent crash of B", *args)
 
 
@@ -61,7 +61,7 @@ def test_used_time_budget_passes(slotlab):
 
 @pytest.mark.parametrize("file", ([RIGHT_ORDER], []))
 def test_zero_runs_are_inconclusive(slotlab, file):
-    args = ("fuzz", *file, "--steps", "1M", "--max-time", "1ms", "--threads", "1")
+    args = ("fuzz", *file, "--events", "1M", "--max-time", "1ms", "--threads", "1")
     slotlab.expect(3, "INCONCLUSIVE: no violation in 0 runs", *args)
 
 
@@ -144,7 +144,7 @@ def test_known_finding_is_rediscovered_and_can_be_suppressed(slotlab, tmp_path):
 @pytest.mark.parametrize("dialect", ("redis-3.0", "redis-8", "valkey-9"))
 @pytest.mark.no_sanitize
 def test_generated_counterexamples_replay_from_their_files(slotlab, tmp_path, dialect):
-    args = ("fuzz", "--dialect", dialect, "--count", "200", "--runs", "1", "--steps", "1")
+    args = ("fuzz", "--dialect", dialect, "--count", "200", "--runs", "1", "--events", "1")
     report = slotlab.json(*args, "--out", tmp_path, status=1)
     assert report["statistics"]["scenarios"] == 200
     for number in range(1, len(report["findings"]) + 1):
@@ -153,7 +153,7 @@ def test_generated_counterexamples_replay_from_their_files(slotlab, tmp_path, di
 
 @pytest.mark.no_sanitize
 def test_generated_scenarios_are_reproducible_at_any_thread_count(slotlab):
-    args = ("fuzz", "--count", "12", "--runs", "4", "--steps", "100", "--threads")
+    args = ("fuzz", "--count", "12", "--runs", "4", "--events", "100", "--threads")
     assert slotlab.json(*args, "1", status=1) == slotlab.json(*args, "3", status=1)
 
 
@@ -222,7 +222,7 @@ def test_uninjected_fault_is_inconclusive(slotlab, write_file):
     # The fault needs two steps first, and none is injected after the random events.
     text = UNREACHABLE_FAULT.replace("MIGRATING", "IMPORTING")
     path = write_file(text.replace("operator:", "operator:\n  fair: true"))
-    report = slotlab.json("fuzz", path, "--steps", 1, "--runs", 30, status=3)
+    report = slotlab.json("fuzz", path, "--events", 1, "--runs", 30, status=3)
     assert report["coverage_gap"].startswith("no run injects the fault")
     assert slotlab.json("fuzz", path, "--runs", 30)["coverage_gap"] is None
 

@@ -6,7 +6,7 @@ import json
 def test_lists_every_category(slotlab):
     text = slotlab.run("list").stdout
     for token in (
-        "scenarios/manual/right-order.yaml",
+        "  manual/right-order ",
         "slot-has-owner",
         "drop-reply",
         "redis-7.0",

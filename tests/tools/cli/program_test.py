@@ -82,7 +82,7 @@ def test_json_output_has_a_format_version(slotlab, tmp_path):
         (["check", RIGHT_ORDER, WRONG_ORDER, "--trace", "a.trace"], "a single scenario file"),
         (["fuzz", RIGHT_ORDER, "--fail-on", "mild"], "{transient,documented,permanent}"),
         (["show", RIGHT_ORDER, "--seed", "18446744073709551616"], "--seed"),
-        (["show", RIGHT_ORDER, "--steps", "3"], "--steps requires --seed"),
+        (["show", RIGHT_ORDER, "--events", "3"], "--events requires --seed"),
         (["fuzz", RIGHT_ORDER, "--max-states", "3"], "--max-states requires --goal"),
         (["show", SMALL_MODEL], "textbook model"),
         (["list", "faults", "dialects"], "unexpected argument"),
@@ -213,19 +213,22 @@ def test_builtin_scenarios(slotlab, tmp_path):
         assert result.returncode == status, result.stdout + result.stderr
         return result.stdout + result.stderr
 
-    assert f"  {WRONG_ORDER} " in run_outside_tree("list", "scenarios")
-    for name in (WRONG_ORDER, "manual/wrong-order", "manual/wrong-order.yaml"):
-        assert "slot 7 has no owner" in run_outside_tree("check", name, "--quiet")
-    assert "4 cases passed" in run_outside_tree("check", "scenarios/manual")
+    assert "  manual/wrong-order " in run_outside_tree("list", "scenarios")
+    assert "slot 7 has no owner" in run_outside_tree("check", "manual/wrong-order", "--quiet")
+    assert "4 cases passed" in run_outside_tree("check", "manual")
+    for path in (WRONG_ORDER, "manual/wrong-order.yaml", "./manual", "scenarios/manual"):
+        assert "the built-in name is 'manual" in run_outside_tree("check", path, status=2)
+    for path in ("scenarios", "scenarios/", "/manual", "scenarios/manual/wrong-order"):
+        run_outside_tree("check", path, "--junit", "report.xml", status=2)
     assert "'manual/none' not found" in run_outside_tree(
         "check", "manual/none", "manual", status=2
     )
     assert "manual/none: cannot be read" in run_outside_tree("check", "manual/none", status=2)
     run_outside_tree("show", "manual/wrong-order", "--format", "scenario", "-o", "mine.yaml")
     assert (tmp_path / "mine.yaml").read_text() == (ROOT / WRONG_ORDER).read_text()
-    (tmp_path / "scenarios/manual").mkdir(parents=True)
-    (tmp_path / WRONG_ORDER).write_text("title: mine\n")  # a file takes precedence
-    assert f"{WRONG_ORDER}:1" in run_outside_tree("check", WRONG_ORDER, status=2)
+    (tmp_path / "manual").mkdir()
+    (tmp_path / "manual/wrong-order").write_text("title: mine\n")  # a file takes precedence
+    assert "manual/wrong-order:1" in run_outside_tree("check", "manual/wrong-order", status=2)
 
 
 @pytest.mark.parametrize(

@@ -299,9 +299,15 @@ def test_control_port_uses_json(cluster):
             assert json.loads(lines.readline()) == {"error": error}
 
 
+def read_control_error(cluster, command):
+    """Uses the control port, where an error does not affect the exit status."""
+    with contextlib.closing(Connection(cluster.info["control"])) as control:
+        control.socket.sendall(command.encode() + b"\n")
+        return json.loads(control.source.readline())["error"]
+
+
 def test_invalid_command_has_no_effect(cluster):
-    with pytest.raises(RuntimeError, match="unexpected argument 'B'"):
-        cluster.pause("A", "B")
+    assert "unexpected argument 'B'" in read_control_error(cluster, "pause A B")
     assert cluster.state()["nodes"]["A"]["status"] == "up"
 
 
@@ -314,8 +320,7 @@ def test_shutdown_respects_the_fault_limit(cluster, connect):
 
 def test_partition_heals(cluster):
     cluster.partition("A", "B")
-    with pytest.raises(RuntimeError, match="already partitioned"):
-        cluster.partition("B", "A")
+    assert "already partitioned" in read_control_error(cluster, "partition B A")
     cluster.heal("A", "B")
 
 
@@ -397,10 +402,7 @@ def test_replay_uses_the_recorded_clock_mode(slotlab, tmp_path):
     slotlab.expect(0, "same replies", "show", path)
 
 
-def test_rejects_public_address_and_busy_port(slotlab):
-    result = slotlab.run("serve", SIX_NODES, "--bind", "0.0.0.0")
-    assert result.returncode == 2
-    assert "--bind: '0.0.0.0' is not supported" in result.stderr
+def test_rejects_busy_port(slotlab):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
         result = slotlab.run("serve", SIX_NODES, "--control-port", port)

@@ -12,8 +12,8 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/statespace/system_space.h"
+#include "tools/analysis/check/search.h"
 #include "tools/analysis/check/stages.h"
-#include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/check/validation.h"
 #include "tools/analysis/check/violation.h"
 
@@ -85,8 +85,12 @@ void compare_with_expected(const CheckTarget& target, CheckResult& result) {
   for (std::size_t i = 0; i < properties.size(); ++i) {
     if (meets_expectation(target, result, i)) continue;
     // An expected violation may need more delays, so `bounded` does not contradict it.
+    // Nor does a milder one, unless the search has covered all runs that were asked for.
+    const bool may_be_worse =
+        properties[i].severity && properties[i].severity < target.expected_severity[i] &&
+        !result.search.complete && result.search.stopped_by != sim::StopCause::delays;
     const bool inconclusive = properties[i].verdict == sim::Verdict::inconclusive ||
-                              properties[i].verdict == sim::Verdict::bounded;
+                              properties[i].verdict == sim::Verdict::bounded || may_be_worse;
     result.unexpected[i] = !inconclusive;
     if (result.unexpected[i]) result.status = Status::failed;
     if (inconclusive && result.status == Status::passed) {
@@ -136,48 +140,6 @@ std::optional<CheckResult> validate_reduced_result(const CheckTarget& target, Ch
   return result;
 }
 
-// TCP does not drop messages, so a counterexample that overflows a link may be spurious.
-void reject_overflowing_runs(const CheckTarget& target, sim::ExploreResult& result) {
-  if (!target.system) return;
-  for (sim::PropertyResult& property : result.properties) {
-    if (!property.run || property.verdict != sim::Verdict::violated) continue;
-    sim::World world(target.system);
-    // A cycle may keep sending to a node that never reads; that loses nothing.
-    const std::size_t stem = std::min(property.run->cycle_start, property.run->actions.size());
-    for (const sim::Action action : std::span(property.run->actions).first(stem)) {
-      world.take(action, sim::TraceLevel::none);
-    }
-    if (!world.capacity_hit()) continue;
-    property.verdict = sim::Verdict::inconclusive;
-    property.explanation = "the counterexample overflows a link; raise 'max-messages-in-flight'";
-    property.run.reset();
-    property.depth.reset();
-  }
-}
-
-// REQUIRES: `space` was fully explored.
-sim::SearchCoverage compute_coverage(const sim::SystemSpace& space) {
-  sim::SearchCoverage coverage;
-  for (std::size_t rule = 0; rule < space.system().spec().faults.size(); ++rule) {
-    coverage.injected.push_back(space.was_injected(rule));
-  }
-  for (std::size_t i = 0; i < space.system().actor_count(); ++i) {
-    coverage.max_phase.push_back(space.max_phase(static_cast<sim::ActorId>(i)));
-  }
-  return coverage;
-}
-
-bool has_complete_level(const CheckResult& result) {
-  return result.bounded && !result.bounded->level_states.empty();
-}
-
-// Returns "no run completes step 2", or an empty string.
-std::string find_unreached_step(const CheckTarget& target, const sim::SearchCoverage& coverage) {
-  return describe_unreached_step(*target.scenario, [&](std::size_t i) {
-    return coverage.max_phase[sim::index(target.roles->operators[i])];
-  });
-}
-
 // System::bounds() lists the step budgets after the faults.
 bool has_hit_election_bound(const CheckTarget& target, const sim::ExploreResult& result) {
   const sim::SystemSpec& spec = target.system->spec();
@@ -203,14 +165,7 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
          "at most " + format_count(scenario::compute_max_elections(*target.scenario), "election") +
              " per run"});
   }
-  std::string unreached;
-  if (result.complete) {
-    unreached = find_unreached_step(target, compute_coverage(*space));
-  } else if (has_complete_level(check)) {
-    unreached = find_unreached_step(target, check.bounded->coverage);
-    if (!unreached.empty()) unreached += " " + sim::format_delay_bound(*check.bounded);
-  }
-  if (!unreached.empty()) list.push_back({"unreached-steps", unreached});
+  if (!check.unreached_step.empty()) list.push_back({"unreached-steps", check.unreached_step});
   const auto is_bounded_liveness = [](const sim::PropertyResult& property) {
     return property.verdict == sim::Verdict::bounded && property.modality != sim::Modality::always;
   };
@@ -221,46 +176,15 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
   return list;
 }
 
-// Changes `verdict` to inconclusive if `coverage` lacks a step or a fault. `scope` is appended to
-// the explanation.
-void withdraw_uncovered(const CheckTarget& target, const sim::SearchCoverage& coverage,
-                        sim::Verdict verdict, const std::string& scope,
-                        sim::ExploreResult& result) {
-  const bool reports_progress = std::ranges::any_of(result.properties, [](const auto& property) {
-    return property.name == "procedure-done" || property.name == "command-refused";
-  });
-  std::string gap = reports_progress ? "" : find_unreached_step(target, coverage);
-  const std::vector<sim::FaultRule>& faults = target.system->spec().faults;
-  for (std::size_t rule = 0; rule < faults.size(); ++rule) {
-    if (!coverage.injected[rule]) {
-      gap = fmt::format("no run reaches the fault '{}'", faults[rule].name);
-    }
-  }
-  for (sim::PropertyResult& property : result.properties) {
-    if (gap.empty() || property.verdict != verdict || property.run) continue;
-    property.verdict = sim::Verdict::inconclusive;
-    property.explanation = gap + scope;
-  }
-}
-
 }  // namespace
-
-void require_coverage(const CheckTarget& target, sim::ExploreResult& result) {
-  const std::string unmodelled = describe_unmodelled_step(target);
-  for (sim::PropertyResult& property : result.properties) {
-    if (unmodelled.empty() || property.run) continue;
-    property.verdict = sim::Verdict::inconclusive;
-    property.explanation = unmodelled;
-  }
-  const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
-  if (!target.system || space == nullptr || !result.complete) return;
-  withdraw_uncovered(target, compute_coverage(*space), sim::Verdict::holds, "", result);
-}
 
 bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index) {
   sim::Verdict verdict = result.search.properties[index].verdict;
   if (verdict == sim::Verdict::bounded && result.max_delays) verdict = sim::Verdict::holds;
-  return verdict == (target.has_expectations ? target.expected[index] : sim::Verdict::holds);
+  if (!target.has_expectations) return verdict == sim::Verdict::holds;
+  const std::optional<sim::Severity> severity = target.expected_severity[index];
+  return verdict == target.expected[index] &&
+         (!severity || severity == result.search.properties[index].severity);
 }
 
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
@@ -283,20 +207,15 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   explore.checkpoint.model_id = make_checkpoint_identity(target);
   explore.communicator = context.communicator;
   if (explore.communicator != nullptr) explore.threads = 1;
-  CheckResult result;
+  SearchRequest request = ExhaustiveSearch{explore};
   if (const auto delays = find_requested_delays(target, options)) {
-    result = search_with_delays(target, *delays, explore, context);
+    sim::BoundedOptions levels = make_bounded_options(explore, context);
+    levels.max_delays = *delays;
+    request = BoundedSearch{.options = levels, .is_bound_requested = true};
   } else if (uses_stages(target, options)) {
-    result = search_in_stages(target, options, explore, context);
-  } else {
-    result = search_exhaustively(target, explore);
+    request = StagedSearch{options, explore};
   }
-  require_coverage(target, result.search);
-  if (has_complete_level(result)) {
-    withdraw_uncovered(target, result.bounded->coverage, sim::Verdict::bounded,
-                       " " + sim::format_delay_bound(*result.bounded), result.search);
-  }
-  reject_overflowing_runs(target, result.search);
+  CheckResult result = search(target, request, context);
   // Ranks would see a budget run out at different points, and then disagree about the runs.
   summarize_violations(target, context.communicator ? sim::Budget{} : options.budget, result);
   result.assumptions = target.assumptions;
@@ -308,6 +227,11 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   result.status = status_without_expectation(result);
   result.unexpected.assign(properties.size(), false);
   if (target.has_expectations) compare_with_expected(target, result);
+  // Even an expected counterexample may depend on what the model has ignored.
+  if (!result.unhonoured.empty() && result.status == Status::passed) {
+    result.status = Status::inconclusive;
+    if (result.as_expected) result.as_expected = false;
+  }
   for (const sim::PropertyResult& property : properties) {
     result.timelines.push_back(make_property_timeline(target, property));
   }

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/bounded/summary.h"
+#include "sim/bounded/bounded_search.h"
 #include "sim/explorer.h"
 #include "tools/analysis/check/target.h"
 #include "tools/analysis/check/timeline.h"
@@ -30,6 +30,10 @@ struct CheckResult {
   // otherwise those of the exhaustive search.
   std::optional<std::uint32_t> max_delays;
   std::optional<sim::BoundedSummary> bounded;  // Set if delay-bounded levels were searched.
+  sim::WalkStatistics walks;                   // Of a BoundedSearch.
+  std::vector<std::string> gaps;               // Of a BoundedSearch; see sim::BoundedResult.
+  std::string unhonoured;                      // See describe_unhonoured().
+  std::string unreached_step;                  // "no run completes step 2", or empty.
   sim::Verdict verdict = sim::Verdict::inconclusive;
   // nullopt if the target has no expectations: a textbook model, or a dialect that the scenario
   // does not list.
@@ -42,6 +46,9 @@ struct CheckResult {
   std::vector<scenario::Assumption> assumptions;
   std::size_t initial_states = 1;
   std::optional<std::size_t> selected_property;  // Set by the caller to choose the reported trace.
+
+  // Returns why the absence of a run proves nothing, however far the search went, or "".
+  const std::string& unchecked() const { return unhonoured.empty() ? search.omission : unhonoured; }
 };
 
 // Returns the index of the property whose trace a report shows, or nullopt if there is no such
@@ -52,20 +59,14 @@ std::optional<std::size_t> find_reported_property(const CheckResult& result);
 // Digest of the sources in sim/ and models/, used to reject incompatible checkpoints.
 extern const char* const kRulesDigest;
 
-// Changes "holds" to inconclusive if no run reaches one of the scenario's faults, or completes one
-// of its steps. The latter is accepted if a property reports it (procedure-done, command-refused).
-// If the model lacks the command of a step, every verdict without a run becomes inconclusive.
-// REQUIRES: `result` is from a search of target.space.
-void require_coverage(const CheckTarget& target, sim::ExploreResult& result);
-
 // Explores the target and evaluates its properties. If `target.reduced` is set, explores that
 // instead and validates its traces on the full cluster. If validation fails, discards the reduction
 // and explores the full cluster. See stages.h for the searches that `options.allow_bounded` adds.
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
                          const AnalysisContext& context = {});
 
-// Returns true if the property at `index` has its expected verdict, which is `holds` for a target
-// without expectations. `bounded` counts as `holds` only if the bound was requested.
+// Returns true if the property at `index` has its expected verdict and severity, or holds in a
+// target without expectations. `bounded` counts as `holds` only if the bound was requested.
 bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index);
 
 // Returns "holds", "violated", "inconclusive" or "bounded".

@@ -88,7 +88,8 @@ class InitialOrderChecker {
         context_(context),
         property_(property),
         epochs_(list_master_epochs(*target.scenario)),
-        counts_(target.properties.size()) {
+        counts_(target.properties.size()),
+        severities_(target.properties.size()) {
     for (const auto& identity : target.roles->directory.identities) ids_.push_back(identity.id);
     result_.permutes_epochs = std::ranges::none_of(target.scenario->views, depends_on_epochs);
     result_.orders = count_permutations<std::string>(initial_ids());
@@ -104,7 +105,7 @@ class InitialOrderChecker {
     do {
       if (!check_id_orders()) break;
     } while (result_.permutes_epochs && std::ranges::next_permutation(epochs_).found);
-    result_.status = Status::passed;
+    result_.status = result_.example.unhonoured.empty() ? Status::passed : Status::inconclusive;
     for (std::size_t p = 0; p < counts_.size(); ++p) {
       update_status(result_.properties.emplace_back(combine(p)));
     }
@@ -168,6 +169,9 @@ class InitialOrderChecker {
     CheckResult check = check_target(target, options_, context);
     OrderSearch done{ids_, target.roles->directory.comparisons->pairs(), {}};
     for (const auto& property : check.search.properties) done.verdicts.push_back(property.verdict);
+    for (std::size_t p = 0; p < severities_.size(); ++p) {
+      severities_[p] = std::max(severities_[p], check.search.properties[p].severity);
+    }
     if (++result_.searches == 1 || rate(check) > rate(result_.example)) {
       result_.example_order = read_order(target.scenario->nodes);
       result_.example_target = std::move(target);
@@ -194,7 +198,11 @@ class InitialOrderChecker {
   PropertyOverOrders combine(std::size_t p) {
     counts_[p][sim::Verdict::inconclusive] += result_.orders - result_.checked_orders;
     PropertyOverOrders combined;
-    if (target_.has_expectations) combined.expected = target_.expected[p];
+    combined.severity = severities_[p];
+    if (target_.has_expectations) {
+      combined.expected = target_.expected[p];
+      combined.expected_severity = target_.expected_severity[p];
+    }
     for (const sim::Verdict verdict : list_by_precedence(target_.properties[p].modality)) {
       combined.verdict = verdict;
       combined.orders = counts_[p][verdict];
@@ -206,7 +214,9 @@ class InitialOrderChecker {
   void update_status(const PropertyOverOrders& property) {
     const sim::Verdict expected = property.expected.value_or(sim::Verdict::holds);
     const bool is_bounded = property.verdict == sim::Verdict::bounded;
-    if (property.verdict == expected) return;
+    const bool has_other_severity =
+        property.expected_severity && property.severity != property.expected_severity;
+    if (property.verdict == expected && !has_other_severity) return;
     if (is_bounded && expected == sim::Verdict::holds && result_.example.max_delays) return;
     if (!is_bounded && property.verdict != sim::Verdict::inconclusive) {
       result_.status = Status::failed;
@@ -222,6 +232,7 @@ class InitialOrderChecker {
   MasterEpochs epochs_;
   NodeIds ids_;
   std::vector<std::map<sim::Verdict, std::uint64_t>> counts_;  // orders, by property and verdict
+  std::vector<std::optional<sim::Severity>> severities_;       // the worst, by property
   InitialOrdersResult result_;
 };
 

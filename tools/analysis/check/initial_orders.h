@@ -24,6 +24,7 @@ struct InitialOrder {
 struct PropertyOverOrders {
   sim::Verdict verdict = sim::Verdict::inconclusive;
   std::optional<sim::Verdict> expected;
+  std::optional<sim::Severity> severity, expected_severity;  // the former is the worst of any order
   std::uint64_t orders = 0;  // the number of orders with this verdict
 };
 

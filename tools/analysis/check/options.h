@@ -27,7 +27,6 @@ struct SearchOptions {
   std::optional<std::uint32_t> max_depth;  // In events from the initial state.
   std::optional<std::uint64_t> max_states;
   sim::Budget budget;                     // Shared by all searches that use these options.
-  std::optional<std::string> spill;       // Directory for frontier states that exceed memory.
   std::optional<std::string> checkpoint;  // Checkpoint file to write.
   double checkpoint_seconds = 60;         // Interval between checkpoints.
   std::optional<std::string> resume;      // Checkpoint file to resume from.

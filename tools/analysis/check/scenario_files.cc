@@ -18,7 +18,7 @@ bool is_scenario_file(const std::filesystem::path& path) {
 
 bool is_builtin_large(const std::filesystem::path& file) {
   return file.parent_path().filename() == "large" &&
-         scenario::find_builtin("scenarios/large/" + file.filename().string()) != nullptr;
+         scenario::find_builtin("large/" + file.stem().string()) != nullptr;
 }
 
 }  // namespace
@@ -37,8 +37,8 @@ std::vector<std::string> find_scenario_files(const std::vector<std::string>& pat
     const bool on_disk = std::filesystem::exists(path, error);
     if (!is_scenario_directory(path)) {
       if (!is_textbook(path) && !on_disk && !scenario::find_builtin(path)) {
-        throw InputError(
-            fmt::format("'{}' not found; expected a scenario file or a directory", path));
+        throw InputError(fmt::format("'{}' not found; expected a scenario file or a directory{}",
+                                     path, scenario::suggest_builtin(path)));
       }
       files.push_back(path);
       continue;

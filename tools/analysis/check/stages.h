@@ -1,5 +1,5 @@
-// Chooses and combines the searches of a check: the exhaustive search, delay-bounded levels and
-// guided walks. See docs/internals/delay-bounding.md.
+// Chooses the searches of a check and their limits: the exhaustive search, delay-bounded levels
+// and guided walks. See docs/internals/delay-bounding.md.
 #pragma once
 
 #include "sim/bounded/bounded_search.h"
@@ -23,24 +23,17 @@ bool uses_stages(const CheckTarget& target, const SearchOptions& options);
 std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options);
 
 // Returns the delay bound that `options` or the scenario asks for, if any.
-// ERRORS: throws InputError if it is combined with a textbook model, checkpoints or spilling.
+// ERRORS: throws InputError if it is combined with a textbook model or checkpoints.
 std::optional<std::uint32_t> find_requested_delays(const CheckTarget& target,
                                                    const SearchOptions& options);
 
-// The next three functions set only `search`, `max_delays` and `bounded`. All runs in their results
-// are paths of the unreduced system.
+// Returns the options of a delay-bounded search with the same limits.
+sim::BoundedOptions make_bounded_options(const sim::ExploreOptions& options,
+                                         const AnalysisContext& context);
 
-CheckResult search_exhaustively(const CheckTarget& target, const sim::ExploreOptions& options);
+// With automatic failover on five or more nodes, the exhaustive search does not reach a promotion.
+bool has_deep_failover(const CheckTarget& target);
 
-// Searches levels 0 to `max_delays` within the limits of `options`. A property is `bounded` only if
-// all of them are complete.
-CheckResult search_with_delays(const CheckTarget& target, std::uint32_t max_delays,
-                               const sim::ExploreOptions& options, const AnalysisContext& context);
-
-// Runs a small exhaustive search, then the levels and the walks, then the exhaustive search up to
-// options.max_states, until all properties are decided. `limits` has the user's explicit limits.
-// May replace target.space. REQUIRES: uses_stages(target, limits).
-CheckResult search_in_stages(CheckTarget& target, const SearchOptions& limits,
-                             const sim::ExploreOptions& options, const AnalysisContext& context);
+bool uses_checkpoint(const SearchOptions& options);
 
 }  // namespace slotlab

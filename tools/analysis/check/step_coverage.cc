@@ -1,11 +1,13 @@
 #include "tools/analysis/check/step_coverage.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "models/operator/binding.h"
 #include "models/protocol/command.h"
+#include "models/scenario/requests.h"
 #include "sim/base/printable.h"
 #include "sim/system/world.h"
 
@@ -24,10 +26,10 @@ bool is_unmodelled_on(const sim::Actor& node, sim::ActorId caller,
   });
 }
 
-}  // namespace
-
+// Describes a step that a server would execute but a model node rejects, or returns an empty
+// string. Each command is tried alone in the initial state, so that neither a transaction, a
+// condition nor a lost reply hides the error.
 std::string describe_unmodelled_step(const CheckTarget& target) {
-  if (!target.system || !target.scenario) return {};
   const sim::World world(target.system);
   const oper::Binding binding{.nodes = target.roles->directory, .dependencies = {}};
   for (std::size_t i = 0; i < target.scenario->operators.size(); ++i) {
@@ -47,6 +49,16 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
     }
   }
   return {};
+}
+
+}  // namespace
+
+std::string describe_unhonoured(const CheckTarget& target) {
+  if (!target.system || !target.scenario) return {};
+  const auto ignored = scenario::list_unhonoured(*target.scenario, scenario::kModelFeatures);
+  if (ignored.empty()) return describe_unmodelled_step(target);
+  return fmt::format("the model ignores the scenario's {}; remove {}, or use fuzz --server",
+                     fmt::join(ignored, ", "), ignored.size() == 1 ? "it" : "them");
 }
 
 }  // namespace slotlab

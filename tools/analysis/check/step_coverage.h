@@ -1,5 +1,5 @@
-// Detects operator steps that a search does not test: it never completed them, or the model lacks
-// their command.
+// Detects the parts of a scenario that a search does not test: steps that it never completed, and
+// anything that the model lacks.
 #pragma once
 
 #include <cstdint>
@@ -24,9 +24,8 @@ inline std::string describe_unreached_step(
   return {};
 }
 
-// Describes a step that a server would execute but a model node rejects, or returns an empty
-// string. Each command is tried alone in the initial state, so that neither a transaction, a
-// condition nor a lost reply hides the error.
-std::string describe_unmodelled_step(const CheckTarget& target);
+// Describes the options, faults or step of the scenario that the model does not honour, or returns
+// an empty string.
+std::string describe_unhonoured(const CheckTarget& target);
 
 }  // namespace slotlab

@@ -8,7 +8,6 @@
 
 #include "models/properties/goal.h"
 #include "models/protocol/dialect.h"
-#include "models/scenario/aliases.h"
 #include "models/scenario/build.h"
 #include "models/scenario/bystander_reduction.h"
 #include "models/scenario/load.h"
@@ -104,6 +103,10 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   for (const scenario::Expectation expectation : compiled.expectations) {
     target.expected.push_back(expected_verdict(expectation));
   }
+  for (const scenario::CheckSpec& check : scenario.checks) {
+    target.expected_severity.push_back(
+        scenario.find_expect(check.name(), compiled.dialect).severity);
+  }
   target.settings = compiled.settings;
   target.assumptions = scenario::assumptions(scenario, compiled.dialect);
   target.scenario = scenario;
@@ -124,8 +127,7 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
 const properties::PropertyInfo* find_approximate_property(std::string_view goal) {
   for (std::size_t begin = 0; begin < goal.size();) {
     const std::size_t end = std::min(goal.find_first_of(" \t(),", begin), goal.size());
-    const auto* property =
-        properties::find_property(scenario::resolve_goal_word(goal.substr(begin, end - begin)));
+    const auto* property = properties::find_property(goal.substr(begin, end - begin));
     if (property != nullptr && property->describe_approximation != nullptr) return property;
     begin = end + 1;
   }
@@ -134,23 +136,28 @@ const properties::PropertyInfo* find_approximate_property(std::string_view goal)
 
 }  // namespace
 
-void set_reachability_goal(const std::string& goal, CheckTarget& target) {
-  const sim::Predicate reached = properties::parse_goal(
-      goal, target.roles, target.system->spec().names, scenario::resolve_goal_word);
-  target.properties = {{.name = kGoal,
-                        .modality = sim::Modality::always,
-                        .holds = [reached](const sim::SystemView& view) { return !reached(view); },
-                        .then = nullptr,
-                        .explain = nullptr}};
-  if (const auto* property = find_approximate_property(goal)) {
-    target.properties.front().describe_approximation = property->describe_approximation;
-  }
-  const auto make_space = [system = target.system, never = target.properties](bool drop_inert) {
-    return std::make_unique<sim::SystemSpace>(system, never,
+void set_properties(std::vector<sim::Property> properties, CheckTarget& target) {
+  target.properties = std::move(properties);
+  const auto make_space = [system = target.system, checked = target.properties](bool drop_inert) {
+    return std::make_unique<sim::SystemSpace>(system, checked,
                                               sim::SystemSpaceOptions{.drop_inert = drop_inert});
   };
   target.space = make_space(true);
   target.full_space = [make_space] { return make_space(false); };
+}
+
+void set_reachability_goal(const std::string& goal, CheckTarget& target) {
+  const sim::Predicate reached =
+      properties::parse_goal(goal, target.roles, target.system->spec().names);
+  sim::Property never{.name = kGoal,
+                      .modality = sim::Modality::always,
+                      .holds = [reached](const sim::SystemView& view) { return !reached(view); },
+                      .then = nullptr,
+                      .explain = nullptr};
+  if (const auto* property = find_approximate_property(goal)) {
+    never.describe_approximation = property->describe_approximation;
+  }
+  set_properties({never}, target);
 }
 
 void prune_bystanders(CheckTarget& target) {
@@ -167,7 +174,7 @@ void prune_bystanders(CheckTarget& target) {
 
 void require_dialect(const std::string& name) {
   if (protocol::find_dialect(name)) return;
-  throw InputError(fmt::format("unknown dialect '{}'{}", name,
+  throw InputError(fmt::format("unknown dialect {}{}", quote_input(name),
                                format_name_hint(name, protocol::version_names())));
 }
 

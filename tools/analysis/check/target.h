@@ -22,7 +22,9 @@ struct CheckTarget {
   std::string title;
   std::string dialect;  // Empty for textbook models.
   SearchKind search = SearchKind::exact;
-  std::unique_ptr<sim::Space> space;  // Reduced or not, according to `search`.
+  // Reduced or not, according to `search`. It caches transitions, and a search may replace it.
+  mutable std::unique_ptr<sim::Space> space;
+  std::vector<sim::Action> prefix;  // Leads from the initial state of `system` to that of `space`.
   // Creates the unreduced state space.
   std::function<std::unique_ptr<sim::Space>()> full_space;
   std::shared_ptr<const sim::System> system;  // Null for textbook models.
@@ -33,6 +35,7 @@ struct CheckTarget {
   // textbook models only report them.
   bool must_reach = true;
   std::vector<sim::Verdict> expected;  // Per property; valid if has_expectations.
+  std::vector<std::optional<sim::Severity>> expected_severity;  // Likewise; unset accepts any.
   // Model settings in display order, such as {"heartbeats", "merged"}.
   std::vector<std::pair<std::string, std::string>> settings;
   std::vector<scenario::Assumption> assumptions;  // Empty for textbook models.
@@ -47,6 +50,9 @@ struct CheckTarget {
 // Applies the bystander reduction: sets `target.reduced` if nodes that are uninvolved in the
 // scenario can be pruned. Has no effect on a full search or a textbook model.
 void prune_bystanders(CheckTarget& target);
+
+// Replaces a scenario's properties, and its state space with a reduced one that evaluates them.
+void set_properties(std::vector<sim::Property> properties, CheckTarget& target);
 
 // Replaces a scenario's properties with the invariant "not `goal`", so that a counterexample is a
 // run that reaches the goal. The grammar is in models/properties/goal.h.

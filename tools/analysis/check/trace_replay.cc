@@ -7,7 +7,6 @@
 #include <iterator>
 #include <map>
 
-#include "models/scenario/aliases.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/suggestion.h"
@@ -24,8 +23,7 @@ constexpr std::size_t kMaxListedEvents = 10;
 
 // Valid values of the `driver` header; see docs/reference/trace-format.md.
 const std::vector<std::string> kTraceDrivers = {
-    "exhaustive", "bounded",           "timed",           "random", "pct",
-    "replay",     sim::kSessionDriver, sim::kServerDriver};
+    "exhaustive", "bounded", "timed", "random", "replay", sim::kSessionDriver, sim::kServerDriver};
 
 constexpr std::size_t kFilePrefixBytes = 4096;
 
@@ -73,7 +71,7 @@ bool is_trace_file(const std::string& path) {
 sim::Trace read_trace_file(const std::string& path) {
   sim::Trace trace = sim::read_trace(path);
   if (std::find(kTraceDrivers.begin(), kTraceDrivers.end(), trace.driver) == kTraceDrivers.end()) {
-    throw InputError(fmt::format("{}: unknown driver '{}'{}", path, trace.driver,
+    throw InputError(fmt::format("{}: unknown driver {}{}", path, quote_input(trace.driver),
                                  format_name_hint(trace.driver, kTraceDrivers)));
   }
   return trace;
@@ -147,10 +145,10 @@ std::size_t find_property_index(const sim::Space& space, const std::string& name
                                 const std::string& flag) {
   std::vector<std::string> names;
   for (std::size_t i = 0; i < space.property_count(); ++i) {
-    if (space.property_name(i) == scenario::resolve_property_name(name)) return i;
+    if (space.property_name(i) == name) return i;
     names.push_back(space.property_name(i));
   }
-  throw InputError(fmt::format("{}: '{}' is not a checked property{}", flag, name,
+  throw InputError(fmt::format("{}: {} is not a checked property{}", flag, quote_input(name),
                                format_name_hint(name, names)));
 }
 

@@ -64,8 +64,14 @@ std::string describe_verdict(const CheckTarget& target, const CheckResult& resul
   if (property.severity) text = fmt::format("{}: {}", severity_name(*property.severity), text);
   if (!target.has_expectations) return text;
   if (meets_expectation(target, result, index)) return text + " (as expected)";
-  return fmt::format("{} (EXPECTED: {})", text,
-                     to_lower(verdict_label(property.modality, target.expected[index])));
+  return fmt::format("{} (EXPECTED: {})", text, describe_expectation(target, index));
+}
+
+std::string describe_expectation(const CheckTarget& target, std::size_t index) {
+  const sim::Modality modality = target.space->property_modality(index);
+  if (!target.has_expectations) return verdict_label(modality, sim::Verdict::holds);
+  if (const auto severity = target.expected_severity[index]) return sim::severity_name(*severity);
+  return to_lower(verdict_label(modality, target.expected[index]));
 }
 
 std::string describe_bounded_search(const sim::BoundedSummary& summary) {

@@ -15,6 +15,9 @@ const char* verdict_label(sim::Modality modality, sim::Verdict verdict);
 std::string describe_verdict(const CheckTarget& target, const CheckResult& result,
                              std::size_t index);
 
+// Returns what the scenario expects of a property, as 'expect' spells it.
+std::string describe_expectation(const CheckTarget& target, std::size_t index);
+
 // Returns a text such as "all runs with up to 1 delay (64,000 states); 500 guided walks".
 std::string describe_bounded_search(const sim::BoundedSummary& summary);
 

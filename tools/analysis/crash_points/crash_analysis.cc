@@ -9,10 +9,11 @@
 #include <set>
 #include <utility>
 
-#include "models/scenario/build.h"
+#include "models/scenario/requests.h"
 #include "sim/base/quantities.h"
 #include "sim/base/suggestion.h"
 #include "sim/parallel/worker_pool.h"
+#include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/check/violation.h"
 #include "tools/analysis/crash_points/tools.h"
 
@@ -76,7 +77,7 @@ std::string describe_node_role(const CrashTarget& target, const scenario::NodeSp
   return "bystander";
 }
 
-scenario::CompiledScenario compile_with_crash(const CrashTarget& target, const CrashSpec& crash) {
+CheckTarget compile_with_crash(const CrashTarget& target, const CrashSpec& crash) {
   scenario::Scenario with_crash = target.scenario;
   scenario::FaultSpec fault;
   fault.kind = crash.kind == CrashKind::abort ? sim::FaultKind::abort : sim::FaultKind::crash;
@@ -88,7 +89,7 @@ scenario::CompiledScenario compile_with_crash(const CrashTarget& target, const C
   for (oper::Step& step : with_crash.operators.front().steps) {
     if (step.move && crash.kind == CrashKind::abort) step.move->batch = 1;
   }
-  return scenario::build(with_crash, {.dialect = target.dialect});
+  return make_target(with_crash, target.dialect);
 }
 
 // Maps each state that is reachable without faults to its position in the procedure.
@@ -228,13 +229,20 @@ std::vector<CrashSpec> list_crashes(const CrashTarget& target,
 CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
                           const sim::ExploreOptions& options) {
   CrashResult out{.crash = crash, .rows = {}, .complete = false};
-  const scenario::CompiledScenario compiled = compile_with_crash(target, crash);
+  const CheckTarget compiled = compile_with_crash(target, crash);
   QuiescenceSearch search(compiled.system, compiled.roles, target.scenario.max_delays);
-  if (!search.run(options)) return out;
+  if (!search.run(compiled, options)) return out;
+  out.unchecked = search.unchecked();
+  for (const sim::ActorId op : compiled.roles->operators) {
+    out.completed_steps.push_back(search.space().max_phase(op));
+  }
   out.has_blocked_states = search.has_blocked_states();
   std::optional<RepairSimulator> repair;
   if (target.repair != RepairKind::none) {
-    repair.emplace(target.scenario, target.dialect, target.repair, list_affected_slots(target));
+    // The repair continues with the same nodes.
+    scenario::Scenario base = target.scenario;
+    base.servers.failure_detection = scenario::has_failure_detection(*compiled.scenario);
+    repair.emplace(std::move(base), target.dialect, target.repair, list_affected_slots(target));
   }
   CrashPointIndex points(search, compiled.roles->operators.front(), target.steps().size());
   for (const auto& [point, states] : find_post_crash_states(search, points)) {
@@ -268,24 +276,48 @@ std::vector<std::string> list_crash_warnings(const CrashTarget& target,
         "some runs need more elections or timeouts than the scenario allows, and their end states "
         "are not listed; raise 'max-elections'");
   }
-  std::size_t reached = 0;
-  for (const CrashResult& result : results) {
-    if (!result.complete) return warnings;
-    if (!result.rows.empty()) reached = std::max(reached, result.rows.rbegin()->first.step + 1);
-  }
-  if (reached < target.steps().size()) {
-    warnings.push_back(
-        fmt::format("the procedure never reaches step {}, so no crash was checked from there on",
-                    target.steps()[reached].label.value));
-  }
   return warnings;
 }
 
-std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& target) {
-  scenario::Scenario scenario = target.scenario;
-  scenario::FaultSpec& crash = scenario.faults.emplace_back();
-  crash.kind = sim::FaultKind::crash;
-  crash.any = true;
+std::vector<std::string> list_unchecked(const scenario::Scenario& original,
+                                        const CrashTarget& target,
+                                        const std::vector<CrashResult>& results) {
+  using enum scenario::Feature;
+  std::vector<std::string> unchecked;
+  // search() reports what the model lacks in the remaining scenario.
+  const scenario::Feature honoured[] = {crash, abort, server_options, client_access};
+  if (const auto ignored = scenario::list_unhonoured(original, honoured); !ignored.empty()) {
+    unchecked.push_back(
+        fmt::format("crash-points ignores the scenario's {}; use check for those, or remove them",
+                    fmt::join(ignored, ", ")));
+  }
+  for (const CrashResult& result : results) {
+    if (result.unchecked.empty() || std::ranges::count(unchecked, result.unchecked) > 0) continue;
+    unchecked.push_back(result.unchecked);
+  }
+  if (!std::ranges::all_of(results, &CrashResult::complete)) return unchecked;
+  const std::string step = describe_unreached_step(target.scenario, [&](std::size_t op) {
+    std::uint32_t most = 0;
+    for (const CrashResult& result : results) most = std::max(most, result.completed_steps[op]);
+    return most;
+  });
+  if (!step.empty()) unchecked.push_back(step + ", so no crash was checked after it");
+  return unchecked;
+}
+
+// Returns the scenario with a fault that stands for all of `crashes`.
+scenario::Scenario add_any_crash(scenario::Scenario scenario,
+                                 const std::vector<CrashSpec>& crashes) {
+  scenario::FaultSpec& fault = scenario.faults.emplace_back();
+  fault.kind =
+      crashes.back().kind == CrashKind::abort ? sim::FaultKind::abort : sim::FaultKind::crash;
+  fault.any = true;
+  return scenario;
+}
+
+std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& target,
+                                                         const std::vector<CrashSpec>& crashes) {
+  scenario::Scenario scenario = add_any_crash(target.scenario, crashes);
   if (target.runs_fix) scenario.operators.emplace_back().tool.emplace().kind = oper::ToolKind::fix;
   auto list = scenario::assumptions(scenario, target.dialect);
   list.push_back({"single-crash", "one crash, no clients"});
@@ -298,12 +330,12 @@ CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& opt
                               const AnalysisContext& context) {
   CrashAnalysis analysis;
   CrashTarget procedure = make_crash_target(*target.scenario, target.dialect, options.repair);
+  const std::vector<CrashSpec> crashes = list_crashes(procedure, options.process);
   auto& max_delays = procedure.scenario.max_delays;
   if (options.search.max_delays) max_delays = options.search.max_delays;
   analysis.is_bound_requested = max_delays.has_value();
-  if (!max_delays && needs_delay_bound(procedure.scenario)) max_delays = 0;
+  if (!max_delays && needs_delay_bound(add_any_crash(procedure.scenario, crashes))) max_delays = 0;
   analysis.max_delays = max_delays;
-  const std::vector<CrashSpec> crashes = list_crashes(procedure, options.process);
   const sim::ExploreOptions explore = make_worker_options(options.search);
   context.on_progress("checking " + format_count(crashes.size(), "crash case"));
   analysis.crashes.resize(crashes.size());
@@ -311,13 +343,15 @@ CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& opt
   pool.run(crashes.size(), [&](std::size_t i) {
     analysis.crashes[i] = analyze_crash(procedure, crashes[i], explore);
   });
-  const bool complete = std::ranges::all_of(analysis.crashes, &CrashResult::complete) &&
+  analysis.unchecked = list_unchecked(*target.scenario, procedure, analysis.crashes);
+  const bool complete = analysis.unchecked.empty() &&
+                        std::ranges::all_of(analysis.crashes, &CrashResult::complete) &&
                         std::ranges::none_of(analysis.crashes, &CrashResult::has_blocked_states);
   if (complete && (!max_delays || analysis.is_bound_requested)) analysis.status = Status::passed;
   analysis.steps = procedure.steps();
   analysis.repair = options.repair;
   analysis.warnings = list_crash_warnings(procedure, analysis.crashes);
-  analysis.assumptions = list_crash_assumptions(procedure);
+  analysis.assumptions = list_crash_assumptions(procedure, crashes);
   return analysis;
 }
 

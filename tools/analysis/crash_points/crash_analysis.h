@@ -59,6 +59,8 @@ struct CrashResult {
   CrashRows rows;
   bool complete = false;            // If false, a search stopped early and `rows` is empty.
   bool has_blocked_states = false;  // See QuiescenceSearch.
+  std::string unchecked = {};       // Likewise.
+  std::vector<std::uint32_t> completed_steps = {};  // By operator: the most in any run.
 };
 
 struct CrashOptions {
@@ -68,7 +70,8 @@ struct CrashOptions {
 };
 
 struct CrashAnalysis {
-  // Passed if all searches completed, even with data loss, under no delay bound or a requested one.
+  // Passed if all searches completed, even with data loss, under no delay bound or a requested one,
+  // and nothing is unchecked.
   Status status = Status::inconclusive;
   std::optional<std::uint32_t> max_delays;  // nullopt if all interleavings were searched.
   bool is_bound_requested = false;
@@ -76,11 +79,13 @@ struct CrashAnalysis {
   RepairKind repair = RepairKind::fix;
   // The operator's abort, followed by a permanent crash and a restart for each node.
   std::vector<CrashResult> crashes;
+  std::vector<std::string> unchecked;  // The parts of the scenario that no search has tested.
   std::vector<std::string> warnings;
   std::vector<scenario::Assumption> assumptions;
 };
 
-// Analyzes the first operator's procedure. Ignores the scenario's faults, clients and checks.
+// Analyzes the first operator's procedure. Its own crashes and properties replace those of the
+// scenario. Other faults and clients make the result inconclusive.
 // REQUIRES: `target` is a scenario, not a textbook model.
 // ERRORS: throws InputError if there is no operator, a tool has no fixed plan, options.process is
 // unknown, or the repair is a takeover and the scenario allows MIGRATE timeouts.

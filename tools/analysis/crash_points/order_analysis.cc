@@ -9,7 +9,7 @@
 #include "sim/base/suggestion.h"
 #include "sim/explain/outcome.h"
 #include "sim/parallel/worker_pool.h"
-#include "tools/analysis/check/check.h"
+#include "tools/analysis/check/search.h"
 #include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/crash_points/quiescent_states.h"
 #include "tools/analysis/crash_points/tools.h"
@@ -124,6 +124,7 @@ void check_with_delay_bound(CheckTarget target, const sim::ExploreOptions& limit
     result.verdicts.push_back(property.verdict);
     result.severity = std::max(result.severity, property.severity);
   }
+  result.unchecked = check.unchecked();
   result.states = check.search.states;
   result.complete = check.search.stopped_by == sim::StopCause::delays ||
                     check.search.stopped_by == sim::StopCause::decided;
@@ -146,10 +147,12 @@ OrderResult check_order(const OrderTarget& target, const StepOrder& order,
     check_with_delay_bound(make_target(permuted, target.dialect), options, result);
     return result;
   }
-  const scenario::CompiledScenario compiled =
-      scenario::build(permuted, {.dialect = target.dialect});
-  sim::SystemSpace space(compiled.system, compiled.properties, {.drop_inert = true});
-  const sim::ExploreResult search = sim::explore(space, options);
+  const CheckTarget compiled = make_target(permuted, target.dialect);
+  const CheckResult check =
+      slotlab::search(compiled, ExhaustiveSearch{.options = options, .requires_coverage = false});
+  const sim::ExploreResult& search = check.search;
+  const auto& space = static_cast<const sim::SystemSpace&>(*compiled.space);
+  result.unchecked = check.unchecked();
   for (const auto& property : search.properties) result.verdicts.push_back(property.verdict);
   result.states = search.states;
   if (!search.complete) return result;
@@ -193,6 +196,9 @@ std::vector<OrderResult> check_orders(const OrderTarget& target,
 // Reordering can make a fault or a step unreachable. Describes what no order tested, if anything.
 std::string find_coverage_gap(const std::vector<OrderResult>& results) {
   if (results.empty()) return {};
+  for (const OrderResult& result : results) {
+    if (!result.unchecked.empty()) return result.unchecked;
+  }
   const auto is_never_injected = [&](const std::string& fault) {
     return std::ranges::all_of(results, [&](const OrderResult& result) {
       return result.unreachable_faults.contains(fault);

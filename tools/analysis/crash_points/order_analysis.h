@@ -33,13 +33,14 @@ struct OrderResult {
   std::set<properties::ClusterSummary> end_states;              // Reachable without faults.
   std::set<properties::ClusterSummary> end_states_with_faults;  // With zero or more faults.
   std::string blocked_reason;                // "no run completes step 2", or empty.
+  std::string unchecked;                     // See CheckResult::unchecked().
   std::set<std::string> unreachable_faults;  // Faults that no run of this order injects.
 };
 
 struct OrderAnalysis {
   Status status = Status::inconclusive;     // Passed if every order was decided, even as unsafe.
   std::optional<std::uint32_t> max_delays;  // From the options or the scenario.
-  std::string coverage_gap;                 // Set if no order completes or reaches some fault.
+  std::string coverage_gap;                 // What the orders leave untested, or empty.
   std::size_t order_count = 0;              // The number of orders that satisfy the constraints.
   std::vector<OrderResult> orders;          // Omits the orders that the budget cancelled.
   // The constraints that every safe order satisfies and some unsafe order does not. Empty if the

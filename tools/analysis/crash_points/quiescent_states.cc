@@ -5,7 +5,7 @@
 #include "models/properties/registry.h"
 #include "sim/bounded/scheduled_space.h"
 #include "sim/explain/outcome.h"
-#include "sim/explorer.h"
+#include "tools/analysis/check/search.h"
 
 namespace slotlab::crash_points {
 
@@ -56,9 +56,11 @@ QuiescenceSearch::QuiescenceSearch(std::shared_ptr<const sim::System> system,
   }
 }
 
-bool QuiescenceSearch::run(const sim::ExploreOptions& options) {
+bool QuiescenceSearch::run(const CheckTarget& target, const sim::ExploreOptions& options) {
   sim::Space& space = scheduled_ ? *scheduled_ : space_;
-  if (!sim::explore(space, options).complete) return false;
+  const CheckResult result = slotlab::search(target, GraphSearch{options, &space});
+  unchecked_ = result.unchecked();
+  if (!result.search.complete) return false;
   if (!sim::build_event_graph(space, {.budget = options.budget}, graph_).empty()) return false;
   // States are numbered breadth-first, so the smallest predecessor is on a shortest path.
   parent_.assign(graph_.state_count(), 0);

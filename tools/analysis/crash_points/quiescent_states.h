@@ -14,7 +14,7 @@
 #include "sim/explain/outcome.h"
 #include "sim/explorer.h"
 #include "sim/statespace/system_space.h"
-#include "tools/analysis/check/options.h"
+#include "tools/analysis/check/target.h"
 
 namespace slotlab::crash_points {
 
@@ -45,7 +45,9 @@ class QuiescenceSearch {
   QuiescenceSearch(std::shared_ptr<const sim::System> system, properties::ActorRolesPtr roles,
                    std::optional<std::uint32_t> max_delays);
   // Builds the graph. Returns false if a limit was reached or the search was interrupted.
-  bool run(const sim::ExploreOptions& options);
+  // `target` is the scenario that the actors come from.
+  bool run(const CheckTarget& target, const sim::ExploreOptions& options);
+  const std::string& unchecked() const { return unchecked_; }  // See CheckResult::unchecked().
 
   const sim::EventGraph& graph() const { return graph_; }
   const sim::SystemSpace& space() const { return space_; }
@@ -73,6 +75,7 @@ class QuiescenceSearch {
   std::unique_ptr<sim::Space> scheduled_;  // Null without a delay bound.
   sim::EventGraph graph_;
   std::vector<std::uint32_t> parent_;  // Indexed by state.
+  std::string unchecked_;
   bool has_blocked_states_ = false;
   std::vector<std::uint8_t> is_end_state_;  // Indexed by state.
 };

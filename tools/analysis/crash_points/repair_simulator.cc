@@ -136,7 +136,7 @@ std::vector<QuiescentState> RepairSimulator::run_operator(
   scenario::Scenario with_repair = base_;
   with_repair.operators.push_back(repair);
   if (kind_ == RepairKind::takeover) enable_replica_heartbeats(with_repair, end);
-  const scenario::CompiledScenario compiled = scenario::build(with_repair, {.dialect = dialect_});
+  const CheckTarget compiled = make_target(with_repair, dialect_);
   sim::SystemSpec spec = compiled.system->spec();
   spec.initial_status = end.environment.status;
   const std::size_t existing_actors = spec.actors.size() - 1;  // Without the repair operator.
@@ -149,7 +149,7 @@ std::vector<QuiescentState> RepairSimulator::run_operator(
   }
   QuiescenceSearch search(std::make_shared<const sim::System>(std::move(spec)), compiled.roles,
                           base_.max_delays ? std::optional(0u) : std::nullopt);
-  if (!search.run(options)) return {};
+  if (!search.run(compiled, options)) return {};
   std::vector<QuiescentState> end_states = search.find_end_states({0});
   // Carry the used step budgets over to the next slot's repair.
   for (QuiescentState& state : end_states) {

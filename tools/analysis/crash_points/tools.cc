@@ -114,6 +114,7 @@ std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
   static constexpr const char* kPrograms[] = {"redis-trib.rb", "redis-cli --cluster",
                                               "valkey-cli --cluster"};
   scenario.file = name;
+  scenario.servers.failure_detection = false;  // keeps the searches exhaustive
   scenario.title = fmt::format("{} {}", kPrograms[static_cast<std::size_t>(tool.version)], name);
   scenario.dialects.push_back({dialect, {}});
   for (const char* invariant : {"slot-has-owner", "no-key-loss"}) {

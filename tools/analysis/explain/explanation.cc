@@ -8,6 +8,7 @@
 #include "sim/explain/shrink.h"
 #include "sim/search/run_path.h"
 #include "sim/statespace/system_space.h"
+#include "tools/analysis/check/search.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/explain/reordering.h"
@@ -169,8 +170,7 @@ ExplanationReport explain_target(const CheckTarget& target, const sim::Trace* tr
   }
   sim::ExploreOptions options = make_explore_options(search, kDefaultMaxGraphStates);
   options.progress = context.on_search_progress;
-  sim::ExploreResult result = sim::explore(*target.space, options);
-  require_coverage(target, result);
+  const sim::ExploreResult result = slotlab::search(target, ExhaustiveSearch{options}).search;
   return explain_search(target, result, index ? index : find_first_violated(result),
                         {.trace = trace, .max_states = result.states, .budget = search.budget},
                         context);

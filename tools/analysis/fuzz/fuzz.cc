@@ -8,8 +8,8 @@
 
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
-#include "sim/statespace/concretize.h"
 #include "tools/analysis/check/make_trace.h"
+#include "tools/analysis/check/search.h"
 #include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/check/violation.h"
@@ -41,10 +41,9 @@ Finding make_shrunk_finding(const CheckTarget& target, const ShrinkResult& shrun
 // Describes a step or fault of the scenario that no run tested, or returns an empty string.
 // REQUIRES: at least one run completed.
 std::string describe_untested_part(const CheckTarget& target, const SeedResults& seeds) {
-  std::string step = describe_unmodelled_step(target);
-  if (!step.empty()) return step;
-  step = describe_unreached_step(*target.scenario,
-                                 [&](std::size_t i) { return seeds.completed_steps[i]; });
+  if (!seeds.unchecked.empty()) return seeds.unchecked;
+  const std::string step = describe_unreached_step(
+      *target.scenario, [&](std::size_t i) { return seeds.completed_steps[i]; });
   if (!step.empty()) return step;
   for (const FaultCount& fault : seeds.statistics.faults) {
     if (fault.injected == 0) return fmt::format("no run injects the fault '{}'", fault.name);
@@ -103,7 +102,7 @@ void finish_random_search(const SeedResults& seeds, const RunOptions& options, F
   result.assumptions.push_back({"sampled", "sampled runs (not exhaustive) of at most " +
                                                format_count(options.max_events, "random event")});
   if (result.coverage_gap.empty() && !has_new_finding(result)) {
-    result.coverage_gap = seeds.approximation;
+    result.coverage_gap = seeds.unchecked.empty() ? seeds.approximation : seeds.unchecked;
   }
   result.status = evaluate_random_search(result);
 }
@@ -146,9 +145,8 @@ FuzzResult search_for_goal(CheckTarget target, const std::string& goal,
   explore.stop_when_decided = true;
   explore.communicator = context.communicator;
   explore.progress = context.on_search_progress;
-  sim::ExploreResult& search = result.search.emplace(sim::explore(*target.space, explore));
-  require_coverage(target, search);
-  concretize(*target.space, *target.full_space(), search);
+  const sim::ExploreResult& search =
+      result.search.emplace(slotlab::search(target, ExhaustiveSearch{explore}).search);
   const sim::PropertyResult& unreachable = search.properties.front();
   if (unreachable.run) {
     Finding finding = make_finding(target, *unreachable.run, 0);

@@ -41,6 +41,7 @@ void SeedResults::add(const SeedResults& other) {
     completed_steps[i] = std::max(completed_steps[i], other.completed_steps[i]);
   }
   if (approximation.empty()) approximation = other.approximation;
+  if (unchecked.empty()) unchecked = other.unchecked;
   failures.insert(failures.end(), other.failures.begin(), other.failures.end());
   for (const ToleratedViolation& violation : other.tolerated) {
     if (std::ranges::count(tolerated, violation) == 0) tolerated.push_back(violation);

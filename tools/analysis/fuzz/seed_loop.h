@@ -66,10 +66,12 @@ struct SeedResults {
   std::optional<sim::StopCause> stopped_by;    // Set if the budget cancelled any work.
   std::vector<std::uint32_t> completed_steps;  // By operator: the maximum over all runs.
   std::string approximation;  // Why a run may have missed a violation; see sim::Property.
+  std::string unchecked;      // See CheckResult::unchecked().
 
   void add(const SeedResults& other);
   auto members() {
-    return std::tie(statistics, failures, tolerated, stopped_by, completed_steps, approximation);
+    return std::tie(statistics, failures, tolerated, stopped_by, completed_steps, approximation,
+                    unchecked);
   }
 };
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "sim/base/input_error.h"
-#include "tools/analysis/check/stages.h"
+#include "tools/analysis/check/search.h"
 
 namespace slotlab::fuzz {
 namespace {
@@ -24,12 +24,13 @@ std::vector<std::size_t> select_refutable(const CheckTarget& target, const RunOp
                   target.name));
 }
 
-SeedResults summarize_walks(const CheckTarget& target, const sim::BoundedResult& walked) {
+SeedResults summarize_walks(const CheckTarget& target, const CheckResult& walked) {
   SeedResults results;
+  results.unchecked = walked.unchecked();
   const std::optional<sim::StopCause> cause = walked.search.stopped_by;
   if (cause != sim::StopCause::states) results.stopped_by = cause;  // The levels had no budget.
-  if (walked.summary.walks == 0) return results;
-  results.statistics.runs = walked.summary.walks;
+  if (walked.bounded->walks == 0) return results;
+  results.statistics.runs = walked.bounded->walks;
   results.statistics.events = walked.walks.events;
   results.statistics.unsettled_runs = walked.walks.unsettled;
   const sim::SearchCoverage& coverage = walked.walks.coverage;
@@ -48,10 +49,6 @@ SeedResults summarize_walks(const CheckTarget& target, const sim::BoundedResult&
 SeedResults search_seeds(const CheckTarget& target, const RunOptions& options,
                          const AnalysisContext& context) {
   const std::vector<std::size_t> indices = select_refutable(target, options);
-  sim::BoundedModel model = make_bounded_model(target);
-  model.properties.clear();
-  for (const std::size_t i : indices) model.properties.push_back(target.properties[i]);
-  if (model.properties.front().name == kGoal) model.make_classifier = nullptr;
   const sim::BoundedOptions walks{.max_level_work = 0,
                                   .max_total_work = UINT64_MAX,
                                   .max_walks = options.runs,
@@ -64,7 +61,7 @@ SeedResults search_seeds(const CheckTarget& target, const RunOptions& options,
                                   .budget = options.budget,
                                   .communicator = context.communicator,
                                   .progress = context.on_progress};
-  const sim::BoundedResult walked = sim::search_bounded(model, walks);
+  const CheckResult walked = slotlab::search(target, BoundedSearch{walks, indices});
   SeedResults results = summarize_walks(target, walked);
   for (std::size_t i = 0; i < indices.size(); ++i) {
     const sim::PropertyResult& property = walked.search.properties[i];

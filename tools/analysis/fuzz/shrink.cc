@@ -6,6 +6,7 @@
 #include "sim/explain/explain.h"
 #include "sim/statespace/concretize.h"
 #include "sim/statespace/system_space.h"
+#include "tools/analysis/check/search.h"
 #include "tools/analysis/check/stages.h"
 
 namespace slotlab::fuzz {
@@ -20,14 +21,12 @@ const sim::System* find_system(const sim::Space& space) {
 
 // Returns the counterexample with the fewest faults, then the fewest events, in the reduced space.
 // Returns nullopt if the property is not an invariant or the search is incomplete.
-std::optional<sim::Run> find_minimal_run(sim::Space& reduced, std::size_t property,
+std::optional<sim::Run> find_minimal_run(const CheckTarget& target, std::size_t property,
                                          const sim::Budget& budget) {
+  const sim::Space& reduced = *target.space;
   if (reduced.property_modality(property) != sim::Modality::always) return std::nullopt;
-  sim::ExploreOptions search;
-  search.max_states = kMaxMinimizationStates;
-  search.skip_liveness = true;
-  search.budget = budget;
-  if (!sim::explore(reduced, search).complete) return std::nullopt;
+  const GraphSearch request{{.budget = budget, .max_states = kMaxMinimizationStates}};
+  if (!slotlab::search(target, request).search.complete) return std::nullopt;
   sim::EventGraph graph;
   const bool has_faults = find_system(reduced) != nullptr;
   if (!sim::build_event_graph(reduced, {.has_faults = has_faults, .budget = budget}, graph)
@@ -100,7 +99,7 @@ ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& ru
   ShrinkResult result = shrinker.shrink_with_costs(run);
   ShrinkSummary& summary = result.summary;
   if (summary.minimality == Minimality::unknown) return result;
-  if (const auto best = find_minimal_run(*target.space, property, budget)) {
+  if (const auto best = find_minimal_run(target, property, budget)) {
     const sim::RunCost min_cost = shrinker.cost(*best);
     sim::Run candidate =
         shrinker.shrink_run(concretize(*target.space, shrinker.full_space(), *best));

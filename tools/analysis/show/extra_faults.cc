@@ -39,6 +39,8 @@ class ContinuationSpace : public sim::SystemSpace {
 
 CheckTarget enable_all_faults(const CheckTarget& target) {
   scenario::Scenario scenario = *target.scenario;
+  // Both targets must have the same nodes, so that a run of one continues in the other.
+  scenario.servers.failure_detection = scenario::has_failure_detection(scenario);
   std::erase_if(scenario.faults,
                 [&](const auto& fault) { return is_subsumed_fault(scenario, fault); });
   for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;
@@ -67,8 +69,7 @@ bool is_equivalent_event(const sim::EventId& a, const sim::EventId& b) {
 }
 
 CheckTarget make_continuation(const CheckTarget& original, const CheckTarget& extended,
-                              const std::vector<sim::TraceEvent>& prefix,
-                              std::vector<sim::Action>& prefix_actions) {
+                              const std::vector<sim::TraceEvent>& prefix) {
   sim::World extended_world(extended.system);
   sim::replay(extended_world, prefix);
   CheckTarget target = make_target(*original.scenario, original.dialect, SearchKind::exact);
@@ -90,7 +91,7 @@ CheckTarget make_continuation(const CheckTarget& original, const CheckTarget& ex
     });
     SIM_ASSERT(match != enabled.end(), event.text());
     current.take(*match, sim::TraceLevel::none);
-    prefix_actions.push_back(*match);
+    target.prefix.push_back(*match);
   }
   const auto space = [current, system = target.system,
                       properties = target.properties](bool drop_inert) {

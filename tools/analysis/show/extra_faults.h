@@ -21,9 +21,7 @@ bool is_equivalent_event(const sim::EventId& a, const sim::EventId& b);
 // Returns `original` with the state after `prefix` as its initial state. The faults in `prefix` can
 // recover, and do not count against the scenario's fault budgets.
 // REQUIRES: `extended` is enable_all_faults(original), and `prefix` replays on it.
-// Appends the actions of `prefix` in the returned target's system to `prefix_actions`.
 CheckTarget make_continuation(const CheckTarget& original, const CheckTarget& extended,
-                              const std::vector<sim::TraceEvent>& prefix,
-                              std::vector<sim::Action>& prefix_actions);
+                              const std::vector<sim::TraceEvent>& prefix);
 
 }  // namespace slotlab::show

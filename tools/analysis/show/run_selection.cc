@@ -14,7 +14,7 @@
 #include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/run_verdicts.h"
-#include "tools/analysis/check/stages.h"
+#include "tools/analysis/check/search.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/analysis/explain/explanation.h"
@@ -80,11 +80,10 @@ TraceExplanation make_trace_explanation(const CheckTarget& target, const Explana
   return result;
 }
 
-SelectedRun make_selected_run(const CheckTarget& target, const sim::Run& reduced,
+// REQUIRES: `run` is a path of the unreduced space.
+SelectedRun make_selected_run(const CheckTarget& target, const sim::Run& run,
                               std::string property_name, std::string origin) {
-  const std::unique_ptr<sim::Space> full = target.full_space();
-  const sim::Run run = concretize(*target.space, *full, reduced);
-  return {.trace = make_trace(target, "exhaustive", make_timeline(*full, run)),
+  return {.trace = make_trace(target, "exhaustive", make_timeline(*target.full_space(), run)),
           .origin = std::move(origin),
           .property = std::move(property_name)};
 }
@@ -203,28 +202,27 @@ SelectedRun select_checked_run(const CheckTarget& target,
   return selected;
 }
 
-// Searches the delay-bounded levels from the end of `prefix`. The trace omits the prefix.
+// Searches the delay-bounded levels from the end of target.prefix. The trace omits the prefix.
 SelectedRun select_bounded_continuation(const CheckTarget& target,
-                                        const std::vector<sim::Action>& prefix,
                                         const std::optional<std::string>& property,
                                         const SearchOptions& search) {
-  sim::BoundedModel model = make_bounded_model(target);
-  model.prefix = prefix;
-  std::erase_if(model.properties, [&](const sim::Property& each) {
-    return each.modality == sim::Modality::sometimes || property.value_or(each.name) != each.name;
-  });
-  const sim::BoundedResult result =
-      sim::search_bounded(model, {.max_delays = target.scenario->max_delays.value_or(1),
-                                  .max_states = search.max_states.value_or(kMaxSelectionStates),
-                                  .budget = search.budget});
-  const auto& results = result.search.properties;
-  if (results.empty()) return {.verdict = sim::Verdict::holds};
+  BoundedSearch request{{.max_delays = target.scenario->max_delays.value_or(1),
+                         .max_states = search.max_states.value_or(kMaxSelectionStates),
+                         .budget = search.budget}};
+  for (std::size_t i = 0; i < target.properties.size(); ++i) {
+    const sim::Property& each = target.properties[i];
+    if (each.modality != sim::Modality::sometimes && property.value_or(each.name) == each.name) {
+      request.properties.push_back(i);
+    }
+  }
+  if (request.properties.empty()) return {.verdict = sim::Verdict::holds};
+  const auto results = slotlab::search(target, request).search.properties;
   const auto worst = std::ranges::max_element(results, {}, [](const sim::PropertyResult& each) {
     return std::pair(each.severity, each.verdict == sim::Verdict::inconclusive);
   });
   if (!worst->run) return {.verdict = worst->verdict, .inconclusive_reason = worst->explanation};
   Timeline timeline = make_timeline(target.system, *worst->run);
-  const std::size_t skipped = std::min(prefix.size(), timeline.events.size());
+  const std::size_t skipped = std::min(target.prefix.size(), timeline.events.size());
   timeline.events.erase(timeline.events.begin(),
                         timeline.events.begin() + static_cast<std::ptrdiff_t>(skipped));
   if (timeline.cycle_start) *timeline.cycle_start -= skipped;
@@ -243,7 +241,8 @@ SelectedRun select_exhaustively(const CheckTarget& target,
   if (report.explanation) {
     const std::string property_name = target.space->property_name(*report.property);
     SelectedRun selected = make_selected_run(
-        target, make_explained_run(report), property_name,
+        target, concretize(*target.space, *target.full_space(), make_explained_run(report)),
+        property_name,
         fmt::format("a counterexample for '{}' with the fewest faults", property_name));
     selected.explanation = make_trace_explanation(target, report, selected.trace);
     selected.verdict = sim::Verdict::violated;
@@ -278,17 +277,17 @@ SelectedRun select_exhaustively(const CheckTarget& target,
 
 }  // namespace
 
-SelectedRun select_continuation(const CheckTarget& target, const std::vector<sim::Action>& prefix,
+SelectedRun select_continuation(const CheckTarget& target,
                                 const std::optional<std::string>& property,
                                 const SearchOptions& search, const AnalysisContext& context) {
   SelectedRun selected = needs_delay_bound(*target.scenario)
-                             ? select_bounded_continuation(target, prefix, property, search)
+                             ? select_bounded_continuation(target, property, search)
                              : select_exhaustively(target, property, search, context);
   if (selected.verdict != sim::Verdict::violated) return selected;
   sim::Run run = resolve_trace_actions(*target.full_space(), selected.trace, target.name);
-  run.actions.insert(run.actions.begin(), prefix.begin(), prefix.end());
-  if (run.cycle_start != SIZE_MAX) run.cycle_start += prefix.size();
-  add_run_summary(target, selected.property, run, prefix.size(), selected.explanation);
+  run.actions.insert(run.actions.begin(), target.prefix.begin(), target.prefix.end());
+  if (run.cycle_start != SIZE_MAX) run.cycle_start += target.prefix.size();
+  add_run_summary(target, selected.property, run, target.prefix.size(), selected.explanation);
   return selected;
 }
 
@@ -297,7 +296,7 @@ SelectedRun select_run(const CheckTarget& target, const std::optional<std::strin
   if (needs_delay_bound(*target.scenario)) {
     return select_checked_run(target, property, search, context);
   }
-  SelectedRun selected = select_continuation(target, {}, property, search, context);
+  SelectedRun selected = select_continuation(target, property, search, context);
   const bool is_final = selected.explanation
                             ? selected.explanation->summary.severity == sim::Severity::permanent
                             : selected.verdict == sim::Verdict::holds || search.max_states;

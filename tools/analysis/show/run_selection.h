@@ -44,8 +44,8 @@ struct SelectedRun {
 SelectedRun select_run(const CheckTarget& target, const std::optional<std::string>& property,
                        const SearchOptions& search, const AnalysisContext& context = {});
 // Like select_run(), but runs a single search: exhaustive, or delay-bounded without shrinking.
-// `prefix` leads from the system's initial state to that of target.space; see make_continuation().
-SelectedRun select_continuation(const CheckTarget& target, const std::vector<sim::Action>& prefix,
+// The run starts after target.prefix; see make_continuation().
+SelectedRun select_continuation(const CheckTarget& target,
                                 const std::optional<std::string>& property,
                                 const SearchOptions& search, const AnalysisContext& context = {});
 // Simulates at most `steps` events in virtual time. `seed` determines both delays and faults.

@@ -5,6 +5,7 @@
 #include "sim/base/quantities.h"
 #include "sim/export/view_graph.h"
 #include "sim/statespace/system_space.h"
+#include "tools/analysis/check/search.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/trace_replay.h"
 
@@ -18,9 +19,8 @@ constexpr std::uint64_t kMaxDotStates = 50'000;  // unless the caller sets a lim
 StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
                              const SearchOptions& search, const AnalysisContext& context) {
   sim::ExploreOptions options = make_explore_options(search, kMaxDotStates);
-  options.skip_liveness = true;
   options.progress = context.on_search_progress;
-  const sim::ExploreResult result = sim::explore(*target.space, options);
+  const sim::ExploreResult result = slotlab::search(target, GraphSearch{options}).search;
   if (!result.complete) {
     return {.dot = {},
             .error = fmt::format("the search stopped ({}) after {}",

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "models/scenario/requests.h"
 #include "sim/base/quantities.h"
 #include "sim/os/pinned_workers.h"
 #include "sim/parallel/communicator.h"
@@ -36,6 +37,8 @@ std::vector<scenario::Assumption> list_model_assumptions(const ToolTestOptions& 
   scenario::Scenario scenario = serve::prepare_for_serving(options.scenario);
   scenario.operators.clear();
   scenario.servers.failure_detection = true;
+  scenario.servers.password.clear();  // served nodes honour these two
+  scenario.servers.prefer_hostnames = false;
   scenario.network.suppressed_heartbeats.clear();
   scenario::FaultSpec& crash = scenario.faults.emplace_back();
   crash.kind = sim::FaultKind::crash;
@@ -57,6 +60,14 @@ std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& option
   list.push_back({"one-schedule", "one message schedule per seed while the program runs"});
   if (options.max_faults > 0) list.push_back({"nodes-recover", "crashed nodes restart eventually"});
   return list;
+}
+
+// A scenario's faults are honoured if the fault plan has their kind.
+std::vector<std::string> list_untested(const ToolTestOptions& options) {
+  using enum scenario::Feature;
+  std::vector honoured = {client_access, clients, crash, pause, drop_reply, abort};
+  if (!options.binaries.empty()) honoured.insert(honoured.end(), {server_options, binaries});
+  return scenario::list_unhonoured(options.scenario, honoured);
 }
 
 // A run that waits leaves its core idle. Aims at a load of one half, so that the program's own
@@ -216,6 +227,10 @@ CampaignResult Campaign::run_all() {
     workers_ =
         count_workers(options_, result_.baselines, os::cpu_seconds_with_children() - cpu_before);
     run_faults();
+  }
+  if (const auto ignored = list_untested(options_); !ignored.empty()) {
+    result_.baselines.front().outcome.add_inconclusive(
+        fmt::format("the test ignores the scenario's {}", fmt::join(ignored, ", ")));
   }
   result_.status = compute_status();
   return std::move(result_);

@@ -2,10 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "models/scenario/build.h"
 #include "models/scenario/import.h"
 #include "sim/base/quantities.h"
-#include "sim/statespace/system_space.h"
+#include "tools/analysis/check/search.h"
 #include "tools/analysis/tool_test/invariant_monitor.h"
 
 namespace slotlab::tool_test {
@@ -52,12 +51,11 @@ sim::PropertyResult search_gossip(scenario::Scenario scenario, const ToolTestOpt
   scenario::CheckSpec check;
   check.property.value = kSlotHasOwner;
   scenario.checks = {check};
-  const scenario::CompiledScenario compiled = scenario::build(scenario);
-  sim::SystemSpace space(compiled.system, compiled.properties, {.drop_inert = true});
   sim::ExploreOptions explore;
   explore.max_states = options.max_states;
   explore.budget.interrupt = options.interrupt;
-  return sim::explore(space, explore).properties.front();
+  return slotlab::search(make_target(scenario), ExhaustiveSearch{explore})
+      .search.properties.front();
 }
 
 }  // namespace

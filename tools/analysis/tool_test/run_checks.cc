@@ -4,7 +4,6 @@
 
 #include "models/properties/goal.h"
 #include "models/protocol/key_slot.h"
-#include "models/scenario/aliases.h"
 #include "sim/base/printable.h"
 
 namespace slotlab::tool_test {
@@ -163,7 +162,7 @@ properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) co
   }
   // A controller may also restore the original roles, in which case nothing is exchanged.
   exchange_failed_over_names(snapshot);
-  return properties::evaluate_goal(*options_.goal, snapshot, scenario::resolve_goal_word);
+  return properties::evaluate_goal(*options_.goal, snapshot);
 }
 
 std::optional<std::string> RunChecks::observe_goal() {

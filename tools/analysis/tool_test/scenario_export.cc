@@ -85,6 +85,8 @@ std::string export_scenario(const ToolTestOptions& options, const TestRun& test_
   scenario.description = fmt::format("Checks all interleavings of the commands sent by: {}",
                                      fmt::join(options.program, " "));
   if (options.dialect) scenario.dialects = {{.value = *options.dialect, .at = {}}};
+  scenario.servers.password.clear();  // the steps neither authenticate nor use addresses
+  scenario.servers.prefer_hostnames = false;
   scenario.operators.clear();
   scenario::OperatorSpec& program = scenario.operators.emplace_back();
   program.name.value = "program";

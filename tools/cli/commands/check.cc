@@ -407,15 +407,14 @@ void declare(CLI::App& command, CheckOptions& options) {
 }  // namespace
 
 void add_check(Program& program) {
-  program.add(
-      {.name = "check",
-       .group = kAnalysisGroup,
-       .description = "Model-check scenarios over all interleavings",
-       .examples = "  slotlab check scenarios/manual/wrong-order.yaml\n"
-                   "  slotlab check scenarios/manual/wrong-order.yaml --explain\n"
-                   "  slotlab check scenarios/manual/wrong-order.yaml --server redis-server\n"
-                   "  slotlab check scenarios/manual --junit results.xml"},
-      declare, run_check);
+  program.add({.name = "check",
+               .group = kAnalysisGroup,
+               .description = "Model-check scenarios over all interleavings",
+               .examples = "  slotlab check manual/wrong-order\n"
+                           "  slotlab check manual/wrong-order --explain\n"
+                           "  slotlab check manual/wrong-order --server redis-server\n"
+                           "  slotlab check manual --junit results.xml"},
+              declare, run_check);
 }
 
 }  // namespace slotlab::cli

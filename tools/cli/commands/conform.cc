@@ -25,9 +25,9 @@ struct ConformOptions {
   std::vector<std::string> servers;    // binaries to simulate; at most one with `paths`
   std::optional<std::string> dialect;  // overrides the dialect of the server
   std::uint64_t seed = 1;              // simulation seed, or that of the first walk
-  unsigned jobs = 1;
+  unsigned threads = 1;
   conformance::WalkOptions walks;  // only the counts
-  std::optional<std::string> save_directory;
+  std::optional<std::string> out_directory;
   bool json = false;
 };
 
@@ -41,7 +41,7 @@ ExitStatus compare_transcripts(const ConformOptions& args) {
                                             .dialect = args.dialect,
                                             .server = server,
                                             .seed = args.seed,
-                                            .jobs = args.jobs,
+                                            .jobs = args.threads,
                                             .interrupt = &Interrupt::flag()};
   const conformance::ConformReport report =
       conformance::conform(options, [&](const conformance::Outcome& outcome) {
@@ -59,12 +59,12 @@ ExitStatus compare_transcripts(const ConformOptions& args) {
   return to_exit_status(report.status());
 }
 
-void require_save_directory(const std::string& path) {
+void require_out_directory(const std::string& path) {
   std::error_code error;
   if (!std::filesystem::is_directory(path, error)) {
-    throw InputError(fmt::format("--save: '{}' is not a directory; create it first", path));
+    throw InputError(fmt::format("--out: '{}' is not a directory; create it first", path));
   }
-  require_writable("--save", (std::filesystem::path(path) / "walk.trace").string());
+  require_writable("--out", (std::filesystem::path(path) / "walk.trace").string());
 }
 
 // `number` distinguishes the files of several binaries, which may have the same version.
@@ -72,7 +72,7 @@ void save_mismatches(const std::string& directory, std::size_t number, ServerCon
   for (const conformance::Mismatch& mismatch : server.walks.mismatches) {
     const std::string name = fmt::format("server{}-seed{}.trace", number, mismatch.seed);
     server.traces.push_back((std::filesystem::path(directory) / name).string());
-    write_file("--save", server.traces.back(), sim::format_trace(mismatch.trace));
+    write_file("--out", server.traces.back(), sim::format_trace(mismatch.trace));
   }
 }
 
@@ -86,7 +86,7 @@ void test_server(const ConformOptions& args, ServerConformance& server) {
   server.options = args.walks;
   server.options.dialect = args.dialect ? *args.dialect : server.measured->name;
   server.options.first_seed = args.seed;
-  server.options.jobs = args.jobs;
+  server.options.jobs = args.threads;
   server.options.interrupt = &Interrupt::flag();
   server.walks =
       conformance::replay_walks(server.binary, server.options, progress.make_context(prefix));
@@ -97,7 +97,7 @@ ExitStatus compare_servers(const ConformOptions& args) {
   if (args.dialect && args.walks.count == 0) {
     throw InputError("--walks 0 with --dialect compares nothing; omit one of them");
   }
-  if (args.save_directory) require_save_directory(*args.save_directory);
+  if (args.out_directory) require_out_directory(*args.out_directory);
   std::vector<ServerConformance> servers;
   for (const std::string& program : args.servers) {
     servers.push_back({program, cluster::validate_server(program, &Interrupt::flag())});
@@ -106,7 +106,7 @@ ExitStatus compare_servers(const ConformOptions& args) {
   for (std::size_t i = 0; i < servers.size(); ++i) {
     ServerConformance& server = servers[i];
     test_server(args, server);
-    if (args.save_directory) save_mismatches(*args.save_directory, i + 1, server);
+    if (args.out_directory) save_mismatches(*args.out_directory, i + 1, server);
     if (status == Status::failed) continue;
     if (server.measured && server.measured->count(conformance::RuleEvidence::undecided) > 0) {
       status = Status::inconclusive;
@@ -140,7 +140,7 @@ void declare_walks(CLI::App& command, ConformOptions& options, CLI::Option* serv
   add_count("--events", options.walks.events, 1, 10'000, "Events per walk");
   add_count("--shrink", options.walks.shrink_replays, 0, 1'000'000,
             "Replays to spend on shrinking each mismatch");
-  command.add_option("--save", options.save_directory, "Save a trace of each mismatch in DIR")
+  command.add_option("--out", options.out_directory, "Save a trace of each mismatch in DIR")
       ->type_name("DIR")
       ->needs(server)
       ->excludes(paths);
@@ -164,7 +164,7 @@ void declare(CLI::App& command, ConformOptions& options) {
       ->type_name("N")
       ->transform(count_validator(0));
   command
-      .add_option("--jobs", options.jobs,
+      .add_option("--threads", options.threads,
                   "Walks or transcripts to run in parallel, 1 to 64 (default: 1)")
       ->type_name("N")
       ->transform(count_validator(1, 64));

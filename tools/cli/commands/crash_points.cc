@@ -120,8 +120,8 @@ void add_crash_points(Program& program) {
                .group = kAnalysisGroup,
                .description = "Show the cluster state after a crash at each step",
                .examples = "  slotlab crash-points reshard --process operator\n"
-                           "  slotlab crash-points scenarios/manual/right-order-with-keys.yaml\n"
-                           "  slotlab crash-points scenarios/manual/wrong-order.yaml --orders"},
+                           "  slotlab crash-points manual/right-order-with-keys\n"
+                           "  slotlab crash-points manual/wrong-order --orders"},
               declare_crash_points_options, run_crash_points);
 }
 

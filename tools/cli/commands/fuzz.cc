@@ -32,7 +32,7 @@ constexpr std::uint64_t kEventsPerGeneratedRun = 200;
 struct FuzzOptions {
   std::optional<std::string> file;  // A scenario or a trace. If unset, scenarios are generated.
   std::optional<std::string> goal, property, dialect, fail_on;
-  std::optional<std::uint64_t> runs, seed, steps, count;
+  std::optional<std::uint64_t> runs, seed, events, count;
   std::vector<std::string> known;      // Scenario files and directories.
   std::optional<std::string> trace;    // Output file.
   std::optional<std::string> out;      // Output directory.
@@ -42,14 +42,14 @@ struct FuzzOptions {
   SearchOptions search;
   bool json = false;
 
-  bool has_random_options() const { return runs || seed || steps || fail_on; }
+  bool has_random_options() const { return runs || seed || events || fail_on; }
 };
 
 fuzz::RunOptions make_fuzz_run_options(const FuzzOptions& options) {
   fuzz::RunOptions run{.threads = options.search.threads, .budget = options.search.budget};
   run.seed = options.seed.value_or(run.seed);
   run.runs = options.runs.value_or(options.file ? run.runs : kRunsPerGeneratedScenario);
-  run.max_events = options.steps.value_or(options.file ? run.max_events : kEventsPerGeneratedRun);
+  run.max_events = options.events.value_or(options.file ? run.max_events : kEventsPerGeneratedRun);
   if (options.fail_on) run.fail_on = *sim::parse_severity(*options.fail_on);
   return run;
 }
@@ -68,6 +68,11 @@ std::string find_unused_stem(const std::string& directory) {
 
 void create_output_directory(const std::string& directory) {
   std::error_code error;
+  if (std::filesystem::is_symlink(directory.substr(0, directory.find_last_not_of('/') + 1),
+                                  error)) {
+    throw InputError(
+        fmt::format("--out: '{}' is a symbolic link; give the path that it points to", directory));
+  }
   std::filesystem::create_directories(directory, error);
   if (error) {
     throw InputError(fmt::format("--out: cannot create '{}': {}; expected a writable directory",
@@ -135,7 +140,7 @@ std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) 
     text += fmt::format(" --seed {} --count 1", seed);
   }
   if (options.runs) text += fmt::format(" --runs {}", *options.runs);
-  if (options.steps) text += fmt::format(" --steps {}", *options.steps);
+  if (options.events) text += fmt::format(" --events {}", *options.events);
   if (options.fail_on) text += " --fail-on " + *options.fail_on;
   if (options.goal) text += " --goal " + shell_quote(*options.goal);
   if (options.property) text += " --property " + shell_quote(*options.property);
@@ -214,7 +219,6 @@ FindingCommands save_server_finding(const FuzzOptions& options,
   sim::Trace trace = finding.trace;
   trace.scenario_path = stem + ".yaml";
   const std::string reproduce = format_server_command(options, trace.scenario_path, *trace.seed);
-  trace.settings.emplace_back("reproduce", reproduce);
   write_file("--out", trace.scenario_path, trace.scenario_text);
   if (is_root_rank()) sim::write_trace(trace, stem + ".trace");
   for (const auto& [name, log] : finding.logs) {
@@ -286,7 +290,7 @@ std::vector<CLI::Option*> declare_random_search_options(CLI::App& command, FuzzO
           ->type_name("N")
           ->transform(count_validator(0)),
       command
-          .add_option("--steps", options.steps,
+          .add_option("--events", options.events,
                       "Maximum random events per run (default: 600; 200 without FILE)")
           ->type_name("N")
           ->transform(count_validator(1, 1'000'000)),
@@ -324,7 +328,7 @@ void declare_server_options(CLI::App& command, FuzzOptions& options) {
   CLI::Option* const server =
       add_server(command, options.servers, "Run this server binary instead of the model")
           ->group("Server binaries");
-  for (const char* flag : {"--goal", "--property", "--dialect", "--trace", "--steps", "--count"}) {
+  for (const char* flag : {"--goal", "--property", "--dialect", "--trace", "--events", "--count"}) {
     server->excludes(flag);
   }
   command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
@@ -367,16 +371,15 @@ void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
 }  // namespace
 
 void add_fuzz(Program& program) {
-  program.add(
-      {.name = "fuzz",
-       .group = kAnalysisGroup,
-       .description = "Search random schedules and concurrent operations for violations",
-       .examples = "  slotlab fuzz scenarios/manual/wrong-order.yaml\n"
-                   "  slotlab fuzz scenarios/manual/wrong-order.yaml --goal 'A.owner(7) = B'\n"
-                   "  slotlab fuzz --dialect redis-8 --count 10 --out violations\n"
-                   "  slotlab fuzz --server redis-server --runs 10 --out violations\n"
-                   "  slotlab fuzz big.trace --trace small.trace"},
-      declare_fuzz_options, run_fuzz);
+  program.add({.name = "fuzz",
+               .group = kAnalysisGroup,
+               .description = "Search random schedules and concurrent operations for violations",
+               .examples = "  slotlab fuzz manual/wrong-order\n"
+                           "  slotlab fuzz manual/wrong-order --goal 'A.owner(7) = B'\n"
+                           "  slotlab fuzz --dialect redis-8 --count 10 --out violations\n"
+                           "  slotlab fuzz --server redis-server --runs 10 --out violations\n"
+                           "  slotlab fuzz big.trace --trace small.trace"},
+              declare_fuzz_options, run_fuzz);
 }
 
 }  // namespace slotlab::cli

@@ -2,9 +2,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <filesystem>
-#include <set>
-
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
 #include "models/protocol/rules.h"
@@ -12,7 +9,6 @@
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load.h"
 #include "models/textbook/textbook.h"
-#include "sim/base/input_error.h"
 #include "tools/analysis/check/check.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
@@ -34,26 +30,10 @@ struct Item {
 };
 using Items = std::vector<Item>;
 
-// Returns the paths of the built-in scenarios and of those under ./scenarios, if it exists.
-std::set<std::string> find_available_scenarios() {
-  const std::vector<std::string> builtin = scenario::list_builtins("scenarios");
-  std::set<std::string> files(builtin.begin(), builtin.end());
-  std::error_code error;
-  std::filesystem::recursive_directory_iterator it("scenarios", error);
-  for (; !error && it != std::filesystem::recursive_directory_iterator(); it.increment(error)) {
-    if (it->path().extension() == ".yaml") files.insert(it->path().string());
-  }
-  return files;
-}
-
 Items list_scenarios() {
   Items items;
-  for (const std::string& file : find_available_scenarios()) {
-    try {
-      items.push_back({file, scenario::load_file(file).title});
-    } catch (const InputError& error) {
-      items.push_back({file, fmt::format("(cannot be read: {})", error.what())});
-    }
+  for (const auto& [name, text] : scenario::builtin_scenarios()) {
+    items.push_back({std::string(name), scenario::load_text(text, std::string(name)).title});
   }
   return items;
 }

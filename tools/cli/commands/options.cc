@@ -12,7 +12,6 @@
 
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
-#include "models/scenario/aliases.h"
 #include "sim/base/input_error.h"
 #include "sim/base/suggestion.h"
 
@@ -134,12 +133,6 @@ void add_checkpoints(CLI::App& command, SearchOptions& search) {
     return has_file ? "" : "requires --checkpoint or --resume";
   };
   command
-      .add_option("--spill", search.spill,
-                  "Spill the search frontier to a temporary file in DIR when memory is low")
-      ->type_name("DIR")
-      ->needs("--max-memory")
-      ->group(kLargeSearchGroup);
-  command
       .add_option("--resume", search.resume,
                   "Resume from a checkpoint, and update it unless --checkpoint is given")
       ->type_name("FILE")
@@ -159,12 +152,7 @@ void add_checkpoints(CLI::App& command, SearchOptions& search) {
 }
 
 void add_dialect(CLI::App& command, std::optional<std::string>& dialect) {
-  const auto store = [&dialect](const std::string& name) {
-    dialect = scenario::resolve_dialect_name(name);
-  };
-  command
-      .add_option_function<std::string>("--dialect", store,
-                                        "Server version to model (default: from the scenario)")
+  command.add_option("--dialect", dialect, "Server version to model (default: from the scenario)")
       ->type_name("NAME")
       ->check(suggest_choices(protocol::version_names()));
 }

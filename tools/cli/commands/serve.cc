@@ -7,7 +7,7 @@
 #include <algorithm>
 
 #include "models/scenario/load.h"
-#include "models/scenario/server_options.h"
+#include "models/scenario/requests.h"
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
 #include "sim/os/descriptors.h"
@@ -25,7 +25,6 @@ struct ServeOptions {
   std::string file;
   std::uint16_t port = 0;     // port of the first node; 0 selects free ports
   std::uint16_t control = 0;  // control port; 0 selects a free port
-  std::string bind = "127.0.0.1";
   std::uint64_t seed = 1;
   bool manual_clock = false;
   std::optional<std::string> dialect;
@@ -59,21 +58,28 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
   return fmt::format("{}\n{}\n", fmt::join(seeds, ","), info.dump());
 }
 
+// A scenario's faults are honoured if a control command can inject them.
+std::vector<std::string> list_unserved(const scenario::Scenario& scenario, bool has_binaries) {
+  using enum scenario::Feature;
+  std::vector honoured = {client_access, crash, power_loss, pause, partition, drop_reply, abort};
+  if (has_binaries) honoured.insert(honoured.end(), {server_options, binaries});
+  return scenario::list_unhonoured(scenario, honoured);
+}
+
 serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args,
-                                                        const std::string& text) {
-  serve::ClusterServerOptions options{
-      .scenario = serve::prepare_for_serving(scenario::load_for_serving(text, args.file)),
-      .seed = args.seed,
-      .record = args.trace.has_value(),
-      .manual_clock = args.manual_clock,
-      .wall_clock = os::unix_time_ms,
-      .binaries = load_servers(args.servers)};
+                                                        const scenario::Scenario& scenario) {
+  serve::ClusterServerOptions options{.scenario = serve::prepare_for_serving(scenario),
+                                      .seed = args.seed,
+                                      .record = args.trace.has_value(),
+                                      .manual_clock = args.manual_clock,
+                                      .wall_clock = os::unix_time_ms,
+                                      .binaries = load_servers(args.servers)};
   if (!options.binaries.empty()) {
     options.dialect = options.binaries.at("").dialect;
     return options;
   }
   options.dialect = args.dialect.value_or(options.scenario.dialects.front().value);
-  const auto ignored = scenario::list_server_only_settings(options.scenario);
+  const auto ignored = list_unserved(options.scenario, false);
   if (ignored.empty()) return options;
   throw InputError(
       args.file, {},
@@ -81,15 +87,15 @@ serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args
 }
 
 ExitStatus serve(const ServeOptions& args) {
-  if (args.bind != "127.0.0.1") {
-    throw InputError(
-        fmt::format("--bind: '{}' is not supported because the control port has no authentication; "
-                    "use 127.0.0.1",
-                    args.bind));
-  }
   if (args.trace) require_writable("--trace", *args.trace);
   const std::string text = scenario::read_file(args.file);
-  serve::ClusterServerOptions options = make_cluster_server_options(args, text);
+  const scenario::Scenario scenario = scenario::load_for_serving(text, args.file);
+  serve::ClusterServerOptions options = make_cluster_server_options(args, scenario);
+  const std::vector<std::string> unserved = list_unserved(scenario, !options.binaries.empty());
+  if (!unserved.empty()) {
+    write_err(fmt::format("slotlab: serve ignores the scenario's {}\n", fmt::join(unserved, ", ")));
+  }
+  std::optional<std::string> input_error;
   bool server_failed = false;
   options.on_failure = [&](const cluster::ServerFailure& failure) {
     server_failed = true;
@@ -101,7 +107,9 @@ ExitStatus serve(const ServeOptions& args) {
                 .control_port = args.control,
                 .input = STDIN_FILENO,
                 .input_is_stream = is_stream,
-                .on_input_reply = [](const std::string& line) { write_out(line); }});
+                .on_input_reply = [](const std::string& line) { write_out(line); },
+                .on_input_error =
+                    [&](const std::string& error) { input_error = input_error.value_or(error); }});
   write_out(format_startup_info(frontend, options));
   frontend.run();
   if (args.trace) sim::write_trace(serve::make_session_trace(frontend.server(), text), *args.trace);
@@ -114,7 +122,8 @@ ExitStatus serve(const ServeOptions& args) {
   }
   write_err(problems);
   if (server_failed) return ExitStatus::failure;
-  return problems.empty() ? ExitStatus::success : ExitStatus::inconclusive;
+  if (input_error) throw InputError("a control command on standard input failed: " + *input_error);
+  return problems.empty() && unserved.empty() ? ExitStatus::success : ExitStatus::inconclusive;
 }
 
 void declare(CLI::App& command, ServeOptions& options) {
@@ -127,8 +136,6 @@ void declare(CLI::App& command, ServeOptions& options) {
   command.add_option("--control-port", options.control, "Control port (default: any free port)")
       ->type_name("N")
       ->transform(count_validator(1024, 65535));
-  command.add_option("--bind", options.bind, "Listen address; must be 127.0.0.1")
-      ->type_name("ADDRESS");
   command.add_flag("--manual-clock", options.manual_clock,
                    "Start with the virtual clock stopped; control commands advance it");
   command.add_option("--seed", options.seed, "Seed for latencies and timers (default: 1)")
@@ -143,14 +150,13 @@ void declare(CLI::App& command, ServeOptions& options) {
 }  // namespace
 
 void add_serve(Program& program) {
-  program.add(
-      {.name = "serve",
-       .group = kToolTestingGroup,
-       .description = "Serve a simulated cluster to real clients and tools",
-       .examples = "  slotlab serve scenarios/serve/six-nodes.yaml\n"
-                   "  slotlab serve scenarios/serve/six-nodes.yaml --server redis-server\n"
-                   "  slotlab serve scenarios/serve/three-nodes.yaml --manual-clock --port 7000"},
-      declare, serve);
+  program.add({.name = "serve",
+               .group = kToolTestingGroup,
+               .description = "Serve a simulated cluster to real clients and tools",
+               .examples = "  slotlab serve serve/six-nodes\n"
+                           "  slotlab serve serve/six-nodes --server redis-server\n"
+                           "  slotlab serve serve/three-nodes --manual-clock --port 7000"},
+              declare, serve);
 }
 
 }  // namespace slotlab::cli

@@ -7,6 +7,7 @@
 #include "sim/export/annotated_run.h"
 #include "sim/time/time_text.h"
 #include "sim/trace/trace_keywords.h"
+#include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/show/run_selection.h"
 #include "tools/analysis/show/state_graph.h"
@@ -30,8 +31,8 @@ struct ShowOptions {
   std::string file;  // trace or scenario file
   std::string format = "text";
   std::optional<std::uint64_t> seed;  // if set, simulate in virtual time instead of searching
-  std::uint64_t steps = show::kDefaultTimedEvents;  // event limit of the simulation
-  std::optional<std::string> property;              // property to find a counterexample for
+  std::uint64_t events = show::kDefaultTimedEvents;  // event limit of the simulation
+  std::optional<std::string> property;               // property to find a counterexample for
   std::optional<std::string> dialect;
   std::optional<std::string> out;    // default: standard output
   std::optional<std::string> trace;  // file to save the trace to
@@ -109,6 +110,14 @@ std::string export_run(const CheckTarget& target, const show::SelectedRun& run,
                                  : sim::to_mermaid(annotated, target.title);
 }
 
+// A graph, a simulation and a saved run have no verdict that could report ignored input.
+ExitStatus require_honoured(const CheckTarget& target) {
+  const std::string unhonoured = describe_unhonoured(target);
+  if (unhonoured.empty()) return ExitStatus::success;
+  write_err(fmt::format("slotlab: inconclusive: {}\n", unhonoured));
+  return ExitStatus::inconclusive;
+}
+
 ExitStatus show_graph(const CheckTarget& target, const sim::Trace* trace,
                       const ShowOptions& options) {
   // Throws if the trace does not replay.
@@ -122,13 +131,13 @@ ExitStatus show_graph(const CheckTarget& target, const sim::Trace* trace,
     return ExitStatus::inconclusive;
   }
   write_result(options.out, graph.dot);
-  return ExitStatus::success;
+  return require_honoured(target);
 }
 
 show::SelectedRun select_shown_run(const CheckTarget& target,
                                    const std::optional<sim::Trace>& saved,
                                    const ShowOptions& options) {
-  if (options.seed) return show::simulate_timed_run(target, *options.seed, options.steps);
+  if (options.seed) return show::simulate_timed_run(target, *options.seed, options.events);
   const Interrupt interrupt;
   ProgressLine progress(true);
   const AnalysisContext context = progress.make_context();
@@ -180,8 +189,8 @@ ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) 
   if (options.format == "scenario") {
     write_result(options.out, trace.scenario_text);
   } else {
-    write_result(options.out, options.json ? format_json(server_trace_to_json(trace))
-                                           : format_server_trace(trace));
+    write_result(options.out, options.json ? format_json(server_trace_to_json(trace, options.file))
+                                           : format_server_trace(trace, options.file));
   }
   return ExitStatus::success;
 }
@@ -225,8 +234,8 @@ ExitStatus run_show(const ShowOptions& options) {
   }
   if (run.property.empty()) run.property = run.trace.property;
   if (options.trace) sim::write_trace(run.trace, *options.trace);
-  const ExitStatus status =
-      run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive : ExitStatus::success;
+  const ExitStatus status = run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive
+                                                                      : require_honoured(target);
   if (options.format != "text") {
     write_result(options.out, export_run(target, run, options));
     if (options.out) write_out(fmt::format("{}: {}", *options.out, describe_origin(target, run)));
@@ -253,7 +262,7 @@ void declare(CLI::App& command, ShowOptions& options) {
       command.add_option("--seed", options.seed, "Simulate one run in virtual time with this seed")
           ->type_name("N")
           ->transform(count_validator(0));
-  command.add_option("--steps", options.steps, "Maximum events with --seed (default: 200)")
+  command.add_option("--events", options.events, "Maximum events with --seed (default: 200)")
       ->type_name("N")
       ->transform(count_validator(1, 1'000'000'000))
       ->needs(seed);
@@ -276,10 +285,10 @@ void add_show(Program& program) {
                .group = kInspectionGroup,
                .description = "Show a trace as text, an interactive HTML page or a diagram",
                .examples = "  slotlab show run.trace\n"
-                           "  slotlab show scenarios/manual/wrong-order.yaml --format html -o "
+                           "  slotlab show manual/wrong-order --format html -o "
                            "page.html\n"
-                           "  slotlab show scenarios/manual/wrong-order.yaml --seed 32\n"
-                           "  slotlab show scenarios/manual/wrong-order.yaml --format scenario -o "
+                           "  slotlab show manual/wrong-order --seed 32\n"
+                           "  slotlab show manual/wrong-order --format scenario -o "
                            "mine.yaml"},
               declare, run_show);
 }

@@ -140,7 +140,7 @@ void add_step(Program& program) {
   program.add({.name = "step",
                .group = kInspectionGroup,
                .description = "Step through events interactively and inspect local views",
-               .examples = "  slotlab step scenarios/manual/wrong-order.yaml\n"
+               .examples = "  slotlab step manual/wrong-order\n"
                            "  slotlab step run.trace --do 'goto 3; view'"},
               declare, step);
 }

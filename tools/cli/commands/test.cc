@@ -186,11 +186,11 @@ void add_test(Program& program) {
       {.name = "test",
        .group = kToolTestingGroup,
        .description = "Test a resharding tool against a simulated cluster with injected faults",
-       .examples = "  slotlab test scenarios/serve/three-nodes.yaml --goal 'owner(0) = B' -- \\\n"
+       .examples = "  slotlab test serve/three-nodes --goal 'owner(0) = B' -- \\\n"
                    "    redis-cli --cluster reshard {A} \\\n"
                    "    --cluster-from {A.id} --cluster-to {B.id} --cluster-slots 1 "
                    "--cluster-yes\n"
-                   "  slotlab test scenarios/serve/six-nodes.yaml --server redis-server \\\n"
+                   "  slotlab test serve/six-nodes --server redis-server \\\n"
                    "    --goal 'left(A1)' -- redis-cli --cluster del-node {A} {A1.id}"},
       declare, test);
 }

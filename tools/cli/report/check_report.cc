@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/cli/report/assumptions.h"
@@ -141,7 +143,11 @@ std::string format_verdicts(const CheckTarget& target, const CheckResult& result
     rows.push_back({property.name, colour_by_verdict(property.verdict, label),
                     describe_verdict(target, result, i)});
   }
-  const std::string text = format_table(rows);
+  std::string text = format_table(rows);
+  const auto has_run = [](const sim::PropertyResult& property) { return property.run.has_value(); };
+  if (!result.unhonoured.empty() && std::ranges::all_of(properties, has_run)) {
+    text += "\n" + wrap_text("INCONCLUSIVE: ", result.unhonoured);
+  }
   if (result.assumptions.empty()) return text;
   return text + "\n" + format_severity_search(result) + format_assumptions(result.assumptions);
 }

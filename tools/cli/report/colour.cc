@@ -26,12 +26,19 @@ std::string red(std::string_view text) { return apply_colour("31", text); }
 std::string green(std::string_view text) { return apply_colour("32", text); }
 std::string yellow(std::string_view text) { return apply_colour("33", text); }
 
+std::size_t measure_colour(std::string_view text) {
+  for (const std::string_view code : {"\x1b[31m", "\x1b[32m", "\x1b[33m", "\x1b[0m"}) {
+    if (text.starts_with(code)) return code.size();
+  }
+  return 0;
+}
+
 std::string strip_colours(std::string_view text) {
   std::string plain;
-  for (std::size_t position = text.find(kColourBegin); position != text.npos;
-       position = text.find(kColourBegin)) {
-    plain += text.substr(0, position);
-    text.remove_prefix(std::min(text.find('m', position), text.size() - 1) + 1);
+  for (std::size_t position; (position = text.find(kColourBegin)) != text.npos;) {
+    const std::size_t length = measure_colour(text.substr(position));
+    plain += text.substr(0, length == 0 ? position + 1 : position);
+    text.remove_prefix(position + std::max<std::size_t>(length, 1));
   }
   return plain + std::string(text);
 }

@@ -244,6 +244,7 @@ std::string format_crash_report(const CheckTarget& target, const CrashAnalysis& 
   }
   std::string text =
       fmt::format("{}, {}\n\n{}\n", target.title, target.dialect, format_table(steps, 2));
+  for (const std::string& part : analysis.unchecked) text += wrap_text("INCONCLUSIVE: ", part);
   text += fmt::format("Repair:     {}\n", repair_name(analysis.repair));
   text += format_crash_delay_bound(analysis);
   for (const CrashResult& result : analysis.crashes) {
@@ -271,6 +272,7 @@ Json crash_analysis_to_json(const CheckTarget& target, const CrashAnalysis& anal
   json["repair"] = repair_name(analysis.repair);
   json["complete"] = analysis.status == Status::passed;
   json["max_delays"] = analysis.max_delays ? Json(*analysis.max_delays) : Json();
+  json["unchecked"] = analysis.unchecked;
   json["warnings"] = analysis.warnings;
   json["assumptions"] = assumptions_to_json(analysis.assumptions);
   json["rows"] = Json::array();

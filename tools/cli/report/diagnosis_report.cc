@@ -208,7 +208,6 @@ Json finding_to_json(const Finding& finding) {
           {"keys_unknown_at", list_uncounted_nodes(finding)},
           {"data_at_risk", finding.data_at_risk},
           {"self_healing", finding.self_healing},
-          {"heals", finding.self_healing},  // deprecated
           {"start_first", finding.start_first},
           {"next_step", finding.next_step}};
 }

@@ -18,7 +18,11 @@ TableRow make_orders_row(const InitialOrdersResult& result, std::size_t index) {
   const sim::Property& property = result.example_target.properties[index];
   const PropertyOverOrders& combined = result.properties[index];
   std::string text = fmt::format("in {} of {} orders", combined.orders, result.orders);
-  if (combined.expected == combined.verdict) {
+  if (combined.severity && combined.expected_severity &&
+      combined.severity != combined.expected_severity) {
+    text += fmt::format(", at worst {} (expected: {})", sim::severity_name(*combined.severity),
+                        sim::severity_name(*combined.expected_severity));
+  } else if (combined.expected == combined.verdict) {
     text += " (as expected)";
   } else if (combined.expected && !(combined.verdict == sim::Verdict::bounded &&
                                     combined.expected == sim::Verdict::holds)) {

@@ -30,6 +30,8 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
   json["modality"] = modality_name(property.modality);
   json["verdict"] = verdict_name(property.verdict);
   json["expected"] = target.has_expectations ? Json(verdict_name(target.expected[index])) : Json();
+  const bool expects_severity = target.has_expectations && target.expected_severity[index];
+  json["expected_severity"] = expects_severity ? Json(describe_expectation(target, index)) : Json();
   const bool is_counted = property.verdict != sim::Verdict::inconclusive &&
                           property.verdict != sim::Verdict::bounded &&
                           property.found_by == sim::SearchStage::exhaustive;
@@ -86,6 +88,8 @@ Json check_result_to_json(const CheckTarget& target, const CheckResult& result) 
   for (std::size_t i = 0; i < search.properties.size(); ++i) {
     json["properties"].push_back(property_result_to_json(target, result, i));
   }
+  json["unchecked"] =
+      result.unchecked().empty() ? Json::array() : Json::array({result.unchecked()});
   json["assumptions"] = assumptions_to_json(result.assumptions);
   json["bounded"] = bounded_search_to_json(result);
   json["states"] = search.states;
@@ -118,7 +122,6 @@ Json check_result_to_json(const CheckTarget& target, const CheckResult& result) 
   json["seconds"] = round_to_microseconds(search.seconds);
   json["cpu_seconds"] = round_to_microseconds(search.cpu_seconds);
   json["peak_memory_bytes"] = search.peak_memory_bytes;
-  json["spilled_bytes"] = search.spilled_bytes;
   json["visited_bytes"] = search.visited_bytes;
   json["states_bytes"] = search.states_bytes;
   json["tables_bytes"] = search.tables_bytes;

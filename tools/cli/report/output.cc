@@ -10,6 +10,8 @@
 
 #include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
 #include "tools/cli/mpi_context.h"
 #include "tools/cli/report/colour.h"
 
@@ -29,17 +31,74 @@ int write_all(int descriptor, std::string_view text) {
   return 0;
 }
 
+// Returns the escape for the UTF-8 character `bytes` if printable() rejects it, or else `bytes`.
+std::string escape_character(std::string_view bytes) {
+  if (printable(bytes) == bytes) return std::string(bytes);
+  unsigned code = static_cast<unsigned char>(bytes[0]) & (0xffU >> bytes.size());
+  for (const char byte : bytes.substr(1))
+    code = code << 6 | (static_cast<unsigned char>(byte) & 0x3fU);
+  return fmt::format("\\u{:04x}", code);
+}
+
+// A CI runner executes "::name ...::" after leading white space, and "##[name]" or "##vso[name]"
+// anywhere in a line.
+bool starts_workflow_command(std::string_view rest, bool is_first_word) {
+  if (rest.starts_with("##[") || rest.starts_with("##vso[")) return true;
+  return is_first_word && rest.starts_with("::") && rest.find("::", 2) != rest.npos;
+}
+
+void append_safe_line(std::string_view line, bool keeps_colours, std::string& out) {
+  const bool is_utf8 = first_invalid_utf8(line) == line.size();
+  bool is_first_word = true;
+  for (std::size_t length = 0; !line.empty(); line.remove_prefix(length)) {
+    length = measure_colour(line);
+    if (length > 0) {
+      if (keeps_colours) out += line.substr(0, length);
+      continue;
+    }
+    length = 1;
+    const char c = line[0];
+    const bool is_visible = c > ' ' && c <= '~';
+    if (starts_workflow_command(line, is_first_word)) {
+      out += fmt::format("\\u{:04x}", static_cast<int>(c));
+    } else if (is_visible || c == ' ' || c == '\t' || line == "\r") {
+      out += c;
+    } else if (is_utf8) {
+      while (length < line.size() && is_utf8_continuation(line[length])) ++length;
+      out += escape_character(line.substr(0, length));
+    } else {
+      out += printable(line.substr(0, 1));
+    }
+    is_first_word = is_first_word && !is_visible;
+  }
+}
+
+// The escapes have the form \uNNNN, which has the same meaning within a JSON string.
+std::string make_safe(std::string_view text, bool keeps_colours) {
+  std::string out;
+  for (std::size_t end; (end = text.find('\n')) != text.npos; text.remove_prefix(end + 1)) {
+    append_safe_line(text.substr(0, end), keeps_colours, out);
+    out += '\n';
+  }
+  append_safe_line(text, keeps_colours, out);
+  return out;
+}
+
 }  // namespace
 
 void write_out(std::string_view text) {
   static const bool colours = should_use_colour();
-  const int error = write_all(STDOUT_FILENO, colours ? std::string(text) : strip_colours(text));
+  const int error = write_all(STDOUT_FILENO, make_safe(text, colours));
   if (error != 0 && error != EPIPE) {
     throw InputError(fmt::format("cannot write to standard output: {}", std::strerror(error)));
   }
 }
 
-void write_err(std::string_view text) { write_all(STDERR_FILENO, text); }
+void write_err(std::string_view text) { write_all(STDERR_FILENO, make_safe(text, false)); }
+
+void write_status_line(std::string_view text) {
+  write_all(STDERR_FILENO, "\r\x1b[K" + make_safe(text, false));
+}
 
 void require_writable(std::string_view flag, const std::string& path) {
   const auto reason = sim::find_write_error(path);

@@ -1,4 +1,5 @@
-// Error-checked writes to standard output, standard error and files.
+// Error-checked writes to standard output, standard error and files. Reports contain text from
+// files and servers, so control characters and CI workflow commands are escaped on both streams.
 #pragma once
 
 #include <optional>
@@ -13,6 +14,9 @@ namespace slotlab::cli {
 void write_out(std::string_view text);
 // Writes to standard error and ignores failures.
 void write_err(std::string_view text);
+
+// Replaces the current line of standard error. REQUIRES: it is a terminal.
+void write_status_line(std::string_view text);
 
 // Checks that a file can be created at `path`. Call it before a long search in order to fail early.
 // ERRORS: throws InputError that names `flag` and `path`.

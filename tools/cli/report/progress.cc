@@ -32,7 +32,7 @@ ProgressLine::ProgressLine(bool enabled) : active_(enabled && ::isatty(STDERR_FI
 ProgressLine::~ProgressLine() { clear(); }
 
 void ProgressLine::clear() {
-  if (std::exchange(shown_, false)) write_err("\r\x1b[K");
+  if (std::exchange(shown_, false)) write_status_line("");
 }
 
 AnalysisContext ProgressLine::make_context(const std::string& prefix) {
@@ -54,7 +54,7 @@ void ProgressLine::print_violation(const sim::PropertyResult& property) {
 void ProgressLine::show_text(const std::string& text) {
   if (!active_) return;
   shown_ = true;
-  write_err(fmt::format("\r\x1b[K{}", text));
+  write_status_line(text);
 }
 
 }  // namespace slotlab::cli

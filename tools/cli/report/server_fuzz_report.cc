@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "models/scenario/script.h"
 #include "models/scenario/tree.h"
@@ -12,6 +13,7 @@
 #include "sim/time/time_text.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/test_reports.h"
 #include "tools/cli/report/wrap.h"
 
@@ -172,6 +174,16 @@ std::string find_trace_setting(const sim::Trace& trace, const std::string& name)
   return "unknown";
 }
 
+// No text of the trace enters the command, because a user pastes it into a shell.
+std::string make_reproduce_command(const sim::Trace& trace, const std::string& path) {
+  const auto severity = sim::parse_severity(find_trace_setting(trace, "severity"));
+  const bool is_mild = severity && severity != sim::Severity::permanent;
+  return fmt::format("slotlab fuzz {} --server SERVER{} --seed {} --runs 1",
+                     shell_quote(std::filesystem::path(path).replace_extension(".yaml").string()),
+                     is_mild ? fmt::format(" --fail-on {}", sim::severity_name(*severity)) : "",
+                     trace.seed.value_or(1));
+}
+
 }  // namespace
 
 std::string format_campaign_report(const fuzz::server::CampaignResult& result,
@@ -245,7 +257,7 @@ std::string format_campaign_junit(const fuzz::server::CampaignResult& result,
   return format_junit_xml(cases);
 }
 
-std::string format_server_trace(const sim::Trace& trace) {
+std::string format_server_trace(const sim::Trace& trace, const std::string& path) {
   return fmt::format(
       "Recorded run on {}\n\n{}: {}\n\n{}\n{}Logs:       in the .log files beside this "
       "trace\nReproduce:  {}\n",
@@ -253,14 +265,15 @@ std::string format_server_trace(const sim::Trace& trace) {
       format_server_events(trace, SIZE_MAX),
       wrap_text("Severity:   ", find_trace_setting(trace, "severity") + ": " +
                                     find_trace_setting(trace, "outcome")),
-      find_trace_setting(trace, "reproduce"));
+      make_reproduce_command(trace, path));
 }
 
-Json server_trace_to_json(const sim::Trace& trace) {
+Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {
   Json json{{"format", "slotlab-show-server/1"}, {"property", trace.property}};
-  for (const char* name : {"server", "severity", "outcome", "reproduce"}) {
+  for (const char* name : {"server", "severity", "outcome"}) {
     json[name] = find_trace_setting(trace, name);
   }
+  json["reproduce"] = make_reproduce_command(trace, path);
   json["events"] = server_events_to_json(trace);
   return json;
 }
@@ -311,7 +324,9 @@ fuzz::server::Baseline read_baseline(const std::string& path) {
       std::ranges::sort(signatures.back().operations);
     }
   } catch (const Json::exception& error) {
-    throw make_error(printable(error.what()));
+    const auto* syntax = dynamic_cast<const Json::parse_error*>(&error);
+    throw make_error(syntax != nullptr ? fmt::format("invalid JSON at byte {}", syntax->byte)
+                                       : "a key is missing or has the wrong type");
   }
   return baseline;
 }

@@ -22,8 +22,8 @@ std::string format_campaign_junit(const fuzz::server::CampaignResult& result,
                                   const std::vector<FindingCommands>& commands);
 
 // Format a trace whose driver is kServerDriver, as it was recorded.
-std::string format_server_trace(const sim::Trace& trace);
-Json server_trace_to_json(const sim::Trace& trace);
+std::string format_server_trace(const sim::Trace& trace, const std::string& path);
+Json server_trace_to_json(const sim::Trace& trace, const std::string& path);
 
 std::string format_baseline(fuzz::server::Baseline baseline);
 // ERRORS: throws InputError that names `path`.

@@ -42,20 +42,21 @@ std::string describe_unexpected_result(const CheckTarget& target, const CheckRes
         result.unexpected[i] ||
         (!target.has_expectations && properties[i].verdict == sim::Verdict::violated);
     if (!unexpected) continue;
-    const auto format_verdict = [&](sim::Verdict verdict) {
-      return to_lower(verdict_label(properties[i].modality, verdict));
-    };
-    return fmt::format(
-        "'{}' {}; expected {}", properties[i].name, format_verdict(properties[i].verdict),
-        format_verdict(target.has_expectations ? target.expected[i] : sim::Verdict::holds));
+    const bool names_severity =
+        target.has_expectations && target.expected_severity[i] && properties[i].severity;
+    return fmt::format("'{}' {}; expected {}", properties[i].name,
+                       names_severity
+                           ? sim::severity_name(*properties[i].severity)
+                           : to_lower(verdict_label(properties[i].modality, properties[i].verdict)),
+                       describe_expectation(target, i));
   }
   for (std::size_t i = 0; i < properties.size(); ++i) {
     if (meets_expectation(target, result, i)) continue;
     return fmt::format("'{}' is {}: {}", properties[i].name, verdict_name(properties[i].verdict),
                        properties[i].explanation);
   }
-  SIM_ASSERT(false, "a case that did not pass meets all expectations");
-  return "";
+  SIM_ASSERT(!result.unhonoured.empty(), "a case that did not pass meets all expectations");
+  return result.unhonoured;
 }
 
 std::string indent_details(const std::string& text) {

@@ -17,7 +17,7 @@ struct ServerConformance {
   std::optional<conformance::MeasuredDialect> measured = {};  // unset with --dialect
   conformance::WalkOptions options = {};
   conformance::WalkReport walks = {};
-  std::vector<std::string> traces = {};  // the file of each mismatch; empty without --save
+  std::vector<std::string> traces = {};  // the file of each mismatch; empty without --out
 };
 
 // Compares the rules of the binaries if there are several, then reports on each.

@@ -111,12 +111,10 @@ Json Playground::find_counterexample(const std::vector<std::size_t>& run,
                                      const AnalysisContext& context) {
   SearchOptions search;
   search.max_states = kMaxPlaygroundStates;
-  std::vector<sim::Action> prefix;
-  const CheckTarget target =
-      show::make_continuation(original_, extended_, collect_events(run), prefix);
+  const CheckTarget target = show::make_continuation(original_, extended_, collect_events(run));
   const show::SelectedRun found =
       run.empty() ? show::select_run(original_, std::nullopt, search, context)
-                  : show::select_continuation(target, prefix, std::nullopt, search, context);
+                  : show::select_continuation(target, std::nullopt, search, context);
   Json events = Json::array();
   for (const sim::TraceEvent& event : found.trace.events) {
     events.push_back(sim::format_event_id(event.id));

@@ -75,6 +75,7 @@ scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
 
 ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport)
     : options_(std::move(options)), transport_(transport) {
+  redactor_.redact_password(options_.scenario.servers.password);  // see make_session_trace()
   nodes_ = options_.binaries.empty() ? make_model_backend(options_) : make_binary_backend(options_);
   start();
 }
@@ -198,19 +199,21 @@ void ClusterServer::submit(ConnectionId id, Args args) {
   const std::size_t node = clients_.at(id).node;
   if (options_.admit_command && !options_.admit_command(node, args))
     return close_connection(id, false);
+  const Args redacted = redactor_.redact_command(args);
   if (options_.record)
-    record_event({sim::EventKind::command, std::to_string(id), name(node), args});
+    record_event({sim::EventKind::command, std::to_string(id), name(node), redacted});
   log_.push_back({.number = ++command_count_,
                   .at = now(),
                   .node = node,
                   .connection = id,
-                  .args = truncate_for_log(args),
+                  .args = truncate_for_log(redacted),
                   .reply = {}});
   if (log_.size() > kMaxLogEntries) log_.pop_front();
   if (!clients_.contains(id)) return;  // closed during admit_command()
   Client& client = clients_.at(id);
   client.busy = true;
   client.command_number = command_count_;
+  client.command_name.assign(args.begin(), args.begin() + (args.size() > 1 ? 2 : 1));
   if (!triggers_.empty() && !fire_triggers(id, client)) return;
   if (manual_clock_ && pace_.us > 0) apply_pace(client, args);
   if (!clients_.contains(id)) return;  // the node has closed the connection meanwhile
@@ -333,6 +336,7 @@ void ClusterServer::send_reply(Client& client, NodeOutput reply) {
 
 void ClusterServer::log_reply(ConnectionId id, const Client& client, std::string reply,
                               bool injected) {
+  if (may_reveal_secret(client.command_name, reply)) reply = "(secret)";
   record_reply(id, client, reply);
   if (log_.empty() || client.command_number < log_.front().number) return;
   LogEntry& entry = log_[client.command_number - log_.front().number];

@@ -22,6 +22,7 @@
 #include "tools/cluster/process/process_cluster.h"
 #include "tools/cluster/serve/actions.h"
 #include "tools/cluster/serve/node_backend.h"
+#include "tools/cluster/serve/redactor.h"
 #include "tools/cluster/serve/transport.h"
 
 namespace slotlab::serve {
@@ -54,7 +55,8 @@ struct ClusterServerOptions {
 // and expectations.
 scenario::Scenario prepare_for_serving(scenario::Scenario scenario);
 
-// An entry of the command log. Long arguments and argument lists are truncated.
+// An entry of the command log. Long arguments and argument lists are truncated, and passwords
+// are redacted.
 struct LogEntry {
   std::uint64_t number = 0;
   sim::Instant at;
@@ -134,6 +136,7 @@ class ClusterServer {
     bool awaiting_reply = false;             // the node has not replied yet
     std::optional<CommandFault> fault = {};  // applies to the current command
     std::uint64_t command_number = 0;        // log number of the current command
+    Args command_name = {};                  // its first two arguments
   };
   struct ScheduledTrigger {
     FaultTrigger trigger;
@@ -188,6 +191,7 @@ class ClusterServer {
   std::vector<ScheduledTrigger> triggers_;
   std::multimap<sim::Instant, DelayedReply> delayed_;
   std::vector<BlockedCommand> blocked_;
+  Redactor redactor_;
   std::deque<LogEntry> log_;
   std::uint64_t command_count_ = 0;
   std::vector<sim::TraceEvent> session_;

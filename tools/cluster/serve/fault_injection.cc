@@ -91,7 +91,7 @@ std::vector<UnfiredFault> ClusterServer::unfired_faults() const {
     out.push_back({fmt::format("at {}: {}", format_trigger(trigger), reason), reached});
   }
   for (const CommandFault& fault : faults_) {
-    if (fault.fired || fault.kind == CommandFault::Kind::block) continue;
+    if (fault.fired) continue;
     out.push_back({format_action(fault) + ": no such command was sent"});
   }
   return out;

@@ -52,6 +52,11 @@ class ModelBackend final : public NodeBackend {
   void connect(ConnectionId, std::size_t) override {}
 
   void submit(ConnectionId id, std::size_t node, Args args) override {
+    // A web page can make a browser send a request to a loopback port.
+    // SOURCE: Redis 7.0.15, securityWarningCommand in src/networking.c.
+    if (equals_ignore_case(args[0], "POST") || equals_ignore_case(args[0], "Host:")) {
+      return output_.push_back({NodeOutput::Kind::close, id});
+    }
     if (equals_ignore_case(args[0], "QUIT")) {
       output_.push_back({NodeOutput::Kind::reply, id, "+OK\r\n", "+OK"});
       output_.push_back({NodeOutput::Kind::close, id});

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "models/scenario/load.h"
+#include "models/scenario/write.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
@@ -142,6 +143,11 @@ sim::Trace make_session_trace(const ClusterServer& server, const std::string& te
                     {kStartTimes, fmt::format("{}", fmt::join(server.start_times(), " "))}};
   trace.events = server.session();
   trace.scenario_text = text;
+  if (!options.scenario.servers.password.empty()) {
+    scenario::Scenario redacted = scenario::load_for_serving(text, options.scenario.file);
+    redacted.servers.password = Redactor().redact_password(redacted.servers.password);
+    trace.scenario_text = scenario::to_yaml(redacted);
+  }
   return trace;
 }
 

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "sim/base/input_error.h"
+#include "sim/base/text.h"
 #include "sim/os/clock.h"
 #include "sim/os/descriptors.h"
 #include "tools/cluster/serve/control.h"
@@ -50,6 +51,19 @@ struct Peer {
   std::size_t unwritten() const { return out.size() - written; }
 };
 using PeerPtr = std::shared_ptr<Peer>;
+
+// A web page can make a browser send a request to a loopback port. Its first line is "METHOD TARGET
+// HTTP/1.1", and the page controls only the body.
+bool is_http_request(std::string_view line) {
+  const std::vector<std::string_view> words = split_whitespace(line);
+  if (words.empty()) return false;
+  return equals_ignore_case(words[0], "POST") || equals_ignore_case(words[0], "Host:") ||
+         (words.size() == 3 && words[2].starts_with("HTTP/"));
+}
+
+InputError make_system_error(const boost::system::system_error& error) {
+  return InputError("cannot serve the cluster: " + error.code().message());
+}
 
 std::string format_control_reply(const Json& json) {
   return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
@@ -134,7 +148,10 @@ class SocketFrontend::Impl final : public Transport {
   }
   void send_control_reply(std::uint64_t request_id, const Json& reply) override {
     const std::string line = format_control_reply(reply);
-    if (request_id == kInputRequest) return options_.on_input_reply(line);
+    if (request_id == kInputRequest) {
+      if (reply.contains("error")) options_.on_input_error(reply["error"].get<std::string>());
+      return options_.on_input_reply(line);
+    }
     const auto it = control_peers_.find(request_id);
     if (it == control_peers_.end()) return;
     it->second->out += line;
@@ -319,20 +336,24 @@ class SocketFrontend::Impl final : public Transport {
         const std::size_t size = receive(*peer);
         if (size == 0) return disconnect(peer);
         peer->lines.append(chunk_.data(), size);
-        execute_lines(number, peer->lines);
-        if (peer->lines.size() > kMaxControlLineBytes) return disconnect(peer);
+        if (!execute_lines(number, peer->lines) || peer->lines.size() > kMaxControlLineBytes) {
+          return disconnect(peer);
+        }
         read_control(number, peer);
       });
     });
   }
 
-  // Executes the complete lines and removes them from `lines`.
-  void execute_lines(std::uint64_t number, std::string& lines) {
+  // Executes the complete lines and removes them from `lines`. Returns false at an HTTP request.
+  bool execute_lines(std::uint64_t number, std::string& lines) {
     std::size_t begin = 0;
     for (std::size_t end; (end = lines.find('\n', begin)) != std::string::npos; begin = end + 1) {
-      control_->execute(number, std::string_view(lines).substr(begin, end - begin));
+      const std::string_view line = std::string_view(lines).substr(begin, end - begin);
+      if (number != kInputRequest && is_http_request(line)) return false;
+      control_->execute(number, line);
     }
     lines.erase(0, begin);
+    return true;
   }
 
   void read_input() {
@@ -387,12 +408,19 @@ class SocketFrontend::Impl final : public Transport {
   std::uint64_t timer_deadline_ = kNoTimer;  // real time, in microseconds
 };
 
-SocketFrontend::SocketFrontend(ClusterServerOptions server, FrontendOptions options)
-    : impl_(std::make_unique<Impl>(std::move(server), std::move(options))) {}
+SocketFrontend::SocketFrontend(ClusterServerOptions server, FrontendOptions options) try
+    : impl_(std::make_unique<Impl>(std::move(server), std::move(options))) {
+} catch (const boost::system::system_error& error) {
+  throw make_system_error(error);
+}
 SocketFrontend::~SocketFrontend() = default;
-void SocketFrontend::run() { impl_->run(); }
-ProgramResult SocketFrontend::run_program(const ProgramOptions& options) {
+void SocketFrontend::run() try { impl_->run(); } catch (const boost::system::system_error& error) {
+  throw make_system_error(error);
+}
+ProgramResult SocketFrontend::run_program(const ProgramOptions& options) try {
   return impl_->run_program(options);
+} catch (const boost::system::system_error& error) {
+  throw make_system_error(error);
 }
 void SocketFrontend::kill_program() { impl_->kill_program(); }
 ClusterServer& SocketFrontend::server() const { return impl_->server(); }

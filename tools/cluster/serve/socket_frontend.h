@@ -22,6 +22,8 @@ struct FrontendOptions {
   // true: serve the input as it arrives, and stop at its end. false: execute it once at startup.
   bool input_is_stream = false;
   std::function<void(const std::string&)> on_input_reply = [](const std::string&) {};
+  // Also called with the message if a command from `input` has failed.
+  std::function<void(const std::string&)> on_input_error = [](const std::string&) {};
   const std::atomic<bool>* interrupt = nullptr;  // ends run_program() like a timeout
 };
 

@@ -6,8 +6,8 @@
 #include <array>
 
 #include "sim/base/input_error.h"
-#include "sim/statespace/system_space.h"
 #include "tools/analysis/check/make_trace.h"
+#include "tools/analysis/check/search.h"
 
 namespace slotlab::repair {
 namespace {
@@ -139,7 +139,7 @@ VerificationResult run_verification(const SlotContext& context, const Verificati
 // Whether the violation is unavoidable: the property holds in no reachable state in which the
 // procedure is done and the views agree.
 bool is_certain(const SlotContext& context, const Scenario& setup, const std::string& property) {
-  const CheckTarget target = make_target(setup);
+  CheckTarget target = make_target(setup);
   const auto make_predicate = [&](std::string_view name) {
     return properties::make_property(name, Modality::always, target.roles).holds;
   };
@@ -152,10 +152,11 @@ bool is_certain(const SlotContext& context, const Scenario& setup, const std::st
   unavoidable.holds = [&](const sim::SystemView& view) {
     return !(done(view) && agree(view) && intact(view));
   };
-  sim::SystemSpace space(target.system, {unavoidable}, {.drop_inert = true});
+  set_properties({unavoidable}, target);
   sim::ExploreOptions options = make_explore_options(make_search_options(context, std::nullopt));
   options.stop_when_decided = true;
-  return sim::explore(space, options).properties.front().verdict == Verdict::holds;
+  const ExhaustiveSearch request{.options = options, .requires_coverage = false};
+  return slotlab::search(target, request).search.properties.front().verdict == Verdict::holds;
 }
 
 // Runs the fix command of redis-cli 7.0 while clients read one key of each node.
@@ -208,6 +209,7 @@ PlanVerification verify_repair(const SlotContext& context, const Candidate& cand
   VerificationResult check = prepare(context, "a repair", candidate.plan, /*with_replicas=*/true);
   add_plan_checks(check.scenario, context.status, candidate);
   VerificationResult with_crash = check;
+  with_crash.scenario.servers.failure_detection = scenario::has_failure_detection(check.scenario);
   with_crash.scenario.faults.emplace_back().any = true;
   // With an atomic migration, rating each loss of keys makes the search take minutes.
   with_crash.scenario.servers.persist_keys = list_volatile_masters(context.topology).empty() ||

@@ -1,0 +1,358 @@
+#include "tools/analysis/check/search.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "sim/os/memory.h"
+#include "sim/statespace/concretize.h"
+#include "sim/statespace/system_space.h"
+#include "tools/analysis/check/stages.h"
+#include "tools/analysis/check/step_coverage.h"
+
+namespace slotlab {
+namespace {
+
+// The budget of a check without limits. It counts states and work, so that results are equal on
+// every machine.
+constexpr std::uint64_t kFirstStageStates = 1'200'000;
+constexpr std::uint64_t kLevelWork = 10'000'000;
+constexpr std::uint64_t kLevelAndWalkWork = 50'000'000;
+// The first stage if has_deep_failover().
+constexpr std::uint64_t kFirstStageStatesWithFailover = 200'000;
+// After a complete exhaustive search, the levels and walks get work in proportion to its size.
+constexpr std::uint64_t kMinFollowUpWork = 20'000, kMaxFollowUpWork = 2'000'000;
+constexpr std::uint32_t kFollowUpDelays = 2;
+
+sim::ExploreResult explore_target(const CheckTarget& target, const sim::ExploreOptions& options) {
+  sim::ExploreResult result = sim::explore(*target.space, options);
+  sim::concretize(*target.space, *target.full_space(), result);
+  return result;
+}
+
+bool has_run(const sim::PropertyResult& property) { return property.run.has_value(); }
+
+// A search that is likely to finish has already expanded most of the states that it has found.
+bool is_converging(const sim::ExploreResult& search) {
+  return search.frontier_size < search.states / 3;
+}
+
+class StageRunner {
+ public:
+  StageRunner(const CheckTarget& target, const SearchOptions& limits,
+              const sim::ExploreOptions& options, const AnalysisContext& context)
+      : target_(target), limits_(limits), options_(options), context_(context) {}
+
+  CheckResult run() {
+    // A checkpoint holds one exhaustive search, so the other stages wait until that is complete.
+    if (uses_checkpoint(limits_)) {
+      explore(options_.max_states);
+      if (search().complete) search_undecided();
+      return std::move(result_);
+    }
+    const bool is_deep = has_deep_failover(target_);
+    explore(
+        std::min(options_.max_states, is_deep ? kFirstStageStatesWithFailover : kFirstStageStates));
+    // An explicit limit may be meant for an explanation, which needs the complete state graph.
+    if (can_explore_more() && is_converging(search()) && (!is_decided() || limits_.max_states)) {
+      for (const sim::PropertyResult& property : search().properties) announce(property);
+      explore(options_.max_states);
+    }
+    if (search().complete || search().stopped_by == sim::StopCause::states) search_undecided();
+    if (can_explore_more() && !is_decided()) explore(options_.max_states);
+    if (!search().complete && is_decided()) search().stopped_by = sim::StopCause::decided;
+    return std::move(result_);
+  }
+
+ private:
+  sim::ExploreResult& search() { return result_.search; }
+  bool is_decided() { return std::ranges::all_of(search().properties, has_run); }
+  bool can_explore_more() {
+    return search().stopped_by == sim::StopCause::states && explored_limit_ < options_.max_states;
+  }
+
+  // Runs the exhaustive search from the start, and keeps what earlier stages add to its result.
+  void explore(std::uint64_t max_states) {
+    if (std::exchange(explored_limit_, max_states) != 0) {
+      // The inert-message reduction learns during a search. A new space makes the result equal to
+      // that of a single exhaustive search.
+      target_.space = std::make_unique<sim::SystemSpace>(
+          target_.system, target_.properties, sim::SystemSpaceOptions{.drop_inert = true});
+    }
+    sim::ExploreOptions options = options_;
+    options.max_states = max_states;
+    const sim::ExploreResult earlier = std::exchange(search(), explore_target(target_, options));
+    classify_counterexamples();
+    for (std::size_t i = 0; i < earlier.properties.size(); ++i) {
+      if (result_.bounded || has_run(earlier.properties[i])) merge(i, earlier.properties[i]);
+    }
+    if (result_.bounded) merge_bounds(earlier);
+    search().omission = std::max(search().omission, earlier.omission);
+  }
+
+  void classify_counterexamples() {
+    sim::RunClassifier classify;
+    for (std::size_t i = 0; i < target_.properties.size(); ++i) {
+      sim::PropertyResult& property = search().properties[i];
+      if (!property.run || property.verdict != sim::Verdict::violated) continue;
+      if (!classify) classify = make_bounded_model(target_).make_classifier();
+      property.severity = classify(target_.properties[i], *property.run);
+    }
+  }
+
+  // Runs levels and walks for the properties that are inconclusive or may have a worse violation.
+  void search_undecided() {
+    sim::BoundedModel model = make_bounded_model(target_);
+    model.properties.clear();
+    std::vector<std::size_t> indices;
+    for (std::size_t i = 0; i < target_.properties.size(); ++i) {
+      const sim::PropertyResult& property = search().properties[i];
+      const bool is_open = property.verdict == sim::Verdict::inconclusive ||
+                           (property.severity && property.severity != sim::Severity::permanent);
+      if (!is_open) continue;
+      indices.push_back(i);
+      model.properties.push_back(target_.properties[i]);
+    }
+    if (indices.empty()) return;
+    sim::BoundedOptions options = choose_budget();
+    if (!search().complete) {
+      for (const sim::PropertyResult& property : search().properties) announce(property);
+      options.on_violation = [this](const sim::PropertyResult& found) { announce(found); };
+    }
+    sim::BoundedResult bounded = sim::search_bounded(model, options);
+    os::trim_heap();
+    for (std::size_t i = 0; i < indices.size(); ++i)
+      merge(indices[i], bounded.search.properties[i]);
+    const std::optional<sim::StopCause> cause = bounded.search.stopped_by;
+    if (!search().complete) {
+      merge_bounds(bounded.search);
+      search().omission = std::max(search().omission, bounded.search.omission);
+      if (cause == sim::StopCause::interrupt || cause == sim::StopCause::time) {
+        search().stopped_by = cause;
+      }
+    }
+    result_.bounded = std::move(bounded.summary);
+  }
+
+  sim::BoundedOptions choose_budget() {
+    sim::BoundedOptions options = make_bounded_options(options_, context_);
+    options.max_states = UINT64_MAX;
+    if (search().complete) {
+      options.max_delays = kFollowUpDelays;
+      options.max_total_work =
+          std::clamp(search().transitions / 2, kMinFollowUpWork, kMaxFollowUpWork);
+      options.max_level_work = options.max_total_work / 2;
+    } else if (limits_.max_states) {
+      limit_by_states(*limits_.max_states, options);
+    } else {
+      // Further time helps the walks more than an exhaustive search that cannot finish.
+      const bool uses_all_time = limits_.budget.max_seconds > 0 && has_deep_failover(target_);
+      options.max_level_work = kLevelWork;
+      options.max_total_work = uses_all_time ? UINT64_MAX : kLevelAndWalkWork;
+    }
+    // A large limit is then meant for a proof, which the other stages must not postpone for long.
+    if (!has_deep_failover(target_)) {
+      options.max_level_work = std::min(options.max_level_work, kLevelWork / 2);
+      options.max_total_work = std::min(options.max_total_work, kLevelAndWalkWork / 2);
+    }
+    return options;
+  }
+
+  void announce(const sim::PropertyResult& property) {
+    std::optional<sim::Severity>& announced = announced_[{property.name, property.modality}];
+    if (property.severity <= announced) return;
+    announced = property.severity;
+    context_.on_violation(property);
+  }
+
+  // A run replaces a milder one. Any other result replaces only an inconclusive verdict that does
+  // not come from an approximation.
+  void merge(std::size_t index, const sim::PropertyResult& other) {
+    sim::PropertyResult& property = search().properties[index];
+    if (other.run) {
+      if (!property.run || other.severity > property.severity) property = other;
+    } else if (property.verdict == sim::Verdict::inconclusive &&
+               target_.space->describe_approximation(index).empty() &&
+               (other.verdict == sim::Verdict::bounded || property.explanation.empty())) {
+      property = other;
+    }
+  }
+
+  void merge_bounds(const sim::ExploreResult& other) {
+    for (std::size_t i = 0; i < other.bounds.size(); ++i) {
+      if (other.bounds[i].hit) search().bounds[i].hit = true;
+    }
+  }
+
+  const CheckTarget& target_;
+  const SearchOptions& limits_;
+  const sim::ExploreOptions& options_;
+  const AnalysisContext& context_;
+  std::uint64_t explored_limit_ = 0;  // of the last exhaustive search
+  std::map<std::pair<std::string, sim::Modality>, std::optional<sim::Severity>> announced_;
+  CheckResult result_;
+};
+
+struct SearchDispatcher {
+  const CheckTarget& target;
+  const AnalysisContext& context;
+
+  CheckResult operator()(const ExhaustiveSearch& request) const {
+    CheckResult result;
+    result.search = explore_target(target, request.options);
+    return result;
+  }
+
+  CheckResult operator()(const GraphSearch& request) const {
+    sim::ExploreOptions options = request.options;
+    options.skip_liveness = true;
+    CheckResult result;
+    result.search =
+        sim::explore(request.space != nullptr ? *request.space : *target.space, options);
+    result.search.properties.clear();
+    return result;
+  }
+
+  CheckResult operator()(const BoundedSearch& request) const {
+    sim::BoundedModel model = make_bounded_model(target);
+    model.prefix = target.prefix;
+    if (!request.properties.empty()) model.properties.clear();
+    for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
+    if (std::ranges::count(model.properties, kGoal, &sim::Property::name) > 0) {
+      model.make_classifier = nullptr;  // A goal has no severity.
+    }
+    sim::BoundedResult bounded = sim::search_bounded(model, request.options);
+    CheckResult result;
+    result.search = std::move(bounded.search);
+    result.bounded = std::move(bounded.summary);
+    result.walks = std::move(bounded.walks);
+    result.gaps = std::move(bounded.gaps);
+    if (!request.is_bound_requested) return result;
+
+    result.max_delays = request.options.max_delays;
+    const std::size_t completed = result.bounded->level_states.size();
+    for (sim::PropertyResult& property : result.search.properties) {
+      if (property.verdict != sim::Verdict::bounded || completed > *result.max_delays) continue;
+      property.verdict = sim::Verdict::inconclusive;
+      property.explanation += fmt::format(", but level {} is incomplete", completed);
+    }
+    return result;
+  }
+
+  CheckResult operator()(const StagedSearch& request) const {
+    const os::Stopwatch stopwatch;
+    CheckResult result = StageRunner(target, request.limits, request.options, context).run();
+    result.search.seconds = stopwatch.seconds();
+    result.search.cpu_seconds = stopwatch.cpu_seconds();
+    result.search.peak_memory_bytes = os::peak_memory_bytes();
+    return result;
+  }
+};
+
+// TCP does not drop messages, so a counterexample that overflows a link may be spurious.
+void reject_overflowing_runs(const CheckTarget& target, std::span<const sim::Action> prefix,
+                             sim::ExploreResult& result) {
+  if (!target.system) return;
+  for (sim::PropertyResult& property : result.properties) {
+    if (!property.run || property.verdict != sim::Verdict::violated) continue;
+    sim::World world(target.system);
+    for (const sim::Action action : prefix) world.take(action, sim::TraceLevel::none);
+    // A cycle may keep sending to a node that never reads; that loses nothing.
+    const std::size_t stem = std::min(property.run->cycle_start, property.run->actions.size());
+    for (const sim::Action action : std::span(property.run->actions).first(stem)) {
+      world.take(action, sim::TraceLevel::none);
+    }
+    if (!world.capacity_hit()) continue;
+    property.verdict = sim::Verdict::inconclusive;
+    property.explanation = "the counterexample overflows a link; raise 'max-messages-in-flight'";
+    property.run.reset();
+    property.depth.reset();
+  }
+}
+
+// REQUIRES: `space` was fully explored.
+sim::SearchCoverage compute_coverage(const sim::SystemSpace& space) {
+  sim::SearchCoverage coverage;
+  for (std::size_t rule = 0; rule < space.system().spec().faults.size(); ++rule) {
+    coverage.injected.push_back(space.was_injected(rule));
+  }
+  for (std::size_t i = 0; i < space.system().actor_count(); ++i) {
+    coverage.max_phase.push_back(space.max_phase(static_cast<sim::ActorId>(i)));
+  }
+  return coverage;
+}
+
+// Returns "no run completes step 2", or an empty string.
+std::string find_unreached_step(const CheckTarget& target, const sim::SearchCoverage& coverage) {
+  return describe_unreached_step(*target.scenario, [&](std::size_t i) {
+    return coverage.max_phase[sim::index(target.roles->operators[i])];
+  });
+}
+
+// Changes `verdict` to inconclusive if `coverage` lacks a step or a fault. `scope` is appended to
+// the explanation.
+void withdraw_uncovered(const CheckTarget& target, const sim::SearchCoverage& coverage,
+                        sim::Verdict verdict, const std::string& scope,
+                        sim::ExploreResult& result) {
+  const bool reports_progress = std::ranges::any_of(result.properties, [](const auto& property) {
+    return property.name == "procedure-done" || property.name == "command-refused";
+  });
+  std::string gap = reports_progress ? "" : find_unreached_step(target, coverage);
+  const std::vector<sim::FaultRule>& faults = target.system->spec().faults;
+  for (std::size_t rule = 0; rule < faults.size(); ++rule) {
+    if (!coverage.injected[rule]) {
+      gap = fmt::format("no run reaches the fault '{}'", faults[rule].name);
+    }
+  }
+  for (sim::PropertyResult& property : result.properties) {
+    if (gap.empty() || property.verdict != verdict || property.run) continue;
+    property.verdict = sim::Verdict::inconclusive;
+    property.explanation = gap + scope;
+  }
+}
+
+void require_coverage(const CheckTarget& target, CheckResult& result) {
+  const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
+  if (!target.system || space == nullptr) return;
+  if (result.search.complete) {
+    const sim::SearchCoverage coverage = compute_coverage(*space);
+    result.unreached_step = find_unreached_step(target, coverage);
+    withdraw_uncovered(target, coverage, sim::Verdict::holds, "", result.search);
+  }
+  if (!result.bounded || result.bounded->level_states.empty()) return;
+  const std::string scope = " " + sim::format_delay_bound(*result.bounded);
+  withdraw_uncovered(target, result.bounded->coverage, sim::Verdict::bounded, scope, result.search);
+  if (result.search.complete) return;
+  result.unreached_step = find_unreached_step(target, result.bounded->coverage);
+  if (!result.unreached_step.empty()) result.unreached_step += scope;
+}
+
+bool needs_coverage(const CheckTarget& target, const SearchRequest& request) {
+  if (const auto* exhaustive = std::get_if<ExhaustiveSearch>(&request)) {
+    return exhaustive->requires_coverage;
+  }
+  // The coverage of the levels omits the faults of a prefix.
+  return !std::holds_alternative<GraphSearch>(request) && target.prefix.empty();
+}
+
+}  // namespace
+
+CheckResult search(const CheckTarget& target, const SearchRequest& request,
+                   const AnalysisContext& context) {
+  CheckResult result = std::visit(SearchDispatcher{target, context}, request);
+  result.unhonoured = describe_unhonoured(target);
+  for (sim::PropertyResult& property : result.search.properties) {
+    if (result.unchecked().empty() || property.run) continue;
+    property.verdict = sim::Verdict::inconclusive;
+    property.explanation = result.unchecked();
+  }
+  if (needs_coverage(target, request)) require_coverage(target, result);
+  std::span<const sim::Action> prefix = target.prefix;
+  if (std::holds_alternative<BoundedSearch>(request)) prefix = {};
+  reject_overflowing_runs(target, prefix, result.search);
+  return result;
+}
+
+}  // namespace slotlab

@@ -1,0 +1,53 @@
+// The only entry point to the search engines of sim/. Every command gets its verdicts from
+// search(), and so cannot bypass its guards. A verdict without a run becomes inconclusive if
+//
+//   - the model does not honour a part of the scenario (describe_unhonoured()),
+//   - a run reaches a server rule that the model lacks (sim::Actor::describe_omission()), or
+//   - no run injects one of the faults or completes one of the steps. The latter is accepted if a
+//     property reports it (procedure-done, command-refused).
+//
+// A counterexample that overflows a link is withdrawn.
+#pragma once
+
+#include <variant>
+#include <vector>
+
+#include "tools/analysis/check/check.h"
+
+namespace slotlab {
+
+// Explores target.space breadth-first.
+struct ExhaustiveSearch {
+  sim::ExploreOptions options;
+  bool requires_coverage = true;  // false: the caller accounts for unreached steps and faults
+};
+
+// Explores a space for sim::build_event_graph(). The result has no properties.
+struct GraphSearch {
+  sim::ExploreOptions options;
+  sim::Space* space = nullptr;  // of the target's actors; null selects target.space
+};
+
+// Searches delay-bounded levels and guided walks. REQUIRES: the target is a scenario.
+struct BoundedSearch {
+  sim::BoundedOptions options;
+  std::vector<std::size_t> properties = {};  // the indices of those in the result; empty: all
+  bool is_bound_requested = false;           // `bounded` then needs all levels to be complete
+};
+
+// Runs a small exhaustive search, then the levels and the walks, then the exhaustive search up to
+// options.max_states, until all properties are decided. May replace target.space.
+// REQUIRES: uses_stages(target, limits).
+struct StagedSearch {
+  SearchOptions limits;  // the user's explicit limits
+  sim::ExploreOptions options;
+};
+
+using SearchRequest = std::variant<ExhaustiveSearch, GraphSearch, BoundedSearch, StagedSearch>;
+
+// Sets the members of CheckResult that precede `verdict`. All runs are paths of the unreduced
+// system; only those of a BoundedSearch begin with target.prefix.
+CheckResult search(const CheckTarget& target, const SearchRequest& request,
+                   const AnalysisContext& context = {});
+
+}  // namespace slotlab

@@ -1,0 +1,70 @@
+// SOURCE: Redis 7.0.15, the callers of redactClientCommandArgument, and SENSITIVE_CONFIG.
+#include "tools/cluster/serve/redactor.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/base/text.h"
+
+namespace slotlab::serve {
+namespace {
+
+constexpr std::string_view kSecretSettings[] = {"requirepass", "masterauth", "primaryauth",
+                                                "tls-key-file-pass", "tls-client-key-file-pass"};
+
+bool has_word(const protocol::Args& args, std::size_t i, std::string_view word) {
+  return i < args.size() && equals_ignore_case(args[i], word);
+}
+
+}  // namespace
+
+std::string Redactor::redact_password(const std::string& password) {
+  if (password.empty()) return {};
+  return names_.try_emplace(password, fmt::format("(secret-{})", names_.size() + 1)).first->second;
+}
+
+protocol::Args Redactor::redact_command(protocol::Args args) {
+  const auto is = [&](std::size_t i, std::string_view word) { return has_word(args, i, word); };
+  const auto redact = [&](std::size_t i) {
+    if (i < args.size()) args[i] = redact_password(args[i]);
+  };
+  if (is(0, "AUTH")) {
+    for (std::size_t i = args.size() == 3 ? 2 : 1; i < args.size(); ++i) redact(i);
+  } else if (is(0, "HELLO")) {
+    for (std::size_t i = 1; i < args.size(); ++i) {
+      if (is(i, "AUTH")) redact(std::min(i + 2, args.size() - 1));
+    }
+  } else if (is(0, "MIGRATE")) {
+    for (std::size_t i = 6; i < args.size() && !is(i, "KEYS"); ++i) {
+      if (is(i, "AUTH")) {
+        redact(++i);
+      } else if (is(i, "AUTH2")) {
+        redact(i += 2);
+      }
+    }
+  } else if (is(0, "CONFIG") && is(1, "SET")) {
+    for (std::size_t i = 2; i < args.size(); i += 2) {
+      if (std::ranges::count(kSecretSettings, to_lower(args[i])) > 0) redact(i + 1);
+    }
+  } else if (is(0, "ACL") && is(1, "SETUSER")) {
+    for (std::size_t i = 3; i < args.size(); ++i) {
+      if (args[i].find_first_of("<>") == 0)
+        args[i] = args[i][0] + redact_password(args[i].substr(1));
+    }
+  }
+  return args;
+}
+
+bool may_reveal_secret(const protocol::Args& args, const std::string& reply) {
+  if (has_word(args, 0, "ACL")) {
+    return has_word(args, 1, "GENPASS") || has_word(args, 1, "GETUSER") ||
+           has_word(args, 1, "LIST");
+  }
+  if (!has_word(args, 0, "CONFIG") || !has_word(args, 1, "GET")) return false;
+  return std::ranges::any_of(kSecretSettings, [text = to_lower(reply)](std::string_view name) {
+    return text.find(name) != std::string::npos;
+  });
+}
+
+}  // namespace slotlab::serve

@@ -1,0 +1,29 @@
+// Keeps passwords out of the command log and the session trace. Each distinct password becomes
+// "(secret-N)", numbered in the order of first use. A session with these names in place of the
+// passwords has the same replies, and the same names again, so its trace replays.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "models/protocol/resp.h"
+
+namespace slotlab::serve {
+
+class Redactor {
+ public:
+  // Returns the name of a password. The empty password, which disables authentication, is kept.
+  std::string redact_password(const std::string& password);
+
+  // Covers AUTH, HELLO, MIGRATE, CONFIG SET and ACL SETUSER. REQUIRES: `args` is not empty.
+  protocol::Args redact_command(protocol::Args args);
+
+ private:
+  std::map<std::string, std::string> names_;  // by password
+};
+
+// Whether the reply to a command can contain a password or its hash, as with CONFIG GET or ACL
+// LIST.
+bool may_reveal_secret(const protocol::Args& args, const std::string& reply);
+
+}  // namespace slotlab::serve

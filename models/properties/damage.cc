@@ -6,6 +6,7 @@
 
 #include "models/client/client.h"
 #include "models/properties/ownership.h"
+#include "models/properties/reachability.h"
 #include "models/properties/view.h"
 
 namespace slotlab::properties {
@@ -28,6 +29,12 @@ bool is_partitioned(const ActorRoles& roles, const sim::SystemView& view, sim::A
 bool is_open_slot(const node::DurableState& config, protocol::SlotClass slot) {
   return config.migrating_to[slot] != protocol::kNoNode ||
          config.importing_from[slot] != protocol::kNoNode;
+}
+
+// A documented loss is described by its excuse.
+Damage make_data_damage(const Rating& rating, const std::string& problem, std::size_t event) {
+  if (rating.excuse.empty()) return {Damage::Kind::data, problem, event, rating};
+  return {Damage::Kind::documented_data, rating.excuse, event, rating};
 }
 
 }  // namespace
@@ -77,10 +84,13 @@ void DamageMonitor::observe(const sim::SystemView& view) {
     if (&before == node.state) continue;
     for (const auto& [key, expiry] : before.expires) expiring_keys_.insert(key);
     observe_role(node, before);
+    const bool loses_memory =
+        old_status <= sim::Status::paused && !is_live(view, node.id) &&
+        !static_cast<const node::Node&>(view.actor(node.id)).settings().persist_keys;
     for (std::size_t i = 0; i < roles_.slots.count(); ++i) {
       const auto slot = static_cast<protocol::SlotClass>(i);
       observe_slot(node, before, slot);
-      observe_keys(node, before, slot, node.status != old_status);
+      observe_keys(node, before, slot, loses_memory);
     }
   }
   if (!linearizable(roles_, view)) observe_replies(view);
@@ -98,6 +108,10 @@ void DamageMonitor::observe_role(NodeHistory& node, const node::NodeState& befor
   for (NodeHistory& master : nodes_) {
     // CLUSTER RESET also makes a replica a master, but without slots.
     if (master.state->config.me == old_master && config.nodes.contains(old_master)) {
+      const auto record = before.config.nodes.find(old_master);
+      const bool was_flagged = record != before.config.nodes.end() && record->second.fail;
+      master.has_failed = was_flagged || master.status != sim::Status::up;
+      master.was_forced_out = !was_flagged && !before.memory.manual.offset_known;
       observe_failover(master, node);
     }
   }
@@ -122,12 +136,22 @@ void DamageMonitor::observe_failover(NodeHistory& master, const NodeHistory& suc
   }
 }
 
+LossFacts DamageMonitor::describe_holder(const NodeHistory& node,
+                                         const std::string& subject) const {
+  return {.subject = subject,
+          .holder = name(node),
+          .successor = node.successor == nullptr ? "" : name(*node.successor),
+          .holder_was_master = is_master(node.state->config),
+          .holder_failed = node.has_failed,
+          .failover_was_forced = node.was_forced_out,
+          .holder_is_gone = node.status == sim::Status::permanently_down};
+}
+
 void DamageMonitor::add_unreplicated_write(const NodeHistory& master, const std::string& key,
                                            const Value& value) {
-  if (!master.has_failed) return;
-  unprotected_writes_[{key, value}] =
-      fmt::format("{} failed, and its write of {} did not reach {} before the promotion",
-                  name(master), key, name(*master.successor));
+  LossFacts facts = describe_holder(master, key);
+  facts.was_unreplicated = true;
+  if (!classify(facts).excuse.empty()) unprotected_writes_[{key, value}] = std::move(facts);
 }
 
 void DamageMonitor::observe_slot(NodeHistory& node, const node::NodeState& before,
@@ -159,7 +183,7 @@ void DamageMonitor::observe_slot(NodeHistory& node, const node::NodeState& befor
 }
 
 void DamageMonitor::observe_keys(NodeHistory& node, const node::NodeState& before,
-                                 protocol::SlotClass slot, bool has_new_status) {
+                                 protocol::SlotClass slot, bool loses_memory) {
   if (before.keys[slot] == node.state->keys[slot]) return;
   node::Keys all = before.keys[slot];
   all.insert(node.state->keys[slot].begin(), node.state->keys[slot].end());
@@ -170,55 +194,105 @@ void DamageMonitor::observe_keys(NodeHistory& node, const node::NodeState& befor
     if (value == old_value) continue;
     add_milestone(Milestone::Kind::data, node, (value ? "stores " : "deletes ") + key);
     node.values[key].push_back(value);
-    if (has_new_status && !value && is_master(before.config)) {
-      unprotected_writes_[{key, old_value}] =
-          fmt::format("{} crashed and does not persist {}", name(node), key);
+    if (loses_memory && !value && is_master(before.config)) {
+      unprotected_writes_[{key, old_value}] = {
+          .subject = key, .holder = name(node), .holder_was_master = true, .was_volatile = true};
     } else if (node.successor != nullptr) {
       add_unreplicated_write(node, key, value);
     } else if (has_lost_slot && !node.has_failed && before.jobs.list.empty()) {
-      unprotected_writes_.erase({key, old_value});  // a healthy master had the value too
+      unprotected_writes_[{key, old_value}].was_served_later = true;
     }
   }
 }
 
-// Returns why the expected value of a key may be missing, or "".
-std::string DamageMonitor::find_documented_loss(const KeyStatus& key) const {
+// Rates the absence of the expected value of a key.
+Rating DamageMonitor::rate_lost_key(const KeyStatus& key) const {
   for (const Value& value : key.acceptable) {
     const auto write = unprotected_writes_.find({key.key, value});
-    if (write != unprotected_writes_.end()) return write->second;
+    if (write == unprotected_writes_.end()) continue;
+    if (Rating rating = classify(write->second); !rating.excuse.empty()) return rating;
   }
   for (const NodeHistory& node : nodes_) {
     const Value value = find_value(node.state->keys[key.slot], key.key);
-    if (key.is_lost_with_node && is_master(node.state->config) && node.successor == nullptr &&
-        value && key.acceptable.contains(value)) {
-      return fmt::format("{} crashed permanently with the only copy of {}", name(node), key.key);
-    }
+    if (!value || !key.acceptable.contains(value)) continue;
+    LossFacts facts = describe_holder(node, key.key);
+    facts.is_only_copy = key.is_lost_with_node;
+    if (Rating rating = classify(facts); !rating.excuse.empty()) return rating;
   }
   return {};
 }
 
-// Returns why a client may read an old value although the current one exists, or "".
-std::string DamageMonitor::find_documented_stale_copy(const KeyStatus& key,
-                                                      bool reads_replicas) const {
+// Rates a read of an old value although the current one exists.
+Rating DamageMonitor::rate_stale_copy(const KeyStatus& key, bool reads_replicas) const {
   for (const NodeHistory& node : nodes_) {
     if (node.status != sim::Status::up ||
         key.acceptable.contains(find_value(node.state->keys[key.slot], key.key))) {
       continue;
     }
     const node::DurableState& config = node.state->config;
-    if (node.has_failed && node.successor != nullptr && node.contested.contains(key.slot)) {
-      return fmt::format("{} failed, and serves {} until it learns of the failover", name(node),
-                         key.key);
-    }
     const auto is_ahead = [&](const NodeHistory& master) {
       return master.state->config.me == config.nodes.at(config.me).master &&
              key.acceptable.contains(find_value(master.state->keys[key.slot], key.key));
     };
-    if (reads_replicas && std::ranges::any_of(nodes_, is_ahead)) {
-      return fmt::format("the replica {} serves a stale copy of {}", name(node), key.key);
-    }
+    LossFacts facts = describe_holder(node, key.key);
+    facts.is_stale_read = is_master(config) ? node.contested.contains(key.slot) : reads_replicas;
+    facts.replica_is_behind = std::ranges::any_of(nodes_, is_ahead);
+    if (Rating rating = classify(facts); !rating.excuse.empty()) return rating;
   }
   return {};
+}
+
+bool DamageMonitor::is_open_on_any(protocol::SlotClass slot) const {
+  return std::ranges::any_of(nodes_, [&](const NodeHistory& node) {
+    return node.status <= sim::Status::paused && is_open_slot(node.state->config, slot);
+  });
+}
+
+// Rates a slot that has no owner, or on whose owner the views disagree.
+Rating DamageMonitor::rate_slot(protocol::SlotClass slot, bool is_unowned,
+                                const sim::SystemView& view) const {
+  // A node ignores gossip about a slot that it is importing.
+  if (!is_unowned) {
+    return classify(
+        {.is_unfinished = is_open_on_any(slot), .was_interrupted = operator_aborted(roles_, view)});
+  }
+  for (const NodeHistory& node : nodes_) {
+    if (!claims(node.state->config, slot)) continue;
+    LossFacts facts = describe_holder(node, format_slot_class(roles_, slot));
+    facts.is_only_copy = std::ranges::none_of(nodes_, [&](const NodeHistory& peer) {
+      const node::DurableState& config = peer.state->config;
+      return peer.status != sim::Status::permanently_down &&
+             config.nodes.at(config.me).master == node.state->config.me;
+    });
+    if (Rating rating = classify(facts); !rating.excuse.empty()) return rating;
+  }
+  return {};
+}
+
+Rating DamageMonitor::rate_lasting_violation(std::string_view property,
+                                             const sim::SystemView& view) const {
+  LossFacts facts{.is_partitioned = !is_connected(roles_, view),
+                  .is_unfinished = property == "no-open-slots" || property == "no-orphaned-keys",
+                  .was_interrupted = operator_aborted(roles_, view)};
+  for (std::size_t i = 0; property == "no-orphaned-keys" && i < roles_.slots.count(); ++i) {
+    const auto slot = static_cast<protocol::SlotClass>(i);
+    for (const NodeHistory& node : nodes_) {
+      const node::DurableState& config = node.state->config;
+      if (node.status <= sim::Status::paused && is_master(config) && !claims(config, slot) &&
+          !node.state->keys[slot].empty() && !is_open_on_any(slot)) {
+        facts.is_unfinished = false;
+      }
+    }
+  }
+  if (!facts.is_partitioned && (property == "slot-has-owner" || property == "views-agree")) {
+    for (const Damage& damage : list_damage(view)) {
+      if (damage.kind == Damage::Kind::unowned_slot || damage.kind == Damage::Kind::views ||
+          damage.kind == Damage::Kind::documented_slot) {
+        return damage.rating;
+      }
+    }
+  }
+  return classify(facts);
 }
 
 // A wrong reply is classified when it arrives, since later failures cannot explain it.
@@ -229,17 +303,14 @@ void DamageMonitor::observe_replies(const sim::SystemView& view) {
   });
   for (const auto& [key_name, history] : clients.state().registers) {
     if (!history.is_violated() || !keys_with_bad_reply_.insert(key_name).second) continue;
-    std::string reason;
+    Rating rating;
     for (const KeyStatus& key : inspect_keys(roles_, view)) {
       if (key.key != key_name) continue;
-      reason = find_documented_loss(key);
-      if (reason.empty() && key.problem.empty()) {
-        reason = find_documented_stale_copy(key, reads_replicas);
-      }
+      rating = rate_lost_key(key);
+      if (rating.excuse.empty() && key.problem.empty())
+        rating = rate_stale_copy(key, reads_replicas);
     }
-    damage_.push_back(reason.empty()
-                          ? Damage{Damage::Kind::data, clients.state().first_violation, events_}
-                          : Damage{Damage::Kind::documented_data, reason, events_});
+    damage_.push_back(make_data_damage(rating, clients.state().first_violation, events_));
   }
 }
 
@@ -251,17 +322,28 @@ std::vector<Damage> DamageMonitor::list_damage(const sim::SystemView& view) cons
         keys_with_bad_reply_.contains(key.key)) {
       continue;
     }
-    const std::string reason = find_documented_loss(key);
-    const std::size_t event = find_last_event(Milestone::Kind::data);
-    list.push_back(reason.empty() ? Damage{Damage::Kind::data, key.problem, event}
-                                  : Damage{Damage::Kind::documented_data, reason, event});
+    list.push_back(
+        make_data_damage(rate_lost_key(key), key.problem, find_last_event(Milestone::Kind::data)));
   }
   const std::size_t event = find_last_event(Milestone::Kind::claim);
-  if (!slot_has_owner(roles_, view)) {
-    list.push_back({Damage::Kind::unowned_slot, explain_slot_has_owner(roles_, view), event});
-  } else if (is_connected(roles_, view) && !views_agree(roles_, view)) {
-    list.push_back({Damage::Kind::views, explain_views_agree(roles_, view), event});
+  const bool compares_views = is_connected(roles_, view);
+  std::map<Damage::Kind, Damage> slots;  // the first of each kind
+  for (std::size_t i = 0; i < roles_.slots.count(); ++i) {
+    const auto slot = static_cast<protocol::SlotClass>(i);
+    std::string text = describe_unowned_slot(roles_, view, slot);
+    const bool is_unowned = !text.empty();
+    if (!is_unowned && compares_views) text = describe_disputed_slot(roles_, view, slot);
+    if (text.empty()) continue;
+    const Rating rating = rate_slot(slot, is_unowned, view);
+    Damage::Kind kind = is_unowned ? Damage::Kind::unowned_slot : Damage::Kind::views;
+    if (!rating.excuse.empty()) {
+      kind = Damage::Kind::documented_slot;
+      text += ", because " + rating.excuse;
+    }
+    slots.try_emplace(kind, Damage{kind, text, event, rating});
   }
+  if (slots.contains(Damage::Kind::unowned_slot)) slots.erase(Damage::Kind::views);
+  for (const auto& [kind, damage] : slots) list.push_back(damage);
   std::ranges::stable_sort(list, {}, &Damage::kind);
   return list;
 }

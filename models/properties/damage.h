@@ -8,12 +8,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "models/node/state.h"
 #include "models/properties/clients.h"
-#include "sim/property/severity.h"
+#include "models/properties/violation.h"
 
 namespace slotlab::properties {
 
@@ -28,20 +29,26 @@ struct Milestone {
 
 struct Damage {
   // In the order of reporting.
-  enum class Kind : std::uint8_t { undone_failover, data, unowned_slot, views, documented_data };
+  enum class Kind : std::uint8_t {
+    undone_failover,
+    data,
+    unowned_slot,
+    views,
+    documented_data,
+    documented_slot
+  };
   Kind kind = Kind::data;
   std::string text = {};  // "the failover from B to B1 is undone"
   std::size_t event = 0;  // the number of events after which it is visible
+  Rating rating = {};
 
-  sim::Severity severity() const {
-    return kind == Kind::documented_data ? sim::Severity::documented : sim::Severity::permanent;
-  }
+  sim::Severity severity() const { return rating.severity; }
 };
 
 // Whether no partition separates two live nodes.
 bool is_connected(const ActorRoles& roles, const sim::SystemView& view);
 
-// SOURCE: Redis Cluster specification, "Write safety", for the documented losses.
+// Collects the facts from which classify() derives the severity of each loss.
 class DamageMonitor {
  public:
   // REQUIRES: `roles` and the actors of all views are immutable and outlive the monitor, as the
@@ -53,6 +60,8 @@ class DamageMonitor {
   // Returns the damage in the order of Damage::Kind. `view` is the last observed state, which
   // should be quiescent.
   std::vector<Damage> list_damage(const sim::SystemView& view) const;
+  // Rates a property without a data scope that is still violated in the last observed state.
+  Rating rate_lasting_violation(std::string_view property, const sim::SystemView& view) const;
   const std::vector<Milestone>& milestones() const { return milestones_; }
 
  private:
@@ -61,7 +70,9 @@ class DamageMonitor {
     sim::ActorId id = sim::kNoActor;
     const node::NodeState* state = nullptr;
     sim::Status status = sim::Status::up;
-    bool has_failed = false;  // it was down, paused or partitioned at some time
+    // It was down, paused or partitioned. A failover resets this to whether a failure caused it.
+    bool has_failed = false;
+    bool was_forced_out = false;  // the latest failover was forced
     // The promoted replica that has replaced this master, until this node is demoted.
     const NodeHistory* successor = nullptr;
     std::set<protocol::SlotClass> contested = {};           // claimed by both since the promotion
@@ -75,20 +86,23 @@ class DamageMonitor {
   void observe_failover(NodeHistory& master, const NodeHistory& successor);
   void observe_slot(NodeHistory& node, const node::NodeState& before, protocol::SlotClass slot);
   void observe_keys(NodeHistory& node, const node::NodeState& before, protocol::SlotClass slot,
-                    bool has_new_status);
+                    bool loses_memory);
   void observe_replies(const sim::SystemView& view);
   void add_unreplicated_write(const NodeHistory& master, const std::string& key,
                               const Value& value);
-  std::string find_documented_loss(const KeyStatus& key) const;
-  std::string find_documented_stale_copy(const KeyStatus& key, bool reads_replicas) const;
+  LossFacts describe_holder(const NodeHistory& node, const std::string& subject) const;
+  Rating rate_lost_key(const KeyStatus& key) const;
+  Rating rate_stale_copy(const KeyStatus& key, bool reads_replicas) const;
+  Rating rate_slot(protocol::SlotClass slot, bool is_unowned, const sim::SystemView& view) const;
+  bool is_open_on_any(protocol::SlotClass slot) const;
 
   const ActorRoles& roles_;
   std::size_t events_ = 0;
   std::vector<NodeHistory> nodes_;
   std::vector<Milestone> milestones_;
   std::vector<Damage> damage_;  // the irreversible damage so far
-  // The writes (key and value) whose loss is documented, each with the reason.
-  std::map<std::pair<std::string, Value>, std::string> unprotected_writes_;
+  // The writes (key and value) that a failover or a crash may have destroyed.
+  std::map<std::pair<std::string, Value>, LossFacts> unprotected_writes_;
   std::set<std::string> expiring_keys_, keys_with_bad_reply_;
 };
 

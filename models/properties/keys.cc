@@ -32,11 +32,26 @@ std::string describe_orphaned_key(const ActorRoles& roles, const sim::SystemView
   return {};
 }
 
+// Before Redis 7.2, a master that loses a slot deletes its keys without informing its replicas.
+bool is_left_on_replica(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id,
+                        SlotClass slot) {
+  const node::DurableState& config = node_state(view, id).config;
+  const protocol::NodeId master_id = config.nodes.at(config.me).master;
+  if (is_master(config) || master_id == protocol::kNoNode || config.owner[slot] == master_id) {
+    return false;
+  }
+  const sim::ActorId master = roles.directory[master_id].actor;
+  const node::DurableState& source = node_state(view, master).config;
+  return is_live(view, master) && is_master(source) && !claims(source, slot) &&
+         source.importing_from[slot] == protocol::kNoNode;
+}
+
 bool key_exists(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot,
                 const std::string& key) {
   return std::any_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
     return status(view, id) != sim::Status::permanently_down &&
-           node_state(view, id).keys[slot].contains(key);
+           node_state(view, id).keys[slot].contains(key) &&
+           !is_left_on_replica(roles, view, id, slot);
   });
 }
 

@@ -38,14 +38,16 @@ bool is_exempt(const ActorRoles& roles, const sim::SystemView& view, SlotClass s
          status(view, anchor_owner) == sim::Status::permanently_down;
 }
 
-std::optional<SlotClass> find_unowned_slot(const ActorRoles& roles, const sim::SystemView& view) {
-  return find_slot(roles, [&](SlotClass slot) {
-    if (is_exempt(roles, view, slot)) return false;
-    return std::none_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
-      const DurableState* config = effective_config(view, id);
-      return config != nullptr && claims(*config, slot);
-    });
+bool is_unowned(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot) {
+  if (is_exempt(roles, view, slot)) return false;
+  return std::none_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
+    const DurableState* config = effective_config(view, id);
+    return config != nullptr && claims(*config, slot);
   });
+}
+
+std::optional<SlotClass> find_unowned_slot(const ActorRoles& roles, const sim::SystemView& view) {
+  return find_slot(roles, [&](SlotClass slot) { return is_unowned(roles, view, slot); });
 }
 
 std::optional<SlotClass> find_contested_slot(const ActorRoles& roles, const DurableState& a,
@@ -178,9 +180,20 @@ bool slot_has_owner(const ActorRoles& roles, const sim::SystemView& view) {
 
 std::string explain_slot_has_owner(const ActorRoles& roles, const sim::SystemView& view) {
   const auto slot = find_unowned_slot(roles, view);
-  if (!slot) return "";
-  return format_slot_class(roles, *slot) +
-         (roles.slots.size(*slot) == 1 ? " has no owner" : " have no owner");
+  return slot ? describe_unowned_slot(roles, view, *slot) : "";
+}
+
+std::string describe_unowned_slot(const ActorRoles& roles, const sim::SystemView& view,
+                                  SlotClass slot) {
+  if (!is_unowned(roles, view, slot)) return "";
+  return format_slot_class(roles, slot) +
+         (roles.slots.size(slot) == 1 ? " has no owner" : " have no owner");
+}
+
+std::string describe_disputed_slot(const ActorRoles& roles, const sim::SystemView& view,
+                                   SlotClass slot) {
+  const std::string text = describe_disagreement(roles, view, slot);
+  return text.empty() ? text : format_slot_class(roles, slot) + ": " + text;
 }
 
 bool one_owner(const ActorRoles& roles, const sim::SystemView& view) {
@@ -215,8 +228,7 @@ bool views_agree(const ActorRoles& roles, const sim::SystemView& view) {
 std::string explain_views_agree(const ActorRoles& roles, const sim::SystemView& view) {
   const auto slot = find_slot(
       roles, [&](SlotClass each) { return !describe_disagreement(roles, view, each).empty(); });
-  return slot ? format_slot_class(roles, *slot) + ": " + describe_disagreement(roles, view, *slot)
-              : "";
+  return slot ? describe_disputed_slot(roles, view, *slot) : "";
 }
 
 std::string describe_redirection_loop(const ActorRoles& roles, const sim::SystemView& view) {

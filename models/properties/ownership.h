@@ -10,6 +10,11 @@ namespace slotlab::properties {
 
 bool slot_has_owner(const ActorRoles& roles, const sim::SystemView& view);
 std::string explain_slot_has_owner(const ActorRoles& roles, const sim::SystemView& view);
+// These describe why one slot violates slot-has-owner or views-agree, or return "".
+std::string describe_unowned_slot(const ActorRoles& roles, const sim::SystemView& view,
+                                  protocol::SlotClass slot);
+std::string describe_disputed_slot(const ActorRoles& roles, const sim::SystemView& view,
+                                   protocol::SlotClass slot);
 bool one_owner(const ActorRoles& roles, const sim::SystemView& view);
 std::string explain_one_owner(const ActorRoles& roles, const sim::SystemView& view);
 bool unique_epochs(const ActorRoles& roles, const sim::SystemView& view);

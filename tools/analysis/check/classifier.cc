@@ -117,8 +117,9 @@ void Classifier::decide(const sim::Property& property, const properties::DamageM
   const bool persists = is_history ? !loop.empty() : !result.recovery;
   const std::optional<Damage> damage = select_damage(property, monitor.list_damage(end));
   result.evidence = persists ? result.onset : result.first_violation;
+  const bool is_data = scope == properties::Scope::data;
   if (damage && (damage->severity() == sim::Severity::permanent || !persists ||
-                 scope == properties::Scope::data)) {
+                 (is_data && damage->kind == Damage::Kind::documented_data))) {
     result.severity = damage->severity();
     result.damage = damage->kind;
     result.outcome = damage->text;
@@ -126,15 +127,17 @@ void Classifier::decide(const sim::Property& property, const properties::DamageM
       result.evidence = std::max(result.evidence, damage->event);
     }
   } else if (!persists) {
-    result.severity = sim::Severity::transient;
+    result.severity = properties::classify({.has_recovered = true}).severity;
     result.outcome = "the cluster recovers and nothing is lost";
     return;
   } else {
     result.outcome = is_history ? loop : describe_lasting_violation(property, end);
-    if (scope != properties::Scope::data && !properties::is_connected(*target_.roles, end)) {
-      result.severity = sim::Severity::documented;
-      result.outcome += ", during a partition that never heals";
-    }
+    // The name of `P leads to Q` ends with Q.
+    const std::string name = property.name.substr(property.name.rfind(' ') + 1);
+    const properties::Rating rating =
+        is_data ? properties::Rating{} : monitor.rate_lasting_violation(name, end);
+    result.severity = rating.severity;
+    if (!rating.excuse.empty()) result.outcome += ", because " + rating.excuse;
   }
   result.evidence = std::max(result.evidence, find_last_promotion(result, end));
 }

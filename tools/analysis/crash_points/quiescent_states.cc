@@ -128,6 +128,10 @@ void QuiescenceSearch::classify(std::uint32_t state, QuiescentState& out) const 
   for (const properties::Damage& damage : list_damage(state)) {
     out.severity = std::max(out.severity, std::optional(damage.severity()));
     if (damage.kind == Kind::documented_data) std::erase(unexplained, "no-key-loss");
+    if (damage.kind == Kind::documented_slot) {
+      std::erase(unexplained, "slot-has-owner");
+      std::erase(unexplained, "views-agree");
+    }
     if (damage.kind == Kind::undone_failover) out.undone_failover = damage.text;
   }
   if (!unexplained.empty()) out.severity = sim::Severity::permanent;

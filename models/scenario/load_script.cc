@@ -195,7 +195,8 @@ std::shared_ptr<const Script> read_script(const MapReader& top, const Scenario& 
   }
   if (!skipped) return script;
   const std::vector<std::string> checks = {kTopologyRepliesAgree, kFailuresDetected,
-                                           kValidRedirections};
+                                           kValidRedirections,    "no-undone-failover",
+                                           "replicas-agree",      "valid-elections"};
   for (const Value& item : skipped->list("a check")) {
     script->skipped_checks.push_back(checks[item.choice(checks)]);
   }

@@ -18,7 +18,8 @@ LAYERS = {
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
     "tools": ["cluster", "analysis", "cli"],
     "tools/cluster": ["cluster actor_driver reply_reader",
-                      "call_table server_inspection connection", "model process workload", "serve"],
+                      "call_table server_inspection connection", "model process workload",
+                      "monitor", "serve"],
     "tools/analysis": ["context", "check", "explain", "replay crash_points show",
                        "fuzz tool_test", "conformance repair slotlab"],
     "tools/analysis/repair": ["evidence", "pasted findings", "plan routing", "execute"],
@@ -57,6 +58,11 @@ BANS = [
     # No command may bypass the guards of a search.
     Ban(r"\bsim::explore\s*\(|\bsearch_bounded\s*\(", "a search engine",
         "call search() of tools/analysis/check", ("sim/", "tools/analysis/check/search.cc")),
+    # One definition of a failure. Comparisons are permitted; the others name or format severities.
+    Ban(r"(?<![=!<>]= )(?<![<>] )(?<![\w:])(?:sim::)?Severity::(?:documented|transient)\b",
+        "an assigned severity", "pass the facts to properties::classify()",
+        ("sim/", "models/properties/violation.cc", "tools/analysis/slotlab.cc",
+         "tools/analysis/fuzz/seed_loop.h", "tools/cli/report/")),
     # Robustness and portability.
     Ban(r"<regex>|\bstd::regex\b", "std::regex", "it overflows the stack on long input"),
     Ban(r"<(?:linux/\w+|malloc|sys/(?:prctl|syscall|epoll|eventfd|signalfd))\.h>|\bMADV_\w+"

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -39,6 +40,42 @@ struct CallResult {
   bool complete = false;
   // nullopt in a complete call: the connection failed, and the command may have been executed.
   std::optional<protocol::Reply> reply = {};
+};
+
+// A key as a node stores it, whether or not the node serves it.
+struct StoredKey {
+  std::string digest;                     // equal for equal values
+  std::optional<std::string> value = {};  // known only for model nodes
+};
+using StoredKeys = std::map<std::string, StoredKey>;
+
+// A step in the life of a node that no sequence of snapshots would show reliably.
+struct NodeEvent {
+  enum class Kind : std::uint8_t {
+    start,      // it has restarted and loaded its keys
+    promotion,  // a replica has become a master
+    follow,     // it has become a replica, or reconnects to its master; its keys are still there
+    // Only from server binaries:
+    candidacy,  // it starts an election for `epoch`
+    vote,       // it votes for `candidate_id` in `epoch`
+    victory,    // it has won an election; `promotion` follows
+  };
+  Kind kind = Kind::start;
+  std::string node = {};
+  protocol::Epoch epoch = 0;
+  std::string candidate_id = {};
+};
+
+// Its functions may take snapshots and send queries, but must not change the cluster.
+class ClusterListener {
+ public:
+  // Called just before a fault or a recovery takes effect.
+  virtual void on_fault(const sim::Fault& fault) = 0;
+  // Called before any more time passes.
+  virtual void on_event(const NodeEvent& event) = 0;
+
+ protected:
+  ~ClusterListener() = default;
 };
 
 // See Cluster::wait_until_stable().
@@ -79,6 +116,21 @@ class Cluster {
   // Calls snapshot_node() for every node.
   properties::ClusterSnapshot snapshot(const std::vector<protocol::Slot>& key_slots = {});
 
+  virtual sim::Status status(const std::string& node) const = 0;
+  // Executes a command in no virtual time, regardless of network faults, and without running any
+  // other node. Returns nullopt for a model node, and if a server is down, paused or blocked; in
+  // the last case the command may be executed later.
+  virtual std::optional<protocol::Reply> query(const std::string& node,
+                                               const protocol::Args& args) = 0;
+  // Returns those of `keys` that the node stores in database 0, including the keys that Redis 8
+  // hides in slots that it does not own. Returns nullopt if they are unknown. Takes no time.
+  virtual std::optional<StoredKeys> read_stored_keys(const std::string& node,
+                                                     const std::vector<std::string>& keys) = 0;
+  // Whether a partition separates the node from another one, in either direction.
+  virtual bool is_partitioned(const std::string& node) const = 0;
+  // Reports all later faults and events to `listener`, or to none if it is null.
+  virtual void set_listener(ClusterListener* listener) = 0;
+
   // Injects a fault or recovers from it.
   // ERRORS: throws FaultError, and leaves the cluster unchanged.
   virtual void inject(const sim::Fault& fault) = 0;
@@ -94,7 +146,8 @@ class Cluster {
   // - each unavailable node is PFAIL in all views or FAIL in all views, and
   // - replicas are in sync.
   // A cluster that never meets the last three is stable after kFallbackStablePeriod without a
-  // change. Returns false if `limit` elapses first.
+  // change. Returns false if `limit` elapses first. These periods do not scale with the node
+  // timeout; to judge a run, use await_quiescence().
   virtual bool wait_until_stable(sim::Duration limit) = 0;
 
   // Returns the position of a node in endpoints(). ERRORS: throws FaultError if there is none.

@@ -6,11 +6,14 @@
 #include "models/scenario/write.h"
 #include "tools/analysis/fuzz/server/generator.h"
 #include "tools/analysis/fuzz/server/reduction.h"
-#include "tools/analysis/fuzz/server/server_checks.h"
+#include "tools/cluster/monitor/server_checks.h"
 
 namespace slotlab::fuzz::server {
 namespace server_fuzz_test {
 
+using cluster::check_failure_flags;
+using cluster::check_shards_reply;
+using cluster::check_slots_reply;
 using protocol::Reply;
 
 const cluster::ServerBinaries kBinaries = {

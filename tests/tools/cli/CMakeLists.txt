@@ -52,6 +52,7 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
 endif()
 
 if(SLOTLAB_SIMULATES_PROCESSES)
+  slotlab_pytest(agreement_test LABELS slow)
   slotlab_pytest(check_server_test)
   slotlab_pytest(conform_transcripts_test LABELS sanitize)
   slotlab_pytest(fuzz_server_test LABELS slow)

@@ -177,19 +177,19 @@ def test_unrelated_crash_does_not_excuse_a_loss(fuzz, script, steps, check):
     assert [each["property"] for each in fuzz(path, "--runs", 1, status=1)["findings"]] == [check]
 
 
-@pytest.mark.parametrize("restarted, status", [("C", 1), ("A", 0)])
-def test_only_its_own_shard_excuses_a_lost_write(fuzz, script, restarted, status):
+@pytest.mark.parametrize("restarted", ["C", "A"])
+def test_later_restart_does_not_excuse_a_lost_write(fuzz, script, restarted):
     clients = """clients: {sessions: {c: {program: ["SET {b}1 x", SET foo y]}}}
 check: {always: [no-lost-writes]}
 expect: {no-lost-writes: holds}
 """
     steps = ['{after: 5s, to: A, send: "DEL {b}1"}', f"{{crash: {restarted}, for: 100ms}}"]
-    report = fuzz(script(*steps, extra=clients), "--runs", 1, status=status)
+    report = fuzz(script(*steps, extra=clients), "--runs", 1, status=1)
     assert len(report["findings"] + report["tolerated"]) == 1
 
 
 def test_step_that_may_fail_is_listed_if_it_always_does(fuzz, script):
-    path = script("{to: A, send: GTE b, on-error: continue}")
+    path = script("{to: A, send: GTE b, on-error: continue}", "{to: A, send: PING}")
     (unchecked,) = fuzz(path, "--runs", 2)["unchecked"]
     assert "step 1 never succeeded (A replied ERR unknown command" in unchecked["reason"]
 

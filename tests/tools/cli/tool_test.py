@@ -504,7 +504,7 @@ def test_failover_does_not_excuse_a_deleted_key(slotlab, write_file, traffic):
     options = ["--inject", "3 crash A", "--json", *traffic]
     (run,) = json.loads(expect_script(slotlab, 1, "", script, *options, scenario=scenario))["runs"]
     assert [each["text"] for each in run["violations"] if each["severity"] == "permanent"] == [
-        "{06S}2 is lost" if traffic else "{06S}1 is lost"
+        "{06S}1 is lost"
     ]
 
 

@@ -67,6 +67,14 @@ std::string describe_shape(const ToolCommand& command) {
   return shape;
 }
 
+// The order of the nodes in these replies can select a path that no fault-free run takes.
+bool lists_nodes(const ToolCommand& command) {
+  if (command.args.size() < 2 || !equals_ignore_case(command.args[0], "CLUSTER")) return false;
+  const std::string name = to_lower(command.args[1]);
+  return name == "nodes" || name == "shards" || name == "slots" || name == "replicas" ||
+         name == "slaves";
+}
+
 struct FaultPoint {
   std::uint32_t parent = 0;
   std::uint32_t command = 0;  // 1-based
@@ -110,7 +118,7 @@ class FaultPlanner {
     }
     std::ranges::sort(selected);
     FaultPlan plan{.runs = {},
-                   .point_count = group_count_ + points_[kRepeated].size(),
+                   .point_count = group_count_ + points_[kRepeated].size() + omitted_count_,
                    .group_count = group_count_};
     for (const FaultPoint& point : selected)
       plan.runs.push_back({make_request(point), point.group});
@@ -130,25 +138,31 @@ class FaultPlanner {
     const std::vector<TestFault>& faults = run.request.faults;
     const std::uint64_t last_fault = faults.empty() ? 0 : faults.back().command();
     std::string fault_context, previous, before_previous;
+    bool depends_on_seed = false;
     for (std::uint32_t number = 1; number <= run.first_commands().size(); ++number) {
       const ToolCommand& command = run.commands[number - 1];
       const std::string shape = describe_shape(command);
       const std::string context = before_previous + '\n' + previous + '\n' + shape + '\n';
       if (number == last_fault) {
         fault_context = context + faults.back().text;
-        add_command(parent, number, fault_context);
+        add_command(parent, number, fault_context, depends_on_seed);
       } else if (number > last_fault) {
-        add_command(parent, number, fault_context + context);
+        add_command(parent, number, fault_context + context, depends_on_seed);
       }
+      depends_on_seed = depends_on_seed || lists_nodes(command);
       if (command.is_mutating) before_previous = std::exchange(previous, shape);
     }
   }
 
-  void add_command(std::uint32_t parent, std::uint32_t number, const std::string& key) {
+  void add_command(std::uint32_t parent, std::uint32_t number, const std::string& key,
+                   bool depends_on_seed) {
     const auto [entry, is_new] = groups_.try_emplace(key);
     CommandGroups& groups = entry->second;
     if (is_new) groups = make_groups(parents_[parent], number);
-    if (groups.seed != parents_[parent].request.seed) return;
+    if (groups.seed != parents_[parent].request.seed && !depends_on_seed) {
+      omitted_count_ += groups.fault_count;
+      return;
+    }
     if (is_new) group_count_ += groups.fault_count;
     const Priority priority = is_new ? prioritize_command(parents_[parent], number) : kRepeated;
     for (std::uint32_t i = 0; i < groups.fault_count; ++i) {
@@ -197,6 +211,7 @@ class FaultPlanner {
   std::map<std::string, CommandGroups> groups_;
   std::array<std::vector<FaultPoint>, kPriorityCount> points_;
   std::uint32_t group_count_ = 0;
+  std::uint64_t omitted_count_ = 0;  // points that repeat those of an earlier seed
 };
 
 }  // namespace

@@ -24,10 +24,11 @@ struct FaultPlan {
   std::uint64_t point_count = 0, group_count = 0;
 };
 
-// Extends the faults of each parent by one later fault. Seeds after the first contribute only the
-// groups that are new. Until the estimated number of commands reaches `budget`, selects the first
-// point of each group, and then points at random. Among the groups, it prefers commands around
-// which the parent violates an invariant, and then mutating commands.
+// Extends the faults of each parent by one later fault. Seeds after the first contribute the groups
+// that are new, and all points after the program has read a reply whose order depends on the seed.
+// Their other points are counted, but not run. Until the estimated number of commands reaches
+// `budget`, selects the first point of each group, and then points at random. Among the groups, it
+// prefers commands around which the parent violates an invariant, and then mutating commands.
 FaultPlan plan_faults(const ToolTestOptions& options, std::span<const TestRun> parents,
                       std::uint64_t budget);
 

@@ -6,6 +6,7 @@
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/tool_test/invariant_monitor.h"
+#include "tools/cluster/monitor/quiescence.h"
 
 namespace slotlab::tool_test {
 namespace {
@@ -79,7 +80,7 @@ sim::PropertyResult GossipSearch::search(const ClusterSnapshot& members, const s
 }
 
 void GossipSearch::check(serve::ClusterServer& server, protocol::Slot slot, TestOutcome& outcome) {
-  const ClusterSnapshot members = select_members(server.cluster().snapshot());
+  const ClusterSnapshot members = cluster::select_members(server.cluster().snapshot());
   if (server.model() == nullptr || !is_searchable(members)) {
     outcome.search_skipped = true;
     return;

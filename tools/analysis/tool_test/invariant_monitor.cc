@@ -29,8 +29,8 @@ void InvariantMonitor::record(const std::string& property,
   } else if (violation) {
     known->second.text = *violation;
   } else {
-    resolved_.push_back(std::move(active_.extract(known).mapped()));
-    resolved_.back().severity = sim::Severity::transient;
+    resolved_.push_back(
+        active_.extract(known).mapped().rated(properties::classify({.has_recovered = true})));
     if (position.origin == Violation::Origin::command) resolved_.back().until = position.command;
   }
 }

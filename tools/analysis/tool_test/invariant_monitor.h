@@ -37,12 +37,13 @@ struct RunPosition {
 class InvariantMonitor {
  public:
   // Evaluates the properties of the views. A slot is checked once it has been assigned.
-  // REQUIRES: `members` is a result of select_members().
+  // REQUIRES: `members` is a result of cluster::select_members().
   void observe(const ClusterSnapshot& members, RunPosition position);
   // Records the state of a property. `violation` describes it, or is nullopt if it holds.
   void record(const std::string& property, const std::optional<std::string>& violation,
               RunPosition position);
 
+  const std::vector<protocol::SlotRange>& slots() const { return slots_; }    // assigned so far
   const std::map<std::string, Violation>& active() const { return active_; }  // by property
   const std::vector<Violation>& resolved() const { return resolved_; }
   // The reason why the last snapshot left a property undecided, or "".

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "models/properties/goal.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/printable.h"
@@ -9,7 +11,6 @@
 namespace slotlab::tool_test {
 namespace {
 
-using sim::Severity;
 using sim::Verdict;
 using Origin = Violation::Origin;
 
@@ -17,18 +18,6 @@ using Origin = Violation::Origin;
 constexpr unsigned kSamplesPerMutation = 12;
 // With more slots, keys are listed only at the end. That affects the causes, not the verdict.
 constexpr std::size_t kMaxMonitoredKeySlots = 16;
-// An older write has reached the replicas; simulated latencies are about 1 ms.
-constexpr sim::Duration kReplicationLag = sim::milliseconds(20);
-
-// Adds the keys that Redis 8 hides from GETKEYSINSLOT because the node does not serve their slot.
-void add_hidden_keys(const node::Node& model, NodeSnapshot& node) {
-  for (auto& [slot, keys] : node.keys) {
-    if (!keys.empty()) continue;
-    for (const auto& [key, value] : model.state().keys[*model.settings().slots.find_class(slot)]) {
-      if (protocol::key_slot(key) == slot) keys.push_back(key);
-    }
-  }
-}
 
 }  // namespace
 
@@ -39,71 +28,38 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
       log_(log),
       run_(run),
       baseline_(baseline),
-      traffic_(options, server.cluster(), position_) {
-  const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
-  initial_topology_ = encode_topology(snapshot);
-  initial_slots_ = add_assigned_slots({}, snapshot);
-  if (options.goal) evaluate_goal(snapshot);  // report an invalid goal before the program starts
+      monitor_(server.cluster(), server.scenario()),
+      traffic_(options, server.cluster(), monitor_.history(), position_),
+      initial_(take_snapshot(/*with_keys=*/true)),
+      initial_topology_(encode_topology(initial_)),
+      starts_without_slots_(add_assigned_slots({}, initial_).empty()) {
+  if (options.goal) evaluate_goal(initial_);  // report an invalid goal before the program starts
   observe(/*with_keys=*/true);
   position_.origin = Origin::none;
 }
 
 ClusterSnapshot RunChecks::take_snapshot(bool with_keys) {
-  if (!with_keys) return server_.cluster().snapshot();
-  ClusterSnapshot snapshot = server_.cluster().snapshot(traffic_.key_slots());
-  if (const cluster::SimulatedCluster* model = server_.model()) {
-    for (NodeSnapshot& node : snapshot.nodes) add_hidden_keys(model->node(node.name), node);
-  }
-  return snapshot;
+  return with_keys ? monitor_.take_snapshot(traffic_.key_slots()) : monitor_.take_snapshot();
 }
 
-// Updates the monitor, and returns the members of the cluster.
+// Updates the invariants, and returns the members of the cluster.
 ClusterSnapshot RunChecks::observe(bool with_keys) {
-  ClusterSnapshot members = select_members(take_snapshot(with_keys));
-  monitor_.observe(members, position_);
-  detect_failovers(members);
+  ClusterSnapshot members = monitor_.select_members(take_snapshot(with_keys));
+  invariants_.observe(members, position_);
   if (with_keys && are_all_running(members)) {
-    monitor_.record(kNoOrphanedKeys, find_orphaned_key(members), position_);
+    const properties::SnapshotResult orphan = monitor_.evaluate(kNoOrphanedKeys, members, {});
+    invariants_.record(
+        kNoOrphanedKeys,
+        orphan.verdict == Verdict::violated ? std::optional(orphan.explanation) : std::nullopt,
+        position_);
     const std::optional<std::string> key = traffic_.find_missing_key(members);
     // The absence of another key has another cause.
-    if (is_violated(kNoKeyLoss) && monitor_.active().at(kNoKeyLoss).text != key) {
-      monitor_.record(kNoKeyLoss, std::nullopt, position_);
+    if (is_violated(kNoKeyLoss) && invariants_.active().at(kNoKeyLoss).text != key) {
+      invariants_.record(kNoKeyLoss, std::nullopt, position_);
     }
-    monitor_.record(kNoKeyLoss, key, position_);
+    invariants_.record(kNoKeyLoss, key, position_);
   }
   return members;
-}
-
-void RunChecks::detect_failovers(const ClusterSnapshot& snapshot) {
-  for (auto& [name, fault] : faults_) {
-    for (const NodeSnapshot& node : snapshot.nodes) {
-      const bool has_slots = node.view && !node.view->myself().slots.empty();
-      if (has_slots && fault.replicas.contains(node.name)) fault.caused_failover = true;
-    }
-  }
-}
-
-void RunChecks::record_fault(const std::string& node, sim::FaultKind kind) {
-  observe(/*with_keys=*/true);
-  const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
-  const NodeSnapshot& target = snapshot.nodes[server_.cluster().find_fault_target(node)];
-  NodeFault fault;
-  fault.time = server_.cluster().now();
-  fault.open_slots = list_open_slots(target);
-  if (target.view) {
-    for (const node::OpenSlot& open : target.view->myself().importing)
-      fault.importing_slots.insert(open.slot);
-  }
-  const std::vector<std::string> masters = list_masters(snapshot);
-  for (std::size_t i = 0; i < masters.size(); ++i) {
-    if (masters[i] == node) fault.replicas.insert(snapshot.nodes[i].name);
-  }
-  fault.erases_keys = kind == sim::FaultKind::crash && !options_.scenario.servers.persist_keys &&
-                      target.view && target.view->myself().master;
-  for (const auto& [slot, keys] : target.keys) {
-    if (fault.erases_keys) fault.erased_keys.insert(keys.begin(), keys.end());
-  }
-  faults_.emplace(node, std::move(fault));
 }
 
 void RunChecks::record_command(std::uint64_t number, const ToolCommand& command,
@@ -114,8 +70,9 @@ void RunChecks::record_command(std::uint64_t number, const ToolCommand& command,
   const bool is_empty_slot =
       last_slot_ && !std::ranges::binary_search(traffic_.key_slots(), *last_slot_);
   remaining_samples_ = is_empty_slot ? 1 : kSamplesPerMutation;
-  for (const std::string& key : list_migrated_keys(args)) {
-    traffic_.record_transfer(key, {command.args[1], server_.cluster().now(), number});
+  // The SHUTDOWN of a model node is an injected crash.
+  if (server_.model() == nullptr || !equals_ignore_case(args[0], "SHUTDOWN")) {
+    monitor_.record_command(command.node, args);
   }
 }
 
@@ -125,8 +82,7 @@ bool RunChecks::sample() {
   const std::vector<protocol::Slot>& slots = traffic_.key_slots();
   const bool affects_keys = !last_slot_ || std::ranges::binary_search(slots, *last_slot_);
   const bool lists_keys = affects_keys && slots.size() <= kMaxMonitoredKeySlots;
-  const ClusterSnapshot members = observe(lists_keys);
-  if (lists_keys && !faults_.empty()) traffic_.locate_keys(members);
+  observe(lists_keys);
   if (affects_keys) traffic_.run_round(last_slot_);
   return true;
 }
@@ -136,15 +92,24 @@ void RunChecks::record_exit() {
   position_.origin = Origin::after_exit;
 }
 
+void RunChecks::settle() {
+  const auto advance = [&](sim::Duration time) {
+    server_.advance(time);
+    return true;
+  };
+  if (monitor_.await_quiescence({.advance = advance}) != cluster::Quiescence::reached) {
+    run_.outcome.add_inconclusive("the cluster did not become quiescent");
+  }
+}
+
 // After a fault has caused a failover, the goal's name for the old master denotes the new one. This
 // does not apply to a replica that the program also promotes without faults.
 void RunChecks::exchange_failed_over_names(ClusterSnapshot& snapshot) const {
   const std::vector<std::string> masters = list_masters(snapshot);
   std::set<std::string> exchanged;
-  for (const auto& [name, fault] : faults_) {
+  for (const auto& [name, successor, follows_fault] : monitor_.history().failovers()) {
     const std::size_t old_master = server_.cluster().find_fault_target(name);
-    const std::string& successor = masters[old_master];
-    if (!fault.replicas.contains(successor)) continue;
+    if (baseline_ == nullptr || !follows_fault || masters[old_master] != successor) continue;
     const std::size_t new_master = server_.cluster().find_fault_target(successor);
     if (baseline_->final_masters[old_master] == successor || !exchanged.insert(name).second)
       continue;
@@ -154,10 +119,12 @@ void RunChecks::exchange_failed_over_names(ClusterSnapshot& snapshot) const {
 
 properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) const {
   if (*options_.goal == kUnchangedGoal) {
-    const auto is_failover = [](const auto& entry) { return entry.second.caused_failover; };
     if (position_.command == 0 || encode_topology(snapshot) == initial_topology_)
       return {Verdict::holds};
-    if (std::ranges::none_of(faults_, is_failover)) return {Verdict::violated};
+    if (baseline_ == nullptr ||
+        std::ranges::none_of(monitor_.history().failovers(), &cluster::Failover::follows_fault)) {
+      return {Verdict::violated};
+    }
     return {.explanation = "the program's changes cannot be separated from those of the failover"};
   }
   // A controller may also restore the original roles, in which case nothing is exchanged.
@@ -184,102 +151,99 @@ void RunChecks::check_failovers() {
 void RunChecks::check_owners() {
   observe(/*with_keys=*/true);
   if (!is_violated(kSlotHasOwner)) return;
-  const Violation& violation = monitor_.active().at(kSlotHasOwner);
+  const Violation& violation = invariants_.active().at(kSlotHasOwner);
   if (violation.origin != Origin::initial_state) run_.outcome.add(violation);
 }
 
-// Replication is asynchronous, so a failover may drop the last writes of the old master.
-// SOURCE: Redis Cluster specification, "Write safety".
-bool RunChecks::is_loss_documented(const WrongRead& read) {
-  for (const auto& [node, fault] : faults_) {
-    if (read.time < fault.time) continue;
-    if (fault.erased_keys.contains(read.key)) return true;
-    for (const KeyWrite& write : read.writes) {
-      if (write.node != node || write.time + kReplicationLag < fault.time) continue;
-      if (write.command != 0 && !log_.commands()[write.command - 1].error.empty()) continue;
-      if (fault.caused_failover) return true;
-      if (fault.erases_keys && write.time <= fault.time + kReplicationLag) return true;
-    }
-  }
-  return false;
-}
-
-// A promoted replica may not know that the slot is open, and then answers for keys that have moved.
-// If it was importing, it may also delete the keys that it has received. No program can prevent
-// either.
-bool RunChecks::has_lost_open_state(const WrongRead& read) const {
-  return std::ranges::any_of(faults_, [&](const auto& entry) {
-    const NodeFault& fault = entry.second;
-    const protocol::Slot slot = protocol::key_slot(read.key);
-    const bool was_imported = fault.importing_slots.contains(slot) &&
-                              std::ranges::count(read.writes, entry.first, &KeyWrite::node) > 0;
-    return fault.caused_failover && read.time >= fault.time &&
-           std::ranges::count(fault.open_slots, slot) > 0 &&
-           (!read.is_missing || read.is_stored || was_imported);
-  });
-}
-
-// Returns whether the key exists and its slot is open, so that finishing the migration restores it.
-bool RunChecks::is_unfinished_migration(const WrongRead& read,
-                                        const ClusterSnapshot& members) const {
-  const auto has_open_slot = [&](const NodeSnapshot& node) {
-    return std::ranges::count(list_open_slots(node), protocol::key_slot(read.key)) > 0;
-  };
-  return is_stored(read.key, members) && std::ranges::any_of(members.nodes, has_open_slot);
+properties::Rating RunChecks::rate(const Violation& violation, const ClusterSnapshot& members,
+                                   bool must_be_complete) const {
+  // Damage from the start is part of the task, and so are all slots of a new cluster.
+  return monitor_.rate(
+      violation.property, members, invariants_.slots(),
+      {.is_unfinished = violation.origin == Origin::initial_state || starts_without_slots_,
+       .was_interrupted = !must_be_complete});
 }
 
 void RunChecks::check_values(const ClusterSnapshot& members, bool must_be_complete) {
-  for (WrongRead& read : traffic_.take_wrong_reads()) {
-    const bool precedes_program = read.violation.since == 0;
-    if (precedes_program || is_loss_documented(read) || has_lost_open_state(read)) {
-      read.violation.severity = Severity::documented;
-    }
-    run_.outcome.add(std::move(read.violation));
-  }
+  for (WrongRead& read : traffic_.take_wrong_reads()) run_.outcome.add(std::move(read.violation));
   const std::optional<std::string> unserved = traffic_.read_all_keys(members);
-  for (WrongRead& read : traffic_.take_wrong_reads()) {
-    Violation& violation = read.violation;
+  for (const WrongRead& read : traffic_.take_wrong_reads()) {
+    Violation violation = read.violation;
     violation.origin = Origin::none;
+    properties::Rating rating{violation.severity, violation.excuse};
+    if (position_.command == 0) rating = {};  // the program has left the damage as it was
+    const bool is_lost = cluster::has_copy(read.key, members) != true;
     if (read.is_missing) {
-      const bool is_lost = !is_stored(read.key, members);
       const char* property = is_lost ? kNoKeyLoss : kNoOrphanedKeys;
-      violation = is_violated(property) ? monitor_.active().at(property) : Violation{property};
+      violation = is_violated(property) ? invariants_.active().at(property) : Violation{property};
       violation.text = printable(read.key) +
                        (is_lost ? " is lost" : " is stored on a node that does not serve it");
     }
-    const bool is_unfinished = is_unfinished_migration(read, members) || has_lost_open_state(read);
-    if (is_loss_documented(read) || (!must_be_complete && is_unfinished)) {
-      violation.severity = Severity::documented;
+    // Finishing the migration of an open slot makes its keys readable.
+    const protocol::Slot slot = protocol::key_slot(read.key);
+    if (rating.excuse.empty() && !is_lost && violation.property != kNoKeyLoss) {
+      const auto open = monitor_.evaluate(kNoOpenSlots, members, {{slot, slot}});
+      rating = properties::classify({.is_unfinished = open.verdict == Verdict::violated,
+                                     .was_interrupted = !must_be_complete});
     }
-    run_.outcome.add(std::move(violation));
+    run_.outcome.add(violation.rated(rating));
   }
-  if (unserved && run_.outcome.severity() < Severity::documented) {
+  if (unserved && run_.outcome.severity() <= sim::Severity::transient) {
     run_.outcome.add_inconclusive("no node serves the key " + printable(*unserved));
   }
 }
 
+void RunChecks::check_cluster(const ClusterSnapshot& members) {
+  for (const cluster::CheckResults& results :
+       {monitor_.check_failovers(), monitor_.check_state(members, invariants_.slots())}) {
+    for (const cluster::Violation& each : results.violations) {
+      run_.outcome.add({each.check, printable(each.explanation), each.severity});
+    }
+  }
+}
+
+// Traffic shows nothing about a program that moves only slots without keys.
+void RunChecks::check_traffic_coverage(const ClusterSnapshot& snapshot) {
+  const auto find_claimant = [](const ClusterSnapshot& state, protocol::Slot slot) {
+    for (const NodeSnapshot& node : state.nodes) {
+      if (node.view && node.view->find_owner(slot) == &node.view->myself()) return node.name;
+    }
+    return std::string();
+  };
+  const auto has_moved = [&](protocol::Slot slot) {
+    const std::string from = find_claimant(initial_, slot), to = find_claimant(snapshot, slot);
+    return !from.empty() && !to.empty() && from != to &&
+           std::ranges::none_of(monitor_.history().failovers(), [&](const auto& failover) {
+             return failover.master == from && failover.successor == to;
+           });
+  };
+  if (std::ranges::any_of(traffic_.key_slots(), has_moved)) return;
+  for (protocol::Slot slot = 0; slot < protocol::kSlots; ++slot) {
+    if (!has_moved(slot)) continue;
+    return run_.outcome.add_inconclusive(fmt::format(
+        "--traffic checks nothing: slot {} has moved, but no slot with keys; add 'keys' for it to "
+        "the scenario",
+        slot));
+  }
+}
+
 void RunChecks::check_views(const ClusterSnapshot& members, bool must_be_complete) {
-  for (auto [property, violation] : monitor_.active()) {
+  for (auto [property, violation] : invariants_.active()) {
     // check_values() decides whether a key is lost or unreachable.
     if (violation.property == kNoKeyLoss) continue;
-    bool is_unfinished = violation.origin == Origin::initial_state || initial_slots_.empty() ||
-                         violation.property == kNoOpenSlots ||
-                         violation.property == kNoOrphanedKeys;
-    // A node ignores gossip about a slot that it is importing.
-    if (violation.property == kViewsAgree && is_violated(kNoOpenSlots)) is_unfinished = true;
-    if (is_unfinished && !must_be_complete) violation.severity = Severity::documented;
     violation.text = printable(log_.substitute_names(violation.text));
-    run_.outcome.add(std::move(violation));
+    run_.outcome.add(violation.rated(rate(violation, members, must_be_complete)));
   }
   for (const UnservedSlot& slot : find_unserved_slots(members)) {
     run_.outcome.add({kSlotsServed, slot.text});
   }
-  for (const Violation& violation : monitor_.resolved()) {
+  for (const Violation& violation : invariants_.resolved()) {
     const bool is_invariant =
         violation.property == kSlotHasOwner || violation.property == kOneOwner;
     if (is_invariant && violation.origin != Origin::initial_state) run_.outcome.add(violation);
   }
-  if (!monitor_.undecided().empty()) run_.outcome.add_inconclusive(printable(monitor_.undecided()));
+  if (!invariants_.undecided().empty())
+    run_.outcome.add_inconclusive(printable(invariants_.undecided()));
 }
 
 std::optional<Violation> RunChecks::find_unmet_goal() {
@@ -306,7 +270,7 @@ std::optional<Violation> RunChecks::find_unmet_goal() {
 std::optional<Violation> RunChecks::find_open_slot() {
   observe(/*with_keys=*/false);
   if (!is_violated(kNoOpenSlots)) return std::nullopt;
-  Violation violation = monitor_.active().at(kNoOpenSlots);
+  Violation violation = invariants_.active().at(kNoOpenSlots);
   violation.text = printable(log_.substitute_names(violation.text));
   return violation;
 }
@@ -316,8 +280,10 @@ void RunChecks::check_end_state(bool must_be_complete) {
   const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
   check_views(members, must_be_complete);
   if (auto unmet = must_be_complete ? find_unmet_goal() : std::nullopt) run_.outcome.add(*unmet);
+  check_cluster(members);
   check_values(members, must_be_complete);
-  run_.resolved = monitor_.resolved();
+  if (options_.traffic && baseline_ == nullptr) check_traffic_coverage(snapshot);
+  run_.resolved = invariants_.resolved();
   run_.final_masters = list_masters(snapshot);
   run_.outcome.client_writes = traffic_.acknowledged_writes();
 }

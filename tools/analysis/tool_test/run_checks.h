@@ -1,13 +1,13 @@
-// Checks the cluster and its data during one test run, and gives each violation a severity.
+// Checks the goal and the clients' data during one test run, and attributes violations to commands.
+// cluster::Monitor rates them.
 #pragma once
 
-#include <map>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "tools/analysis/tool_test/command_log.h"
 #include "tools/analysis/tool_test/traffic.h"
+#include "tools/cluster/monitor/monitor.h"
 
 namespace slotlab::tool_test {
 
@@ -18,18 +18,20 @@ class RunChecks {
   RunChecks(const ToolTestOptions& options, serve::ClusterServer& server, CommandLog& log,
             TestRun& run, const TestRun* baseline);
 
-  // Call before a fault is injected at `node`.
-  void record_fault(const std::string& node, sim::FaultKind kind);
+  // Call before a fault is injected.
+  void record_fault() { observe(/*with_keys=*/true); }
   // Call just before a node executes a command of the program.
   void record_command(std::uint64_t number, const ToolCommand& command, const protocol::Args& args);
   // Evaluates the properties and lets the clients run, unless the last mutating command is old.
   // Returns false in that case.
   bool sample();
   void record_exit();
+  // Advances time until the cluster is quiescent, or else marks the run as inconclusive.
+  void settle();
 
   void observe_views() { observe(/*with_keys=*/false); }
   // Refers to the last observation.
-  bool is_violated(const char* property) const { return monitor_.active().contains(property); }
+  bool is_violated(const char* property) const { return invariants_.active().contains(property); }
   // Returns the encoded topology if the goal holds and no property of the views is violated.
   std::optional<std::string> observe_goal();
 
@@ -45,26 +47,16 @@ class RunChecks {
   void check_end_state(bool must_be_complete);
 
  private:
-  struct NodeFault {
-    sim::Instant time;
-    std::vector<protocol::Slot> open_slots;
-    std::set<protocol::Slot> importing_slots;
-    std::set<std::string> replicas;
-    std::set<std::string> erased_keys;  // by a crash without persistence
-    bool erases_keys = false;
-    bool caused_failover = false;
-  };
-
   ClusterSnapshot take_snapshot(bool with_keys);
   ClusterSnapshot observe(bool with_keys);
-  void detect_failovers(const ClusterSnapshot& snapshot);
   void exchange_failed_over_names(ClusterSnapshot& snapshot) const;
   properties::SnapshotResult evaluate_goal(ClusterSnapshot snapshot) const;
-  bool is_loss_documented(const WrongRead& read);
-  bool has_lost_open_state(const WrongRead& read) const;
-  bool is_unfinished_migration(const WrongRead& read, const ClusterSnapshot& members) const;
+  properties::Rating rate(const Violation& violation, const ClusterSnapshot& members,
+                          bool must_be_complete) const;
   void check_views(const ClusterSnapshot& members, bool must_be_complete);
   void check_values(const ClusterSnapshot& members, bool must_be_complete);
+  void check_cluster(const ClusterSnapshot& members);
+  void check_traffic_coverage(const ClusterSnapshot& snapshot);
 
   const ToolTestOptions& options_;
   serve::ClusterServer& server_;
@@ -72,12 +64,13 @@ class RunChecks {
   TestRun& run_;
   const TestRun* baseline_;
   RunPosition position_;
-  InvariantMonitor monitor_;
+  cluster::Monitor monitor_;
+  InvariantMonitor invariants_;
   Traffic traffic_;
+  ClusterSnapshot initial_;
   std::string initial_topology_;
-  std::vector<protocol::SlotRange> initial_slots_;  // those that were assigned
-  std::multimap<std::string, NodeFault> faults_;    // by node
-  std::optional<protocol::Slot> last_slot_;         // of the last mutating command
+  bool starts_without_slots_ = false;
+  std::optional<protocol::Slot> last_slot_;  // of the last mutating command
   unsigned remaining_samples_ = 1;
 };
 

@@ -15,6 +15,7 @@ constexpr sim::Duration kStallPeriod = sim::seconds(120);  // plus 10 node timeo
 constexpr std::uint64_t kCommandsPerPeriod = 30;
 constexpr sim::Duration kSilentPeriod = sim::seconds(3600);
 
+constexpr sim::Duration kEndlessCpuTime = sim::seconds(5);
 constexpr sim::Duration kGoalCheckInterval = sim::milliseconds(20);
 constexpr std::size_t kMaxRecentRequests = 1000;
 
@@ -44,6 +45,8 @@ std::string format_invocation(const Invocation& invocation) {
       return "killed";
     case Ending::timed_out:
       return "timed out";
+    case Ending::spinning:
+      return "stopped in an endless loop";
     case Ending::stalled:
       return "stopped without progress";
     case Ending::goal_reached:
@@ -83,13 +86,18 @@ Invocation Supervisor::invoke(const std::vector<std::string>& args) {
        .on_wait = [this](sim::Duration time, bool is_real) { wait(time, is_real); }});
   Invocation invocation{.status = result.status};
   if (result.outcome == Outcome::killed) invocation.ending = ending_.value_or(Ending::killed);
-  if (result.outcome == Outcome::timed_out) invocation.ending = classify_timeout();
+  if (result.outcome == Outcome::timed_out) invocation.ending = classify_timeout(result.cpu_time);
   checks_.record_exit();
   TestOutcome& outcome = run_.outcome;
   if (!outcome.termination.empty()) outcome.termination += ", then ";
   outcome.termination += format_invocation(invocation);
   outcome.output = printable_lines(log_.substitute_names(remove_colour_codes(result.output)));
   if (invocation.ending == Ending::timed_out) outcome.timed_out = true;
+  if (invocation.ending == Ending::spinning) {
+    outcome.add({"program-succeeds",
+                 "the program loops endlessly: it computes for the whole --timeout without "
+                 "sending a command"});
+  }
   if (invocation.ending == Ending::shortened) outcome.stopped_at = server_.command_count() + 1;
   return invocation;
 }
@@ -131,8 +139,7 @@ void Supervisor::record_faults(std::uint64_t command) {
       const auto* action = std::get_if<serve::InjectFault>(&trigger.action);
       if (action == nullptr || action->fault.actor.empty() || action->fault.recovery) continue;
       const sim::Fault& injected = action->fault;
-      checks_.record_fault(injected.actor, injected.kind);
-      if (!injected.peer.empty()) checks_.record_fault(injected.peer, injected.kind);
+      checks_.record_fault();
       recoveries_.push_back(injected);
       recoveries_.back().recovery = true;
     }
@@ -236,7 +243,10 @@ void Supervisor::stop_if_done() {
   if (ending_) frontend_.kill_program();
 }
 
-Ending Supervisor::classify_timeout() const {
+Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
+  // With a fault, the fault-free run has shown that the program does not need that much.
+  const bool is_busy = static_cast<double>(cpu_time.us) >= options_.timeout_seconds * 1e6 / 2;
+  if (is_busy && (last_fault_command_ > 0 || cpu_time >= kEndlessCpuTime)) return Ending::spinning;
   const sim::Duration idle = now().time - last_progress_.time;
   if (options_.controller && !recoveries_.empty()) return Ending::timed_out;
   // A controller that sends few commands, or none after its task, is stopped by the timeout.

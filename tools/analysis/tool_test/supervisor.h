@@ -19,6 +19,7 @@ enum class Ending : std::uint8_t {
   exited,
   killed,        // by an injected fault
   timed_out,     // in wall-clock time
+  spinning,      // it used CPU time for the whole timeout, without sending anything
   stalled,       // it made no progress although the cluster had time to recover
   goal_reached,  // a controller has kept the goal for long enough
   shortened,     // see RunRequest::shorten
@@ -65,7 +66,7 @@ class Supervisor {
   bool keeps_goal() const;
   bool should_shorten() const;
   std::optional<Ending> find_ending() const;
-  Ending classify_timeout() const;
+  Ending classify_timeout(sim::Duration cpu_time) const;
   void stop_if_done();
 
   const ToolTestOptions& options_;

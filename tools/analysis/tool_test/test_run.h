@@ -9,6 +9,7 @@
 #include <tuple>
 #include <vector>
 
+#include "models/properties/violation.h"
 #include "models/protocol/resp.h"
 #include "sim/base/text.h"
 #include "sim/property/severity.h"
@@ -53,7 +54,15 @@ struct Violation {
   Origin origin = Origin::none;
   std::uint64_t since = 0;  // number of the last mutating command before it began
   std::uint64_t until = 0;  // the same for its end; 0 unless it ended while the program ran
-  auto members() { return std::tie(property, text, severity, origin, since, until); }
+  std::string excuse = {};  // see properties::Rating
+
+  Violation rated(const properties::Rating& rating) const {
+    Violation copy = *this;
+    copy.severity = rating.severity;
+    copy.excuse = rating.excuse;
+    return copy;
+  }
+  auto members() { return std::tie(property, text, severity, origin, since, until, excuse); }
 };
 
 // The result of one run.

@@ -46,12 +46,6 @@ void TestRunner::prepare_cluster(std::uint64_t seed) {
   args_ = expand_placeholders(options_.program, server(), directory_.path().string());
 }
 
-void TestRunner::settle() {
-  if (!server().settle(serve::Settle::kTimeout + options_.node_timeouts(4))) {
-    run_.outcome.add_inconclusive("the cluster did not become quiescent");
-  }
-}
-
 Invocation TestRunner::invoke() {
   server().set_pace(sim::milliseconds(1));
   const Invocation invocation = supervisor_->invoke(args_);
@@ -94,10 +88,10 @@ void TestRunner::check_reported_success(const std::optional<std::string>& reason
   std::optional<Violation> unmet = checks_->find_unmet_goal();
   if (!unmet && reason) unmet = checks_->find_open_slot();
   if (!unmet) return;
-  run_.outcome.add({"goal",
-                    fmt::format("the program exited with status 0{}, but {}",
-                                reason ? " although " + *reason : "", unmet->text),
-                    reason ? sim::Severity::permanent : sim::Severity::documented});
+  const Violation violation{"goal", fmt::format("the program exited with status 0{}, but {}",
+                                                reason ? " although " + *reason : "", unmet->text)};
+  run_.outcome.add(
+      violation.rated(properties::classify({.is_unfinished = true, .was_interrupted = !reason})));
 }
 
 void TestRunner::run_tool(const TestRun* baseline) {
@@ -122,8 +116,9 @@ void TestRunner::run_tool(const TestRun* baseline) {
     check_reported_success(incomplete_work);
   }
   if (invocation.ending == Ending::stalled) {
-    run_.outcome.add({kProgramSucceeds, "the program keeps waiting without progress",
-                      options_.rerun ? sim::Severity::permanent : sim::Severity::documented});
+    const Violation violation{kProgramSucceeds, "the program keeps waiting without progress"};
+    run_.outcome.add(violation.rated(
+        properties::classify({.is_unfinished = true, .was_interrupted = !options_.rerun})));
   }
   checks_->check_end_state(options_.rerun && is_conclusive(invocation));
 }
@@ -157,8 +152,8 @@ void TestRunner::run_controller() {
 void TestRunner::check_servers() {
   if (server().processes() == nullptr) return;
   for (const cluster::ServerFailure& failure : server().processes()->failures()) {
-    run_.outcome.add(
-        {"servers-run", fmt::format("the server {} failed: {}", failure.node, failure.summary)});
+    run_.outcome.add({describe_server_failure(failure).check,
+                      fmt::format("the server {} failed: {}", failure.node, failure.summary)});
   }
 }
 
@@ -174,6 +169,7 @@ void TestRunner::check_faults_fired() {
 }
 
 TestRun TestRunner::run(const RunRequest& request, const TestRun* baseline) {
+  checks_.reset();  // it listens to the cluster
   prepare_cluster(request.seed);
   directory_.clear();
   run_ = {.request = request};

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 #include <span>
 
 #include "models/protocol/key_slot.h"
@@ -58,16 +57,6 @@ std::string encode_topology(const ClusterSnapshot& snapshot) {
   return out;
 }
 
-ClusterSnapshot select_members(ClusterSnapshot snapshot) {
-  std::set<std::string> outside;
-  for (const NodeSnapshot& node : snapshot.nodes) {
-    if (properties::is_outside_cluster(node, snapshot)) outside.insert(node.name);
-  }
-  std::erase_if(snapshot.nodes,
-                [&](const NodeSnapshot& node) { return outside.contains(node.name); });
-  return snapshot;
-}
-
 std::vector<protocol::SlotRange> add_assigned_slots(std::vector<protocol::SlotRange> slots,
                                                     const ClusterSnapshot& snapshot) {
   for (const NodeSnapshot& node : snapshot.nodes) {
@@ -115,14 +104,6 @@ std::string describe_roles(const ClusterSnapshot& snapshot) {
   return text;
 }
 
-std::vector<protocol::Slot> list_open_slots(const NodeSnapshot& node) {
-  std::vector<protocol::Slot> slots;
-  if (!node.view) return slots;
-  for (const node::OpenSlot& open : node.view->myself().migrating) slots.push_back(open.slot);
-  for (const node::OpenSlot& open : node.view->myself().importing) slots.push_back(open.slot);
-  return slots;
-}
-
 bool are_all_running(const ClusterSnapshot& snapshot) {
   return std::ranges::all_of(snapshot.nodes, [](const NodeSnapshot& node) {
     return node.status == sim::Status::up && node.view;
@@ -135,17 +116,6 @@ bool is_stored(const std::string& key, const ClusterSnapshot& snapshot) {
     return node.view && node.view->myself().master && keys != node.keys.end() &&
            std::ranges::binary_search(keys->second, key);
   });
-}
-
-std::optional<std::string> find_orphaned_key(const ClusterSnapshot& snapshot) {
-  for (const NodeSnapshot& node : snapshot.nodes) {
-    if (!node.view || !node.view->myself().master) continue;
-    for (const auto& [slot, keys] : node.keys) {
-      if (keys.empty() || node.view->find_owner(slot) == &node.view->myself()) continue;
-      return fmt::format("{} stores {} but does not own slot {}", node.name, keys.front(), slot);
-    }
-  }
-  return std::nullopt;
 }
 
 std::vector<UnservedSlot> find_unserved_slots(const ClusterSnapshot& snapshot) {

@@ -16,9 +16,6 @@ using properties::NodeSnapshot;
 // keys. The result is only meant to be compared with another one of the same cluster.
 std::string encode_topology(const ClusterSnapshot& snapshot);
 
-// Removes the nodes that have left the cluster or have not joined it.
-ClusterSnapshot select_members(ClusterSnapshot snapshot);
-
 // Returns `slots` and the slots that any view assigns, as ascending, disjoint ranges.
 std::vector<protocol::SlotRange> add_assigned_slots(std::vector<protocol::SlotRange> slots,
                                                     const ClusterSnapshot& snapshot);
@@ -29,16 +26,11 @@ std::vector<std::string> list_masters(const ClusterSnapshot& snapshot);
 // Describes each node as it sees itself: "A 1-5461; B 0 5462-10922; A1 replica of A".
 std::string describe_roles(const ClusterSnapshot& snapshot);
 
-// Returns the slots that are migrating or importing on the node.
-std::vector<protocol::Slot> list_open_slots(const NodeSnapshot& node);
-
 // Returns whether every node is up and its view is known.
 bool are_all_running(const ClusterSnapshot& snapshot);
 
 // Returns whether a master lists the key.
 bool is_stored(const std::string& key, const ClusterSnapshot& snapshot);
-// Describes the first key on a master that does not own its slot.
-std::optional<std::string> find_orphaned_key(const ClusterSnapshot& snapshot);
 
 // A slot that is claimed only by a master that is down.
 struct UnservedSlot {

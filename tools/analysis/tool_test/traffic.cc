@@ -29,8 +29,11 @@ std::optional<std::string> derive_new_key(const std::string& key) {
 }  // namespace
 
 Traffic::Traffic(const ToolTestOptions& options, cluster::Cluster& cluster,
-                 const RunPosition& position)
-    : loop_(cluster, kFirstTrafficConnection), client_(loop_), position_(position) {
+                 cluster::History& history, const RunPosition& position)
+    : history_(history),
+      loop_(cluster, kFirstTrafficConnection),
+      client_(loop_, [&history](const cluster::Exchange& each) { history.record_reply(each); }),
+      position_(position) {
   for (const scenario::NodeSpec& node : options.scenario.nodes) {
     const cluster::Endpoint& endpoint =
         cluster.endpoints()[cluster.find_fault_target(node.name.value)];
@@ -119,20 +122,10 @@ void Traffic::record_write(const cluster::Exchange& exchange) {
     if (args[0] != "DEL") value = args[i + 1];
     if (exchange.succeeded()) {
       key.value = value;
-      key.is_stored = true;
-      key.writes = {{exchange.node, loop_.cluster().now()}};
     } else if (!exchange.reply) {
       key.unconfirmed.insert(value);
     }
   }
-}
-
-void Traffic::locate_keys(const ClusterSnapshot& members) {
-  for (auto& [key, state] : keys_) state.is_stored = is_stored(key, members);
-}
-
-void Traffic::record_transfer(const std::string& key, KeyWrite write) {
-  if (keys_.contains(key)) keys_.at(key).writes.push_back(std::move(write));
 }
 
 void Traffic::check_read(const std::string& key, const protocol::Reply& reply) {
@@ -143,12 +136,11 @@ void Traffic::check_read(const std::string& key, const protocol::Reply& reply) {
   const std::string text = fmt::format("GET {} returned {}, expected {}", printable(key),
                                        value ? quote_input(*value) : "nil",
                                        state.value ? quote_input(*state.value) : "nil");
-  wrong_reads_.push_back({.key = key,
-                          .violation = position_.make_violation(kNoLostWrites, text),
-                          .time = loop_.cluster().now(),
-                          .is_missing = !value,
-                          .is_stored = state.is_stored,
-                          .writes = state.writes});
+  const properties::Rating rating =
+      position_.command == 0 ? properties::classify({.predates_task = true})
+                             : history_.rate_wrong_read(key, {state.value}, /*is_final=*/false);
+  wrong_reads_.push_back(
+      {key, position_.make_violation(kNoLostWrites, text).rated(rating), !value});
 }
 
 // Neither the scenario nor its clients set a TTL.
@@ -156,21 +148,18 @@ void Traffic::check_expiry(const std::string& key) {
   const std::optional<protocol::Reply> ttl = client_.read({"PTTL", key});
   if (!ttl || ttl->number == -1) return;
   const std::string text = printable(key) + " will be lost, because it has been given a TTL";
-  wrong_reads_.push_back({.key = key,
-                          .violation = position_.make_violation(kNoKeyLoss, text),
-                          .time = loop_.cluster().now(),
-                          .writes = {}});
+  wrong_reads_.push_back({key, position_.make_violation(kNoKeyLoss, text)});
 }
 
 std::optional<std::string> Traffic::read_all_keys(const ClusterSnapshot& members) {
   await_reply(kFinalReplyWait);
-  locate_keys(members);
   std::optional<std::string> unserved;
   for (const auto& [key, state] : keys_) {
     if (const auto reply = client_.read({"GET", key})) {
       check_read(key, *reply);
       if (reply->type != protocol::Reply::Type::nil) check_expiry(key);
-    } else if (are_all_running(members) && !state.is_stored) {
+    } else if (are_all_running(members) && !is_stored(key, members)) {
+      history_.record_reply({members.nodes.front().name, {"GET", key}, protocol::Reply::nil()});
       check_read(key, protocol::Reply::nil());
     } else if (!unserved && state.value) {
       unserved = key;

@@ -14,37 +14,25 @@
 #include "models/client/history.h"
 #include "tools/analysis/tool_test/invariant_monitor.h"
 #include "tools/analysis/tool_test/options.h"
-#include "tools/cluster/workload/routing_client.h"
+#include "tools/cluster/monitor/history.h"
 
 namespace slotlab::tool_test {
 
-// A client or MIGRATE wrote a key to a node.
-struct KeyWrite {
-  std::string node;
-  sim::Instant time;
-  std::uint64_t command = 0;  // the number of the MIGRATE command; 0 for a client
-};
-
 struct WrongRead {
   std::string key;
-  Violation violation;
-  sim::Instant time;
-  bool is_missing = false;       // the reply was nil
-  bool is_stored = true;         // see Traffic::locate_keys()
-  std::vector<KeyWrite> writes;  // the key's last client write and the transfers since
+  Violation violation;      // rated when the reply arrived
+  bool is_missing = false;  // the reply was nil
 };
 
 class Traffic {
  public:
   // `position` is read whenever a reply arrives, and must outlive this object.
-  Traffic(const ToolTestOptions& options, cluster::Cluster& cluster, const RunPosition& position);
+  Traffic(const ToolTestOptions& options, cluster::Cluster& cluster, cluster::History& history,
+          const RunPosition& position);
 
   // Sends each client command once, or only those for `slot`. If a node blocks a command, returns
   // without its reply; a later call continues from there.
   void run_round(std::optional<protocol::Slot> slot);
-  // Records which keys the masters list, for the reads that follow.
-  void locate_keys(const ClusterSnapshot& members);
-  void record_transfer(const std::string& key, KeyWrite write);
   // Completes the pending command, and reads all keys and their TTLs. Returns one that no node
   // serves, if any. Such a key counts as missing if all `members` run and none of the masters lists
   // it.
@@ -60,8 +48,6 @@ class Traffic {
   struct KeyState {
     client::RegisterValue value;                  // the last acknowledged write
     std::set<client::RegisterValue> unconfirmed;  // writes without a reply
-    std::vector<KeyWrite> writes;
-    bool is_stored = true;
   };
 
   void add_command(const protocol::Args& args);
@@ -72,6 +58,7 @@ class Traffic {
   void check_expiry(const std::string& key);
   void check_read(const std::string& key, const protocol::Reply& reply);
 
+  cluster::History& history_;
   cluster::EventLoop loop_;
   cluster::RoutingClient client_;
   const RunPosition& position_;

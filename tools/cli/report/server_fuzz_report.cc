@@ -115,10 +115,11 @@ std::string format_campaign_statistics(const fuzz::server::CampaignResult& resul
                                                   format_occurrences(occurrences)));
   }
   for (const auto& [signature, occurrences] : result.tolerated) {
-    text += wrap_text("Tolerated:  ",
-                      fmt::format("a {0} violation of {1}, in {2}; see it with --fail-on {0}",
-                                  severity_name(signature.severity), signature.check,
-                                  format_occurrences(occurrences)));
+    text += wrap_text(
+        "Tolerated:  ",
+        fmt::format("a {0} violation of {1}, in {2}: {3}; see it with --fail-on {0}",
+                    severity_name(signature.severity), signature.check,
+                    format_occurrences(occurrences), result.tolerated_outcomes.at(signature)));
   }
   text += fmt::format("Explored:   {}, {} s of simulated time\n", format_count(result.runs, "run"),
                       format_number(result.virtual_time.us / sim::seconds(1).us));
@@ -225,6 +226,7 @@ Json campaign_to_json(const std::optional<std::string>& file,
   }
   for (const auto& [signature, runs] : result.tolerated) {
     json["tolerated"].push_back(occurrences_to_json(server_signature_to_json(signature), runs));
+    json["tolerated"].back()["outcome"] = result.tolerated_outcomes.at(signature);
   }
   for (const auto& [signature, runs] : result.known) {
     json["known"].push_back(occurrences_to_json(server_signature_to_json(signature), runs));

@@ -79,7 +79,8 @@ std::string format_outcome(const ToolTestOptions& options, const TestOutcome& ou
         (fails ? red(label) : yellow(label)) + wrap_text(label + "  ", detail).substr(label.size());
   };
   for (const tool_test::Violation& each : outcome.violations) {
-    add(to_upper(sim::severity_name(each.severity)), each.severity >= options.fail_on, each.text);
+    add(to_upper(sim::severity_name(each.severity)), each.severity >= options.fail_on,
+        each.excuse.empty() ? each.text : each.text + ", because " + each.excuse);
   }
   for (const std::string& reason : outcome.inconclusive) add("INCONCLUSIVE", false, reason);
   if (outcome.timed_out) {
@@ -383,7 +384,8 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
   for (const tool_test::Violation& each : outcome.violations) {
     violations.push_back({{"property", each.property},
                           {"severity", sim::severity_name(each.severity)},
-                          {"text", each.text}});
+                          {"text", each.text},
+                          {"excuse", each.excuse.empty() ? Json() : Json(each.excuse)}});
   }
   return {{"seed", run.request.seed},
           {"faults", std::move(faults)},

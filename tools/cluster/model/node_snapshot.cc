@@ -93,4 +93,18 @@ properties::NodeSnapshot SimulatedCluster::snapshot_node(
   return result;
 }
 
+std::optional<StoredKeys> SimulatedCluster::read_stored_keys(const std::string& name,
+                                                             const std::vector<std::string>& keys) {
+  if (status(name) >= sim::Status::down) return std::nullopt;
+  const node::Node& model = node(name);
+  StoredKeys result;
+  for (const std::string& key : keys) {
+    const node::Keys& stored =
+        model.state().keys[*model.settings().slots.find_class(protocol::key_slot(key))];
+    const auto entry = stored.find(key);
+    if (entry != stored.end()) result[key] = {entry->second, entry->second};
+  }
+  return result;
+}
+
 }  // namespace slotlab::cluster

@@ -182,9 +182,40 @@ std::vector<ClientEvent> SimulatedCluster::take_events() {
   return std::exchange(*events_, {});
 }
 
+void SimulatedCluster::set_listener(ClusterListener* listener) {
+  listener_ = listener;
+  is_replica_.clear();
+  report_role_changes();
+}
+
+void SimulatedCluster::report_role_changes() {
+  for (std::size_t i = 0; listener_ != nullptr && i < nodes_.size(); ++i) {
+    const node::DurableState& config = get_node(*world_, nodes_[i]).state().config;
+    const bool is_replica = config.nodes.at(config.me).replica;
+    if (i == is_replica_.size()) is_replica_.push_back(is_replica);
+    if (is_replica_[i] == is_replica) continue;
+    is_replica_[i] = is_replica;
+    listener_->on_event(
+        {is_replica ? NodeEvent::Kind::follow : NodeEvent::Kind::promotion, endpoints_[i].name});
+  }
+}
+
+bool SimulatedCluster::is_partitioned(const std::string& node) const {
+  const sim::ActorId actor = find_actor(node);
+  return std::ranges::any_of(nodes_, [&](sim::ActorId peer) {
+    return peer != actor && !world_->system().is_open(world_->environment(), actor, peer);
+  });
+}
+
 bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& until) {
   sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = observer_};
-  if (until) record.until = [&](const sim::World&) { return until(); };
+  report_role_changes();
+  if (until || listener_ != nullptr) {
+    record.until = [&](const sim::World&) {
+      report_role_changes();
+      return until && until();
+    };
+  }
   driver_->run(time, record);
   return until && until();
 }
@@ -216,7 +247,12 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
   const std::optional<Action> action = sim::find_action(*world_, fault);
   if (!action)
     throw FaultError("the limit of 254 faults of this kind is reached; reset the cluster");
+  report_role_changes();
+  if (listener_ != nullptr) listener_->on_fault(fault);
   driver_->take(*action);
+  if (listener_ != nullptr && fault.kind == sim::FaultKind::crash && fault.recovery) {
+    listener_->on_event({NodeEvent::Kind::start, fault.actor});
+  }
   if (fault.kind != sim::FaultKind::crash || fault.recovery) return;
   // Let the peers of a crashed node detect the closed connections.
   advance(kDrainTime);

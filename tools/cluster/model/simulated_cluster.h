@@ -57,6 +57,13 @@ class SimulatedCluster final : public Cluster {
   void disconnect(const std::string& node, std::uint32_t connection) override;
   properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
+  std::optional<protocol::Reply> query(const std::string&, const protocol::Args&) override {
+    return std::nullopt;
+  }
+  std::optional<StoredKeys> read_stored_keys(const std::string& node,
+                                             const std::vector<std::string>& keys) override;
+  bool is_partitioned(const std::string& node) const override;
+  void set_listener(ClusterListener* listener) override;
   // Supports crashes, pauses and symmetric partitions, at most 254 of each.
   void inject(const sim::Fault& fault) override;
   bool advance(sim::Duration time, const std::function<bool()>& until = {}) override;
@@ -75,7 +82,7 @@ class SimulatedCluster final : public Cluster {
   bool step_operator(sim::ActorId oper);
   const std::vector<sim::ActorId>& operators() const { return operators_; }
 
-  sim::Status status(const std::string& node) const;
+  sim::Status status(const std::string& node) const override;
   const node::Node& node(const std::string& name) const;
   const sim::World& world() const { return *world_; }
   const NodeActors& nodes() const { return nodes_; }
@@ -87,10 +94,13 @@ class SimulatedCluster final : public Cluster {
  private:
   ConnectionKey resolve_connection(const std::string& node, std::uint32_t connection) const;
   void collect_replies();
+  void report_role_changes();
   void check_partition(const sim::Fault& fault) const;
 
   std::vector<Endpoint> endpoints_;
   sim::StepObserver observer_;
+  ClusterListener* listener_ = nullptr;
+  std::vector<bool> is_replica_;  // of each node, as last reported
   properties::ActorRolesPtr roles_;
   NodeActors nodes_;
   std::vector<sim::ActorId> operators_;

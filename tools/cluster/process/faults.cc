@@ -98,9 +98,11 @@ const std::vector<ServerFailure>& ProcessCluster::failures() {
 
 void ProcessCluster::inject(const sim::Fault& fault) {
   using enum sim::FaultKind;
-  if (fault.kind != crash && fault.kind != pause && fault.kind != abort)
-    return inject_network_fault(fault);
-  check_process_fault(fault, status(fault.actor));
+  const bool affects_process = fault.kind == crash || fault.kind == pause || fault.kind == abort;
+  if (affects_process) check_process_fault(fault, status(fault.actor));
+  report_log_events();
+  if (listener_ != nullptr) listener_->on_fault(fault);
+  if (!affects_process) return inject_network_fault(fault);
   if (fault.kind == pause) return simulation_.set_paused(host(fault.actor), !fault.recovery);
   if (!fault.recovery) {
     const auto kind = fault.power_loss ? sim::CrashKind::power_loss : sim::CrashKind::process_kill;

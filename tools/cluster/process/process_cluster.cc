@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <csignal>
 #include <utility>
 
@@ -167,10 +168,34 @@ properties::NodeSnapshot ProcessCluster::snapshot_node(
   return inspector.snapshot_node(node, status(node), key_slots);
 }
 
+// SOURCE: Redis 8.8.0, debugCommand in src/debug.c. It looks keys up without a redirection.
+std::optional<StoredKeys> ProcessCluster::read_stored_keys(const std::string& node,
+                                                           const std::vector<std::string>& keys) {
+  if (keys.empty()) return StoredKeys{};
+  protocol::Args args = {"DEBUG", "DIGEST-VALUE"};
+  args.insert(args.end(), keys.begin(), keys.end());
+  const std::optional<protocol::Reply> reply = query(node, args);
+  if (!reply || reply->items.size() != keys.size()) return std::nullopt;
+  StoredKeys result;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const std::string& digest = reply->items[i].text;
+    if (digest.find_first_not_of('0') != std::string::npos) result[keys[i]] = {digest};
+  }
+  return result;
+}
+
+bool ProcessCluster::is_partitioned(const std::string& node) const {
+  return std::ranges::any_of(endpoints(), [&](const Endpoint& peer) {
+    return peer.name != node && (simulation_.link(host(node), host(peer.name)).blocked ||
+                                 simulation_.link(host(peer.name), host(node)).blocked);
+  });
+}
+
 bool ProcessCluster::advance(sim::Duration time, const std::function<bool()>& until) {
-  if (!observer_) return simulation_.advance(time, until);
+  if (listener_ == nullptr) return simulation_.advance(time, until);
+  report_log_events();
   return simulation_.advance(time, [&] {
-    observer_();
+    report_log_events();
     return until && until();
   });
 }

@@ -84,15 +84,17 @@ class ProcessCluster final : public Cluster {
   bool advance(sim::Duration time, const std::function<bool()>& until = {}) override;
   bool wait_until_stable(sim::Duration limit) override;
 
-  // Executes a command in no virtual time, regardless of network faults, and without running any
-  // other node. Returns nullopt if the server is down, paused or blocked; in the last case the
-  // command may be executed later.
-  std::optional<protocol::Reply> query(const std::string& node, const protocol::Args& args);
+  std::optional<protocol::Reply> query(const std::string& node,
+                                       const protocol::Args& args) override;
+  // Needs the DEBUG command.
+  std::optional<StoredKeys> read_stored_keys(const std::string& node,
+                                             const std::vector<std::string>& keys) override;
+  bool is_partitioned(const std::string& node) const override;
+  // The events come from the servers' logs, and need the log level `notice`.
+  void set_listener(ClusterListener* listener) override;
 
   // Opens a raw, unauthenticated connection to a node. See Simulation::connect().
   sim::process::StreamId connect(const std::string& node, bool immediate);
-  // Sets a function that runs wherever the predicate of advance() does, with the same rights.
-  void set_observer(std::function<void()> observer) { observer_ = std::move(observer); }
 
   // Starts an empty master that knows no other node, and appends it to endpoints().
   // ERRORS: throws InputError if the name is in use or `binary` is not bound.
@@ -104,7 +106,7 @@ class ProcessCluster final : public Cluster {
                   const std::string& input = {}, const std::string& binary = {});
   ToolStatus tool_status(const std::string& name) const;
 
-  sim::Status status(const std::string& node_or_tool) const;
+  sim::Status status(const std::string& node_or_tool) const override;
   const std::string& initial_id(const std::string& node) const;  // 40 hexadecimal digits
   const ServerBinary& binary(const std::string& node) const;     // of the latest start
   const std::string& log(const std::string& node) const;         // across restarts; untrusted
@@ -136,11 +138,14 @@ class ProcessCluster final : public Cluster {
   void write_command(ClientConnection& connection, const protocol::Args& args);
   std::optional<protocol::Reply> read_reply(const std::string& node, ClientConnection& connection);
   void collect_replies();
+  void report_log_events();
 
   ProcessClusterOptions options_;
   sim::process::Simulation simulation_;
   std::unique_ptr<State> state_;
-  std::function<void()> observer_;
+  ClusterListener* listener_ = nullptr;
+  // The host of each node, and the length of its log that the listener has seen.
+  std::vector<std::pair<sim::process::HostId, std::size_t>> reported_logs_;
 };
 
 }  // namespace slotlab::cluster

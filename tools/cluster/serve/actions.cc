@@ -53,9 +53,7 @@ struct ActionExecutor {
 
   void operator()(const Settle&) {
     const sim::Instant before = server.now();
-    if (!server.settle(Settle::kTimeout)) {
-      throw InputError("the cluster is not stable after 120 s of virtual time");
-    }
+    if (!server.settle()) throw InputError("the cluster does not become quiescent");
     reply["elapsed_ms"] = (server.now() - before).us / 1000;
   }
 

@@ -68,7 +68,6 @@ struct Advance {
 
 // Advances time until the cluster is stable.
 struct Settle {
-  static constexpr sim::Duration kTimeout = sim::seconds(120);
   bool operator==(const Settle&) const = default;
 };
 

@@ -10,6 +10,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 #include "sim/trace/event_text.h"
+#include "tools/cluster/monitor/quiescence.h"
 
 namespace slotlab::serve {
 namespace {
@@ -137,11 +138,14 @@ void ClusterServer::advance_to(sim::Instant time) {
   }
 }
 
-bool ClusterServer::settle(sim::Duration limit) {
-  const bool settled = cluster_->wait_until_stable(limit);
-  deliver_events();
-  advance_to(now());
-  return settled;
+bool ClusterServer::settle() {
+  const auto wait = [this](sim::Duration time) {
+    advance(time);
+    return true;
+  };
+  const sim::Duration timeout = sim::milliseconds(scenario().servers.node_timeout_ms);
+  return cluster::await_quiescence(*cluster_, {.node_timeout = timeout, .advance = wait}) ==
+         cluster::Quiescence::reached;
 }
 
 void ClusterServer::advance(sim::Duration time) {

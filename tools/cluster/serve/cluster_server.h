@@ -81,7 +81,7 @@ class ClusterServer {
   // alive.
   void advance_to(sim::Instant time);
   void advance(sim::Duration time);  // advances the cluster even if the clock is manual
-  bool settle(sim::Duration limit);  // runs until the cluster is stable; false on timeout
+  bool settle();                     // see cluster::await_quiescence(); false if it gives up
   sim::Instant now() const { return time_offset_ + (cluster_->now() - cluster_origin_); }
   std::optional<sim::Instant> next_due() const;
   // With a manual clock, cluster time advances implicitly only to complete a pending command.

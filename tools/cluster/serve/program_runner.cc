@@ -89,6 +89,7 @@ void ProgramRunner::end_wait() {
   if (sleep_cpu_time_) release_sleeps();
   if (std::exchange(is_waiting_, false) && !killed_) report_real_wait();
   idle_samples_ = 0;
+  busy_time_ = {};
   accounted_us_ = os::monotonic_us();
 }
 
@@ -120,9 +121,12 @@ sim::Duration ProgramRunner::poll() {
     flush_();
   }
   sampled_us_ = os::monotonic_us();
+  if (is_waiting_ && is_idle) busy_time_ = {};
   if (is_idle) return remaining;
-  return std::min(sim::Duration{cpu_time_.us - std::min(previous, cpu_time_).us},
-                  kWaitingSampleInterval);
+  const sim::Duration used = std::min(
+      sim::Duration{cpu_time_.us - std::min(previous, cpu_time_).us}, kWaitingSampleInterval);
+  busy_time_ = busy_time_ + used;
+  return used;
 }
 
 ProgramResult ProgramRunner::run(const std::atomic<bool>* interrupt) {
@@ -143,6 +147,7 @@ ProgramResult ProgramRunner::finish() {
   ProgramResult result{.outcome = exited_ ? Outcome::exited : Outcome::timed_out};
   if (killed_) result.outcome = Outcome::killed;
   kill();  // also ends its background processes
+  result.cpu_time = busy_time_;
   result.status = process_.wait();
   result.output = output_.finish();
   exit_event_.close();

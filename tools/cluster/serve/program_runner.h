@@ -58,6 +58,7 @@ class ProgramRunner {
   std::uint64_t accounted_us_;    // real time of the last input, or of the last reported wait
   std::uint64_t sampled_us_ = 0;  // real time of the last sample
   sim::Duration cpu_time_ = {};   // at the last sample
+  sim::Duration busy_time_ = {};  // see ProgramResult::cpu_time
 };
 
 }  // namespace slotlab::serve

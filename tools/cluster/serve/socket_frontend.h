@@ -41,8 +41,9 @@ struct ProgramOptions {
 struct ProgramResult {
   enum class Outcome : std::uint8_t { exited, killed, timed_out };
   Outcome outcome = Outcome::exited;
-  int status = 0;           // exit status; valid for `exited`
-  std::string output = {};  // the end of its stdout and stderr; untrusted
+  int status = 0;               // exit status; valid for `exited`
+  std::string output = {};      // the end of its stdout and stderr; untrusted
+  sim::Duration cpu_time = {};  // that it has used since it last sent anything or waited
   bool operator==(const ProgramResult&) const = default;
 };
 

@@ -55,6 +55,21 @@ protocol::Args make_read_command(DataType type, const std::string& key) {
   return {"GET", key};
 }
 
+}  // namespace
+
+std::optional<ElementWrite> parse_element_write(const protocol::Args& args) {
+  if (args.size() < 3) return std::nullopt;
+  const std::string& last = args.back();
+  const std::string element =
+      last == kLongExpirySeconds ? args[2] : last.substr(0, last.find_last_not_of(' ') + 1);
+  for (std::size_t i = 0; i < scenario::kDataTypeNames.size(); ++i) {
+    const auto type = static_cast<DataType>(i);
+    if (make_write_command(type, args[1], element) != args) continue;
+    return ElementWrite{element, make_read_command(type, args[1])};
+  }
+  return std::nullopt;
+}
+
 std::multiset<std::string> extract_elements(const protocol::Reply& reply) {
   std::multiset<std::string> elements;
   for (const std::string_view element : split_whitespace(reply.text)) elements.emplace(element);
@@ -65,8 +80,6 @@ std::multiset<std::string> extract_elements(const protocol::Reply& reply) {
   }
   return elements;
 }
-
-}  // namespace
 
 Workload::Workload(EventLoop& loop, scenario::WorkloadAction spec, std::string suffix,
                    sim::Random random, ExchangeHandler observer)
@@ -138,8 +151,8 @@ void Workload::check_key(const std::string& key, const KeyHistory& history, Valu
   for (const auto& [element, node] : history.writes) {
     if (node.empty() || elements.contains(element)) continue;
     result.anomalies.push_back(
-        {fmt::format("{}: write {}, acknowledged by {}, is lost", key, element, node), node, key,
-         history.replicated.contains(element)});
+        {fmt::format("{}: write {}, acknowledged by {}, is lost", key, element, node), key,
+         element});
   }
   for (const std::string& element : elements) {
     if (elements.count(element) <= history.writes.count(element)) continue;
@@ -150,12 +163,6 @@ void Workload::check_key(const std::string& key, const KeyHistory& history, Valu
   if (!elements.empty() && expires != (history.type == DataType::expiry)) {
     result.anomalies.push_back(
         {key + (expires ? " has gained an expiry" : " has lost its expiry")});
-  }
-}
-
-void Workload::mark_replicated() {
-  for (auto& [key, history] : keys_) {
-    for (const auto& [element, node] : history.writes) history.replicated.insert(element);
   }
 }
 

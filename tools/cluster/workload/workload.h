@@ -19,15 +19,23 @@ namespace slotlab::cluster {
 struct ValueAnomaly {
   std::string description;  // "{b}list1: write 12, acknowledged by A, is lost"
   // Only for a lost write:
-  std::string acknowledged_by = {};  // a node
   std::string key = {};
-  bool was_replicated = false;  // see Workload::mark_replicated()
+  std::string element = {};
 };
 
 struct ValueCheck {
   std::vector<ValueAnomaly> anomalies;
   std::size_t unreadable_keys = 0;  // no node serves them, so they were not checked
 };
+
+// A command that adds an element to a key, as a Workload sends it.
+struct ElementWrite {
+  std::string element;
+  protocol::Args read_command;  // returns all elements of the key
+};
+std::optional<ElementWrite> parse_element_write(const protocol::Args& args);
+// Returns the elements in the reply to such a read command.
+std::multiset<std::string> extract_elements(const protocol::Reply& reply);
 
 class Workload {
  public:
@@ -39,8 +47,6 @@ class Workload {
   // Sends about 40 commands, one at a time, spread over the duration. Then calls `on_done`.
   void start(std::function<void()> on_done);
   std::size_t acknowledged_writes() const { return acknowledged_writes_; }
-  // Notes that all replicas have received the writes that have been acknowledged so far.
-  void mark_replicated();
 
   // Reads all keys and their expiry times through the cluster.
   // REQUIRES: the workload is done, and the loop is not running.
@@ -51,7 +57,6 @@ class Workload {
     scenario::DataType type = scenario::DataType::string;
     // For each element that may have been written, the node that acknowledged it, or "".
     std::map<std::string, std::string> writes;
-    std::set<std::string> replicated;  // elements
   };
 
   void send_next_command();

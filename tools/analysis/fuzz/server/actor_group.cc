@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "models/client/program.h"
-
 namespace slotlab::fuzz::server {
 namespace {
 
@@ -15,11 +13,6 @@ std::map<sim::ActorId, sim::Process*> list_processes(const ActorGroup::Members& 
   std::map<sim::ActorId, sim::Process*> processes;
   for (const auto& [id, member] : members) processes[id] = member.actor.get();
   return processes;
-}
-
-std::vector<std::string> list_written_keys(const protocol::Args& args) {
-  const bool is_write = args[0] == "SET" || args[0] == "MSET" || args[0] == "DEL";
-  return is_write && args.size() > 1 ? client::extract_keys(args) : std::vector<std::string>{};
 }
 
 }  // namespace
@@ -40,11 +33,6 @@ ActorGroup::Member& ActorGroup::find_member(const std::string& name) {
   return entry->second;
 }
 
-std::set<std::string> ActorGroup::find_writers(const std::string& key) const {
-  const auto entry = writers_.find(key);
-  return entry == writers_.end() ? std::set<std::string>{} : entry->second;
-}
-
 void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep&,
                                std::function<void()> take) {
   Member& member = members_.at(id);
@@ -63,11 +51,7 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
   const std::string name = context_.cluster.endpoints()[sim::index(node)].name;
   std::uint32_t& connection = member.connections[command.connection];
   if (connection == 0) connection = context_.loop.allocate_connection();
-  const std::vector<std::string> keys = list_written_keys(command.args);
-  const auto on_result = [this, &member, name, keys, on_reply](const auto& reply) {
-    if (reply && !reply->is_error()) {
-      for (const std::string& key : keys) writers_[key].insert(name);
-    }
+  const auto on_result = [this, &member, name, on_reply](const auto& reply) {
     if (member.replies_to_drop > 0 || context_.is_partitioned(member.name, name)) {
       if (member.replies_to_drop > 0) --member.replies_to_drop;
       context_.record({sim::EventKind::drop_reply, member.name, name},

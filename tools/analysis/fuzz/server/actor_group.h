@@ -3,7 +3,6 @@
 
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 
 #include "tools/analysis/fuzz/server/run_context.h"
@@ -32,8 +31,6 @@ class ActorGroup final : private cluster::ActorHost {
 
   const sim::Actor& actor(sim::ActorId id) const { return *members_.at(id).actor; }
   Member& find_member(const std::string& name);  // REQUIRES: it exists
-  // Returns the nodes that have acknowledged or queued a client's write to `key`.
-  std::set<std::string> find_writers(const std::string& key) const;
 
  private:
   void schedule_step(sim::ActorId id, const sim::EnabledStep& step,
@@ -47,7 +44,6 @@ class ActorGroup final : private cluster::ActorHost {
   sim::Random random_;
   sim::Duration max_pause_;
   std::function<void()> on_reply_;
-  std::map<std::string, std::set<std::string>> writers_;  // by key
   cluster::ActorDriver driver_;
 };
 

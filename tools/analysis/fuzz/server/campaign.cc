@@ -297,6 +297,7 @@ class Campaign {
         if (!known->operations.empty()) hidden_failures_[signature].add(failure);
       } else {
         result_.tolerated[signature].add(run.seed);
+        result_.tolerated_outcomes.try_emplace(signature, failure.violation.explanation);
       }
     }
     if (options_.scenario) return;
@@ -489,7 +490,6 @@ class Campaign {
   std::map<Signature, FailureClass> hidden_failures_;  // known only by their operations
   std::vector<ShrunkRun> candidates_;
 };
-
 }  // namespace
 
 CampaignResult fuzz_servers(const CampaignOptions& options, const AnalysisContext& context) {

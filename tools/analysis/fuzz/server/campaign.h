@@ -54,12 +54,13 @@ struct CampaignResult {
   std::string server;        // "redis 8.8.0"
   std::string coverage_gap;  // why runs without a finding do not pass, or ""
   std::optional<sim::StopCause> stopped_by;
-  std::vector<Finding> findings;               // crashes and hangs first
-  std::map<Signature, Occurrences> known;      // by the entry of CampaignOptions::known
-  std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
-  FailureCounts counts;                        // empty with a scenario
-  FailureCounts known_counts;                  // those of CampaignOptions::known
-  std::vector<std::string> more_frequent;      // the checks for which is_more_frequent() holds
+  std::vector<Finding> findings;                        // crashes and hangs first
+  std::map<Signature, Occurrences> known;               // by the entry of CampaignOptions::known
+  std::map<Signature, Occurrences> tolerated;           // below CampaignOptions::fail_on
+  std::map<Signature, std::string> tolerated_outcomes;  // that of the first run of each
+  FailureCounts counts;                                 // empty with a scenario
+  FailureCounts known_counts;                           // those of CampaignOptions::known
+  std::vector<std::string> more_frequent;  // the checks for which is_more_frequent() holds
   std::uint64_t runs = 0;
   sim::Duration virtual_time;
   std::map<std::string, std::uint64_t> operations;  // by kind

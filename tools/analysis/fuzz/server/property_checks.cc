@@ -39,56 +39,6 @@ class ActorView final : public sim::SystemView {
   sim::Environment environment_;
 };
 
-bool lists_peer(const NodeSnapshot& node, const NodeSnapshot& peer) {
-  return node.view->find_node(peer.view->myself().id) != nullptr;
-}
-
-// A node without slots has left if the owners of slots have forgotten it, or it has forgotten them.
-// The same applies to a deleted node that is a cluster of its own. It claims slots if it restarts
-// with the keys of its old AOF.
-bool has_left(const NodeSnapshot& node, const ClusterSnapshot& snapshot,
-              const std::set<std::string>& deleted_ids) {
-  if (!node.view) return false;
-  const node::NodeLine& myself = node.view->myself();
-  const bool is_separate = deleted_ids.contains(myself.id) &&
-                           std::ranges::all_of(node.view->nodes, [&](const node::NodeLine& line) {
-                             return line.id == myself.id || line.handshake;
-                           });
-  if (!myself.slots.empty() && !is_separate) return false;
-  bool has_owner = false;
-  for (const NodeSnapshot& peer : snapshot.nodes) {
-    if (!peer.view) return false;
-    if (&peer == &node || peer.view->myself().slots.empty()) continue;
-    if (lists_peer(node, peer) && lists_peer(peer, node)) return false;
-    has_owner = true;
-  }
-  return has_owner;
-}
-
-// Returns true for a master that is permanently down, and that neither has been replaced nor has a
-// replica that could replace it.
-bool is_lost_master(const NodeSnapshot& node, const ClusterSnapshot& snapshot) {
-  if (node.status != sim::Status::permanently_down || !node.view) return false;
-  const std::string& id = node.view->myself().id;
-  const auto is_running_replica = [&](const NodeSnapshot& peer) {
-    if (peer.status != sim::Status::up || !peer.view) return false;
-    const node::NodeLine* last_seen = node.view->find_node(peer.view->myself().id);
-    return last_seen != nullptr && last_seen->master_id == id;
-  };
-  return node.view->myself().master && std::ranges::none_of(snapshot.nodes, is_running_replica);
-}
-
-// A node that did not list its keys may have had those of its shard's slots and its open slots.
-bool may_have_stored(const RunContext::Crash& crash, const std::string& key) {
-  if (crash.keys) return crash.keys->contains(key);
-  if (!crash.view) return true;
-  const protocol::Slot slot = protocol::key_slot(key);
-  const node::NodeLine& myself = crash.view->myself();
-  const node::NodeLine* owner = crash.view->find_owner(slot);
-  return (owner != nullptr && (owner == &myself || owner->id == myself.master_id)) ||
-         std::ranges::count(myself.importing, slot, &node::OpenSlot::slot) > 0;
-}
-
 // Returns the scenario's slots, without the anchor slots of permanently down nodes.
 std::vector<protocol::SlotRange> list_checked_slots(const properties::ActorRoles& roles,
                                                     const ClusterSnapshot& snapshot) {
@@ -102,20 +52,6 @@ std::vector<protocol::SlotRange> list_checked_slots(const properties::ActorRoles
     if (!lost.contains(roles.anchor_owner[slot])) slots.push_back(roles.slots.range(slot));
   }
   return slots;
-}
-
-properties::SnapshotResult find_orphaned_key(const ClusterSnapshot& snapshot) {
-  for (const NodeSnapshot& node : snapshot.nodes) {
-    if (node.status >= sim::Status::down) continue;
-    if (!node.view) return {.explanation = "the keys of a node are unknown"};
-    if (!node.view->myself().master) continue;
-    for (const auto& [slot, keys] : node.keys) {
-      if (keys.empty() || node.view->find_owner(slot) == &node.view->myself()) continue;
-      return {Verdict::violated,
-              fmt::format("{} stores {} but does not own slot {}", node.name, keys.front(), slot)};
-    }
-  }
-  return {Verdict::holds};
 }
 
 // Returns the history of every initial key and every key of the clients.
@@ -140,40 +76,15 @@ PropertyChecks::PropertyChecks(RunContext& context, const ActorGroup& actors)
     slots.insert(protocol::key_slot(key));
   }
   key_slots_.assign(slots.begin(), slots.end());
+  rate_wrong_reads();
 }
 
-ClusterSnapshot PropertyChecks::take_snapshot(bool is_final, bool with_keys) const {
-  ClusterSnapshot snapshot =
-      with_keys ? context_.cluster.snapshot(key_slots_) : context_.cluster.snapshot();
-  std::set<std::string> former_members;
+ClusterSnapshot PropertyChecks::take_snapshot(bool is_final) const {
+  ClusterSnapshot snapshot = context_.monitor.take_snapshot(key_slots_);
   for (NodeSnapshot& node : snapshot.nodes) {
     if (is_final && node.status == sim::Status::down) node.status = sim::Status::permanently_down;
-    if (has_left(node, snapshot, context_.deleted_ids)) former_members.insert(node.name);
   }
-  std::erase_if(snapshot.nodes,
-                [&](const NodeSnapshot& node) { return former_members.contains(node.name); });
-  return snapshot;
-}
-
-PropertyChecks::Result PropertyChecks::find_lost_key(const ClusterSnapshot& snapshot,
-                                                     bool skips_documented) const {
-  for (const auto& [slot_class, key] : roles_.initial_keys) {
-    if (skips_documented && is_data_loss_documented(snapshot, key)) continue;
-    bool is_stored = false, is_known = true;
-    for (const NodeSnapshot& node : snapshot.nodes) {
-      if (node.status == sim::Status::permanently_down) continue;
-      const auto keys = node.keys.find(protocol::key_slot(key));
-      if (keys == node.keys.end()) {
-        is_known = false;
-      } else if (std::ranges::binary_search(keys->second, key)) {
-        is_stored = true;
-      }
-    }
-    if (is_stored) continue;
-    if (!is_known) return {.explanation = "the keys of a node are unknown"};
-    return {Verdict::violated, "no node lists the key " + key};
-  }
-  return {Verdict::holds};
+  return context_.monitor.select_members(std::move(snapshot));
 }
 
 PropertyChecks::Result PropertyChecks::evaluate_on_actors(const std::string& property) const {
@@ -189,18 +100,8 @@ PropertyChecks::Result PropertyChecks::evaluate_on_actors(const std::string& pro
 
 PropertyChecks::Result PropertyChecks::evaluate(const std::string& property,
                                                 const ClusterSnapshot& snapshot) const {
-  if (property == "no-key-loss") {
-    const Result worst = find_lost_key(snapshot, /*skips_documented=*/true);
-    if (worst.verdict != Verdict::holds) return worst;
-    return find_lost_key(snapshot, /*skips_documented=*/false);
-  }
-  if (property == "no-orphaned-keys") return find_orphaned_key(snapshot);
   if (std::ranges::count(kActorProperties, property) > 0) return evaluate_on_actors(property);
-  if (std::ranges::count(properties::kSnapshotProperties, property) > 0 ||
-      property == "replicas-have-master") {
-    return properties::evaluate_property(property, snapshot, list_checked_slots(roles_, snapshot));
-  }
-  return {.explanation = "it cannot be evaluated on server binaries"};
+  return context_.monitor.evaluate(property, snapshot, list_checked_slots(roles_, snapshot));
 }
 
 PropertyChecks::Result PropertyChecks::evaluate(const scenario::CheckSpec& check,
@@ -213,36 +114,78 @@ PropertyChecks::Result PropertyChecks::evaluate(const scenario::CheckSpec& check
   return {.explanation = "only the final state is known"};
 }
 
+void PropertyChecks::add(const std::string& check, const std::string& text,
+                         const properties::Rating& rating) {
+  violations_.push_back({check, "",
+                         rating.excuse.empty() ? text : text + ", because " + rating.excuse,
+                         rating.severity});
+}
+
+// The final state shows whether a violation lasts.
 void PropertyChecks::sample_invariants() {
   if (!violations_.empty()) return;
-  const ClusterSnapshot snapshot = take_snapshot(/*is_final=*/false, /*with_keys=*/true);
+  const ClusterSnapshot members = take_snapshot(/*is_final=*/false);
+  const auto sample = [&](const std::string& property) {
+    const Result result = evaluate(property, members);
+    if (result.verdict != Verdict::violated) return;
+    add(property, result.explanation, properties::classify({.has_recovered = true}));
+  };
   for (const scenario::CheckSpec& check : context_.scenario.checks) {
-    if (check.modality != sim::Modality::always) continue;
-    const Result result = evaluate(check, snapshot);
-    if (result.verdict != Verdict::violated) continue;
-    violations_.push_back({check.name(), "", result.explanation, sim::Severity::transient});
+    if (check.modality == sim::Modality::always) sample(check.name());
+  }
+  if (context_.request.samples_every_run) sample(cluster::kStateOk);
+}
+
+void PropertyChecks::rate_wrong_reads() {
+  if (roles_.clients == sim::kNoActor) return;
+  for (const auto& [key, history] : collect_registers(roles_, actors_)) {
+    if (!history.has_invalid_read()) {
+      valid_values_[key] = history.possible_values();
+    } else if (!wrong_reads_.contains(key)) {
+      wrong_reads_[key] =
+          context_.monitor.history().rate_wrong_read(key, valid_values_[key], /*is_final=*/false);
+    }
   }
 }
 
-bool PropertyChecks::holds_in(const ClusterSnapshot& snapshot) {
-  return std::ranges::none_of(context_.scenario.checks, [&](const scenario::CheckSpec& check) {
-    if (evaluate(check, snapshot).verdict != Verdict::violated) return false;
-    return check.name() != "no-key-loss" ||
-           classify(check.name(), snapshot) == sim::Severity::permanent;
-  });
+properties::Rating PropertyChecks::rate(const std::string& property,
+                                        const ClusterSnapshot& members) const {
+  if (property == "bounded-redirects") return properties::classify({.has_recovered = true});
+  if (property == "linearizable") {
+    const auto worst = std::ranges::max_element(
+        wrong_reads_, {}, [](const auto& entry) { return entry.second.severity; });
+    return worst == wrong_reads_.end() ? properties::Rating{} : worst->second;
+  }
+  const bool was_interrupted = evaluate_on_actors("operator-aborted").verdict == Verdict::holds;
+  return context_.monitor.rate(property, members, list_checked_slots(roles_, members),
+                               {.was_interrupted = was_interrupted});
 }
 
-PropertyChecks::Result PropertyChecks::read_client_values(const ClusterSnapshot& snapshot,
-                                                          sim::Severity& severity) {
-  cluster::RoutingClient reader(context_.loop);
+// A documented loss of keys does not heal, so it need not be waited for.
+bool PropertyChecks::is_healthy() {
+  const ClusterSnapshot members = take_snapshot(/*is_final=*/true);
+  for (const scenario::CheckSpec& check : context_.scenario.checks) {
+    if (evaluate(check, members).verdict != Verdict::violated) continue;
+    if (check.name() != "no-key-loss" || rate(check.name(), members).excuse.empty()) return false;
+  }
+  return check_topology(members).empty() &&
+         context_.monitor.check_state(members, list_checked_slots(roles_, members))
+             .violations.empty();
+}
+
+PropertyChecks::Result PropertyChecks::read_client_values(properties::Rating& rating) {
+  cluster::History& run_history = context_.monitor.history();
+  cluster::RoutingClient reader(context_.loop, [&](const cluster::Exchange& exchange) {
+    run_history.record_reply(exchange);
+  });
   Result result{Verdict::holds};
   const auto note_unknown = [&](const char* reason) {
     if (result.verdict != Verdict::violated) result = {.explanation = reason};
   };
   for (const auto& [key, history] : collect_registers(roles_, actors_)) {
-    bool is_documented = is_write_loss_documented(snapshot, key);
     if (history.has_invalid_read()) {
       result = evaluate_on_actors("linearizable");
+      rating = wrong_reads_[key];
     } else {
       if (!history.is_exact()) note_unknown("a key's history is too ambiguous");
       const auto reply = reader.read({"GET", key});
@@ -254,80 +197,35 @@ PropertyChecks::Result PropertyChecks::read_client_values(const ClusterSnapshot&
       if (reply->type != protocol::Reply::Type::nil) value = reply->text;
       const std::set<client::RegisterValue> valid = history.possible_values();
       if (valid.contains(value)) continue;
-      // Every replica had the initial value, so replication lag cannot remove it.
-      const auto is_key = [&name = key](const auto& initial) { return initial.second == name; };
-      if (!value && std::ranges::any_of(roles_.initial_keys, is_key)) {
-        is_documented = is_data_loss_documented(snapshot, key);
-      }
+      rating = run_history.rate_wrong_read(key, valid, /*is_final=*/true);
       result = {Verdict::violated,
                 fmt::format("{}: expected {}, read {}", key, client::format_value(valid),
                             client::format_value(value))};
     }
-    severity = is_documented ? sim::Severity::documented : sim::Severity::permanent;
-    if (!is_documented) break;
+    if (rating.excuse.empty()) break;
   }
   return result;
 }
 
-// Replication is asynchronous, so a failover after a fault may drop writes of the old master.
-// SOURCE: Redis Cluster specification, "Write safety".
-bool PropertyChecks::may_have_lost_writes(const ClusterSnapshot& snapshot,
-                                          const std::string& node) const {
-  if (!context_.was_disrupted) return false;
-  // An old master keeps its replication ID if it remains a master, without slots.
-  const auto is_successor = [&](const NodeSnapshot& peer) {
-    const auto& master = context_.scenario.node(peer.name)->replica_of;
-    return master && master->value == node && peer.view && !peer.view->myself().slots.empty();
-  };
-  return std::ranges::any_of(snapshot.nodes, is_successor) ||
-         query_replication_id(context_.cluster, node) != context_.initial_replication_ids.at(node);
-}
-
-bool PropertyChecks::is_data_loss_documented(const ClusterSnapshot& snapshot,
-                                             const std::string& key) const {
-  return std::ranges::any_of(context_.crashes, [&](const RunContext::Crash& crash) {
-    if (!may_have_stored(crash, key)) return false;
-    if (!context_.scenario.servers.persist_keys) return true;
-    const auto node = std::ranges::find(snapshot.nodes, crash.node, &NodeSnapshot::name);
-    return node != snapshot.nodes.end() && is_lost_master(*node, snapshot);
-  });
-}
-
-bool PropertyChecks::is_write_loss_documented(const ClusterSnapshot& snapshot,
-                                              const std::string& key) const {
-  return is_data_loss_documented(snapshot, key) ||
-         std::ranges::any_of(actors_.find_writers(key), [&](const std::string& node) {
-           return may_have_lost_writes(snapshot, node);
-         });
-}
-
-sim::Severity PropertyChecks::classify(const std::string& property,
-                                       const ClusterSnapshot& snapshot) {
-  if (property == "bounded-redirects") return sim::Severity::transient;
-  bool is_documented = false;
-  if (property == "no-key-loss") {
-    is_documented = find_lost_key(snapshot, /*skips_documented=*/true).verdict == Verdict::holds;
-  } else if (property == "linearizable") {
-    is_documented = std::ranges::all_of(collect_registers(roles_, actors_), [&](const auto& entry) {
-      return !entry.second.has_invalid_read() || is_write_loss_documented(snapshot, entry.first);
-    });
-  } else {
-    const bool is_partitioned =
-        std::ranges::count(context_.active_faults(), sim::FaultKind::partition, &sim::Fault::kind) >
-        0;
-    // The slots of a master that cannot be replaced are unavailable until it returns.
-    ClusterSnapshot restartable = snapshot;
-    for (NodeSnapshot& node : restartable.nodes) {
-      if (node.status != sim::Status::permanently_down) continue;
-      if (is_partitioned || is_lost_master(node, snapshot)) node.status = sim::Status::down;
+void PropertyChecks::check_properties(const ClusterSnapshot& members) {
+  for (const scenario::CheckSpec& check : context_.scenario.checks) {
+    if (check.modality == sim::Modality::sometimes) continue;
+    const std::string name = check.name();
+    const bool reads_values = name == "no-lost-writes";
+    properties::Rating rating;
+    const Result result = reads_values ? read_client_values(rating) : evaluate(check, members);
+    if (result.verdict == Verdict::inconclusive) {
+      context_.outcome.unchecked.insert(name + ": " + result.explanation);
+      continue;
     }
-    is_documented = (is_partitioned && property != "slot-has-owner") ||
-                    evaluate(property, restartable).verdict == Verdict::holds;
+    context_.outcome.covered.insert(make_check_goal(name));
+    if (result.verdict != Verdict::violated) continue;
+    if (!reads_values) rating = rate(check.then.empty() ? name : check.then, members);
+    add(name, result.explanation, rating);
   }
-  return is_documented ? sim::Severity::documented : sim::Severity::permanent;
 }
 
-void PropertyChecks::check_workloads(const ClusterSnapshot& snapshot) {
+void PropertyChecks::check_workloads() {
   bool has_read_all = true;
   for (cluster::Workload& workload : context_.workloads) {
     const cluster::ValueCheck values = workload.check_values();
@@ -336,44 +234,94 @@ void PropertyChecks::check_workloads(const ClusterSnapshot& snapshot) {
       context_.outcome.unchecked.insert(fmt::format("{}: no node serves a key", kWorkloadValues));
     }
     for (const cluster::ValueAnomaly& anomaly : values.anomalies) {
-      const bool is_documented =
-          !anomaly.acknowledged_by.empty() &&
-          (is_data_loss_documented(snapshot, anomaly.key) ||
-           (!anomaly.was_replicated && may_have_lost_writes(snapshot, anomaly.acknowledged_by)));
-      violations_.push_back({kWorkloadValues, "", anomaly.description,
-                             is_documented ? sim::Severity::documented : sim::Severity::permanent});
+      add(kWorkloadValues, anomaly.description,
+          context_.monitor.history().rate_loss(anomaly.key, anomaly.element, /*is_final=*/true));
     }
   }
   if (has_read_all) context_.outcome.covered.insert(make_check_goal(kWorkloadValues));
 }
 
-void PropertyChecks::report_end_state(const ClusterSnapshot& snapshot) {
-  context_.outcome.has_final_state = true;
-  for (const scenario::CheckSpec& check : context_.scenario.checks) {
-    if (check.modality == sim::Modality::sometimes) continue;
-    const std::string name = check.name();
-    const bool reads_values = name == "no-lost-writes";
-    sim::Severity severity = sim::Severity::permanent;
-    const Result result =
-        reads_values ? read_client_values(snapshot, severity) : evaluate(check, snapshot);
-    if (result.verdict == Verdict::inconclusive) {
-      context_.outcome.unchecked.insert(name + ": " + result.explanation);
-      continue;
-    }
-    context_.outcome.covered.insert(make_check_goal(name));
+void PropertyChecks::check_left_open_slots(const ClusterSnapshot& members) {
+  for (const RunContext::LeftOpenSlot& open : context_.left_open) {
+    const auto node = std::ranges::find(members.nodes, open.node, &NodeSnapshot::name);
+    if (node == members.nodes.end()) continue;
+    const Result result = properties::evaluate_property(kNoOpenSlots, ClusterSnapshot{{*node}},
+                                                        {{open.slot, open.slot}});
     if (result.verdict != Verdict::violated) continue;
-    if (!reads_values) severity = classify(check.then.empty() ? name : check.then, snapshot);
-    violations_.push_back({name, "", result.explanation, severity});
+    return add(kNoOpenSlots,
+               fmt::format("{} exited with status 0, but slot {} is still open on {}", open.tool,
+                           open.slot, open.node),
+               properties::classify({.is_unfinished = true}));
   }
-  check_workloads(snapshot);
-  if (violations_.empty()) return;
-  Violation worst = *std::ranges::max_element(violations_, {}, &Violation::severity);
-  for (const Violation& other : violations_) {
-    if (other.severity != worst.severity || other.check == worst.check) continue;
-    if (std::ranges::count(worst.other_checks, other.check) > 0) continue;
-    worst.other_checks.push_back(other.check);
+}
+
+// These violations are defects of their own, and so are reported in addition to the worst one.
+std::vector<Violation> PropertyChecks::check_topology(const ClusterSnapshot& members) {
+  std::vector<Violation> violations;
+  bool has_all_replies = true;
+  const auto note = [&](const std::optional<Violation>& violation) {
+    if (violation && !context_.is_skipped(violation->check)) violations.push_back(*violation);
+  };
+  for (const NodeSnapshot& node : members.nodes) {
+    if (context_.is_skipped(kTopologyRepliesAgree)) break;
+    if (node.status != sim::Status::up || !node.view) continue;
+    const auto query = [&](const std::string& subcommand) {
+      const auto reply = context_.cluster.query(node.name, {"CLUSTER", subcommand});
+      if (reply && !reply->is_error()) return reply;
+      context_.outcome.unchecked.insert("CLUSTER " + subcommand + ": the command failed");
+      has_all_replies = false;
+      return std::optional<protocol::Reply>();
+    };
+    if (const auto slots = query("SLOTS")) note(cluster::check_slots_reply(node, *slots));
+    if (context_.cluster.binary(node.name).major < 7) continue;
+    if (const auto shards = query("SHARDS")) note(cluster::check_shards_reply(node, *shards));
   }
-  context_.report(std::move(worst));
+  if (has_all_replies) context_.outcome.covered.insert(make_check_goal(kTopologyRepliesAgree));
+  const auto is_crash = [](const sim::Fault& fault) { return fault.kind == sim::FaultKind::crash; };
+  if (std::ranges::all_of(context_.active_faults(), is_crash)) {
+    note(cluster::check_failure_flags(members));
+  }
+  return violations;
+}
+
+void PropertyChecks::check_end_state() {
+  const auto advance = [&](sim::Duration time) {
+    context_.advance(time);
+    return !context_.must_stop();
+  };
+  const cluster::Quiescence state =
+      context_.monitor.await_quiescence({.advance = advance,
+                                         .is_healthy = [&] { return is_healthy(); },
+                                         .is_provisional = context_.request.is_provisional});
+  if (context_.must_stop()) return;
+  if (state == cluster::Quiescence::unknown ||
+      (state == cluster::Quiescence::changing && is_healthy())) {
+    context_.outcome.unchecked.insert("the final state: the cluster did not become quiescent");
+    return;
+  }
+  context_.outcome.has_final_state = true;
+  const ClusterSnapshot members = take_snapshot(/*is_final=*/true);
+  const std::vector<Violation> topology = check_topology(members);
+  cluster::CheckResults built_in[] = {
+      context_.monitor.check_failovers(),
+      context_.monitor.check_state(members, list_checked_slots(roles_, members))};
+  check_properties(members);
+  check_workloads();
+  check_left_open_slots(members);
+  for (cluster::CheckResults& results : built_in) {
+    violations_.insert(violations_.end(), results.violations.begin(), results.violations.end());
+    context_.outcome.unchecked.merge(results.unchecked);
+  }
+  if (!violations_.empty()) {
+    Violation worst = *std::ranges::max_element(violations_, {}, &Violation::severity);
+    for (const Violation& other : violations_) {
+      if (other.severity != worst.severity || other.check == worst.check) continue;
+      if (std::ranges::count(worst.other_checks, other.check) > 0) continue;
+      worst.other_checks.push_back(other.check);
+    }
+    context_.report(std::move(worst));
+  }
+  for (const Violation& violation : topology) context_.report(violation);
 }
 
 }  // namespace slotlab::fuzz::server

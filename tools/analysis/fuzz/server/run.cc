@@ -2,10 +2,9 @@
 
 #include "models/operator/operator.h"
 #include "models/scenario/server_options.h"
-#include "tools/analysis/fuzz/server/end_state.h"
+#include "tools/analysis/fuzz/server/property_checks.h"
 #include "tools/analysis/fuzz/server/random_faults.h"
 #include "tools/analysis/fuzz/server/script_runner.h"
-#include "tools/analysis/fuzz/server/server_checks.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -78,13 +77,14 @@ class Execution {
         context_.recover(fault);
       }
     }
-    check_end_state(context_, properties_);
+    properties_.check_end_state();
     note_finished_operators();
   }
 
  private:
   void on_step() {
     faults_.on_step();
+    properties_.rate_wrong_reads();
     const RunRequest& request = context_.request;
     if (request.samples_every_run || request.seed % kSeedsPerGroup == 1) {
       properties_.sample_invariants();
@@ -143,6 +143,10 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
   for (std::size_t i = 0; i < steps.size(); ++i) {
     if (!steps[i].ignores_errors) goals.push_back(make_step_goal(i));
   }
+  const auto is_action = [](const scenario::ScriptStep& step) {
+    return !std::holds_alternative<scenario::SleepAction>(step.action);
+  };
+  if (std::ranges::any_of(steps, is_action)) goals.emplace_back(kAnyStepGoal);
   goals.push_back(make_check_goal(kWorkloadValues));
   return goals;
 }
@@ -159,9 +163,6 @@ Runner::Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries
     cluster_.advance({sim::Random(group).stream("age").below(sim::seconds(4).us)});
     may_idle_ = true;
   }
-  for (const std::string& node : scenario.node_names()) {
-    replication_ids_[node] = query_replication_id(cluster_, node);
-  }
   start_ = cluster_.save();
 }
 
@@ -176,7 +177,6 @@ RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& req
   if (request.breakpoint) cluster_.simulation().set_hang_cpu_time(sim::seconds(3600));
   if (may_idle_) cluster_.advance({profile.below(sim::milliseconds(300).us)});
   RunContext context(scenario, compiled_, cluster_, request);
-  context.initial_replication_ids = replication_ids_;
   const auto max_pause_us = sample<std::uint64_t>(profile, {100, 500, 2000, 20'000, 500'000});
   Execution(context, sim::microseconds(max_pause_us)).run();
   if (!cluster_.failures().empty()) {

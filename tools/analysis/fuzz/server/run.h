@@ -16,19 +16,20 @@
 #include "sim/property/severity.h"
 #include "sim/trace/trace.h"
 #include "tools/analysis/replay/replay.h"
-#include "tools/cluster/process/process_cluster.h"
+#include "tools/cluster/monitor/monitor.h"
 
 namespace slotlab::fuzz::server {
 
 // The checks that apply to every run, in addition to the scenario's properties.
-inline constexpr const char* kNoServerCrash = "no-server-crash";
-inline constexpr const char* kNoServerHang = "no-server-hang";
+using cluster::kNoServerCrash;
+using cluster::kNoServerHang;
 using scenario::kFailuresDetected;
 using scenario::kTopologyRepliesAgree;
 using scenario::kValidRedirections;
 // The checks of script steps.
 inline constexpr const char* kScriptAssertion = "script-assertion";
 inline constexpr const char* kWorkloadValues = "workload-values";
+inline constexpr const char* kNoOpenSlots = "no-open-slots";
 
 // Consecutive seeds form a group, whose runs branch from one snapshot of the started servers.
 inline constexpr std::uint64_t kSeedsPerGroup = 32;
@@ -36,20 +37,7 @@ inline constexpr std::uint64_t kSeedsPerGroup = 32;
 // time, and differ in the individual latencies.
 inline constexpr std::uint64_t kProfilesPerGroup = 8;
 
-struct Violation {
-  std::string check = {};  // a property, or one of the names above
-  // Identifies the defect regardless of the run, as the text of an assertion does. May be empty.
-  std::string detail = {};
-  std::string explanation = {};
-  sim::Severity severity = sim::Severity::permanent;
-  std::vector<std::string> other_checks = {};  // violated as severely, but not reported
-
-  bool is_server_failure() const { return check == kNoServerCrash || check == kNoServerHang; }
-  bool is_like(const Violation& other) const {
-    return check == other.check && detail == other.detail && severity == other.severity;
-  }
-  auto members() { return std::tie(check, detail, explanation, severity, other_checks); }
-};
+using cluster::Violation;
 
 // Pauses a run once it has recorded an event, so that a debugger can attach to the servers.
 struct Breakpoint {
@@ -85,6 +73,7 @@ struct RunOutcome {
 // Returns what some run must achieve for a search to pass, such as "completed the script".
 // The steps of a generated scenario need not succeed.
 std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario, bool is_generated);
+inline constexpr const char* kAnyStepGoal = "completed any step of the script";
 std::string make_check_goal(const std::string& check);
 std::string make_step_goal(std::size_t index);
 std::string make_operation_goal(const std::string& kind);
@@ -103,7 +92,6 @@ class Runner {
   scenario::CompiledScenario compiled_;
   cluster::ProcessCluster cluster_;
   bool may_idle_ = false;  // time can pass before a run without changing the initial state
-  std::map<std::string, std::string> replication_ids_;  // by node, at the start
   std::shared_ptr<const cluster::ProcessCluster::SavedState> start_;
 };
 

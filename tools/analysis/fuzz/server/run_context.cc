@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "models/protocol/key_slot.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
-#include "tools/analysis/fuzz/server/server_checks.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -23,20 +23,6 @@ bool ends_fault(const sim::Fault& fault, const sim::Fault& active) {
   const bool is_reverse = fault.actor == active.peer && fault.peer == active.actor;
   if (fault.kind == sim::FaultKind::crash) return is_same;
   return fault.recovery && fault.kind == active.kind && (is_same || (is_reverse && !fault.one_way));
-}
-
-bool is_forced_failover(const protocol::Args& args) {
-  return args.size() > 2 && equals_ignore_case(args[0], "CLUSTER") &&
-         equals_ignore_case(args[1], "FAILOVER");
-}
-
-std::optional<std::set<std::string>> query_all_keys(cluster::ProcessCluster& cluster,
-                                                    const std::string& node) {
-  const auto reply = cluster.query(node, {"KEYS", "*"});
-  if (!reply || reply->is_error()) return std::nullopt;
-  std::set<std::string> keys;
-  for (const protocol::Reply& key : reply->items) keys.insert(key.text);
-  return keys;
 }
 
 std::string describe_injection(const sim::Fault& fault) {
@@ -59,9 +45,9 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
       cluster(servers),
       request(run_request),
       loop(servers),
+      monitor(servers, run_scenario),
       start_(servers.now()),
-      node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)),
-      syncs_every_write_(scenario.servers.persist_keys) {
+      node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   binding.nodes = compiled.roles->directory;
   for (const auto& option : scenario.servers.options) {
     observe_option(option.name.value, option.value);
@@ -75,25 +61,7 @@ void RunContext::observe_option(const std::string& name, const std::string& valu
   if (name == "cluster-node-timeout") {
     const std::uint32_t ms = read_number<std::uint32_t>(value).value_or(0);
     node_timeout_ = std::max(node_timeout_, sim::milliseconds(ms));
-  } else if ((name == "appendonly" && !equals_ignore_case(value, "yes")) ||
-             (name == "appendfsync" && !equals_ignore_case(value, "always"))) {
-    syncs_every_write_ = false;
   }
-}
-
-// After a disruption, equal offsets prove nothing: the master may already have been replaced.
-void RunContext::mark_replicated_writes() {
-  if (was_disrupted || !syncs_every_write_ || workloads.empty()) return;
-  const properties::ClusterSnapshot snapshot = cluster.snapshot();
-  for (const properties::NodeSnapshot& node : snapshot.nodes) {
-    if (!node.view || (node.view->myself().replica && node.in_sync != true)) return;
-  }
-  for (cluster::Workload& workload : workloads) workload.mark_replicated();
-}
-
-void RunContext::record_crash(Crash crash) {
-  if (!crash.keys && is_node(crash.node)) crash.view = cluster.snapshot_node(crash.node).view;
-  crashes.push_back(std::move(crash));
 }
 
 sim::Random RunContext::make_random(std::string_view purpose) const {
@@ -124,26 +92,28 @@ void RunContext::call(const std::string& caller, const std::string& node,
              fmt::format("{} <- {}: {}", caller, node, text));
     }
     if (!reply || !reply->is_error()) observe_command(node, args);
-    if (const auto violation = check_redirection(cluster, {node, args, reply})) report(*violation);
+    observe_reply({node, args, reply});
     on_reply(reply);
   };
-  if (is_forced_failover(args)) mark_replicated_writes();
+  monitor.record_command(node, args);
+  const bool is_setslot = args.size() > 2 && to_upper(args[0] + " " + args[1]) == "CLUSTER SETSLOT";
+  if (const auto slot = is_setslot ? protocol::parse_slot(args[2]) : std::nullopt) {
+    setslot_times[*slot] = cluster.now();
+    std::erase_if(left_open, [&](const LeftOpenSlot& open) { return open.slot == *slot; });
+  }
   loop.call(node, args, connection, kCommandTimeout, on_result);
 }
 
+void RunContext::observe_reply(const cluster::Exchange& exchange) {
+  monitor.history().record_reply(exchange);
+  if (const auto violation = check_redirection(cluster, exchange)) report(*violation);
+}
+
 void RunContext::observe_command(const std::string& node, const protocol::Args& args) {
-  if (equals_ignore_case(args[0], "SHUTDOWN")) {
-    was_disrupted = true;
-    record_crash({node});
-  }
   if (args.size() > 3 && to_upper(args[0] + " " + args[1]) == "CONFIG SET") {
     for (std::size_t i = 3; i < args.size(); i += 2) observe_option(to_lower(args[i - 1]), args[i]);
   }
-  if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
-  const std::string subcommand = to_upper(args[1]);
-  if (subcommand == "FORGET") has_forgotten_node = true;
-  if (is_forced_failover(args)) was_disrupted = true;
-  if (subcommand != "RESET") return;
+  if (args.size() < 2 || to_upper(args[0] + " " + args[1]) != "CLUSTER RESET") return;
   const auto id = cluster.query(node, {"CLUSTER", "MYID"});
   if (!id || id->is_error() || id->text.empty()) return;
   binding.nodes.identities[index(binding.nodes.by_name(node))].id = id->text;
@@ -166,10 +136,6 @@ bool RunContext::apply(const sim::Fault& fault) {
 
 bool RunContext::inject(const sim::Fault& fault) {
   const bool affects_all_peers = is_network_fault(fault) && fault.peer.empty();
-  mark_replicated_writes();
-  const bool is_crash = fault.kind == sim::FaultKind::crash && !fault.recovery;
-  Crash crash{fault.actor};
-  if (is_crash && is_node(fault.actor)) crash.keys = query_all_keys(cluster, fault.actor);
   bool applied = false;
   sim::Fault single = fault;
   for (const std::string& peer :
@@ -178,8 +144,7 @@ bool RunContext::inject(const sim::Fault& fault) {
     if (peer != fault.actor && apply(single)) applied = true;
   }
   if (!applied) return false;
-  was_disrupted = true;
-  if (is_crash) record_crash(std::move(crash));
+  last_fault = cluster.now();
   record({.kind = sim::EventKind::control,
           .args = {scenario::script_fault_key(fault), fault.actor, fault.peer}},
          describe_injection(fault));
@@ -235,21 +200,6 @@ std::string RunContext::summarize(const std::string& text) const {
   replace_all(line, "\n", " ");
   return printable(line.size() > kMaxSummaryBytes ? line.substr(0, kMaxSummaryBytes) + "..."
                                                   : line);
-}
-
-std::string query_replication_id(cluster::ProcessCluster& cluster, const std::string& node) {
-  const auto info = cluster.query(node, {"INFO"});
-  if (!info) return "";
-  const auto find_line = [&](std::string_view prefix) {
-    for (const std::string_view line : split_whitespace(info->text)) {
-      if (line.starts_with(prefix)) return std::string(line);
-    }
-    return std::string();
-  };
-  // A master also changes master_replid when it creates its backlog (syncCommand).
-  const bool is_unpromoted_master =
-      !find_line("role:master").empty() && !find_line("second_repl_offset:-1").empty();
-  return find_line(is_unpromoted_master ? "run_id:" : "master_replid:");
 }
 
 }  // namespace slotlab::fuzz::server

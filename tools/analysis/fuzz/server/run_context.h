@@ -34,6 +34,9 @@ class RunContext {
   void call(const std::string& caller, const std::string& node, const protocol::Args& args,
             std::uint32_t connection, cluster::ReplyHandler on_reply);
 
+  // Records a reply, and checks it against the specification.
+  void observe_reply(const cluster::Exchange& exchange);
+
   // Injects a fault or a recovery. Returns false if it is impossible in the current state. A
   // network fault without a peer applies to all peers.
   bool inject(const sim::Fault& fault);
@@ -52,6 +55,7 @@ class RunContext {
   cluster::ProcessCluster& cluster;
   const RunRequest request;
   cluster::EventLoop loop;
+  cluster::Monitor monitor;
   oper::Binding binding;
   std::list<cluster::Workload> workloads;
   RunOutcome outcome;
@@ -59,33 +63,24 @@ class RunContext {
   std::function<void()> on_step;   // an operator's or client's command, or a script step, ended
   std::function<void()> on_fault;  // reachability may have changed
 
-  // The history that decides how long to wait, and whether a loss is documented.
-  bool has_forgotten_node = false;
-  std::set<std::string> deleted_ids;  // the arguments of --cluster del-node
-  bool was_disrupted = false;         // by a fault or a forced failover
-  struct Crash {
+  // A slot that was open when a tool exited with status 0.
+  struct LeftOpenSlot {
     std::string node;
-    std::optional<std::set<std::string>> keys = {};  // that it stored; nullopt if unknown
-    std::optional<properties::LocalView> view = {};  // its last one, if `keys` is unknown
+    protocol::Slot slot = 0;
+    std::string tool;  // "step 2 (--cluster rebalance)"
   };
-  std::vector<Crash> crashes;
-  std::map<std::string, std::string> initial_replication_ids;  // by node
+  std::vector<LeftOpenSlot> left_open;  // a later SETSLOT removes the entries of its slot
+  std::map<protocol::Slot, sim::Instant> setslot_times;  // of the last one that call() has sent
+  std::optional<sim::Instant> last_fault;                // or recovery
 
  private:
   void observe_command(const std::string& node, const protocol::Args& args);
   void observe_option(const std::string& name, const std::string& value);
-  void mark_replicated_writes();
-  void record_crash(Crash crash);
   bool apply(const sim::Fault& fault);
 
   sim::Instant start_;
   sim::Duration node_timeout_;
-  bool syncs_every_write_;
   std::vector<sim::Fault> active_faults_;
 };
-
-// Returns an ID that changes when a node restarts, changes its role, or follows a new master.
-// Returns "" if the node does not reply.
-std::string query_replication_id(cluster::ProcessCluster& cluster, const std::string& node);
 
 }  // namespace slotlab::fuzz::server

@@ -10,14 +10,19 @@
 namespace slotlab::fuzz::server {
 
 std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is_generated) {
-  std::set<std::string> checks = {kNoServerCrash, kNoServerHang, kTopologyRepliesAgree,
-                                  kFailuresDetected, kValidRedirections};
+  std::set<std::string> checks = {
+      kNoServerCrash,           kNoServerHang,           kTopologyRepliesAgree,
+      kFailuresDetected,        kValidRedirections,      cluster::kNoUndoneFailover,
+      cluster::kValidElections, cluster::kReplicasAgree, cluster::kStateOk};
   for (const scenario::CheckSpec& check : scenario.checks) {
     if (check.modality != sim::Modality::sometimes) checks.insert(check.name());
   }
   for (const scenario::ScriptStep& step : scenario::script_steps(scenario)) {
     const auto* send = std::get_if<scenario::SendAction>(&step.action);
     if (send != nullptr && send->assertion) checks.insert(kScriptAssertion);
+    if (is_generated || std::holds_alternative<scenario::CliAction>(step.action)) {
+      checks.insert(kNoOpenSlots);
+    }
     if (is_generated || std::holds_alternative<scenario::WorkloadAction>(step.action)) {
       checks.insert(kWorkloadValues);
     }
@@ -35,6 +40,10 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
       {"simulated-host", "simulated network and disk, no thread races, computing takes no time"},
       {"sampled-states",
        "properties evaluated in the final state, invariants also after each step of " + sampled}};
+  if (options.fail_on != sim::Severity::transient) {
+    list.push_back(
+        {"outages-ignored", "an outage that ends is reported only with --fail-on transient"});
+  }
   if (options.scenario) {
     list.push_back({"model-settings-ignored",
                     "'sometimes', 'expect' and the model's rules and bounds do not apply"});

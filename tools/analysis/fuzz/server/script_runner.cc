@@ -5,7 +5,6 @@
 #include "models/operator/operator.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/migration_plan.h"
-#include "tools/analysis/fuzz/server/server_checks.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -26,6 +25,10 @@ std::string classify_command(const oper::Command& command) {
   }
   const bool cancels = to_lower(command.command_text.value).find("cancel") != std::string::npos;
   return cancels ? "cancel" : "command";
+}
+
+bool moves_slots(const std::string& subcommand) {
+  return subcommand == "reshard" || subcommand == "rebalance" || subcommand == "fix";
 }
 
 std::string find_last_line(const std::string& output) {
@@ -68,6 +71,9 @@ void ScriptRunner::finish_part(Task& task, const std::string& error) {
   context_.on_step();
   const scenario::ScriptStep& step = steps_[task.index];
   const auto* migrate = std::get_if<scenario::MigrateAction>(&step.action);
+  if (task.error.empty() && !std::holds_alternative<scenario::SleepAction>(step.action)) {
+    context_.outcome.covered.insert(kAnyStepGoal);
+  }
   if (task.error.empty() && migrate != nullptr && migrate->atomic) {
     watch_migration(task, *migrate);
   } else if (task.error.empty()) {
@@ -138,6 +144,7 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
   }
   const std::string outcome = node + (reply ? " replied " + result.text : " did not reply");
   oper::record_reported_epoch(result.text, epochs_);
+  if (result.status == Status::ok) context_.outcome.covered.insert(kAnyStepGoal);
   if (!send.assertion) return finish_part(task, result.status == Status::ok ? "" : outcome);
   oper::Condition condition = *send.assertion;
   condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
@@ -214,8 +221,21 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
   }
   const std::string& subcommand = cli.args.front();
   if (subcommand == "del-node") {
-    context_.has_forgotten_node = true;
-    context_.deleted_ids.insert(args.back());
+    const protocol::NodeId removed = context_.binding.nodes.by_id(args.back());
+    context_.monitor.record_removal(
+        removed == protocol::kNoNode ? "" : context_.binding.nodes[removed].name);
+  } else {
+    context_.monitor.history().observe_all();
+  }
+  if (moves_slots(subcommand)) {
+    for (const auto& open : list_open_slots()) {
+      if (subcommand != "fix") task.foreign_slots.insert(open.slot);
+    }
+    for (Task& other : tasks_) {
+      const auto* tool = std::get_if<scenario::CliAction>(&steps_[other.index].action);
+      if (&other == &task || other.open_parts == 0 || tool == nullptr) continue;
+      if (moves_slots(tool->args.front())) task.is_undisturbed = other.is_undisturbed = false;
+    }
   }
   args.emplace_back("--cluster-yes");
   count(subcommand.ends_with("-node") ? "membership" : subcommand);
@@ -224,6 +244,33 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
   // `fix` prompts despite --cluster-yes, once for each of three kinds of uncovered slot.
   context_.cluster.start_tool(task.name, args, "yes\nyes\nyes\n");
   wait_for_tool(task);
+}
+
+std::vector<RunContext::LeftOpenSlot> ScriptRunner::list_open_slots() const {
+  std::vector<RunContext::LeftOpenSlot> slots;
+  for (const properties::NodeSnapshot& node : context_.cluster.snapshot().nodes) {
+    if (node.status != sim::Status::up || !node.view || !node.view->myself().master) continue;
+    for (const auto* list : {&node.view->myself().migrating, &node.view->myself().importing}) {
+      for (const node::OpenSlot& open : *list) slots.push_back({node.name, open.slot, ""});
+    }
+  }
+  return slots;
+}
+
+// `fix` closes slots that others have opened, but only on the nodes that it can reach.
+void ScriptRunner::note_open_slots(const Task& task, const std::string& subcommand) {
+  const bool had_fault = !context_.active_faults().empty() || context_.last_fault >= task.start;
+  if (!moves_slots(subcommand) || !task.is_undisturbed || (subcommand == "fix" && had_fault))
+    return;
+  for (RunContext::LeftOpenSlot& open : list_open_slots()) {
+    const auto changed = context_.setslot_times.find(open.slot);
+    if (task.foreign_slots.contains(open.slot) ||
+        (changed != context_.setslot_times.end() && changed->second >= task.start)) {
+      continue;
+    }
+    open.tool = fmt::format("{} (--cluster {})", task.name, subcommand);
+    context_.left_open.push_back(std::move(open));
+  }
 }
 
 void ScriptRunner::wait_for_tool(Task& task) {
@@ -243,13 +290,16 @@ void ScriptRunner::wait_for_tool(Task& task) {
   if (context_.request.records) {
     context_.outcome.logs[fmt::format("step.{}", task.index + 1)] = status.output;
   }
+  if (status.exit_status == 0) {
+    note_open_slots(task, std::get<scenario::CliAction>(steps_[task.index].action).args.front());
+  }
   finish_part(task, status.exit_status == 0 ? "" : outcome);
 }
 
 void ScriptRunner::execute(Task& task, const scenario::WorkloadAction& spec) {
   count("workload");
   const auto observer = [this](const cluster::Exchange& exchange) {
-    if (const auto found = check_redirection(context_.cluster, exchange)) context_.report(*found);
+    context_.observe_reply(exchange);
   };
   cluster::Workload& workload = context_.workloads.emplace_back(
       context_.loop, spec, std::to_string(context_.workloads.size() + 1),

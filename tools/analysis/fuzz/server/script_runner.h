@@ -29,6 +29,9 @@ class ScriptRunner {
     std::size_t open_parts = 1;
     std::string error = {};
     std::unique_ptr<ActorGroup> procedure = {};
+    // For a tool: the slots that it need not close, and whether it could have done its work alone.
+    std::set<protocol::Slot> foreign_slots = {};
+    bool is_undisturbed = true;
   };
 
   void schedule_step(std::size_t index);
@@ -49,6 +52,8 @@ class ScriptRunner {
                 const std::optional<protocol::Reply>& reply);
   void run_plan(Task& task, oper::Plan plan, const std::string& purpose);
   void wait_for_tool(Task& task);
+  std::vector<RunContext::LeftOpenSlot> list_open_slots() const;  // of the running masters
+  void note_open_slots(const Task& task, const std::string& subcommand);
   // Counts an atomic migration as completed once the destination's shard claims the slot.
   void watch_migration(const Task& task, const scenario::MigrateAction& migrate);
   std::string expand_placeholders(std::string text) const;

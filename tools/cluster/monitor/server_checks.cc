@@ -1,16 +1,20 @@
-#include "tools/analysis/fuzz/server/server_checks.h"
+#include "tools/cluster/monitor/server_checks.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "models/protocol/key_slot.h"
+#include "models/scenario/script.h"
 #include "sim/base/text.h"
 
-namespace slotlab::fuzz::server {
+namespace slotlab::cluster {
 namespace {
 
 using protocol::Reply;
+using scenario::kFailuresDetected;
+using scenario::kTopologyRepliesAgree;
+using scenario::kValidRedirections;
 
 // Removes the line number from "cluster.c:123", so that a baseline survives edits of the source.
 std::string remove_line_number(std::string text) {
@@ -21,7 +25,7 @@ std::string remove_line_number(std::string text) {
 }
 
 // Returns true if the node serves some of the keys and redirects others with ASK.
-bool has_only_some_keys(cluster::ProcessCluster& cluster, const std::string& node,
+bool has_only_some_keys(ProcessCluster& cluster, const std::string& node,
                         const std::vector<Reply>& keys) {
   bool has_key = false, lacks_key = false;
   for (const Reply& key : keys) {
@@ -133,23 +137,21 @@ bool has_failure_quorum(const properties::LocalView& view, const NodesById& node
 
 }  // namespace
 
-Violation describe_server_failure(const cluster::ServerFailure& failure) {
+Violation describe_server_failure(const ServerFailure& failure) {
   const std::string explanation = failure.node + ": " + failure.summary;
-  if (failure.kind == cluster::ServerFailure::Kind::hang) return {kNoServerHang, "", explanation};
+  if (failure.kind == ServerFailure::Kind::hang) return {kNoServerHang, "", explanation};
   return {kNoServerCrash, remove_line_number(failure.summary), explanation};
 }
 
-std::optional<Violation> check_redirection(cluster::ProcessCluster& cluster,
-                                           const cluster::Exchange& exchange) {
-  const auto redirection =
-      exchange.reply ? cluster::parse_redirection(*exchange.reply) : std::nullopt;
+std::optional<Violation> check_redirection(ProcessCluster& cluster, const Exchange& exchange) {
+  const auto redirection = exchange.reply ? parse_redirection(*exchange.reply) : std::nullopt;
   if (!redirection) return std::nullopt;
   const auto make_violation = [&](const char* detail) {
     return Violation{kValidRedirections, detail,
                      fmt::format("{}: {} replied {} to {}", detail, exchange.node,
                                  exchange.reply->text, join_with_spaces(exchange.args))};
   };
-  const cluster::Endpoint& sender = cluster.endpoints()[cluster.find_fault_target(exchange.node)];
+  const Endpoint& sender = cluster.endpoints()[cluster.find_fault_target(exchange.node)];
   if (redirection->address == sender.address()) return make_violation("redirection to itself");
   protocol::Args query = {"COMMAND", "GETKEYS"};
   query.insert(query.end(), exchange.args.begin(), exchange.args.end());
@@ -229,4 +231,4 @@ std::optional<Violation> check_failure_flags(const properties::ClusterSnapshot& 
   return std::nullopt;
 }
 
-}  // namespace slotlab::fuzz::server
+}  // namespace slotlab::cluster

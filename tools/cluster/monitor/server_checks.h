@@ -2,19 +2,40 @@
 #pragma once
 
 #include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
 
-#include "tools/analysis/fuzz/server/run.h"
+#include "sim/property/severity.h"
+#include "tools/cluster/process/process_cluster.h"
 #include "tools/cluster/workload/routing_client.h"
 
-namespace slotlab::fuzz::server {
+namespace slotlab::cluster {
 
-Violation describe_server_failure(const cluster::ServerFailure& failure);
+inline constexpr const char* kNoServerCrash = "no-server-crash";
+inline constexpr const char* kNoServerHang = "no-server-hang";
+
+struct Violation {
+  std::string check = {};  // a property, or a built-in check
+  // Identifies the defect regardless of the run, as the text of an assertion does. May be empty.
+  std::string detail = {};
+  std::string explanation = {};
+  sim::Severity severity = sim::Severity::permanent;
+  std::vector<std::string> other_checks = {};  // violated as severely, but not reported
+
+  bool is_server_failure() const { return check == kNoServerCrash || check == kNoServerHang; }
+  bool is_like(const Violation& other) const {
+    return check == other.check && detail == other.detail && severity == other.severity;
+  }
+  auto members() { return std::tie(check, detail, explanation, severity, other_checks); }
+};
+
+Violation describe_server_failure(const ServerFailure& failure);
 
 // Checks a MOVED or ASK reply: it names the slot of the keys and another node, and ASK is not used
 // if the source still has some of the keys. Call it as soon as the reply arrives.
 // SOURCE: Redis Cluster specification, "Redirection and resharding" and "Multi-keys operations".
-std::optional<Violation> check_redirection(cluster::ProcessCluster& cluster,
-                                           const cluster::Exchange& exchange);
+std::optional<Violation> check_redirection(ProcessCluster& cluster, const Exchange& exchange);
 
 // Compare a node's reply to CLUSTER SLOTS or CLUSTER SHARDS with its CLUSTER NODES of the same
 // moment. REQUIRES: node.view is set.
@@ -29,4 +50,4 @@ std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node
 // SOURCE: Redis Cluster specification, "Failure detection".
 std::optional<Violation> check_failure_flags(const properties::ClusterSnapshot& snapshot);
 
-}  // namespace slotlab::fuzz::server
+}  // namespace slotlab::cluster

@@ -1,0 +1,313 @@
+"""All commands give the same run the same property and severity, on the model and on binaries.
+
+--scenarios sets the size of the generated samples, and SLOTLAB_SEED their seed.
+"""
+
+import json
+import random
+import sys
+
+import pytest
+
+from harness import ROOT, SEED, SIX_NODES, THREE_NODES
+
+DATA = ROOT / "tests/data/agreement"
+ORDER = [None, "transient", "documented", "permanent"]
+
+
+def report_of(slotlab, *args):
+    result = slotlab.run(*args, "--threads", 1, "--json")
+    assert result.returncode in (0, 1), result.stderr + result.stdout[-2000:]
+    return json.loads(result.stdout)
+
+
+def worst(violations, name=None):
+    severities = [each["severity"] for each in violations if name in (None, each["property"])]
+    return max(severities, key=ORDER.index, default=None)
+
+
+def rate_by_check(slotlab, path, name, *options):
+    properties = report_of(slotlab, "check", path, *options)["properties"]
+    return next(each["severity"] for each in properties if each["name"] == name)
+
+
+def rate_by_fuzz(slotlab, path, name, *options):
+    report = report_of(slotlab, "fuzz", path, *options)
+    return worst(report["findings"] + report["tolerated"], name)
+
+
+@pytest.fixture
+def on_server(slotlab, live_options):
+    """A function that returns the violations of `fuzz --server`."""
+
+    def run(path, *options, runs=1):
+        args = ["fuzz", path, "--server", live_options.server, "--runs", runs, *options]
+        report = report_of(slotlab, *args)
+        return report["findings"] + report["tolerated"]
+
+    return run
+
+
+def run_tool(slotlab, scenario, script, *options):
+    """Returns the violations of the last run of a shell script."""
+    options = options or ("--faults", 0)
+    args = [scenario, "--json", "--seeds", 1, "--timeout", "500s", *options]
+    report = json.loads(slotlab.run("test", *args, "--", "sh", "-c", script).stdout)
+    return (report["baselines"] + report["runs"])[-1]["violations"]
+
+
+def setslot(*steps):
+    """Each step is a node and the arguments of CLUSTER SETSLOT 3300."""
+    template = "redis-cli -e -u redis://{%s} cluster setslot 3300 %s"
+    return " && ".join(template % tuple(step.split(" ", 1)) for step in steps)
+
+
+@pytest.mark.parametrize(
+    "file, name, severity",
+    [
+        ("hidden-orphan", "no-orphaned-keys", "permanent"),
+        ("copy-on-replica", "no-key-loss", "permanent"),
+        ("no-replica", "slot-has-owner", "documented"),
+        ("open-slot", "no-open-slots", "documented"),
+    ],
+)
+def test_model_and_binary_agree(slotlab, on_server, file, name, severity):
+    path = DATA / f"{file}.yaml"
+    bound = ["--delays", 1] if file == "copy-on-replica" else []
+    assert rate_by_check(slotlab, path, name, *bound) == severity
+    assert rate_by_fuzz(slotlab, path, name, "--runs", 200) == severity
+    assert worst(on_server(path, runs=16), name) == severity
+
+
+def test_tool_gets_the_same_severities(slotlab):
+    steal = setslot("B importing {A.id}", "B node {B.id}")
+    assert worst(run_tool(slotlab, DATA / "copy-on-replica.yaml", steal), "no-key-loss") == ORDER[3]
+    (violation,) = run_tool(slotlab, DATA / "open-slot.yaml", steal, "--inject", "2 kill")
+    assert (violation["property"], violation["severity"]) == ("no-open-slots", "documented")
+    assert "interrupted" in violation["excuse"]
+
+
+@pytest.mark.parametrize("file", ["earlier-restart", "documented-fix"])
+def test_restart_of_a_replica_excuses_nothing(on_server, file):
+    violations = on_server(DATA / f"{file}.yaml", runs=4)
+    assert "documented" not in [each["severity"] for each in violations]
+    assert file == "documented-fix" or worst(violations, "no-key-loss") == "permanent"
+
+
+def test_key_deleted_at_startup_is_not_excused_by_the_crash(slotlab, write_file):
+    text = (ROOT / "scenarios/failover/guarded.yaml").read_text()
+    faults = text[text.index("faults:") : text.index("max-delays:")]
+    path = write_file(text.replace(faults, "faults: [{crash: B, power-loss: true}]\n"))
+    assert rate_by_check(slotlab, path, "no-key-loss", "--delays", 0) == "permanent"
+
+
+def test_quiescence_scales_with_the_node_timeout(slotlab, write_file):
+    lines = (ROOT / SIX_NODES).read_text().splitlines(keepends=True)
+    path = write_file("".join(line for line in lines if "node-timeout-ms" not in line))
+    move = setslot("B importing {A.id}", "A migrating {B.id}", "B node {B.id}", "A node {B.id}")
+    violations = run_tool(slotlab, path, move, "--inject", "4 crash B")
+    assert "B1 was promoted without it" in violations[0]["text"]
+    output = slotlab.run("serve", path, "--manual-clock", input="crash B\nsettle\nstate\n").stdout
+    assert json.loads(output.splitlines()[-1])["nodes"]["B1"]["role"] == "master"
+
+
+def test_other_cluster_is_not_a_disagreement(on_server):
+    assert on_server(DATA / "two-clusters.yaml") == []
+
+
+def test_script_without_a_successful_step(slotlab, live_options):
+    args = ["fuzz", DATA / "no-step-succeeds.yaml", "--server", live_options.server, "--runs", 1]
+    slotlab.expect(3, "no run completed any step", *args)
+
+
+CLUSTER = """title: t
+cluster:
+  A: {slots: [0-5460], keys: {3300: [b]}}
+  A1: {replica-of: A, options: {replica-read-only: "no"}}
+  B: {slots: [5461-10922]}
+  C: {slots: [10923-16383]}
+servers: {node-timeout-ms: 1000, persist-keys: %s}
+skip-checks: [topology-replies-agree]
+script:
+"""
+
+
+def make_script(steps, persists=True):
+    return CLUSTER % str(persists).lower() + "".join(f"  - {step}\n" for step in steps)
+
+
+WRITES = "{workload: list, tags: f, for: 10ms}"
+PROMOTED = "{to: B, send: CLUSTER NODES, assert: master A1, within: 20s}"
+# A has a greater epoch than the one that A1 takes without an election.
+UNDONE = [
+    "{partition: A}",
+    "{to: A, send: CLUSTER BUMPEPOCH}",
+    "{to: A1, send: CLUSTER FAILOVER TAKEOVER}",
+    "{heal: A, after: 100ms}",
+]
+
+
+@pytest.mark.parametrize(
+    "steps, name",
+    [
+        (["{to: A1, send: FLUSHALL}"], "replicas-agree"),
+        (UNDONE, "no-undone-failover"),
+    ],
+)
+def test_built_in_checks_can_fail(on_server, write_file, steps, name):
+    assert worst(on_server(write_file(make_script(steps)), runs=4), name) == "permanent"
+
+
+def test_election_without_votes(on_server):
+    violations = on_server(DATA / "election-without-votes.yaml", runs=16)
+    assert worst(violations, "valid-elections") == "permanent"
+
+
+def test_outage_is_transient(on_server, write_file):
+    steps = [
+        "{pause: A, for: 900ms, background: true}",
+        "{to: B, send: CLUSTER DELSLOTS 7}",
+        '{to: B, send: CLUSTER INFO, assert: "contains cluster_state:fail", after: 300ms}',
+    ]
+    violations = on_server(write_file(make_script(steps)), "--fail-on", "transient")
+    assert worst(violations, "state-ok") == "transient"
+
+
+@pytest.mark.parametrize(
+    "steps, persists, excuse",
+    [
+        (["{after: 2s, partition: A}", WRITES, PROMOTED], True, "did not reach A1"),
+        (["{crash: A, for: 10ms}"], False, "A crashed and does not persist b"),
+        (["{crash: C}"], True, "C crashed permanently"),
+    ],
+)
+def test_documented_loss_names_its_excuse(on_server, write_file, steps, persists, excuse):
+    (violation,) = on_server(write_file(make_script(steps, persists)))
+    assert violation["severity"] == "documented" and excuse in violation["outcome"]
+
+
+def test_traffic_needs_keys_in_the_slots_that_move(slotlab):
+    script = setslot("B importing {A.id}", "B node {B.id}").replace("3300", "1")
+    options = ["--traffic", "--seeds", 1, "--faults", 0, "--timeout", "500s"]
+    slotlab.expect(3, "no slot with keys", "test", THREE_NODES, *options, "--", "sh", "-c", script)
+
+
+def test_endless_loop_fails(slotlab):
+    script = "exec 3<>/dev/tcp/{A.host}/{A.port}; echo PING >&3; until read -r x <&3; do :; done"
+    options = ["--goal", "unchanged", "--inject", "1 close", "--timeout", "500ms"]
+    slotlab.expect(1, "loops endlessly", "test", THREE_NODES, *options, "--", "bash", "-c", script)
+
+
+# Its error path loses a slot, but only with some orders of CLUSTER NODES.
+ORDER_DEPENDENT_TOOL = r"""
+import socket
+def send(address, line):
+    with socket.create_connection(address.split(":")) as s:
+        s.sendall(line.encode() + b"\r\n")
+        return s.recv(65536).decode()
+nodes = send("{A}", "CLUSTER NODES")
+try:
+    assert send("{B}", "PING")
+except (OSError, AssertionError):
+    if nodes.find("{C}") < nodes.find("{B}"):
+        send("{A}", "CLUSTER SETSLOT 7 NODE {B.id}")
+"""
+
+
+def test_faults_are_injected_under_each_order_of_nodes(slotlab):
+    program = [sys.executable, "-S", "-E", "-c", ORDER_DEPENDENT_TOOL]
+    args = [THREE_NODES, "--json", "--goal", "unchanged", "--seeds", 2, "--", *program]
+    report = json.loads(slotlab.output("test", *args, status=1))
+    assert {run["seed"] for run in report["runs"] if run["verdict"] == "failed"} == {2}
+    assert (report["coverage"]["points_run"], report["coverage"]["points"]) == (42, 56)
+
+
+def count_samples(pytestconfig, default):
+    return pytestconfig.getoption("scenarios") or default
+
+
+STEPS = [
+    "to: B, send: CLUSTER SETSLOT 3300 IMPORTING A",
+    "to: A, send: CLUSTER SETSLOT 3300 MIGRATING B",
+    "migrate-keys: 3300, from: A, to: B",
+    "to: B, send: CLUSTER SETSLOT 3300 NODE B",
+    "to: A, send: CLUSTER SETSLOT 3300 NODE B",
+]
+PROPERTIES = {
+    "slot-has-owner": "always",
+    "no-key-loss": "always",
+    "no-open-slots": "eventually-always",
+    "no-orphaned-keys": "eventually-always",
+}
+
+
+def generate_procedure(generator, dialect):
+    """Returns a property and a migration with omitted steps, followed by at most one fault."""
+    steps = [step for step in STEPS if generator.random() < 0.75] or STEPS
+    name = generator.choice(list(PROPERTIES))
+    crash = f"crash: {generator.choice('AB')}, after-step: {len(steps)}"
+    fault = generator.choice(["", f"{{{crash}}}", f"{{{crash}, restart: never}}"])
+    persists = generator.choice(["true", "false"])
+    lines = [f"    - {{step: {i}, {step}, on-error: continue}}" for i, step in enumerate(steps, 1)]
+    return name, "\n".join(
+        [
+            f"title: Generated\ndialect: {dialect}\ncluster:",
+            "  A: {epoch: 1, slots: [3300, anchor], keys: {3300: [b]}}",
+            "  B: {epoch: 2, slots: [anchor]}\n  C: {epoch: 3, slots: [anchor]}",
+            f"servers: {{node-timeout-ms: 1000, persist-keys: {persists},",
+            "          failure-detection: false}",
+            "operator:\n  fair: true\n  steps:",
+            *lines,
+            f"faults: [{fault}]",
+            f"check: {{{PROPERTIES[name]}: [{name}]}}\nexpect: {{{name}: holds}}\n",
+        ]
+    )
+
+
+def test_generated_procedures(slotlab, on_server, live_options, write_file, pytestconfig):
+    """`check` is exhaustive, so no run is worse. Both samplers find what needs no delay."""
+    for index in range(count_samples(pytestconfig, 4)):
+        name, text = generate_procedure(random.Random(f"{SEED}/{index}"), live_options.dialect)
+        path = write_file(text)
+        (result,) = report_of(slotlab, "check", path)["properties"]
+        model = ORDER.index(result["severity"])
+        sampled = ORDER.index(rate_by_fuzz(slotlab, path, name, "--runs", 100))
+        binary = ORDER.index(worst(on_server(path, runs=8), name))
+        assert max(sampled, binary) <= model, text
+        if model > 1 and not result["delays"] and "faults: []" in text:
+            assert sampled == binary == model, text
+
+
+LOSSES = [
+    ["{to: A, send: DEL b}"],
+    [WRITES, '{to: A, send: "LPOP {f}list1"}'],
+    [f"{{{STEPS[0]}}}", f"{{{STEPS[3]}}}"],
+]
+SYNCED = '{to: A1, send: INFO replication, assert: "contains link_status:up", within: 20s}'
+FAULTS_BEFORE = [
+    ["{crash: A1, for: 100ms}", SYNCED],
+    ["{crash: C, for: 100ms}"],
+    ["{pause: A, for: 300ms}"],
+    ["{partition: [A, C], for: 500ms}"],
+]
+FAULTS_AFTER = [
+    ["{crash: A1, for: 100ms}"],
+    ["{crash: C, for: 3s}"],
+    ["{crash: A, for: 100ms}"],
+    ["{crash: A, for: 5s}"],
+    ["{pause: A, for: 5s}"],
+    ["{to: A1, send: CLUSTER FAILOVER TAKEOVER}"],
+]
+
+
+def test_unrelated_fault_never_lowers_the_severity(on_server, write_file, pytestconfig):
+    """Each of the losses is permanent. The faults precede the data or follow its loss."""
+    for index in range(count_samples(pytestconfig, 4)):
+        generator = random.Random(f"{SEED}/{index}")
+        loss = generator.choice(LOSSES)
+        # Before Redis 7.2, the keys of a stolen slot stay in A's AOF and on A1, and can return.
+        later = FAULTS_AFTER[:2] if loss is LOSSES[-1] else FAULTS_AFTER
+        before, after = generator.choice(FAULTS_BEFORE), generator.choice(later)
+        steps = [*before, "{sleep: 3s}", *loss, "{sleep: 1s}", *after]
+        text = make_script(steps, persists=generator.random() < 0.5)
+        assert worst(on_server(write_file(text))) == "permanent", text

@@ -1,0 +1,36 @@
+#include "tools/cluster/monitor/elections.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/base/quantities.h"
+
+namespace slotlab::cluster {
+
+void Elections::record(const NodeEvent& event, Cluster& cluster) {
+  if (event.kind == NodeEvent::Kind::candidacy) candidacies_[event.node] = event.epoch;
+  if (event.kind == NodeEvent::Kind::vote) {
+    voters_[{event.epoch, event.candidate_id}].insert(event.node);
+  }
+  if (event.kind != NodeEvent::Kind::victory || !violation_.empty()) return;
+  const auto view = cluster.snapshot_node(event.node).view;
+  if (!view || !candidacies_.contains(event.node)) return;
+  const protocol::Epoch epoch = candidacies_.at(event.node);
+  const std::string& id = view->myself().id;
+  const auto [winner, is_first] = winners_.try_emplace(epoch, Winner{event.node, id});
+  const auto masters = static_cast<std::size_t>(std::ranges::count_if(
+      view->nodes, [](const node::NodeLine& line) { return line.master && !line.slots.empty(); }));
+  const std::size_t votes = voters_[{epoch, id}].size();
+  // Separate clusters count their epochs independently.
+  if (!is_first && view->find_node(winner->second.id) != nullptr) {
+    violation_ = fmt::format("{} wins the election for epoch {}, which {} has won before",
+                             event.node, epoch, winner->second.name);
+  } else if (2 * votes <= masters) {
+    violation_ =
+        fmt::format("{} wins the election for epoch {} with {} of that epoch from {}", event.node,
+                    epoch, format_count(votes, "vote"), format_count(masters, "master"));
+  }
+}
+
+}  // namespace slotlab::cluster

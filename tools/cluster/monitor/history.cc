@@ -1,0 +1,377 @@
+#include "tools/cluster/monitor/history.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/client/program.h"
+#include "models/protocol/key_slot.h"
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "tools/cluster/workload/workload.h"
+
+namespace slotlab::cluster {
+namespace {
+
+bool claims_slot(const properties::LocalView& view, protocol::Slot slot) {
+  return view.find_owner(slot) == &view.myself();
+}
+
+std::optional<protocol::Slot> find_common_slot(const node::NodeLine& a, const node::NodeLine& b) {
+  for (const protocol::SlotRange x : a.slots) {
+    for (const protocol::SlotRange y : b.slots) {
+      if (x.first <= y.last && y.first <= x.last) return std::max(x.first, y.first);
+    }
+  }
+  return std::nullopt;
+}
+
+std::set<std::string> list_value_elements(const protocol::Reply& value) {
+  const std::multiset<std::string> parts = extract_elements(value);
+  std::set<std::string> elements(parts.begin(), parts.end());
+  elements.insert({kKeyExists, value.text});
+  return elements;
+}
+
+}  // namespace
+
+std::optional<std::string> query_setting(Cluster& cluster, const std::string& node,
+                                         const std::string& name) {
+  const auto reply = cluster.query(node, {"CONFIG", "GET", name});
+  if (!reply || reply->items.size() != 2) return std::nullopt;
+  return reply->items[1].text;
+}
+
+bool History::NodeRecord::holds(const std::string& key, const KeyContent& content) const {
+  const auto entry = keys.find(key);
+  return entry == keys.end() ? !content : content && entry->second.contains(*content);
+}
+
+bool History::NodeRecord::owns(const std::string& key) const {
+  return is_master && view && claims_slot(*view, protocol::key_slot(key));
+}
+
+bool History::NodeRecord::serves(const std::string& key) const {
+  return owns(key) || (is_master && view &&
+                       std::ranges::count(view->myself().importing, protocol::key_slot(key),
+                                          &node::OpenSlot::slot) > 0);
+}
+
+// The value of a key that the node does not serve was lost before, whatever happens to the node.
+std::vector<KeyContent> History::NodeRecord::list_contents(const std::string& key) const {
+  const auto entry = keys.find(key);
+  std::vector<KeyContent> contents;
+  if (entry == keys.end()) {
+    if (serves(key)) contents.emplace_back();
+  } else if (serves(key)) {
+    contents.assign(entry->second.begin(), entry->second.end());
+  } else {
+    contents.emplace_back(kKeyExists);
+  }
+  return contents;
+}
+
+History::History(Cluster& cluster, const scenario::Scenario& scenario) : cluster_(cluster) {
+  for (const scenario::NodeSpec& spec : scenario.nodes) {
+    NodeRecord& record = nodes_[spec.name.value];
+    record.is_master = !spec.replica_of;
+    record.has_aof = scenario.servers.persist_keys;
+    for (const scenario::KeysInSlot& slot : spec.keys) {
+      for (const auto& key : slot.names) {
+        record.keys[key.value] = {kKeyExists, client::kInitialValue};
+        if (read_commands_.try_emplace(key.value, protocol::Args{"GET", key.value}).second) {
+          keys_.push_back(key.value);
+        }
+      }
+    }
+  }
+  cluster_.set_listener(this);
+}
+
+History::~History() { cluster_.set_listener(nullptr); }
+
+void History::add_risk(const std::string& key, const KeyContent& content,
+                       properties::LossFacts facts) {
+  facts.subject = printable(key);
+  risks_[key][content] = std::move(facts);
+}
+
+std::optional<History::Elements> History::read_elements(const std::string& name,
+                                                        const std::string& key) {
+  auto reply = cluster_.query(name, read_commands_.at(key));
+  if (reply && reply->is_error() && cluster_.query(name, {"ASKING"})) {
+    reply = cluster_.query(name, read_commands_.at(key));
+  }
+  if (!reply || reply->is_error() || reply->type == protocol::Reply::Type::nil) return std::nullopt;
+  return list_value_elements(*reply);
+}
+
+// A node that redirects reads still reveals the digest, which another read may have explained.
+void History::update_key(const std::string& name, const std::string& key, const StoredKey* stored) {
+  NodeRecord& record = nodes_.at(name);
+  record.unreadable.erase(key);
+  if (stored == nullptr) {
+    record.keys.erase(key);
+  } else if (stored->value) {
+    record.keys[key] = list_value_elements(protocol::Reply::bulk(*stored->value));
+  } else if (elements_.contains(stored->digest)) {
+    record.keys[key] = elements_.at(stored->digest);
+  } else if (auto elements = record.is_master ? read_elements(name, key) : std::nullopt) {
+    record.keys[key] = elements_[stored->digest] = std::move(*elements);
+  } else {
+    record.keys[key].insert(kKeyExists);
+    record.unreadable.insert(key);
+  }
+}
+
+void History::observe(const std::string& name, const std::vector<std::string>& keys) {
+  if (cluster_.status(name) != sim::Status::up) return;
+  NodeRecord& record = nodes_.at(name);
+  const std::optional<NodeRecord> stale = record.is_stale() ? std::optional(record) : std::nullopt;
+  auto view = cluster_.snapshot_node(name).view;
+  if (!view) return;
+  record.view = std::move(view);
+  record.is_master = record.view->myself().master;
+  if (stale) record.replacement->has_yielded = !claims_slot(*record.view, stale->replacement->slot);
+  const std::optional<StoredKeys> stored = cluster_.read_stored_keys(name, keys);
+  if (!stored) {
+    record.unreadable.insert(keys.begin(), keys.end());
+    return;
+  }
+  const bool is_healthy = !record.is_stale() && !cluster_.is_partitioned(name);
+  for (const std::string& key : keys) {
+    const auto entry = stored->find(key);
+    update_key(name, key, entry == stored->end() ? nullptr : &entry->second);
+    // A replaced master accepts writes and migrated keys until it learns of the failover.
+    if (stale && record.keys.contains(key) && (record.is_stale() || !record.serves(key))) {
+      for (const std::string& element : record.keys.at(key)) {
+        if (!stale->holds(key, element)) add_risk(key, element, record.replacement->facts);
+      }
+    }
+    if (!is_healthy || !risks_.contains(key) || !record.owns(key)) continue;
+    for (auto& [content, facts] : risks_.at(key)) {
+      if (record.holds(key, content)) facts.was_served_later = true;
+    }
+  }
+}
+
+// Masters come first, because only they let the values be read.
+void History::observe_all() {
+  for (const bool masters : {true, false}) {
+    for (const auto& [name, record] : nodes_) {
+      if (record.is_master == masters) observe(name, keys_);
+    }
+  }
+}
+
+void History::observe_persistence(const std::string& name) {
+  NodeRecord& record = nodes_.at(name);
+  if (const auto value = query_setting(cluster_, name, "appendonly")) {
+    record.has_aof = *value == "yes";
+    record.syncs_aof = query_setting(cluster_, name, "appendfsync").value_or("always") == "always";
+  }
+}
+
+void History::on_crash(const std::string& name, bool is_power_loss) {
+  const NodeRecord& record = nodes_.at(name);
+  const bool is_durable = record.has_aof && (record.syncs_aof || !is_power_loss);
+  if (is_durable || !record.is_master || record.is_stale()) return;
+  for (const std::string& key : keys_) {
+    for (const KeyContent& content : record.list_contents(key)) {
+      add_risk(key, content, {.holder = name, .holder_was_master = true, .was_volatile = true});
+    }
+  }
+}
+
+void History::on_fault(const sim::Fault& fault) {
+  if (fault.recovery || !nodes_.contains(fault.actor)) return;
+  was_disrupted_ = true;
+  for (const std::string& name : {fault.actor, fault.peer}) {
+    if (!nodes_.contains(name)) continue;
+    NodeRecord& record = nodes_.at(name);
+    record.had_fault = true;
+    if (record.is_stale()) record.replacement->facts.holder_failed = true;
+  }
+  if (fault.kind != sim::FaultKind::crash && fault.kind != sim::FaultKind::pause) return;
+  observe(fault.actor, keys_);
+  observe_persistence(fault.actor);
+  if (fault.kind == sim::FaultKind::crash) on_crash(fault.actor, fault.power_loss);
+}
+
+void History::replace(const std::string& name, const std::string& successor, protocol::Slot slot) {
+  NodeRecord& master = nodes_.at(name);
+  const NodeRecord& promoted = nodes_.at(successor);
+  const std::string& id = master.view->myself().id;
+  const node::NodeLine* const flags = promoted.view->find_node(id);
+  const node::NodeLine* const role = master.view->find_node(promoted.view->myself().id);
+  properties::LossFacts facts{.holder = name,
+                              .successor = successor,
+                              .holder_was_master = true,
+                              .holder_failed = cluster_.status(name) != sim::Status::up ||
+                                               (flags != nullptr && flags->fail),
+                              .failover_was_forced = promoted.is_forcing_failover,
+                              .was_unreplicated = true};
+  for (const std::string& key : keys_) {
+    if (promoted.unreadable.contains(key)) continue;
+    for (const KeyContent& content : master.list_contents(key)) {
+      if (!promoted.holds(key, content) && !properties::classify(facts).excuse.empty()) {
+        add_risk(key, content, facts);
+      }
+    }
+  }
+  // A partition keeps the master from learning of even a coordinated failover.
+  if (cluster_.is_partitioned(name)) facts.holder_failed = true;
+  master.replacement = Replacement{facts, slot, role != nullptr && role->master_id == id};
+  failovers_.push_back({name, successor, master.had_fault});
+}
+
+void History::on_promotion(const std::string& name) {
+  NodeRecord& promoted = nodes_.at(name);
+  promoted.replacement.reset();
+  promoted.view.reset();
+  observe_all();
+  if (!promoted.view) return;
+  for (const auto& [other, record] : nodes_) {
+    if (other == name || !record.view || record.is_stale()) continue;
+    const auto slot = find_common_slot(record.view->myself(), promoted.view->myself());
+    if (slot) replace(other, name, *slot);
+  }
+  promoted.is_forcing_failover = false;
+}
+
+void History::on_demotion(const std::string& name) {
+  observe(name, keys_);
+  const std::optional<properties::LocalView>& view = nodes_.at(name).view;
+  for (auto& [other, record] : nodes_) {
+    if (!view || !record.is_stale() || record.replacement->facts.successor != name) continue;
+    const node::NodeLine* const owner = view->find_owner(record.replacement->slot);
+    if (owner == nullptr || owner->id != record.view->myself().id) continue;
+    if (record.replacement->was_master_of_successor && undone_failover_.empty()) {
+      undone_failover_ = fmt::format(
+          "the failover from {0} to {1} is undone: {0} takes its slots back, without the writes "
+          "that {1} has acknowledged",
+          other, name);
+    }
+    record.replacement.reset();
+  }
+}
+
+void History::on_event(const NodeEvent& event) {
+  using Kind = NodeEvent::Kind;
+  if (!nodes_.contains(event.node)) return;
+  if (event.kind == Kind::start) {
+    nodes_.at(event.node).is_forcing_failover = false;
+    observe(event.node, keys_);
+  } else if (event.kind == Kind::promotion) {
+    on_promotion(event.node);
+  } else if (event.kind != Kind::follow) {
+    elections_.record(event, cluster_);
+  } else if (nodes_.at(event.node).is_master) {
+    on_demotion(event.node);
+  }
+}
+
+void History::record_command(const std::string& node, const protocol::Args& args) {
+  const std::string command = to_upper(args[0]);
+  NodeRecord& record = nodes_.at(node);
+  if (command == "SHUTDOWN") return on_fault({.kind = sim::FaultKind::crash, .actor = node});
+  if (command == "CLUSTER" && args.size() > 1 && equals_ignore_case(args[1], "FAILOVER")) {
+    record.is_forcing_failover = args.size() > 2;
+    was_disrupted_ = was_disrupted_ || args.size() > 2;
+  }
+  // A server does not reply while it executes MIGRATE.
+  if (command == "MIGRATE" || record.is_stale() || !risks_.empty()) observe(node, keys_);
+}
+
+void History::record_write(const std::string& name, const std::string& key,
+                           const KeyContent& content) {
+  observe(name, {key});
+  // The reply of a replaced master may arrive after it has become a replica.
+  const NodeRecord& record = nodes_.at(name);
+  if (!record.replacement || (record.replacement->has_yielded && record.serves(key))) return;
+  const properties::LossFacts& facts = record.replacement->facts;
+  add_risk(key, content, facts);
+  if (content && !nodes_.at(facts.successor).holds(key, kKeyExists)) {
+    add_risk(key, kKeyExists, facts);
+  }
+}
+
+void History::record_reply(const Exchange& exchange) {
+  const protocol::Args& args = exchange.args;
+  if (!exchange.succeeded() || args.size() < 2) return;
+  const std::string command = to_upper(args[0]);
+  if (command == "GET" || command == "MGET") {
+    for (std::size_t i = 1; i < args.size(); ++i) last_reads_[args[i]] = exchange;
+    return;
+  }
+  const auto write = [&](const protocol::Args& read, const KeyContent& content) {
+    if (read_commands_.try_emplace(read[1], read).second) keys_.push_back(read[1]);
+    record_write(exchange.node, read[1], content);
+  };
+  if (command == "DEL") {
+    for (std::size_t i = 1; i < args.size(); ++i) write({"GET", args[i]}, std::nullopt);
+  } else if (command == "MSET" || (command == "SET" && args.size() == 3)) {
+    for (std::size_t i = 2; i < args.size(); i += 2) write({"GET", args[i - 1]}, args[i]);
+  } else if (const auto element = parse_element_write(args)) {
+    write(element->read_command, element->element);
+  }
+}
+
+properties::Rating History::rate_loss(const std::string& key, const KeyContent& content,
+                                      bool is_final) const {
+  if (risks_.contains(key) && risks_.at(key).contains(content)) {
+    const properties::Rating rating = properties::classify(risks_.at(key).at(content));
+    if (!rating.excuse.empty()) return rating;
+  }
+  const auto is_gone = [&](const std::string& name) {
+    return is_final && cluster_.status(name) >= sim::Status::down;
+  };
+  const bool is_only_copy = std::ranges::all_of(nodes_, [&](const auto& entry) {
+    return is_gone(entry.first) || !entry.second.holds(key, content);
+  });
+  for (const auto& [name, record] : nodes_) {
+    if (!is_gone(name) || !record.is_master || record.is_stale()) continue;
+    if (std::ranges::count(record.list_contents(key), content) == 0) continue;
+    return properties::classify({.subject = printable(key),
+                                 .holder = name,
+                                 .holder_was_master = true,
+                                 .holder_is_gone = true,
+                                 .is_only_copy = is_only_copy});
+  }
+  return {};
+}
+
+properties::Rating History::rate_wrong_read(const std::string& key,
+                                            const std::set<KeyContent>& expected, bool is_final) {
+  const auto read = last_reads_.find(key);
+  if (read == last_reads_.end()) return {};
+  // An unreplicated value does not explain the absence of a key that the replica had.
+  const bool is_missing = read->second.reply->type == protocol::Reply::Type::nil;
+  for (const KeyContent& content : expected) {
+    const auto rating = rate_loss(key, is_missing ? KeyContent(kKeyExists) : content, is_final);
+    if (!rating.excuse.empty()) return rating;
+  }
+  if (!read_commands_.contains(key)) return {};
+  for (const auto& entry : nodes_) observe(entry.first, {key});
+  const NodeRecord& reader = nodes_.at(read->second.node);
+  const bool was_replaced = reader.replacement && (reader.is_stale() || !reader.serves(key));
+  for (const auto& [name, record] : nodes_) {
+    const auto is_held = [&owner = record, &key](const KeyContent& content) {
+      return owner.holds(key, content);
+    };
+    if (&record == &reader || !record.owns(key) || std::ranges::none_of(expected, is_held))
+      continue;
+    properties::LossFacts facts =
+        was_replaced ? reader.replacement->facts : properties::LossFacts{};
+    facts.subject = printable(key);
+    facts.holder = read->second.node;
+    facts.was_unreplicated = false;
+    facts.is_stale_read = true;
+    facts.replica_is_behind =
+        reader.view && reader.view->myself().master_id == record.view->myself().id;
+    return properties::classify(facts);
+  }
+  return {};
+}
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,115 @@
+// Records what happens to the roles and the data of a running cluster, so that a loss can be traced
+// to the failover or crash that caused it. It reads the stored keys at those moments, and after
+// each acknowledged write.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "models/properties/violation.h"
+#include "models/scenario/scenario.h"
+#include "tools/cluster/monitor/elections.h"
+#include "tools/cluster/workload/routing_client.h"
+
+namespace slotlab::cluster {
+
+// Something that a key should contain: a string value, an element of a workload, kKeyExists, or
+// nullopt if the key should not exist.
+using KeyContent = std::optional<std::string>;
+inline constexpr const char* kKeyExists = "";
+
+struct Failover {
+  std::string master, successor;
+  bool follows_fault = false;  // a fault was injected at `master` before
+};
+
+class History final : private ClusterListener {
+ public:
+  // Becomes the cluster's listener. Both arguments must outlive it.
+  // REQUIRES: the cluster is in the scenario's initial state.
+  History(Cluster& cluster, const scenario::Scenario& scenario);
+  ~History();
+  History(const History&) = delete;
+  History& operator=(const History&) = delete;
+
+  // Call before an operator's command is sent.
+  void record_command(const std::string& node, const protocol::Args& args);
+  // Call as soon as a client has received a reply.
+  void record_reply(const Exchange& exchange);
+  // Reads the keys of all nodes. Call before commands that are not recorded.
+  void observe_all();
+
+  // Rates the absence of `content`. If the state `is_final`, nodes that are down never return.
+  properties::Rating rate_loss(const std::string& key, const KeyContent& content,
+                               bool is_final) const;
+  // Rates a read of `key` that has just returned a value other than those `expected`.
+  properties::Rating rate_wrong_read(const std::string& key, const std::set<KeyContent>& expected,
+                                     bool is_final);
+
+  const std::vector<std::string>& keys() const { return keys_; }  // initial or written
+  const std::vector<Failover>& failovers() const { return failovers_; }
+  const std::string& undone_failover() const { return undone_failover_; }  // the first, or ""
+  const Elections& elections() const { return elections_; }
+  bool was_disrupted() const { return was_disrupted_; }  // by a fault or a forced failover
+
+ private:
+  using Elements = std::set<std::string>;  // includes kKeyExists
+  struct Replacement {
+    properties::LossFacts facts;
+    protocol::Slot slot = 0;  // one that both nodes claimed
+    bool was_master_of_successor = false;
+    bool has_yielded = false;  // the node no longer claims `slot`
+  };
+  // The last that is known about a node.
+  struct NodeRecord {
+    std::optional<properties::LocalView> view = {};
+    std::map<std::string, Elements> keys = {};
+    std::set<std::string> unreadable = {};  // these keys may have other elements
+    bool is_master = true, has_aof = true, syncs_aof = true;
+    bool had_fault = false, is_forcing_failover = false;
+    std::optional<Replacement> replacement = {};  // until its own promotion
+
+    bool is_stale() const { return replacement && !replacement->has_yielded; }
+    bool holds(const std::string& key, const KeyContent& content) const;
+    bool owns(const std::string& key) const;
+    bool serves(const std::string& key) const;  // owns or imports
+    std::vector<KeyContent> list_contents(const std::string& key) const;
+  };
+
+  void on_fault(const sim::Fault& fault) override;
+  void on_event(const NodeEvent& event) override;
+  void on_crash(const std::string& name, bool is_power_loss);
+  void on_promotion(const std::string& name);
+  void on_demotion(const std::string& name);
+  void replace(const std::string& name, const std::string& successor, protocol::Slot slot);
+
+  void observe(const std::string& name, const std::vector<std::string>& keys);
+  void observe_persistence(const std::string& name);
+  void update_key(const std::string& name, const std::string& key, const StoredKey* stored);
+  std::optional<Elements> read_elements(const std::string& name, const std::string& key);
+  void record_write(const std::string& name, const std::string& key, const KeyContent& content);
+  void add_risk(const std::string& key, const KeyContent& content, properties::LossFacts facts);
+
+  Cluster& cluster_;
+  std::map<std::string, NodeRecord> nodes_;
+  std::vector<std::string> keys_;
+  std::map<std::string, protocol::Args> read_commands_;  // by key
+  std::map<std::string, Elements> elements_;             // by digest
+  std::map<std::string, Exchange> last_reads_;           // by key
+  // What a failover or a crash may have destroyed, by key.
+  std::map<std::string, std::map<KeyContent, properties::LossFacts>> risks_;
+  std::vector<Failover> failovers_;
+  std::string undone_failover_;
+  Elections elections_;
+  bool was_disrupted_ = false;
+};
+
+// Returns a server's setting, or nullopt for a model node or if the server does not reply.
+std::optional<std::string> query_setting(Cluster& cluster, const std::string& node,
+                                         const std::string& name);
+
+}  // namespace slotlab::cluster

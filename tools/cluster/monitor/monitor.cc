@@ -1,0 +1,312 @@
+#include "tools/cluster/monitor/monitor.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/protocol/key_slot.h"
+#include "models/scenario/script.h"
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+
+namespace slotlab::cluster {
+namespace {
+
+using properties::ClusterSnapshot;
+using properties::NodeSnapshot;
+using properties::SnapshotResult;
+
+constexpr const char* kUnknownKeys = "the keys of a node are unknown";
+
+SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed) {
+  for (const protocol::SlotRange gap : removed) {
+    for (const protocol::SlotRange range : std::exchange(slots, {})) {
+      if (range.first < gap.first) {
+        slots.push_back({range.first, std::min(range.last, protocol::Slot(gap.first - 1))});
+      }
+      if (range.last > gap.last) {
+        slots.push_back({std::max(range.first, protocol::Slot(gap.last + 1)), range.last});
+      }
+    }
+  }
+  return slots;
+}
+
+bool is_member(const std::string& name, const ClusterSnapshot& members) {
+  return std::ranges::count(members.nodes, name, &NodeSnapshot::name) > 0;
+}
+
+// Returns the slots that are migrating or importing on a live node.
+SlotRanges list_open_ranges(const ClusterSnapshot& members) {
+  SlotRanges slots;
+  for (const NodeSnapshot& node : members.nodes) {
+    if (!node.view || node.status >= sim::Status::down) continue;
+    for (const auto* list : {&node.view->myself().migrating, &node.view->myself().importing}) {
+      for (const node::OpenSlot& open : *list) slots.push_back({open.slot, open.slot});
+    }
+  }
+  return slots;
+}
+
+SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRanges& ignored = {}) {
+  SnapshotResult result{sim::Verdict::holds};
+  for (const NodeSnapshot& node : members.nodes) {
+    if (node.status >= sim::Status::down) continue;
+    if (!node.view || !node.error.empty()) result = {.explanation = kUnknownKeys};
+    if (!node.view || !node.view->myself().master) continue;
+    for (const auto& [slot, keys] : node.keys) {
+      if (keys.empty() || node.view->find_owner(slot) == &node.view->myself() ||
+          std::ranges::count(ignored, protocol::SlotRange{slot, slot}) > 0) {
+        continue;
+      }
+      return {sim::Verdict::violated,
+              fmt::format("{} stores {} but does not own slot {}", node.name, keys.front(), slot)};
+    }
+  }
+  return result;
+}
+
+// Whether a node that is live or can restart was a replica of `master` when that went down.
+bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& members) {
+  const std::string& id = master.view->myself().id;
+  return std::ranges::any_of(members.nodes, [&](const NodeSnapshot& peer) {
+    if (peer.status == sim::Status::permanently_down) return false;
+    if (!peer.view) return true;
+    const node::NodeLine* last_seen = master.view->find_node(peer.view->myself().id);
+    return peer.view->myself().master_id == id ||
+           (last_seen != nullptr && last_seen->master_id == id);
+  });
+}
+
+}  // namespace
+
+std::optional<bool> has_copy(const std::string& key, const ClusterSnapshot& members) {
+  bool is_known = true;
+  for (const NodeSnapshot& node : members.nodes) {
+    // A replica that has caught up keeps only what its master has deleted without informing it.
+    if (node.status == sim::Status::permanently_down || node.in_sync == true) continue;
+    const auto keys = node.keys.find(protocol::key_slot(key));
+    if (keys != node.keys.end() && std::ranges::binary_search(keys->second, key)) return true;
+    if (keys == node.keys.end() || !node.error.empty()) is_known = false;
+  }
+  return is_known ? std::optional(false) : std::nullopt;
+}
+
+Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario)
+    : cluster_(cluster), scenario_(scenario), history_(cluster, scenario) {
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    if (!node.joined) unjoined_.insert(node.name.value);
+  }
+  if (unjoined_.size() == scenario.nodes.size()) unjoined_.clear();
+}
+
+void Monitor::record_command(const std::string& node, const protocol::Args& args) {
+  if (args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CLUSTER FORGET") {
+    has_forgotten_node_ = true;
+  }
+  history_.record_command(node, args);
+}
+
+void Monitor::record_removal(const std::string& node) {
+  has_forgotten_node_ = true;
+  removed_.insert(node);
+}
+
+// SOURCE: Redis 8.8.0, clusterCommand, which counts no keys in a slot that the node does not serve.
+ClusterSnapshot Monitor::take_snapshot(const std::vector<protocol::Slot>& key_slots) {
+  ClusterSnapshot snapshot = cluster_.snapshot(key_slots);
+  for (NodeSnapshot& node : snapshot.nodes) {
+    if (!node.view || node.in_sync == true || node.keys.empty()) continue;
+    std::vector<std::string> candidates;
+    for (const std::string& key : history_.keys()) {
+      const auto listed = node.keys.find(protocol::key_slot(key));
+      if (listed != node.keys.end() && listed->second.empty()) candidates.push_back(key);
+    }
+    const std::optional<StoredKeys> hidden = cluster_.read_stored_keys(node.name, candidates);
+    if (!hidden) node.error = kUnknownKeys;
+    for (const auto& entry : hidden.value_or(StoredKeys{})) {
+      node.keys[protocol::key_slot(entry.first)].push_back(entry.first);
+    }
+  }
+  return snapshot;
+}
+
+ClusterSnapshot Monitor::select_members(ClusterSnapshot snapshot) const {
+  return cluster::select_members(std::move(snapshot), unjoined_, removed_);
+}
+
+Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
+  options.node_timeout = sim::milliseconds(scenario_.servers.node_timeout_ms);
+  options.was_disrupted = history_.was_disrupted();
+  options.has_forgotten_node = has_forgotten_node_;
+  options.unjoined = unjoined_;
+  options.removed = removed_;
+  const Quiescence result = cluster::await_quiescence(cluster_, options);
+  if (history_.was_disrupted()) history_.observe_all();
+  return result;
+}
+
+Monitor::LostKey Monitor::find_lost_key(const ClusterSnapshot& members) const {
+  LostKey worst{{sim::Verdict::holds}};
+  bool is_known = true;
+  for (const scenario::NodeSpec& node : scenario_.nodes) {
+    if (!node.joined && !is_member(node.name.value, members)) continue;
+    for (const scenario::KeysInSlot& slot : node.keys) {
+      for (const auto& key : slot.names) {
+        const std::optional<bool> exists = has_copy(key.value, members);
+        is_known = is_known && exists.has_value();
+        if (exists != false) continue;
+        const LostKey lost{{sim::Verdict::violated, "no node lists the key " + key.value},
+                           history_.rate_loss(key.value, kKeyExists, /*is_final=*/true)};
+        if (lost.rating.excuse.empty()) return lost;
+        if (worst.result.verdict == sim::Verdict::holds) worst = lost;
+      }
+    }
+  }
+  return is_known ? worst : LostKey{{.explanation = kUnknownKeys}};
+}
+
+SnapshotResult Monitor::evaluate(const std::string& property, const ClusterSnapshot& members,
+                                 const SlotRanges& slots) const {
+  if (property == "no-key-loss") return find_lost_key(members).result;
+  if (property == "no-orphaned-keys") return find_orphaned_key(members);
+  if (std::ranges::count(properties::kSnapshotProperties, property) == 0 &&
+      property != "replicas-have-master") {
+    return {.explanation = "it cannot be evaluated on server binaries"};
+  }
+  SlotRanges foreign;
+  for (const scenario::NodeSpec& node : scenario_.nodes) {
+    if (node.joined || is_member(node.name.value, members)) continue;
+    for (const auto& range : node.slots) foreign.push_back(range.value);
+  }
+  const SlotRanges checked = subtract_ranges(slots, foreign);
+  if (checked.empty() && (property == "slot-has-owner" || property == "views-agree")) {
+    return {sim::Verdict::holds};
+  }
+  return properties::evaluate_property(property, members, checked);
+}
+
+properties::Rating Monitor::rate(const std::string& property, const ClusterSnapshot& members,
+                                 const SlotRanges& slots, properties::LossFacts task) const {
+  if (property == "no-key-loss") return find_lost_key(members).rating;
+  const auto holds_in = [&](const SlotRanges& part) {
+    return evaluate(property, members, part).verdict == sim::Verdict::holds;
+  };
+  SlotRanges rest = slots;
+  for (const NodeSnapshot& node : members.nodes) {
+    if (node.status != sim::Status::permanently_down || !node.view) continue;
+    if (property != "slot-has-owner" && property != "views-agree") break;
+    const properties::Rating rating =
+        properties::classify({.subject = "its slots",
+                              .holder = node.name,
+                              .holder_was_master = node.view->myself().master,
+                              .holder_is_gone = true,
+                              .is_only_copy = !has_surviving_replica(node, members)});
+    if (rating.excuse.empty()) continue;
+    rest = subtract_ranges(std::move(rest), node.view->myself().slots);
+    if (holds_in(rest)) return rating;
+  }
+  task.is_partitioned =
+      property != "slot-has-owner" && std::ranges::any_of(members.nodes, [&](const auto& node) {
+        return node.status == sim::Status::up && cluster_.is_partitioned(node.name);
+      });
+  // A node ignores gossip about a slot that it is importing.
+  const SlotRanges open = list_open_ranges(members);
+  task.is_unfinished = task.is_unfinished || property == "no-open-slots" ||
+                       (property == "views-agree" && holds_in(subtract_ranges(rest, open))) ||
+                       (property == "no-orphaned-keys" &&
+                        find_orphaned_key(members, open).verdict == sim::Verdict::holds);
+  return properties::classify(task);
+}
+
+void Monitor::add(CheckResults& results, const char* check, const std::string& violation) const {
+  if (violation.empty() || std::ranges::count(scenario::skipped_checks(scenario_), check)) return;
+  results.violations.push_back({check, "", violation});
+}
+
+// Whether all slots that the servers require have running owners that can reach each other.
+bool Monitor::should_serve(const ClusterSnapshot& members, const SlotRanges& slots) {
+  ClusterSnapshot running = members;
+  std::erase_if(running.nodes, [](const auto& node) { return node.status != sim::Status::up; });
+  if (slots.empty() || running.nodes.empty()) return false;
+  const bool needs_all_slots =
+      query_setting(cluster_, running.nodes.front().name, "cluster-require-full-coverage")
+          .value_or(scenario_.servers.require_full_coverage ? "yes" : "no") == "yes";
+  const SlotRanges required = needs_all_slots ? SlotRanges{{0, protocol::kSlots - 1}} : slots;
+  for (const NodeSnapshot& node : running.nodes) {
+    if (!node.view || cluster_.is_partitioned(node.name)) return false;
+    for (const node::NodeLine& line : node.view->nodes) {
+      const auto is_owner = [&](const NodeSnapshot& peer) {
+        return peer.view && peer.view->myself().id == line.id;
+      };
+      if (!line.slots.empty() && std::ranges::none_of(running.nodes, is_owner)) return false;
+    }
+  }
+  return evaluate("views-agree", running, required).verdict == sim::Verdict::holds;
+}
+
+void Monitor::check_replica(const std::string& replica, const std::string& master,
+                            CheckResults& results) {
+  const auto copy = cluster_.query(replica, {"DEBUG", "DIGEST"});
+  const auto original = cluster_.query(master, {"DEBUG", "DIGEST"});
+  if (!copy || !original || copy->is_error() || original->is_error()) {
+    results.unchecked.insert(fmt::format("{}: DEBUG DIGEST failed", kReplicasAgree));
+    return;
+  }
+  if (copy->text == original->text) return;
+  const auto count_keys = [&](const std::string& node) {
+    const auto reply = cluster_.query(node, {"DBSIZE"});
+    return format_count(reply ? static_cast<std::uint64_t>(reply->number) : 0, "key");
+  };
+  add(results, kReplicasAgree,
+      fmt::format("{} has reached the offset of its master {}, but its data differs ({} on {}, {} "
+                  "on {})",
+                  replica, master, count_keys(replica), replica, count_keys(master), master));
+}
+
+CheckResults Monitor::check_state(const ClusterSnapshot& members, const SlotRanges& slots) {
+  CheckResults results;
+  const SnapshotResult state = evaluate(kStateOk, members, {{0, protocol::kSlots - 1}});
+  if (state.verdict == sim::Verdict::violated && should_serve(members, slots)) {
+    add(results, kStateOk, state.explanation + ", although the owners of all slots are running");
+  }
+  for (const NodeSnapshot& replica : members.nodes) {
+    if (replica.status != sim::Status::up || !replica.view) continue;
+    for (const NodeSnapshot& master : members.nodes) {
+      if (master.status != sim::Status::up || !master.view ||
+          master.view->myself().id != replica.view->myself().master_id ||
+          !cluster_.query(replica.name, {"PING"})) {  // model nodes have no digest
+        continue;
+      }
+      if (replica.in_sync == true) {
+        check_replica(replica.name, master.name, results);
+      } else {
+        results.unchecked.insert(fmt::format("{}: a replica is not in sync", kReplicasAgree));
+      }
+    }
+  }
+  for (const std::string& name : unjoined_) {
+    const auto view = is_member(name, members) ? std::nullopt : cluster_.snapshot_node(name).view;
+    if (view && !view->myself().slots.empty()) {
+      results.unchecked.insert(name + ", which belongs to another cluster");
+    }
+  }
+  return results;
+}
+
+CheckResults Monitor::check_failovers() {
+  CheckResults results;
+  add(results, kNoUndoneFailover, history_.undone_failover());
+  for (const Endpoint& node : cluster_.endpoints()) {
+    const auto level = query_setting(cluster_, node.name, "loglevel");
+    if (level != "warning" && level != "nothing") continue;
+    results.unchecked.insert(
+        fmt::format("{} and {}: the log level is too high", kValidElections, kNoUndoneFailover));
+    return results;
+  }
+  add(results, kValidElections, history_.elections().violation());
+  return results;
+}
+
+}  // namespace slotlab::cluster

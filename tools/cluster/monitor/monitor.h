@@ -1,0 +1,84 @@
+// Judges a running cluster, on model nodes or on server binaries. `fuzz --server` and `test` use
+// it for the members of the cluster, quiescence, properties and severities, so that they agree.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tools/cluster/monitor/history.h"
+#include "tools/cluster/monitor/quiescence.h"
+#include "tools/cluster/monitor/server_checks.h"
+
+namespace slotlab::cluster {
+
+inline constexpr const char* kNoUndoneFailover = "no-undone-failover";
+inline constexpr const char* kValidElections = "valid-elections";
+inline constexpr const char* kReplicasAgree = "replicas-agree";
+inline constexpr const char* kStateOk = "state-ok";
+
+using SlotRanges = std::vector<protocol::SlotRange>;
+
+// The result of the checks that need no entry in a scenario.
+struct CheckResults {
+  std::vector<Violation> violations;
+  std::set<std::string> unchecked;  // each with the reason
+};
+
+class Monitor {
+ public:
+  // Both arguments must outlive the monitor.
+  // REQUIRES: the cluster is in the scenario's initial state, and has no other monitor.
+  Monitor(Cluster& cluster, const scenario::Scenario& scenario);
+
+  // Call before an operator's command is sent. Faults need not be recorded.
+  void record_command(const std::string& node, const protocol::Args& args);
+  void record_removal(const std::string& node);  // by --cluster del-node
+  History& history() { return history_; }
+  const History& history() const { return history_; }
+
+  // Returns all nodes with their keys in `key_slots`, including those that Redis 8 hides.
+  properties::ClusterSnapshot take_snapshot(const std::vector<protocol::Slot>& key_slots = {});
+  properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot) const;
+  // Sets all options but `advance`, `is_healthy` and `is_provisional`.
+  Quiescence await_quiescence(QuiescenceOptions options);
+
+  // Evaluates a property of the views, no-orphaned-keys or no-key-loss. Any other is inconclusive.
+  // Of several lost keys, describes the one with the worst severity.
+  properties::SnapshotResult evaluate(const std::string& property,
+                                      const properties::ClusterSnapshot& members,
+                                      const SlotRanges& slots) const;
+  // Rates a property that is violated in a quiescent cluster. `task` has the facts about the
+  // operator: LossFacts::was_interrupted and predates_task.
+  properties::Rating rate(const std::string& property, const properties::ClusterSnapshot& members,
+                          const SlotRanges& slots, properties::LossFacts task = {}) const;
+
+  // Checks that the cluster serves clients again, and that replicas have their master's data.
+  // REQUIRES: the cluster is quiescent.
+  CheckResults check_state(const properties::ClusterSnapshot& members, const SlotRanges& slots);
+  // Checks the elections and failovers so far.
+  CheckResults check_failovers();
+
+ private:
+  struct LostKey {
+    properties::SnapshotResult result;
+    properties::Rating rating = {};
+  };
+
+  LostKey find_lost_key(const properties::ClusterSnapshot& members) const;
+  bool should_serve(const properties::ClusterSnapshot& members, const SlotRanges& slots);
+  void check_replica(const std::string& replica, const std::string& master, CheckResults& results);
+  void add(CheckResults& results, const char* check, const std::string& violation) const;
+
+  Cluster& cluster_;
+  const scenario::Scenario& scenario_;
+  History history_;
+  std::set<std::string> unjoined_, removed_;
+  bool has_forgotten_node_ = false;
+};
+
+// Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if it
+// has none on the nodes whose keys are known.
+std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members);
+
+}  // namespace slotlab::cluster

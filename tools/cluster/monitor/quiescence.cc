@@ -1,0 +1,163 @@
+#include "tools/cluster/monitor/quiescence.h"
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "sim/base/text.h"
+#include "tools/cluster/monitor/history.h"
+
+namespace slotlab::cluster {
+namespace {
+
+constexpr sim::Duration kFirstPoll = sim::milliseconds(150);
+constexpr sim::Duration kForgetTimeout = sim::seconds(60);  // CLUSTER_BLACKLIST_TTL
+
+// The part of a CLUSTER NODES line on which all nodes should eventually agree.
+struct AgreedEntry {
+  std::string master_id;
+  protocol::Epoch epoch = 0;
+  bool pfail = false, fail = false;
+  std::vector<protocol::SlotRange> slots;
+  bool operator==(const AgreedEntry&) const = default;
+};
+
+struct Observation {
+  std::vector<std::map<std::string, AgreedEntry>> views;  // of the running nodes, by node ID
+  bool is_complete = true;                                // no running node is blocked
+  bool is_pending = false;  // failure detection, a failover, a handshake or a sync has yet to end
+
+  bool has_converged() const {
+    return !is_pending && std::ranges::adjacent_find(views, std::not_equal_to{}) == views.end();
+  }
+};
+
+bool is_unavailable_peer(const Cluster& cluster, const node::NodeLine& line) {
+  return std::ranges::any_of(cluster.endpoints(), [&](const Endpoint& node) {
+    return node.port == line.port && node.ip == line.ip &&
+           cluster.status(node.name) != sim::Status::up;
+  });
+}
+
+Observation observe_views(Cluster& cluster, const QuiescenceOptions& options) {
+  Observation result;
+  const properties::ClusterSnapshot all = cluster.snapshot();
+  const auto members = select_members(all, options.unjoined, options.removed);
+  // A node that only one side has forgotten may rejoin.
+  for (const properties::NodeSnapshot& node : all.nodes) {
+    if (node.status != sim::Status::up || !node.view) continue;
+    const auto is_known = [&](const properties::NodeSnapshot& member) {
+      return member.view && node.view->find_node(member.view->myself().id) != nullptr;
+    };
+    if (std::ranges::count(members.nodes, node.name, &properties::NodeSnapshot::name) == 0 &&
+        std::ranges::any_of(members.nodes, is_known)) {
+      result.is_pending = true;
+    }
+  }
+  for (const properties::NodeSnapshot& node : members.nodes) {
+    if (node.status != sim::Status::up) continue;
+    if (!node.view) {
+      result.is_complete = false;
+      continue;
+    }
+    bool lacks_owner = false;
+    auto& view = result.views.emplace_back();
+    for (const node::NodeLine& line : node.view->nodes) {
+      result.is_pending = result.is_pending || line.handshake;
+      if (line.handshake) continue;
+      view[line.id] = {line.master_id, line.slots.empty() ? 0 : line.epoch, line.pfail, line.fail,
+                       line.slots};
+      const bool is_away = is_unavailable_peer(cluster, line);
+      if (!line.no_addr && (line.pfail || line.fail != is_away)) result.is_pending = true;
+      if (is_away && !line.slots.empty()) lacks_owner = true;
+    }
+    if ((node.view->myself().replica && node.in_sync != true) ||
+        (!node.view->state_ok && !lacks_owner) || cluster.is_partitioned(node.name)) {
+      result.is_pending = true;
+    }
+  }
+  return result;
+}
+
+// Returns the time without a change after which no timeout of the protocol is pending. An election
+// is retried after 4 node timeouts, and a write pause ends after 10 s.
+sim::Duration compute_long_period(Cluster& cluster, const QuiescenceOptions& options) {
+  sim::Duration timeout = options.node_timeout;
+  for (const Endpoint& node : cluster.endpoints()) {
+    const std::string ms = query_setting(cluster, node.name, "cluster-node-timeout").value_or("");
+    timeout = std::max(timeout, sim::milliseconds(read_number<std::uint32_t>(ms).value_or(0)));
+  }
+  if (options.is_provisional) return timeout + sim::seconds(2);
+  const sim::Duration period = sim::Duration{4 * timeout.us} + sim::seconds(12);
+  return options.has_forgotten_node ? period + kForgetTimeout : period;
+}
+
+bool forms_other_cluster(const properties::NodeSnapshot& node,
+                         const properties::ClusterSnapshot& snapshot,
+                         const std::set<std::string>& unjoined,
+                         const std::set<std::string>& removed) {
+  if (!node.view || !(unjoined.contains(node.name) || removed.contains(node.name))) return false;
+  std::set<std::string> ids;
+  for (const properties::NodeSnapshot& peer : snapshot.nodes) {
+    if (!peer.view) continue;
+    if (unjoined.contains(peer.name) || removed.contains(peer.name)) {
+      ids.insert(peer.view->myself().id);
+    } else if (!removed.contains(node.name) && peer.view->find_node(node.view->myself().id)) {
+      return false;
+    }
+  }
+  return std::ranges::all_of(node.view->nodes, [&](const node::NodeLine& line) {
+    return line.handshake || ids.contains(line.id);
+  });
+}
+
+}  // namespace
+
+properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot,
+                                           const std::set<std::string>& unjoined,
+                                           const std::set<std::string>& removed) {
+  const auto remove_if = [&](const auto& is_outside) {
+    std::set<std::string> names;
+    for (const properties::NodeSnapshot& node : snapshot.nodes) {
+      if (is_outside(node)) names.insert(node.name);
+    }
+    if (names.size() == snapshot.nodes.size()) return;
+    std::erase_if(snapshot.nodes, [&](const auto& node) { return names.contains(node.name); });
+  };
+  remove_if(
+      [&](const auto& node) { return forms_other_cluster(node, snapshot, unjoined, removed); });
+  remove_if([&](const auto& node) { return properties::is_outside_cluster(node, snapshot); });
+  return snapshot;
+}
+
+// Time is counted here, because the clock of model nodes stops if none of them has a timer.
+Quiescence await_quiescence(Cluster& cluster, const QuiescenceOptions& options) {
+  const auto advance = [&](sim::Duration time) {
+    if (options.advance) return options.advance(time);
+    cluster.advance(time);
+    return true;
+  };
+  const sim::Duration long_period = compute_long_period(cluster, options);
+  // A failed atomic migration is retried after 1 s, and an election starts within about 1 s.
+  const sim::Duration short_period = sim::seconds(options.was_disrupted ? 2 : 1);
+  const sim::Duration limit = sim::Duration{3 * long_period.us} + sim::seconds(60);
+  if (!advance(kFirstPoll)) return Quiescence::unknown;
+  Observation previous = observe_views(cluster, options);
+  for (sim::Duration elapsed, unchanged; elapsed < limit;) {
+    const sim::Duration interval = std::min(std::max(short_period, sim::Duration{unchanged.us / 2}),
+                                            sim::Duration{long_period.us - unchanged.us});
+    if (!advance(interval)) return Quiescence::unknown;
+    elapsed = elapsed + interval;
+    Observation current = observe_views(cluster, options);
+    const bool is_same = current.is_complete && current.views == previous.views;
+    unchanged = is_same ? unchanged + interval : sim::Duration{};
+    previous = std::move(current);
+    if (unchanged >= long_period ||
+        (is_same && previous.has_converged() && (!options.is_healthy || options.is_healthy()))) {
+      return Quiescence::reached;
+    }
+  }
+  return previous.is_complete ? Quiescence::changing : Quiescence::unknown;
+}
+
+}  // namespace slotlab::cluster

@@ -1,0 +1,71 @@
+// Derives the events of a ClusterListener from the servers' logs.
+#include <algorithm>
+
+#include "sim/base/text.h"
+#include "tools/cluster/process/cluster_state.h"
+
+namespace slotlab::cluster {
+namespace {
+
+protocol::Epoch read_logged_epoch(std::string_view text) {
+  constexpr std::string_view kPrefix = "for epoch ";
+  const std::size_t start = text.rfind(kPrefix);
+  if (start == std::string_view::npos) return 0;
+  text.remove_prefix(start + kPrefix.size());
+  return read_digits<protocol::Epoch>(text.substr(0, text.find_first_not_of("0123456789")))
+      .value_or(0);
+}
+
+// A line is "PID:ROLE DATE TIME LEVEL MESSAGE".
+// SOURCE: Redis 6.2.6 to 8.8.0 and Valkey 9.1.0, clusterHandleSlaveFailover,
+// clusterSendFailoverAuthIfNeeded, clusterCommand and replicationSetMaster.
+void parse_log_line(const std::string& node, std::string_view line, std::vector<NodeEvent>& out) {
+  using Kind = NodeEvent::Kind;
+  constexpr std::string_view kVote = "Failover auth granted to ";
+  const std::size_t level = std::min(line.find(" * "), line.find(" # "));
+  if (level == std::string_view::npos) return;
+  const std::string_view text = line.substr(level + 3);
+  if (text.starts_with("Ready to accept connections")) {
+    out.push_back({Kind::start, node});
+  } else if (text.starts_with("Connecting to MASTER") ||
+             text.starts_with("Connecting to PRIMARY")) {
+    out.push_back({Kind::follow, node});
+  } else if (text.starts_with("Starting a failover election")) {
+    out.push_back({Kind::candidacy, node, read_logged_epoch(text)});
+  } else if (text.starts_with(kVote)) {
+    out.push_back(
+        {Kind::vote, node, read_logged_epoch(text), std::string(text.substr(kVote.size(), 40))});
+  } else if (text.starts_with("Failover election won")) {
+    out.push_back({Kind::victory, node});
+    out.push_back({Kind::promotion, node});
+  } else if (text.starts_with("Taking over the ")) {
+    out.push_back({Kind::promotion, node});
+  }
+}
+
+}  // namespace
+
+void ProcessCluster::set_listener(ClusterListener* listener) {
+  listener_ = listener;
+  reported_logs_.clear();
+  if (listener == nullptr) return;
+  for (const Endpoint& node : endpoints()) {
+    reported_logs_.emplace_back(host(node.name), log(node.name).size());
+  }
+}
+
+void ProcessCluster::report_log_events() {
+  std::vector<NodeEvent> events;
+  for (std::size_t i = 0; i < reported_logs_.size(); ++i) {
+    auto& [node_host, reported] = reported_logs_[i];
+    const std::string_view output = simulation_.output(node_host);
+    reported = std::min(reported, output.size());  // a long log is truncated
+    for (std::size_t end = 0; (end = output.find('\n', reported)) != std::string_view::npos;
+         reported = end + 1) {
+      parse_log_line(endpoints()[i].name, output.substr(reported, end - reported), events);
+    }
+  }
+  for (const NodeEvent& event : events) listener_->on_event(event);
+}
+
+}  // namespace slotlab::cluster

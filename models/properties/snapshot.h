@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "models/node/persistence/nodes_text.h"
+#include "models/protocol/directory.h"
 #include "sim/explorer.h"
 #include "sim/system/environment.h"
 

@@ -9,11 +9,15 @@
 #include <utility>
 #include <vector>
 
-#include "models/node/config.h"
 #include "models/properties/registry.h"
 #include "models/scenario/scenario.h"
 #include "sim/property/property.h"
 #include "sim/system/system.h"
+
+namespace slotlab::node {
+struct NodeSettings;
+struct ServedSettings;
+}  // namespace slotlab::node
 
 namespace slotlab::scenario {
 
@@ -46,7 +50,7 @@ struct CompiledScenario {
   // Model settings to print with the verdict, such as {"dialect", "redis-7.0"}.
   std::vector<std::pair<std::string, std::string>> settings;
   std::string dialect;
-  node::Settings node_settings;
+  std::shared_ptr<const node::NodeSettings> node_settings;
   properties::ActorRolesPtr roles;  // the role of each actor
 };
 

@@ -12,7 +12,7 @@
 #include "models/node/commands/command_table.h"
 #include "models/node/failover/peer_state.h"
 #include "models/node/ownership/slot_table.h"
-#include "models/node/persistence/nodes_text.h"
+#include "models/node/persistence/nodes_format.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
 #include "models/node/served_settings.h"

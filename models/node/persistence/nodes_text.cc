@@ -1,158 +1,174 @@
-// Formats the node table. The parser is in nodes_text_read.cc.
 #include "models/node/persistence/nodes_text.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "models/node/served_settings.h"
-#include "models/protocol/rules.h"
-#include "sim/random/random.h"
+#include "sim/base/input_error.h"
+#include "sim/base/text.h"
 
 namespace slotlab::node {
 
 namespace {
 
-using protocol::Rule;
-using protocol::SlotRange;
+using ParseError = std::string;  // the expected syntax; empty on success
 
-enum class Form : std::uint8_t { reply, file };
+bool is_node_id(std::string_view text) {
+  return text.size() == 40 && std::all_of(text.begin(), text.end(), [](char c) {
+           return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z');
+         });
+}
 
-bool has_shard_ids(const NodeSettings& settings) { return settings.dialect.has(Rule::shard_ids); }
-
-std::string format_node_address(const NodeSettings& settings, NodeId node, const NodeRecord& record,
-                                Form form) {
-  const protocol::Identity& identity = settings.directory[node];
-  const std::string ip = record.no_addr ? "" : identity.ip;
-  const unsigned port = record.no_addr ? 0 : identity.port;
-  const unsigned bus_port = record.no_addr ? 0 : port + 10000;
-  std::string text =
-      fmt::format(fmt::runtime(settings.dialect.text(protocol::ServerString::node_address)), ip,
-                  port, bus_port);
-  const bool has_aux_fields = form == Form::file && has_shard_ids(settings);
-  if (has_aux_fields || !identity.hostname.empty()) text += "," + identity.hostname;
-  if (has_aux_fields) {
-    const NodeId shard = record.shard == kNoNode ? node : record.shard;
-    text += fmt::format(",tls-port=0,shard-id={}", settings.directory[shard].id);
+// "ip:port[@bus_port][,hostname[,name=value]...]"
+ParseError read_address(std::string_view text, NodeLine& out) {
+  const auto parts = split(text, ',');
+  if (parts.size() > 1 && is_host(parts[1])) out.hostname = parts[1];
+  std::optional<std::uint16_t> tls_port;
+  for (std::size_t i = 2; i < parts.size(); ++i) {
+    if (parts[i].starts_with("tls-port="))
+      tls_port = read_number<std::uint16_t>(parts[i].substr(9));
+    if (parts[i].starts_with("shard-id=")) out.shard_id = parts[i].substr(9);
   }
-  return text;
-}
-
-std::string format_node_flags(const NodeRecord& record, bool myself) {
-  std::string text;
-  const auto add = [&](bool set, std::string_view name) {
-    if (!set) return;
-    if (!text.empty()) text += ',';
-    text += name;
-  };
-  add(myself, "myself");
-  add(!record.replica && !record.handshake, "master");
-  add(record.replica && !record.handshake, "slave");
-  add(record.pfail, "fail?");
-  add(record.fail, "fail");
-  add(record.handshake, "handshake");
-  add(record.no_addr, "noaddr");
-  add(record.no_failover, "nofailover");
-  return text.empty() ? "noflags" : text;
-}
-
-Epoch reported_epoch(const DurableState& config, const NodeSettings& settings,
-                     const NodeRecord& record) {
-  if (!record.replica || !settings.dialect.has(Rule::replica_epoch_is_masters)) {
-    return record.config_epoch;
+  std::string_view host = parts[0];
+  const auto at = host.rfind('@');
+  std::optional<std::uint16_t> bus_port;
+  if (at != std::string_view::npos) {
+    bus_port = read_number<std::uint16_t>(host.substr(at + 1));
+    if (!bus_port) return "a bus port after '@'";
+    host = host.substr(0, at);
   }
-  const auto master = config.nodes.find(record.master);
-  return master == config.nodes.end() ? record.config_epoch : master->second.config_epoch;
+  const auto colon = host.rfind(':');
+  if (colon == std::string_view::npos) return "an address ip:port";
+  const auto port = read_number<std::uint16_t>(host.substr(colon + 1));
+  if (!port) return "a port after ':'";
+  out.ip = host.substr(0, colon);
+  if (!is_host(out.ip)) return "an IP address or a host name";
+  out.port = *port != 0 ? *port : tls_port.value_or(0);
+  const bool implied = *port != 0 && *port <= 55535;
+  out.bus_port = bus_port ? *bus_port : static_cast<std::uint16_t>(implied ? *port + 10000 : 0);
+  return {};
 }
 
-// Formats the slots of `node` as " 0-5 9", merging adjacent classes.
-std::string format_node_slots(const DurableState& config, const NodeSettings& settings,
-                              NodeId node) {
-  std::string text;
-  std::optional<SlotRange> run;
-  const auto flush = [&] {
-    if (!run) return;
-    text += run->first == run->last ? fmt::format(" {}", run->first)
-                                    : fmt::format(" {}-{}", run->first, run->last);
-    run.reset();
-  };
-  for (std::size_t c = 0; c < config.owner.size(); ++c) {
-    if (config.owner[c] != node) continue;
-    const SlotRange range = settings.slots.range(static_cast<SlotClass>(c));
-    if (run && run->last + 1 == range.first) {
-      run->last = range.last;
-    } else {
-      flush();
-      run = range;
+ParseError read_flags(std::string_view text, NodeLine& out) {
+  for (const std::string_view flag : split(text, ',')) {
+    if (flag == "myself")
+      out.myself = true;
+    else if (flag == "master")
+      out.master = true;
+    else if (flag == "slave")
+      out.replica = true;
+    else if (flag == "fail?")
+      out.pfail = true;
+    else if (flag == "fail")
+      out.fail = true;
+    else if (flag == "handshake")
+      out.handshake = true;
+    else if (flag == "noaddr")
+      out.no_addr = true;
+    else if (flag == "nofailover")
+      out.no_failover = true;
+    else if (flag != "noflags")
+      return fmt::format("a flag, found '{}'", flag);
+  }
+  return {};
+}
+
+// "[7->-id]" or "[7-<-id]"
+ParseError read_open_slot(std::string_view text, NodeLine& out) {
+  const ParseError expected = "an open slot [slot->-id] or [slot-<-id]";
+  if (!text.ends_with(']')) return expected;
+  text = text.substr(1, text.size() - 2);
+  const auto dash = text.find('-');
+  if (dash == std::string_view::npos || text.size() != dash + 3 + 40) return expected;
+  const auto slot = protocol::parse_slot(text.substr(0, dash));
+  const std::string_view arrow = text.substr(dash, 3);
+  const std::string_view id = text.substr(dash + 3);
+  if (!slot || !is_node_id(id) || (arrow != "->-" && arrow != "-<-")) return expected;
+  (arrow == "->-" ? out.migrating : out.importing).push_back({*slot, std::string(id)});
+  return {};
+}
+
+ParseError read_slot_column(std::string_view text, NodeLine& out) {
+  if (text.starts_with('[')) return read_open_slot(text, out);
+  const auto slots = protocol::parse_slot_range(text);
+  if (!slots) return fmt::format("a slot or a range of slots within 0-16383, found '{}'", text);
+  out.slots.push_back(*slots);
+  return {};
+}
+
+ParseError read_node_line(const std::vector<std::string_view>& fields, NodeLine& out) {
+  if (fields.size() < 8) return fmt::format("at least 8 columns, found {}", fields.size());
+  if (!is_node_id(fields[0])) {
+    return fmt::format("a node id of 40 letters and digits, found '{}'", fields[0]);
+  }
+  out.id = fields[0];
+  if (auto error = read_address(fields[1], out); !error.empty()) {
+    return fmt::format("{}, found '{}'", error, fields[1]);
+  }
+  if (auto error = read_flags(fields[2], out); !error.empty()) return error;
+  if (fields[3] != "-") {
+    if (!is_node_id(fields[3])) return fmt::format("'-' or a master's id, found '{}'", fields[3]);
+    out.master_id = fields[3];
+  }
+  for (const std::size_t column : {std::size_t{4}, std::size_t{5}}) {
+    if (!read_number<std::uint64_t>(fields[column])) {
+      return fmt::format("a time in milliseconds, found '{}'", fields[column]);
     }
   }
-  flush();
-  return text;
-}
-
-// A slot that is both migrating and importing is printed as migrating only.
-std::string format_open_slots(const DurableState& config, const NodeSettings& settings) {
-  std::string text;
-  for (std::size_t c = 0; c < config.owner.size(); ++c) {
-    const bool migrating = config.migrating_to[c] != kNoNode;
-    const NodeId other = migrating ? config.migrating_to[c] : config.importing_from[c];
-    if (other == kNoNode) continue;
-    const SlotRange range = settings.slots.range(static_cast<SlotClass>(c));
-    for (unsigned slot = range.first; slot <= range.last; ++slot) {
-      text +=
-          fmt::format(" [{}{}{}]", slot, migrating ? "->-" : "-<-", settings.directory[other].id);
-    }
+  const auto epoch = read_number<std::uint32_t>(fields[6]);  // scenario epochs are 32-bit
+  if (!epoch) return fmt::format("a config epoch, found '{}'", fields[6]);
+  out.epoch = *epoch;
+  out.connected = fields[7] == "connected";
+  if (!out.connected && fields[7] != "disconnected") {
+    return fmt::format("'connected' or 'disconnected', found '{}'", fields[7]);
   }
-  return text;
+  for (std::size_t i = 8; i < fields.size(); ++i) {
+    if (auto error = read_slot_column(fields[i], out); !error.empty()) return error;
+  }
+  return {};
 }
 
-std::string format_line(const DurableState& config, const NodeSettings& settings, NodeId node,
-                        Form form) {
-  const NodeRecord& record = config.nodes.at(node);
-  const bool myself = node == config.me;
-  const bool linked = myself || !(record.pfail || record.fail || record.no_addr);
-  return fmt::format(
-      "{} {} {} {} 0 0 {} {}{}{}", settings.directory[node].id,
-      format_node_address(settings, node, record, form), format_node_flags(record, myself),
-      record.master == kNoNode ? "-" : settings.directory[record.master].id,
-      reported_epoch(config, settings, record), linked ? "connected" : "disconnected",
-      format_node_slots(config, settings, node), myself ? format_open_slots(config, settings) : "");
-}
-
-// A server lists the nodes in the order of a hash table with a random key, so the order differs
-// between nodes and between clusters. A served node imitates that.
-std::uint64_t compute_sort_key(const NodeSettings& settings, NodeId observer, NodeId node) {
-  if (!settings.served) return index(node);
-  std::uint64_t state = settings.served->seed;
-  state = sim::splitmix64(state) + (index(observer) << 8 | index(node));
-  return sim::splitmix64(state);
+ParseError read_vars(const std::vector<std::string_view>& fields, NodesText& out) {
+  for (std::size_t i = 1; i < fields.size(); i += 2) {
+    const auto value = i + 1 < fields.size() ? read_number<std::uint64_t>(fields[i + 1])
+                                             : std::optional<std::uint64_t>{};
+    if (!value) return fmt::format("a number after '{}'", fields[i]);
+    if (fields[i] == "currentEpoch") out.current_epoch = value;
+    if (fields[i] == "lastVoteEpoch") out.last_vote_epoch = value;
+  }
+  return {};
 }
 
 }  // namespace
 
-std::string format_node_line(const DurableState& config, const NodeSettings& settings,
-                             NodeId node) {
-  return format_line(config, settings, node, Form::reply);
+bool is_host(std::string_view text) {
+  return text.size() <= 255 && !text.starts_with('-') &&
+         to_lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.:-_%") == text.npos;
 }
 
-std::string format_nodes(const DurableState& config, const NodeSettings& settings) {
-  std::vector<NodeId> nodes;
-  for (const auto& [node, record] : config.nodes) nodes.push_back(node);
-  std::ranges::sort(nodes, {},
-                    [&](NodeId node) { return compute_sort_key(settings, config.me, node); });
-  std::string text;
-  for (const NodeId node : nodes) text += format_node_line(config, settings, node) + "\n";
-  return text;
-}
-
-std::string format_nodes_conf(const DurableState& config, const NodeSettings& settings) {
-  std::string text;
-  for (const auto& [node, record] : config.nodes) {
-    if (record.handshake) continue;
-    text += format_line(config, settings, node, Form::file) + "\n";
+NodesText parse_nodes_text(std::string_view text, const std::string& file) {
+  require_text(text, file);
+  NodesText out;
+  std::uint32_t number = 0;
+  for (const std::string_view line : split(text, '\n')) {
+    ++number;
+    const auto fields = split_whitespace(line);
+    if (fields.empty()) continue;
+    ParseError error;
+    if (fields[0] == "vars") {
+      error = read_vars(fields, out);
+    } else {
+      NodeLine node;
+      node.line = number;
+      error = read_node_line(fields, node);
+      out.nodes.push_back(std::move(node));
+    }
+    if (!error.empty()) {
+      throw InputError(file, {.line = number, .column = 1}, "expected " + error);
+    }
   }
-  return text + fmt::format("vars currentEpoch {} lastVoteEpoch {}\n", config.current_epoch,
-                            config.last_vote_epoch);
+  if (out.nodes.empty()) throw InputError(file, {}, "expected at least one node, found none");
+  return out;
 }
 
 }  // namespace slotlab::node

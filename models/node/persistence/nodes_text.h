@@ -1,32 +1,19 @@
-// Formats and parses the node table, one line per node. CLUSTER NODES returns this text; nodes.conf
-// adds a final line with two epochs. The parser accepts saved dumps and live replies from any
-// cluster.
+// Parses the node table, one line per node. CLUSTER NODES returns this text; nodes.conf adds a
+// final line with two epochs. The parser accepts saved dumps and live replies from any cluster.
 //
 //   bbbb... 127.0.0.1:7002@17002 myself,master - 0 0 2 connected 5461-10922 [7-<-aaaa...]
 //   vars currentEpoch 3 lastVoteEpoch 0
-//
-// The model has no clock, so the ping-sent and pong-recv columns are 0.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "models/node/config.h"
-#include "models/node/state.h"
+#include "models/protocol/slots.h"
 
 namespace slotlab::node {
-
-// Formats the CLUSTER NODES reply, ordered by NodeId.
-// SOURCE: Redis 7.0.15, clusterGenNodesDescription in src/cluster.c.
-std::string format_nodes(const DurableState& config, const NodeSettings& settings);
-// Formats one line without the newline, as in CLUSTER REPLICAS.
-// REQUIRES: `node` is known.
-std::string format_node_line(const DurableState& config, const NodeSettings& settings, NodeId node);
-// Formats nodes.conf.
-// SOURCE: Redis 7.0.15, clusterSaveConfig.
-std::string format_nodes_conf(const DurableState& config, const NodeSettings& settings);
 
 struct OpenSlot {
   protocol::Slot slot = 0;

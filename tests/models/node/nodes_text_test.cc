@@ -1,6 +1,7 @@
 // Tests formatting and parsing of CLUSTER NODES and nodes.conf, including version differences and
 // parse errors.
 #include "models/node/persistence/nodes_text.h"
+#include "models/node/persistence/nodes_format.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,6 @@
 // Tests the actors, links, faults and slot classes of compiled scenarios.
 #include "models/scenario/build.h"
+#include "models/node/config.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

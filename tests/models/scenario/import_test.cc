@@ -1,6 +1,8 @@
 // Tests the import of CLUSTER NODES dumps: the cluster, each node's view and the listed
 // assumptions.
 #include "models/scenario/import.h"
+#include "models/node/config.h"
+#include "models/node/persistence/nodes_format.h"
 
 #include <gtest/gtest.h>
 

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 
+#include "models/node/persistence/nodes_format.h"
 #include "models/node/persistence/nodes_text.h"
 #include "sim/base/text.h"
 #include "tools/analysis/replay/bus_packet.h"

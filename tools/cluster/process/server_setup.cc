@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
+#include "models/node/config.h"
 #include "models/node/node.h"
+#include "models/node/persistence/nodes_format.h"
 #include "models/scenario/build.h"
 #include "models/scenario/server_options.h"
 #include "sim/base/text.h"

@@ -365,7 +365,6 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
         check.modality == sim::Modality::leads_to
             ? properties::make_leads_to(check.property.value, check.then, compiled.roles)
             : properties::make_property(check.property.value, check.modality, compiled.roles));
-    compiled.expectations.push_back(scenario.expected(check.name(), compiled.dialect));
   }
   compiled.settings = describe_settings(layout, *compiled.node_settings);
   return compiled;

@@ -46,7 +46,6 @@ struct BuildOptions {
 struct CompiledScenario {
   std::shared_ptr<const sim::System> system;
   std::vector<sim::Property> properties;  // in file order
-  std::vector<Expectation> expectations;  // one per property, for this dialect
   // Model settings to print with the verdict, such as {"dialect", "redis-7.0"}.
   std::vector<std::pair<std::string, std::string>> settings;
   std::string dialect;

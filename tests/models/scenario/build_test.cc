@@ -52,7 +52,6 @@ TEST(ScenarioBuild, NodesComeFirstThenOperators) {
   EXPECT_EQ(compiled.roles->operators, std::vector<sim::ActorId>{sim::ActorId{3}});
   EXPECT_EQ(compiled.dialect, "redis-7.0");
   ASSERT_EQ(compiled.properties.size(), 1u);
-  EXPECT_EQ(compiled.expectations[0], Expectation::holds);
 }
 
 TEST(ScenarioBuild, OneLinkPerOrderedPairOfNodesAndStream) {

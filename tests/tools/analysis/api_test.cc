@@ -42,8 +42,8 @@ TEST(Api, ExpectedViolationPassesAndHasACounterexample) {
 
 TEST(Api, ViolationFailsInADialectWithoutExpectations) {
   EXPECT_EQ(load_wrong_order().dialects(), std::vector<std::string>{"redis-7.0"});
-  const Report report = check(load_wrong_order(), {.dialect = "redis-6.2"});
-  EXPECT_EQ(report.dialect, "redis-6.2");
+  const Report report = check(load_wrong_order(), {.dialect = "redis-6.2-bump-on-import"});
+  EXPECT_EQ(report.dialect, "redis-6.2-bump-on-import");
   EXPECT_EQ(report.status, Report::Status::failed);
   EXPECT_FALSE(report.property("slot-has-owner").expected);
 }

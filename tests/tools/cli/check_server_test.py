@@ -1,4 +1,4 @@
-"""`slotlab check --server` on Debian's Redis 7.0. tests/live/replay_test.py covers the events."""
+"""`slotlab check --server` on the Redis on PATH. tests/live/replay_test.py covers the events."""
 
 import os
 import re
@@ -12,9 +12,7 @@ from harness import RIGHT_ORDER, ROOT, SMALL_MODEL, WRONG_ORDER, record_trace
 
 SERVER = ("--server", "redis-server")
 FINDING = "scenarios/findings/two-reshards-at-once.yaml"
-REDIS_8_FINDING = "scenarios/findings/new-masters-epoch-goes-back.yaml"
-REDIS_7 = ("--dialect", "redis-7.0")  # skips the probes
-REDIS_8 = ("--dialect", "redis-8")
+NEEDS_BUMP = "scenarios/epochs/source-greatest.yaml"
 
 ONE_COMMAND = """title: t
 cluster:
@@ -29,27 +27,38 @@ expect: {crashed: reached}
 """
 
 
-def test_confirms_every_counterexample_and_nothing_else(slotlab):
-    server = slotlab.json("check", FINDING, *SERVER, *REDIS_7)["server"]
-    assert [(replay["property"], replay["status"]) for replay in server["replays"]] == [
+@pytest.fixture
+def dialect(live_options):
+    return live_options.dialect
+
+
+@pytest.fixture
+def server(dialect):
+    """The options for a replay without the probes."""
+    return (*SERVER, "--dialect", dialect)
+
+
+def test_confirms_every_counterexample_and_nothing_else(slotlab, server):
+    report = slotlab.json("check", FINDING, *server)["server"]
+    assert [(replay["property"], replay["status"]) for replay in report["replays"]] == [
         ("no-key-loss", "confirmed"),
         ("slot-has-owner", "confirmed"),
     ]
-    assert all(all(replay["compared"].values()) for replay in server["replays"])
-    assert server["model_only"] == ["procedure-done"]
+    assert all(all(replay["compared"].values()) for replay in report["replays"])
+    assert report["model_only"] == ["procedure-done"]
 
 
-def test_holds_says_nothing_about_the_binary(slotlab, tmp_path):
-    output = slotlab.expect(0, "was NOT TESTED", "check", RIGHT_ORDER, *SERVER, *REDIS_7, "--quiet")
+def test_holds_says_nothing_about_the_binary(slotlab, server, tmp_path):
+    output = slotlab.expect(0, "was NOT TESTED", "check", RIGHT_ORDER, *server, "--quiet")
     assert "confirmed" not in output
-    slotlab.output("check", RIGHT_ORDER, *SERVER, *REDIS_7, "--junit", tmp_path / "r.xml")
+    slotlab.output("check", RIGHT_ORDER, *server, "--junit", tmp_path / "r.xml")
     assert "was NOT TESTED" in ElementTree.parse(tmp_path / "r.xml").find(".//system-out").text
 
 
-def test_the_binary_selects_the_dialect(slotlab, write_file):
+def test_the_binary_selects_the_dialect(slotlab, dialect, write_file):
     text = re.sub("(?m)^dialect:.*", "dialect: valkey-9", (ROOT / FINDING).read_text())
-    report = slotlab.json("check", write_file(text), *SERVER, status=1)
-    assert report["dialect"].startswith("redis-7.0")
+    report = slotlab.json("check", write_file(text), *SERVER)
+    assert report["dialect"].startswith(dialect.rsplit(".", 1)[0])
 
 
 @pytest.mark.parametrize(
@@ -60,36 +69,35 @@ def test_the_binary_selects_the_dialect(slotlab, write_file):
         ("", "appendfsync: 'no'", "SET b x", "power", (3, "A", "key b", '"x"', '"v0"')),
         ("-bump-on-import", "", "CLUSTER SETSLOT 8 NODE A", "",
          (1, "A", "config epoch of A", "1", "3")),
-        ("+epoch-change-broadcast", "", "CLUSTER BUMPEPOCH", "",
-         (1, "A", "packet to B", "HEARTBEAT", "none")),
         ("-update-to-stale-sender", "", "CLUSTER SETSLOT 7 NODE A", "A heartbeat to B; A -> B",
          (3, "B", "packet to A", "none", "UPDATE")),
     ],
 )
 def test_reports_each_kind_of_difference(
-    slotlab, write_file, rule, option, command, events, expected
+    slotlab, dialect, write_file, rule, option, command, events, expected
 ):
     def replay(dialect, options, status):
         scenario = write_file(ONE_COMMAND % (options, command))
         trace = record_trace(slotlab, scenario, dialect, "operator;" + events)
         return slotlab.json("check", trace, *SERVER, status=status)["server"]["replays"][0]
 
-    assert replay("redis-7.0", "", 0)["status"] == "confirmed"
-    found = replay("redis-7.0" + rule, option, 3)
+    assert replay(dialect, "", 0)["status"] == "confirmed"
+    found = replay(dialect + rule, option, 3)
     values = found["model"].split()[0], found["server"].split()[0]
     assert (found["event"], found["node"], found["field"], *values) == expected
 
 
-def test_a_divergence_is_reported_and_repeats(slotlab):
-    args = ("check", REDIS_8_FINDING, *SERVER, *REDIS_8, "--quiet")
+def test_a_divergence_is_reported_and_repeats(slotlab, dialect):
+    args = ("check", NEEDS_BUMP, *SERVER, "--dialect", dialect + "-bump-on-import", "--quiet")
     output = slotlab.expect(3, "DIVERGED at event", *args)
     assert "confirmed" not in output
     assert output == slotlab.output(*args, status=3)
 
 
-def test_a_divergence_takes_precedence_in_a_suite(slotlab, tmp_path):
+def test_a_divergence_takes_precedence_in_a_suite(slotlab, dialect, tmp_path):
     junit = tmp_path / "r.xml"
-    args = (REDIS_8_FINDING, WRONG_ORDER, *SERVER, *REDIS_8, "--junit", junit)
+    wrong_dialect = ("--dialect", dialect + "-bump-on-import")
+    args = (NEEDS_BUMP, WRONG_ORDER, *SERVER, *wrong_dialect, "--junit", junit)
     report = slotlab.json("check", *args, status=3)
     assert [case["status"] for case in report["cases"]] == ["DIVERGED", "FAIL"]
     assert "diverged at event" in ElementTree.parse(junit).find(".//error").get("message")
@@ -102,25 +110,25 @@ def test_a_divergence_takes_precedence_in_a_suite(slotlab, tmp_path):
         ("RESTORE b 0 x", 3, "INCONCLUSIVE at event 1"),
     ],
 )
-def test_says_what_it_cannot_compare(slotlab, write_file, command, status, message):
-    trace = record_trace(slotlab, write_file(ONE_COMMAND % ("", command)), "redis-7.0", "operator")
+def test_says_what_it_cannot_compare(slotlab, dialect, write_file, command, status, message):
+    trace = record_trace(slotlab, write_file(ONE_COMMAND % ("", command)), dialect, "operator")
     slotlab.expect(status, message, "check", trace, *SERVER)
 
 
-def test_a_saved_counterexample_has_the_status_of_its_check(slotlab, tmp_path):
+def test_a_saved_counterexample_has_the_status_of_its_check(slotlab, dialect, tmp_path):
     trace = tmp_path / "run.trace"
-    for dialect, status in [("redis-7.0", 0), ("redis-7.2", 1)]:
-        slotlab.output("check", WRONG_ORDER, "--dialect", dialect, "--trace", trace, status=status)
+    for rules, status in [(dialect, 0), (dialect + "-bump-on-import", 1)]:
+        slotlab.output("check", WRONG_ORDER, "--dialect", rules, "--trace", trace, status=status)
         slotlab.expect(status, "violation confirmed", "check", trace, *SERVER)
-    slotlab.expect_error("replayed as recorded", "check", trace, *SERVER, *REDIS_8)
+    slotlab.expect_error("replayed as recorded", "check", trace, *SERVER, "--dialect", dialect)
 
 
 @pytest.mark.parametrize(
     "action, status, message",
     [("resume", 0, "confirmed"), ("interrupt", 3, "interrupted"), ("crash", 3, "node B, process")],
 )
-def test_stop_at(slotlab, action, status, message):
-    command = [slotlab.path, "check", WRONG_ORDER, *SERVER, *REDIS_7, "--quiet", "--stop-at", "1"]
+def test_stop_at(slotlab, server, action, status, message):
+    command = [slotlab.path, "check", WRONG_ORDER, *server, "--quiet", "--stop-at", "1"]
     pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
     with subprocess.Popen(command, cwd=ROOT, text=True, **pipes) as process:
         prompt = "".join(process.stderr.readline() for _ in range(6))
@@ -141,8 +149,8 @@ def test_stop_at(slotlab, action, status, message):
     "message, args",
     [
         ("requires --server", (WRONG_ORDER, "--stop-at", "1")),
-        ("cannot stop at event 999", (WRONG_ORDER, *SERVER, *REDIS_7, "--stop-at", "999")),
-        ("there is no counterexample", (RIGHT_ORDER, *SERVER, *REDIS_7, "--stop-at", "1")),
+        ("cannot stop at event 999", (WRONG_ORDER, *SERVER, "--stop-at", "999")),
+        ("there is no counterexample", (RIGHT_ORDER, *SERVER, "--stop-at", "1")),
         ("requires a single file", (WRONG_ORDER, FINDING, *SERVER, "--stop-at", "1")),
         ("--all-orders", (WRONG_ORDER, *SERVER, "--all-orders")),
         ("textbook model", (SMALL_MODEL, *SERVER)),

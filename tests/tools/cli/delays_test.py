@@ -106,7 +106,7 @@ def test_scenario_key_requests_a_bound_and_the_option_overrides_it(slotlab, writ
     assert (report["verdict"], report["complete"]) == ("bounded", False)
     assert report["bounded"]["completed_delays"] == 1
     assert slotlab.json("check", path, "--delays", 0)["bounded"]["completed_delays"] == 0
-    assert slotlab.json("check", path, "--dialect", "valkey-9")["as_expected"] is None
+    assert slotlab.json("check", path, "--dialect", "valkey-9")["as_expected"] is True
     junit = tmp_path / "results.xml"
     slotlab.expect(0, "bounded: all runs with up to 1 delay", "check", path, "--junit", junit)
     assert "<system-out>bounded: all runs with up to 1 delay" in junit.read_text()

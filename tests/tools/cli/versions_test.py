@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from harness import ROOT
+from harness import ROOT, WRONG_ORDER
 
 FINDINGS = (
     "scenarios/findings/failover-before-all-have-heard.yaml",
@@ -91,3 +91,22 @@ def test_diagnose_detects_the_patch_release(slotlab, tmp_path):
             slotlab.run("diagnose", "--from", nodes["A"], "--scenario", saved)
             server.communicate()
         assert re.search(f"dialect: .*{version}", saved.read_text())
+
+
+@pytest.mark.parametrize(
+    "dialect, expected, status, message",
+    [
+        ("redis-8.8.0", "violated", 0, "(as expected)"),
+        ("redis-8.8.0", "holds", 1, "(EXPECTED: holds)"),
+        ("redis-7.0+epoch-change-broadcast", "violated", 1, "the file lists other rules"),
+    ],
+)
+def test_unlisted_dialect(slotlab, write_file, dialect, expected, status, message):
+    text = (ROOT / WRONG_ORDER).read_text()
+    path = write_file(text.replace("slot-has-owner: violated", f"slot-has-owner: {expected}"))
+    slotlab.expect(status, message, "check", path, "--dialect", dialect, "--quiet")
+
+
+def test_unlisted_release_may_lack_the_violation(slotlab):
+    args = ("check", "tests/data/ownership/no-broadcast.yaml", "--dialect", "redis-6.2", "--quiet")
+    slotlab.expect(0, "(unlike in redis-6.0)", *args)

@@ -181,10 +181,10 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
 bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index) {
   sim::Verdict verdict = result.search.properties[index].verdict;
   if (verdict == sim::Verdict::bounded && result.max_delays) verdict = sim::Verdict::holds;
-  if (!target.has_expectations) return verdict == sim::Verdict::holds;
+  if (verdict != find_expected_verdict(target, index, verdict)) return false;
+  if (!target.has_expectations || verdict != sim::Verdict::violated) return true;
   const std::optional<sim::Severity> severity = target.expected_severity[index];
-  return verdict == target.expected[index] &&
-         (!severity || severity == result.search.properties[index].severity);
+  return !severity || severity == result.search.properties[index].severity;
 }
 
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,

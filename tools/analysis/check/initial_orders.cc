@@ -186,7 +186,8 @@ class InitialOrderChecker {
       const sim::PropertyResult& property = check.search.properties[p];
       const bool has_run = property.run.has_value();
       const bool is_unexpected =
-          target_.has_expectations && property.verdict != target_.expected[p];
+          target_.has_expectations &&
+          property.verdict != find_expected_verdict(target_, p, property.verdict);
       max = std::max(
           max, Importance(has_run && property_ == p, has_run && is_unexpected,
                           has_run && property.verdict == sim::Verdict::violated, property.severity,
@@ -199,14 +200,16 @@ class InitialOrderChecker {
     counts_[p][sim::Verdict::inconclusive] += result_.orders - result_.checked_orders;
     PropertyOverOrders combined;
     combined.severity = severities_[p];
-    if (target_.has_expectations) {
-      combined.expected = target_.expected[p];
-      combined.expected_severity = target_.expected_severity[p];
-    }
     for (const sim::Verdict verdict : list_by_precedence(target_.properties[p].modality)) {
       combined.verdict = verdict;
       combined.orders = counts_[p][verdict];
       if (combined.orders > 0) break;
+    }
+    if (target_.has_expectations) {
+      combined.expected = find_expected_verdict(target_, p, combined.verdict);
+      if (combined.expected == sim::Verdict::violated) {
+        combined.expected_severity = target_.expected_severity[p];
+      }
     }
     return combined;
   }

@@ -36,18 +36,34 @@ sim::Verdict expected_verdict(scenario::Expectation expectation) {
   return sim::Verdict::holds;
 }
 
-// Expectations apply only to the dialects that the scenario lists. Any other known dialect is
-// checked without expectations.
-bool is_listed_dialect(const scenario::Scenario& scenario,
-                       const std::optional<std::string>& dialect) {
-  if (!dialect) return true;
-  const auto& listed = scenario.dialects;
-  const auto matches = [&](const auto& name) {
-    return protocol::is_same_dialect(name.value, *dialect);
+bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& dialect) {
+  return std::ranges::any_of(scenario.dialects, [&](const auto& name) {
+    return protocol::is_same_dialect(name.value, dialect);
+  });
+}
+
+// Returns the listed release whose rules differ least from those of the release `dialect`. Returns
+// an empty string if there is none, or if `dialect` has rule switches.
+std::string find_closest_release(const scenario::Scenario& scenario, const std::string& dialect) {
+  const std::vector<std::string> releases = protocol::version_names();
+  const auto is_release = [&](const protocol::Dialect& each) {
+    return std::ranges::count(releases, each.name) > 0;
   };
-  if (std::any_of(listed.begin(), listed.end(), matches)) return true;
-  require_dialect(*dialect);
-  return false;
+  const protocol::Dialect wanted = *protocol::find_dialect(dialect);
+  std::string closest;
+  std::size_t fewest = SIZE_MAX;
+  for (const auto& name : scenario.dialects) {
+    const protocol::Dialect listed = *protocol::find_dialect(name.value);
+    std::size_t differences = 0;
+    for (std::size_t i = 0; i < wanted.rules.size(); ++i) {
+      if (listed.rules[i] != wanted.rules[i]) ++differences;
+    }
+    if (is_release(wanted) && is_release(listed) && differences < fewest) {
+      closest = name.value;
+      fewest = differences;
+    }
+  }
+  return closest;
 }
 
 // Reads a scenario file. For a directory or a trace, the error suggests the right command.
@@ -90,7 +106,11 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
                            const std::optional<std::string>& dialect,
                            std::optional<SearchKind> search) {
   CheckTarget target;
-  const bool listed = is_listed_dialect(scenario, dialect);
+  const bool listed = !dialect || is_listed_dialect(scenario, *dialect);
+  if (!listed) {
+    require_dialect(*dialect);
+    target.expected_dialect = find_closest_release(scenario, *dialect);
+  }
   scenario::CompiledScenario compiled =
       scenario::build(scenario, {.dialect = dialect.value_or("")});
   target.name = scenario.file;
@@ -99,13 +119,12 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   target.system = compiled.system;
   target.properties = compiled.properties;
   target.roles = compiled.roles;
-  target.has_expectations = listed;
-  for (const scenario::Expectation expectation : compiled.expectations) {
-    target.expected.push_back(expected_verdict(expectation));
-  }
+  target.has_expectations = listed || !target.expected_dialect.empty();
   for (const scenario::CheckSpec& check : scenario.checks) {
-    target.expected_severity.push_back(
-        scenario.find_expect(check.name(), compiled.dialect).severity);
+    const scenario::ExpectSpec& expect = scenario.find_expect(
+        check.name(), target.expected_dialect.empty() ? compiled.dialect : target.expected_dialect);
+    target.expected.push_back(expected_verdict(expect.expectation));
+    target.expected_severity.push_back(expect.severity);
   }
   target.settings = compiled.settings;
   target.assumptions = scenario::assumptions(scenario, compiled.dialect);
@@ -135,6 +154,12 @@ const properties::PropertyInfo* find_approximate_property(std::string_view goal)
 }
 
 }  // namespace
+
+sim::Verdict find_expected_verdict(const CheckTarget& target, std::size_t index,
+                                   sim::Verdict found) {
+  const bool may_differ = !target.expected_dialect.empty() && found != sim::Verdict::violated;
+  return target.has_expectations && !may_differ ? target.expected.at(index) : sim::Verdict::holds;
+}
 
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target) {
   target.properties = std::move(properties);

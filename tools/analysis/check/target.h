@@ -36,6 +36,8 @@ struct CheckTarget {
   bool must_reach = true;
   std::vector<sim::Verdict> expected;  // Per property; valid if has_expectations.
   std::vector<std::optional<sim::Severity>> expected_severity;  // Likewise; unset accepts any.
+  // For a release that the scenario does not list: the listed dialect that `expected` is from.
+  std::string expected_dialect;
   // Model settings in display order, such as {"heartbeats", "merged"}.
   std::vector<std::pair<std::string, std::string>> settings;
   std::vector<scenario::Assumption> assumptions;  // Empty for textbook models.
@@ -46,6 +48,11 @@ struct CheckTarget {
   std::vector<std::string> pruned_nodes;  // Names of the removed nodes.
   std::string pruned_description;         // "D to T (represented by C)"
 };
+
+// Returns the verdict to compare with `found`, that of the property at `index`. It is `holds`
+// without expectations, and if an unlisted release does not have the expected violation.
+sim::Verdict find_expected_verdict(const CheckTarget& target, std::size_t index,
+                                   sim::Verdict found);
 
 // Applies the bystander reduction: sets `target.reduced` if nodes that are uninvolved in the
 // scenario can be pruned. Has no effect on a full search or a textbook model.

@@ -62,7 +62,22 @@ std::string describe_verdict(const CheckTarget& target, const CheckResult& resul
   const sim::PropertyResult& property = result.search.properties[index];
   std::string text = describe_property_result(property, result.search);
   if (property.severity) text = fmt::format("{}: {}", severity_name(*property.severity), text);
-  if (!target.has_expectations) return text;
+  const bool is_violated = property.verdict == sim::Verdict::violated;
+  if (!target.has_expectations) {
+    const auto is_checked = [&](const auto& listed) {
+      return protocol::is_same_dialect(listed.value, target.dialect);
+    };
+    const bool is_experiment = target.scenario && !target.scenario->expects.empty() &&
+                               target.expected_dialect.empty() &&
+                               std::ranges::none_of(target.scenario->dialects, is_checked);
+    return is_violated && is_experiment ? text + " (not expected: the file lists other rules)"
+                                        : text;
+  }
+  if (target.expected[index] != find_expected_verdict(target, index, property.verdict)) {
+    return property.verdict == sim::Verdict::inconclusive
+               ? text
+               : fmt::format("{} (unlike in {})", text, target.expected_dialect);
+  }
   if (meets_expectation(target, result, index)) return text + " (as expected)";
   return fmt::format("{} (EXPECTED: {})", text, describe_expectation(target, index));
 }

@@ -75,10 +75,9 @@ StateProperty<State> leads_to(std::string name, typename StateProperty<State>::P
 // redundant encodings. Its size is a multiple of four bytes, because the search treats it as a
 // tuple of 32-bit components.
 template <class State>
-concept ModelState = std::regular<State> && std::is_trivially_copyable_v<State> &&
-                         std::has_unique_object_representations_v<State> && sizeof(State) %
-                         sizeof(std::uint32_t) ==
-                     0;
+concept ModelState =
+    std::regular<State> && std::is_trivially_copyable_v<State> &&
+    std::has_unique_object_representations_v<State> && sizeof(State) % sizeof(std::uint32_t) == 0;
 
 // Archetype of the callback passed to successors(). Used by the Model concept.
 template <class State>
@@ -94,12 +93,14 @@ struct SuccessorSink {
 //   std::vector<Bound> bounds() const                   bounds that limit the exploration
 template <class M>
 concept Model = ModelState<typename M::State> &&
-    requires(const M& model, const typename M::State& state, Action action,
-             SuccessorSink<typename M::State> sink) {
-  { model.initial_states() } -> std::same_as<std::vector<typename M::State>>;
-  model.successors(state, sink);
-  { model.describe(state, action) } -> std::same_as<std::string>;
-  { model.properties() } -> std::same_as<std::vector<StateProperty<typename M::State>>>;
-};
+                requires(const M& model, const typename M::State& state, Action action,
+                         SuccessorSink<typename M::State> sink) {
+                  { model.initial_states() } -> std::same_as<std::vector<typename M::State>>;
+                  model.successors(state, sink);
+                  { model.describe(state, action) } -> std::same_as<std::string>;
+                  {
+                    model.properties()
+                  } -> std::same_as<std::vector<StateProperty<typename M::State>>>;
+                };
 
 }  // namespace slotlab::sim

@@ -309,7 +309,7 @@ class Parser {
     return [is_stored](const SystemView&) { return is_stored; };
   }
 
-  Predicate parse_slot_test(ActorId actor, protocol::SlotMap node::DurableState::*field) {
+  Predicate parse_slot_test(ActorId actor, protocol::SlotMap node::DurableState::* field) {
     return [actor, test = parse_slot_condition(field)](const SystemView& v) {
       return test(node_state(v, actor).config);
     };
@@ -338,7 +338,7 @@ class Parser {
 
   // Parses "(SLOTS) = NODE" or "(SLOTS) != NODE", which must be true of every slot.
   std::function<bool(const node::DurableState&)> parse_slot_condition(
-      protocol::SlotMap node::DurableState::*field) {
+      protocol::SlotMap node::DurableState::* field) {
     expect("(");
     const std::vector<protocol::SlotClass> slots = parse_slot_classes();
     expect(")");

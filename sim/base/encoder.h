@@ -42,9 +42,7 @@ class Encoder {
 };
 
 template <class T>
-concept HasMembers = requires(const T& value) {
-  value.members();
-};
+concept HasMembers = requires(const T& value) { value.members(); };
 
 template <class T>
 void encode(Encoder& out, const T& value);

@@ -62,8 +62,9 @@ void remove_supersets(std::vector<FactKeys>& sets) {
 void find_hitting_sets(const std::vector<FactKeys>& differences, std::size_t first,
                        std::size_t size, FactKeys& chosen, std::set<FactKeys>& found) {
   while (first < differences.size() &&
-         std::any_of(chosen.begin(), chosen.end(),
-                     [&](const FactKey& each) { return differences[first].contains(each); })) {
+         std::any_of(
+             chosen.begin(), chosen.end(),
+             [&](const FactKey& each) { return differences[first].contains(each); })) {
     ++first;
   }
   if (first == differences.size()) {

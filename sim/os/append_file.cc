@@ -19,7 +19,7 @@ constexpr int kAppendFlags = O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NO
 
 // Returns why an existing file must not receive confidential records, or null.
 const char* make_private(int descriptor) {
-  struct stat status {};
+  struct stat status{};
   if (fstat(descriptor, &status) != 0 || !S_ISREG(status.st_mode)) return "is not a regular file";
   if (status.st_uid != geteuid()) return "belongs to another user";
   if (status.st_nlink > 1) return "has another hard link";

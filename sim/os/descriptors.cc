@@ -25,7 +25,7 @@ Pipe open_pipe() {
 }
 
 bool is_pipe_or_socket(int descriptor) {
-  struct stat info {};
+  struct stat info{};
   fstat(descriptor, &info);
   return S_ISFIFO(info.st_mode) || S_ISSOCK(info.st_mode);
 }

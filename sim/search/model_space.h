@@ -85,9 +85,8 @@ class ModelSpace final : public Space {
     if constexpr (kWidth <= kMaxUnrolledWidth) {
       [&]<std::uint32_t... I>(std::integer_sequence<std::uint32_t, I...>)
           __attribute__((always_inline)) {
-        (visit(I), ...);
-      }
-      (std::make_integer_sequence<std::uint32_t, kWidth>{});
+            (visit(I), ...);
+          }(std::make_integer_sequence<std::uint32_t, kWidth>{});
     } else {
       for (std::uint32_t i = 0; i < kWidth; ++i) visit(i);
     }

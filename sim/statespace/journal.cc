@@ -204,9 +204,9 @@ bool SystemTables::can_compute(const CacheMiss& miss, std::span<const std::uint3
              miss.b < actors[a].action_sets[miss.a].items.size();
     case CacheMiss::Kind::faults:
       return state[0] < environments.size() &&
-             std::ranges::all_of(fault_dependencies, [&](ActorId id) {
-               return has_state(id, state[state_component(id)]);
-             });
+             std::ranges::all_of(
+                 fault_dependencies,
+                 [&](ActorId id) { return has_state(id, state[state_component(id)]); });
     case CacheMiss::Kind::push:
       return has_channel_state() && is_delivery_on(miss.link, miss.b);
     case CacheMiss::Kind::filter:

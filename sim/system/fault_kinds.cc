@@ -53,7 +53,7 @@ void set_link_status(const FaultTarget& target, Environment& environment, LinkSt
 
 // Formats the actors on one side of a partition: "A", "A+A1". Also used in event identities.
 std::string format_partition_side(const FaultTarget& target,
-                                  ActorId std::pair<ActorId, ActorId>::*side) {
+                                  ActorId std::pair<ActorId, ActorId>::* side) {
   std::vector<ActorId> actors;
   std::string text;
   for (const auto& pair : target.pairs()) {

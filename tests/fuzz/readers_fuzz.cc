@@ -80,9 +80,8 @@ void fuzz_dumps(std::string_view text) {
 
 // Any text that the parser accepts must yield a diagnosis that is safe to print and has next steps.
 void fuzz_pasted(std::string_view text) {
-  const auto evidence = try_parse(text, [&] {
-    return repair::parse_evidence({{kFile, std::string(text)}});
-  });
+  const auto evidence =
+      try_parse(text, [&] { return repair::parse_evidence({{kFile, std::string(text)}}); });
   if (!evidence) return;
   for (const auto& [id, facts] : evidence->nodes) {
     for (const auto& [slot, keys] : facts.keys.slots) {

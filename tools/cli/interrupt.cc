@@ -19,7 +19,7 @@ void handle_interrupt(int signal) {
 }  // namespace
 
 Interrupt::Interrupt() {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = handle_interrupt;
   sigemptyset(&action.sa_mask);
   sigaction(SIGINT, &action, nullptr);

@@ -9,7 +9,7 @@ namespace {
 
 struct DebugOption {
   std::string_view name;
-  bool DebugFlags::*flag;
+  bool DebugFlags::* flag;
 };
 
 constexpr DebugOption kDebugOptions[] = {{"PREVENT-PAUSE", &DebugFlags::prevent_pause},

@@ -56,7 +56,7 @@ class DelayReducer {
   }
 
   // One slow sender or receiver is the simplest explanation, which remove_chunks() can miss.
-  bool try_single_actor(sim::ActorId Delay::*end) {
+  bool try_single_actor(sim::ActorId Delay::* end) {
     for (std::size_t i = 0; i < space_.system().actor_count(); ++i) {
       std::vector<Delay> fewer = delays_;
       std::erase_if(fewer, [&](const Delay& delay) { return sim::index(delay.*end) != i; });
@@ -148,9 +148,11 @@ class DelayReducer {
     const sim::EnabledStep* const later = find_step(next);
     return later != nullptr && later->guard != sim::Guard::can_send &&
            find_step(timer)->delay_max < later->delay_min &&
-           std::ranges::none_of(active, [&](const Delay& delay) {
-             return delay.kind == Delay::Kind::timers && sim::index(delay.to) == timer.a();
-           });
+           std::ranges::none_of(
+               active,
+               [&](const Delay& delay) {
+                 return delay.kind == Delay::Kind::timers && sim::index(delay.to) == timer.a();
+               });
   }
 
   const sim::EnabledStep* find_step(sim::Action action) const {

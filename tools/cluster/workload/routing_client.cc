@@ -37,9 +37,8 @@ void RoutingClient::execute(protocol::Args args, ExchangeHandler on_done) {
 }
 
 void RoutingClient::send_to(const std::string& node) {
-  loop_.call(node, args_, connection_, kClientTimeout, [this, node](const auto& reply) {
-    on_reply({node, args_, reply});
-  });
+  loop_.call(node, args_, connection_, kClientTimeout,
+             [this, node](const auto& reply) { on_reply({node, args_, reply}); });
 }
 
 bool RoutingClient::follow(const Redirection& redirection) {

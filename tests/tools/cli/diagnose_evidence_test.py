@@ -465,6 +465,14 @@ def test_no_password_to_a_failed_node(slotlab, nodes):
     assert "AUTH secret" in nodes[R].received
 
 
+def test_skipped_nodes_that_could_form_a_majority_are_unknown(slotlab, nodes):
+    lines = edit_line(R, "slave", "slave,fail")
+    lines[B] = lines[B].replace("5461-10922", "5461-16383")
+    lines[C] = lines[C].replace("master", "master,fail").replace(" 10923-16383", "")
+    set_replies(nodes, lines)
+    assert "there is a split brain" in " ".join(probe(slotlab, nodes, 3).stdout.split())
+
+
 def test_nodes_are_queried_in_parallel(slotlab, nodes):
     def reply_together(reply):
         barrier.wait(30)

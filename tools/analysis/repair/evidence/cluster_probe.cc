@@ -128,6 +128,7 @@ class ClusterProbe {
       if (any_connected && !line.connected) continue;
       round.push_back({get_address(line), id});
       if (skip_flagged && flagged_.contains(id)) {
+        round.back().facts.was_skipped = true;
         round.back().facts.failure =
             "not queried: the password is sent to a failing node only with --query-failed";
       }

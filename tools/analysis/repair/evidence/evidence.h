@@ -89,6 +89,7 @@ struct Statistics {
 // The facts about a node other than its view. All are optional.
 struct NodeFacts {
   std::string failure = {};        // the first query that failed, and why
+  bool was_skipped = false;        // it is flagged, so it was not sent the password
   std::string version = {};        // "redis-7.0.15"
   std::string run_id = {};         // changes with each restart; not safe to print
   std::string other_product = {};  // "Dragonfly", if INFO shows neither Redis nor Valkey

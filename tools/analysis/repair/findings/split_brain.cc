@@ -77,7 +77,9 @@ class SplitBrainCheck {
           a.epoch <= b.epoch ? report(a, b) : report(b, a);
       }
     }
-    found_.empty() ? add_cautions() : replace_advice();
+    if (!found_.empty()) return replace_advice();
+    add_cautions();
+    check_skipped_nodes();
   }
 
  private:
@@ -210,6 +212,19 @@ class SplitBrainCheck {
           format_names(nodes), nodes.size() == 1 ? "s" : "", nodes.size() == 1 ? "its" : "their",
           finding.next_step);
     }
+  }
+
+  // Another side accepts writes only with a majority of the shards, so that takes as many nodes.
+  void check_skipped_nodes() {
+    Names skipped;
+    std::size_t shards = 0;
+    for (const auto& [name, member] : topology_.members) {
+      if (member.facts.was_skipped && !member.has_lost_address()) skipped.insert(name);
+      if (member.is_owner()) ++shards;
+    }
+    if (skipped.size() <= shards / 2) return;
+    out_.unknown.push_back(fmt::format(
+        "whether there is a split brain: query {} with --query-failed", format_names(skipped)));
   }
 
   const Evidence& evidence_;

@@ -118,9 +118,9 @@ TEST(ScenarioSchema, MatchesLoader) {
   const std::string generated = schema.dump(1) + "\n";
   const auto committed = kRoot / "docs/reference/scenario.schema.json";
   if (std::filesystem::exists(committed) && read_file(committed.string()) == generated) return;
-  std::ofstream("scenario.schema.json") << generated;
-  FAIL() << "the schema is out of date; copy " << std::filesystem::absolute("scenario.schema.json")
-         << " to docs/reference/";
+  std::ofstream("build/scenario.schema.json") << generated;
+  FAIL() << "the schema is out of date; copy "
+         << std::filesystem::absolute("build/scenario.schema.json") << " to docs/reference/";
 }
 
 }  // namespace schema_test

@@ -67,6 +67,20 @@ def two_histories(lab):
     assert "latest data" in no_plan(lab.expect_no_change("--allow-data-loss"))
 
 
+@case("only-copy-on-a-disconnected-replica", core=True)
+def only_copy_on_replica(lab):
+    """The master restarts empty, so the replica deletes the keys as soon as it reconnects."""
+    a, _, _, replica = lab.cluster(*MANUAL, replicas=(0,))
+    lab.fill(100, 200)
+    wait_for_sync(a, replica)
+    disconnect(replica)
+    a.kill()
+    a.start("--dbfilename", "empty.rdb")
+    until(lambda: not lab.find_topology_problem())
+    (finding,) = lab.diagnose()["findings"]
+    assert "205 keys" in finding["data_at_risk"] and "First save" in finding["next_step"]
+
+
 @case("promotion-would-delete-moved-keys", redis=NEVER, valkey=(8, 0))
 def missed_importing_state(lab):
     """docs/findings.md, finding 11."""

@@ -170,3 +170,26 @@ def test_other_servers(slotlab):
 def test_log_without_a_known_message(slotlab, write_file):
     log = write_file("7:M 02 Mar 2026 10:00:01.411 * Ready to accept connections tcp\n")
     slotlab.expect_error("a log does not show the state", "diagnose", log)
+
+
+def test_split_brain_from_one_view_of_each_side(slotlab):
+    """Recorded from Valkey 9.1.0 after TAKEOVER on one side of a partition of six nodes."""
+    text = (ROOT / "tests/data/split-brain-one-view-each.txt").read_text()
+    report = diagnose(slotlab, text)
+    assert report["kinds"].split() == ["split-brain"] * 3
+
+
+@pytest.mark.parametrize(
+    "text, status",
+    [
+        (info(1, 5000) + info(4, 5000), 0),
+        (info(1, 0, master_replid="b") + replica(4, "a", 900, 205), 1),
+        (info(1, 0) + info(4, 5000), 3),
+        (info(1, 5000) + info(4, 0).replace("10.0.0.4", "redis-3.test"), 3),
+        (info(4, unexpected_error_replies=99), 3),
+        (f"# [38->-{B}]\n", 3),
+        ("*** Connection refused\n", 3),
+    ],
+)
+def test_evidence_against_a_healthy_cluster_counts(slotlab, text, status):
+    assert slotlab.run("diagnose", "-", input=format_views() + text).returncode == status

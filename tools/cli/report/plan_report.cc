@@ -118,6 +118,9 @@ std::string describe_verification(const repair::Repair& repair) {
   if (const auto& crash = repair.verification->with_crash) {
     text += fmt::format("\nWith one crash{} and restart: {}.", replicas > 0 ? ", failover" : "",
                         describe_search(*crash));
+    if (crash->verdict == sim::Verdict::violated) {
+      text += "\nThat does not block the plan: such a crash also endangers the unrepaired slots.";
+    }
   }
   return text;
 }

@@ -14,6 +14,25 @@ bool has_open_slots(const Member& member) {
   return !member.line.importing.empty() || !member.line.migrating.empty();
 }
 
+// Returns how many keys of the master's slots the disconnected replica has and the master lacks, at
+// least. Within one history, the master has deleted them on purpose.
+std::uint64_t count_unmatched_keys(const Member& replica, const Member& master) {
+  const NodeFacts &own = replica.facts, &other = master.facts;
+  if (!own.master_link_down) return 0;
+  if (!own.replication.id.empty() && own.replication.id == other.replication.id) return 0;
+  const auto subtract = [](std::uint64_t a, std::uint64_t b) { return a - std::min(a, b); };
+  if (!own.replica_keys.complete || !other.keys.complete) {
+    return subtract(own.count_keys().value_or(0), other.count_keys().value_or(UINT64_MAX));
+  }
+  std::uint64_t count = 0;
+  for (const auto& [slot, keys] : own.replica_keys.slots) {
+    if (!master.slots[slot]) continue;
+    const auto kept = other.keys.slots.find(slot);
+    count += subtract(keys.count, kept == other.keys.slots.end() ? 0 : kept->second.count);
+  }
+  return count;
+}
+
 class ReplicationCheck {
  public:
   ReplicationCheck(const Evidence& evidence, Diagnosis& out)
@@ -96,7 +115,35 @@ class ReplicationCheck {
     out_.impact.stale_replicas.insert(replica.name);
   }
 
+  // A full sync replaces the replica's data, so whatever reconnects it deletes these keys.
+  void report_unmatched_keys(const Member& replica, const Member& master, std::uint64_t count) {
+    const std::string keys = format_count(count, "key");
+    const std::string risk = fmt::format("at least {} that {} deletes when it syncs with {}", keys,
+                                         replica.name, master.name);
+    const std::string save = fmt::format(
+        "First save the data of {}: BGSAVE, then copy the file to another place. ", replica.name);
+    for (Finding& finding : out_.findings) {
+      if (finding.kind != FindingKind::changed_addresses) continue;
+      finding.data_at_risk =
+          finding.data_at_risk.empty() || finding.data_at_risk.starts_with("none")
+              ? risk
+              : finding.data_at_risk + "; " + risk;
+      finding.discards_data = true;
+      finding.next_step = save + finding.next_step;
+    }
+    out_.blockers.push_back("replica " + replica.name + " has keys that its master lacks");
+    report_stale_replica(replica,
+                         fmt::format("Replica {} is disconnected and has {} that its master {} "
+                                     "lacks. The master may have restarted without its latest data",
+                                     replica.name, keys, master.name),
+                         risk,
+                         save + "Only then reconnect it, and restore the keys that are needed.");
+  }
+
   void check_link(const Member& replica, const Member& master) {
+    if (const std::uint64_t count = count_unmatched_keys(replica, master)) {
+      return report_unmatched_keys(replica, master, count);
+    }
     if (const std::string address = find_dead_address(replica, master); !address.empty()) {
       return report_stale_replica(
           replica,
@@ -132,9 +179,24 @@ class ReplicationCheck {
                       format_count(missing, "key"), master.name),
           "these keys, if it is promoted", kForceFullSync);
     }
+    // Valkey replicates SETSLOT, which can fail on a replica without an effect on its keys.
+    const Statistics& statistics = replica.facts.statistics;
+    if (statistics.rejected > statistics.count_calls("cluster|setslot")) {
+      out_.anomalies.push_back("the replica " + replica.name + " has rejected writes");
+      warn(FindingKind::stale_replica, replica,
+           fmt::format(
+               "Replica {} has rejected {} of its master since its start, so its data may differ",
+               replica.name, format_count(statistics.rejected, "command")),
+           kForceFullSync);
+    }
     // Pasted replies may lack the offsets, and may be from different times.
     const auto own = replica.facts.count_keys(), expected = master.facts.count_keys();
-    if (evidence_.live || !own || !expected || 2 * *own >= *expected) return;
+    if (evidence_.live || !own || !expected) return;
+    if (*own / 2 > *expected) {
+      out_.anomalies.push_back("the master " + master.name +
+                               " has far fewer keys than its replica");
+    }
+    if (2 * *own >= *expected) return;
     out_.anomalies.push_back("the replica " + replica.name + " probably lacks keys");
     warn(
         FindingKind::stale_replica, replica,

@@ -154,9 +154,15 @@ class SplitBrainCheck {
 
   // Whether the finding describes a symptom of the conflict.
   bool is_explained(const Finding& finding) const {
+    const SlotSet& split = out_.impact.split;
     if (finding.status) {
-      return finding.status->claimants.size() > 1 &&
-             std::ranges::includes(claimants_, finding.status->claimants);
+      return std::ranges::all_of(finding.slots, [&](protocol::Slot slot) { return split[slot]; }) ||
+             (finding.status->claimants.size() > 1 &&
+              std::ranges::includes(claimants_, finding.status->claimants));
+    }
+    // Each side flags the masters of the other one, although they are running.
+    if (finding.kind == FindingKind::failed_master || finding.kind == FindingKind::lost_quorum) {
+      return split.any() && std::ranges::includes(claimants_, finding.nodes);
     }
     return (finding.kind == FindingKind::partition || finding.kind == FindingKind::wrong_role ||
             finding.kind == FindingKind::stale_entry ||
@@ -166,6 +172,7 @@ class SplitBrainCheck {
 
   // Masters that have restarted at new addresses may be reconnected with consent to the loss.
   void replace_advice() {
+    out_.impact.unserved &= ~out_.impact.split;
     std::erase_if(out_.findings, [&](const Finding& finding) { return is_explained(finding); });
     for (Finding& finding : out_.findings) {
       finding.next_step = fmt::format("First stop the writes to {} and save the data there. {}",

@@ -90,6 +90,11 @@ bool is_field_name(std::string_view text) {
 // Whether the line is a prompt, a heading, a separator or redis-cli's password warning.
 // REQUIRES: `tokens` is not empty.
 bool is_decoration(const Tokens& tokens) {
+  for (const std::string_view token : tokens) {
+    for (const char* content : {"->-", "-<-", "(error)", "refused"}) {
+      if (has_substring(token, content)) return false;
+    }
+  }
   const std::string_view first = tokens.front(), last = tokens.back();
   return (tokens.size() < 8 && consists_of(first, "#=-*")) || first.starts_with("```") ||
          first.ends_with('$') ||

@@ -96,6 +96,9 @@ void add_cluster_info(const ClusterInfo& info, Evidence& evidence) {
 }
 
 void add_replies(const CommandReplies& replies, Evidence& evidence) {
+  // Key counts serve only to compare a replica with its master.
+  const auto keyspaces = std::ranges::count_if(
+      replies.facts, [](const auto& each) { return each.second.databases.has_value(); });
   for (const auto& [address, facts] : replies.facts) {
     evidence.other_databases = evidence.other_databases || facts.uses_other_databases();
     if (!facts.other_product.empty()) evidence.other_server = "INFO shows " + facts.other_product;
@@ -107,6 +110,10 @@ void add_replies(const CommandReplies& replies, Evidence& evidence) {
       evidence.anomalies.emplace_back(
           "a reply to INFO shows an unhealthy node, but not which one; put its command, with an "
           "address from CLUSTER NODES, before it");
+    } else if (facts.databases && keyspaces > 1 && !evidence.views.empty()) {
+      evidence.anomalies.emplace_back(
+          "a reply to INFO keyspace is from an unknown node; put its command, with an address from "
+          "CLUSTER NODES, before it");
     }
   }
   if (!evidence.views.empty()) add_key_replies(replies.keys, evidence);

@@ -61,5 +61,5 @@ def test_node_helper_works_without_a_client_library(slotlab):
         capture_output=True,
         check=False,
     )
-    assert result.returncode == 0, result.stderr
+    assert result.returncode == 2, result.stderr  # the failed control command fails the session
     assert result.stdout.startswith("4 unknown control command 'fly'")

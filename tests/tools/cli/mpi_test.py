@@ -86,7 +86,7 @@ def test_ranks_share_generated_scenarios(slotlab, pytestconfig):
 
 
 def test_ranks_share_runs_on_servers(slotlab, pytestconfig):
-    race = "scenarios/findings/two-reshards-at-once.yaml"
+    race = "findings/two-reshards-at-once"
     args = ["fuzz", race, "--json", "--server", "redis-server", "--seed", "31", "--runs", "200"]
     status, report = run_ranks(slotlab, args)
     assert report["findings"]

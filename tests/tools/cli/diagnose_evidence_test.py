@@ -370,7 +370,8 @@ def test_failed_migration_query_is_inconclusive(slotlab, nodes):
         "*1\r\n" * 200_000,
         "$9223372036854775807\r\n",
         "+" + "x" * 200_000,
-        "*999999999\r\n" + ":0\r\n" * 600_000,
+        # With sanitizers, reading this takes about as long as the reply timeout.
+        pytest.param("*999999999\r\n" + ":0\r\n" * 600_000, marks=pytest.mark.no_sanitize),
     ),
 )
 def test_replies_are_bounded(slotlab, nodes, reply):

@@ -81,11 +81,15 @@ class Slotlab:
         return json.loads(self.output(*args, "--json", status=status))
 
     def expect(self, status, message, *args, **options):
-        """Checks the exit status and that `message` is printed, ignoring line breaks."""
+        """Checks the exit status and that `message` is printed.
+
+        Ignores line breaks, and a capital at the start of a sentence.
+        """
         result = self.run(*args, **options)
         output = result.stdout + result.stderr
         assert result.returncode == status, output
-        assert message in " ".join(output.split())
+        text = " ".join(output.split())
+        assert message in text or message[:1].upper() + message[1:] in text, output
         return output
 
     def expect_error(self, message, *args):

@@ -176,6 +176,12 @@ const node::DurableState* effective_config(const sim::SystemView& view, sim::Act
 }
 
 std::string format_slot_class(const ActorRoles& roles, protocol::SlotClass slot) {
+  // The number of an anchor slot is not the user's.
+  if (slot < roles.anchor_owner.size() && roles.anchor_owner[slot] != sim::kNoActor) {
+    const auto owner = std::ranges::find(roles.directory.identities, roles.anchor_owner[slot],
+                                         &protocol::Identity::actor);
+    return owner->name + "'s other slot";
+  }
   const protocol::SlotRange range = roles.slots.range(slot);
   return range.first == range.last
              ? "slot " + std::to_string(range.first)

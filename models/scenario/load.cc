@@ -6,6 +6,7 @@
 
 #include "models/scenario/load_parts.h"
 #include "models/scenario/script.h"
+#include "models/scenario/short_forms.h"
 #include "models/scenario/tree.h"
 #include "sim/base/assert.h"
 #include "sim/bounded/summary.h"
@@ -44,6 +45,7 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   scenario.servers = read_servers(top, scenario);
   scenario.operators = read_operators(top, scenario);
   scenario.clients = read_clients(top, scenario);
+  if (needs_checks) remove_represented_slots(top, scenario);
   scenario.faults = read_faults(top, scenario);
   if (const auto delays = top.find("max-delays")) {
     scenario.max_delays = static_cast<std::uint32_t>(delays->number(0, sim::kMaxDelays));
@@ -53,13 +55,8 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
     add_default_script_checks(scenario);
     return scenario;
   }
-  scenario.checks = read_checks(top);
-  if (!top.find("expect")) {
-    root.fail(
-        "the scenario: key 'expect' is missing; list the expected verdict of each checked "
-        "property, as in 'expect: {slot-has-owner: holds}'");
-  }
-  scenario.expects = read_expects(top, scenario);
+  scenario.checks = read_checks(top, scenario);
+  if (top.find("expect")) scenario.expects = read_expects(top, scenario);
   return scenario;
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "models/properties/registry.h"
+#include "models/scenario/default_checks.h"
 #include "models/scenario/load_parts.h"
 
 namespace slotlab::scenario {
@@ -116,14 +117,38 @@ class ExpectReader {
   std::vector<std::string> dialects_;
 };
 
+// Returns the properties that 'expect' names for all dialects, each with its typical modality.
+std::vector<CheckSpec> read_expected_checks(const Value& expect,
+                                            const std::vector<std::string>& known) {
+  const MapReader map = expect.open_map();
+  std::vector<CheckSpec> checks;
+  for (std::size_t i = 0; i < map.size(); ++i) {
+    const Key& key = map.key(i);
+    if (const properties::PropertyInfo* const info = properties::find_property(key.text)) {
+      checks.push_back({.property = {key.text, key.at}, .then = {}, .modality = info->modality});
+    } else if (!protocol::find_dialect(key.text)) {
+      map.fail_at_key(i,
+                      "unknown property " + quote_input(key.text) + did_you_mean(key.text, known));
+    }
+  }
+  if (checks.empty()) expect.expected("at least one property, such as slot-has-owner: holds");
+  std::ranges::stable_sort(checks, {}, &CheckSpec::modality);
+  return checks;
+}
+
 }  // namespace
 
-std::vector<CheckSpec> read_checks(const MapReader& top) {
-  const Value value = top.require("check");
-  const MapReader map = value.map(kModalities);
+std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenario) {
   std::vector<std::string> known;
   for (const properties::PropertyInfo& entry : properties::registry())
     known.emplace_back(entry.name);
+  const auto listed = top.find("check");
+  if (!listed) {
+    const auto expect = top.find("expect");
+    return expect ? read_expected_checks(*expect, known) : make_default_checks(scenario);
+  }
+  const Value& value = *listed;
+  const MapReader map = value.map(kModalities);
   std::vector<CheckSpec> checks;
   for (std::size_t i = 0; i < map.size(); ++i) {
     const Value list = map.item(i);

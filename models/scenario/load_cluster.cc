@@ -12,6 +12,7 @@
 #include "models/scenario/load.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/server_options.h"
+#include "models/scenario/short_forms.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -331,7 +332,9 @@ std::vector<RuleSetting> read_rules(const MapReader& top) {
 }
 
 std::vector<NodeSpec> read_cluster(const MapReader& top) {
-  const Value value = top.require("cluster");
+  Value value = top.require("cluster");
+  const std::optional<Tree> sized = expand_sized_cluster(top, value);
+  if (sized) value = Value(*sized, value.at(), value.file(), value.label());
   const MapReader map = value.open_map();
   if (map.size() == 0)
     value.expected("at least one node, such as A: {epoch: 1, slots: [7, anchor]}");

@@ -6,6 +6,7 @@
 
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load_parts.h"
+#include "models/scenario/short_forms.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -13,7 +14,6 @@ namespace slotlab::scenario {
 namespace {
 
 constexpr std::size_t kMaxSteps = 1000;
-constexpr std::uint16_t kMaxSelectableSlots = 64;
 
 void read_error_policy(const MapReader& map, oper::ErrorPolicy& error_policy) {
   if (const auto value = map.find("on-error")) {
@@ -58,6 +58,7 @@ oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
   oper::MigrateKeys move;
   move.slot = {.value = static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)),
                .at = slot.at()};
+  slot.text();  // For the schema: expand_step() also accepts a range.
   move.from = read_reference(map.require("from"), nodes, "node");
   move.to = read_reference(map.require("to"), nodes, "node");
   if (move.from == move.to) map.require("to").fail("keys cannot move from a node to itself");
@@ -200,24 +201,11 @@ void reject_keys(const MapReader& map, std::initializer_list<const char*> keys,
   }
 }
 
-// A tool that selects slots may pick any of them. Each is then modelled individually, so their
-// number is limited, and anchor slots are not allowed because they must never move.
+// A tool that selects slots may pick any of them, but an anchor slot must never move.
 void check_selectable_slots(const Value& tool, const Scenario& scenario) {
-  std::size_t slots = 0;
-  for (const NodeSpec& node : scenario.nodes) {
-    if (node.anchor) {
-      tool.fail(
-          "this tool selects slots and could move an anchor slot; remove 'anchor' from the "
-          "cluster");
-    }
-    for (const auto& range : node.slots) slots += range.value.last - range.value.first + 1u;
-  }
-  if (slots > kMaxSelectableSlots) {
-    tool.fail(
-        fmt::format("this tool would select from {} slots; expected at "
-                    "most {}",
-                    slots, kMaxSelectableSlots));
-  }
+  if (std::ranges::none_of(scenario.nodes, &NodeSpec::anchor)) return;
+  tool.fail(
+      "this tool selects slots and could move an anchor slot; remove 'anchor' from the cluster");
 }
 
 void read_rebalance(const MapReader& map, const std::vector<std::string>& nodes, ToolSpec& tool) {
@@ -242,11 +230,11 @@ void read_rebalance(const MapReader& map, const std::vector<std::string>& nodes,
 }
 
 // Reads a reshard of `slots: N` from one or more source nodes.
-void read_multi_slot_reshard(const MapReader& map, const Value& slots,
-                             const std::vector<std::string>& nodes, ToolSpec& tool) {
+void read_multi_slot_reshard(const MapReader& map, const Value& slots, const Scenario& scenario,
+                             ToolSpec& tool) {
+  const std::vector<std::string> nodes = scenario.node_names();
   if (tool.kind != oper::ToolKind::reshard) slots.fail("'slots' applies only to the reshard tool");
   reject_keys(map, {"slot"}, "expected either 'slot' or 'slots'");
-  tool.count = static_cast<std::uint16_t>(slots.number(1, kMaxSelectableSlots));
   tool.to = read_reference(map.require("to"), nodes, "node");
   for (const Value& each : map.require("from").list_or_one("a node")) {
     const Sourced<std::string> source = read_reference(each, nodes, "node");
@@ -257,6 +245,7 @@ void read_multi_slot_reshard(const MapReader& map, const Value& slots,
     tool.sources.push_back(source);
   }
   if (tool.sources.empty()) map.require("from").expected("at least one node");
+  tool.count = read_slot_count(slots, scenario, tool.sources);
 }
 
 ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scenario) {
@@ -278,7 +267,7 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
   reject_keys(map, {"weights", "threshold", "use-empty-masters"},
               "applies only to the rebalance tool");
   if (const auto slots = map.find("slots")) {
-    read_multi_slot_reshard(map, *slots, nodes, tool);
+    read_multi_slot_reshard(map, *slots, scenario, tool);
     check_selectable_slots(name, scenario);
     return tool;
   }
@@ -299,34 +288,47 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
   return tool;
 }
 
-OperatorSpec read_operator(const Value& value, Sourced<std::string> name,
-                           const Scenario& scenario) {
+OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const Scenario& scenario,
+                           const NamedSlots& named, bool is_fair) {
   const std::vector<std::string> nodes = scenario.node_names();
   OperatorSpec out;
   out.name = std::move(name);
   const MapReader map = value.map({"steps", "may-abort", "fair", "on-error", "on-no-reply",
                                    "retries", "tool", "slot", "slots", "from", "to", "replace",
                                    "with-unreachable-masters", "search-multiple-owners", "weights",
-                                   "threshold", "use-empty-masters", "wait-for"});
+                                   "threshold", "use-empty-masters", "wait-for", "migrate"});
   out.wait_for = read_wait_for(map);
   if (const auto flag = map.find("may-abort")) out.may_abort = flag->flag();
+  out.fair = is_fair;
   if (const auto flag = map.find("fair")) out.fair = flag->flag();
   if (const auto tool = map.find("tool")) {
-    reject_keys(map, {"steps", "on-error", "on-no-reply", "retries"},
+    reject_keys(map, {"steps", "migrate", "on-error", "on-no-reply", "retries"},
                 "not allowed; a tool defines its own steps and error handling");
     out.tool = read_tool(map, *tool, scenario);
     return out;
   }
   reject_keys(map,
-              {"slot", "slots", "from", "to", "replace", "with-unreachable-masters",
-               "search-multiple-owners", "weights", "threshold", "use-empty-masters"},
+              {"slot", "slots", "replace", "with-unreachable-masters", "search-multiple-owners",
+               "weights", "threshold", "use-empty-masters"},
               "requires 'tool'");
   oper::ErrorPolicy error_policy;
   read_error_policy(map, error_policy);
+  if (map.find("migrate")) {
+    reject_keys(map, {"steps"}, "not allowed; 'migrate' runs the documented steps");
+    out.steps = read_migration(map, scenario, named);
+    for (oper::Step& step : out.steps) step.error_policy = error_policy;
+    return out;
+  }
+  reject_keys(map, {"from", "to"}, "requires 'tool' or 'migrate'");
   const Value steps = map.require("steps");
   for (const Value& item : steps.list("a step")) {
     if (out.steps.size() >= kMaxSteps) item.fail(fmt::format("more than {} steps", kMaxSteps));
-    out.steps.push_back(read_step(item, nodes, error_policy, out.steps));
+    const std::vector<Tree> per_slot = expand_step(item, named);
+    if (per_slot.empty()) out.steps.push_back(read_step(item, nodes, error_policy, out.steps));
+    for (const Tree& step : per_slot) {
+      const Value expanded(step, item.at(), item.file(), item.label());
+      out.steps.push_back(read_step(expanded, nodes, error_policy, out.steps));
+    }
   }
   if (out.steps.empty()) steps.expected("at least one step");
   return out;
@@ -441,14 +443,17 @@ std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& s
   if (one && several) several->fail("give either 'operator' or 'operators', not both");
   std::vector<OperatorSpec> operators;
   const std::vector<std::string> nodes = scenario.node_names();
+  const NamedSlots named = find_named_slots(top, scenario);
+  const bool is_fair = !top.find("check") && !top.find("script");
   if (one) {
-    operators.push_back(read_operator(*one, {.value = "operator", .at = one->at()}, scenario));
+    operators.push_back(read_operator(*one, {"operator", one->at()}, scenario, named, is_fair));
   } else if (several) {
     const MapReader map = several->open_map();
     if (map.size() == 0) several->expected("at least one operator");
     if (map.size() > 8) several->fail("more than 8 operators");
     for (std::size_t i = 0; i < map.size(); ++i) {
-      operators.push_back(read_operator(map.item(i), read_name(map.key(i), map, i), scenario));
+      operators.push_back(
+          read_operator(map.item(i), read_name(map.key(i), map, i), scenario, named, is_fair));
     }
   }
   for (const OperatorSpec& op : operators) {

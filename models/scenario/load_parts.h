@@ -35,7 +35,7 @@ std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& s
 ClientsSpec read_clients(const MapReader& top, const Scenario& scenario);
 std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& scenario);
 std::shared_ptr<const Script> read_script(const MapReader& top, const Scenario& scenario);
-std::vector<CheckSpec> read_checks(const MapReader& top);
+std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenario);
 std::vector<ExpectSpec> read_expects(const MapReader& top, const Scenario& scenario);
 
 }  // namespace slotlab::scenario

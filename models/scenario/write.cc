@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 
+#include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/script.h"
 
@@ -235,7 +236,9 @@ std::string format_operators(const Scenario& scenario) {
     const std::string indent = is_single ? "" : "  ";
     out += fmt::format("{}{}:\n", indent, op.name.value);
     if (op.may_abort) out += indent + "  may-abort: true\n";
-    if (op.fair) out += indent + "  fair: true\n";
+    if (op.fair != has_default_checks(scenario)) {
+      out += fmt::format("{}  fair: {}\n", indent, format_bool(op.fair));
+    }
     if (op.wait_for)
       out += fmt::format("{}  wait-for: {}\n", indent, format_scalar(op.wait_for->value));
     if (op.tool) out += format_tool(*op.tool, indent);
@@ -461,7 +464,8 @@ std::string to_yaml(const Scenario& scenario) {
   if (scenario.network != NetworkSpec()) out += "\n" + format_network(scenario.network);
   if (scenario.servers != ServerSpec()) out += "\n" + format_servers(scenario.servers);
   if (scenario.max_delays) out += fmt::format("\nmax-delays: {}\n", *scenario.max_delays);
-  return out + "\n" + format_checks(scenario) + "\n" + format_expects(scenario);
+  if (!has_default_checks(scenario)) out += "\n" + format_checks(scenario);
+  return scenario.expects.empty() ? out : out + "\n" + format_expects(scenario);
 }
 
 }  // namespace slotlab::scenario

@@ -1,7 +1,7 @@
 # The documented order narrows the window of wrong-order.yaml, but does not close it. B replies to
 # step 4 and crashes before its announcement reaches B1. The operator then runs step 5, and B1 is
 # promoted without slot 7.
-title: The documented order, and the destination fails right after step 4
+title: The documented order, and B fails right after step 4
 description: A claim that the replica has not seen is lost with its master.
 dialect: redis-7.0
 

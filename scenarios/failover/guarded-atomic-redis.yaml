@@ -37,6 +37,9 @@ operator:
     # Wait until B1 has the keys.
     - {step: write, to: B, send: "SET {foo}:barrier 1"}
     - {step: wait, to: B, send: WAIT 1 0}
+    # A replica that still flags its master would finish an election that it began earlier.
+    - {step: health A1, to: A1, send: CLUSTER NODES, until: healthy A}
+    - {step: health B1, to: B1, send: CLUSTER NODES, until: healthy B}
     - {step: enable A1, to: A1, send: CONFIG SET cluster-replica-no-failover no}
     - {step: enable B1, to: B1, send: CONFIG SET cluster-replica-no-failover no}
 

@@ -24,6 +24,9 @@ operator:
     # Migrate the slot.
     - {step: 1, to: B, send: CLUSTER SETSLOT 12182 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 12182 MIGRATING B}
+    # After a power loss, a node deletes the keys of a slot that its nodes.conf does not list.
+    - {step: save B, to: B, send: CLUSTER SAVECONFIG}
+    - {step: save A, to: A, send: CLUSTER SAVECONFIG}
     - {step: 3, migrate-keys: 12182, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 12182 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 12182 NODE B}
@@ -42,6 +45,9 @@ operator:
     # Wait until B1 has the keys.
     - {step: write, to: B, send: "SET {foo}:barrier 1"}
     - {step: wait, to: B, send: WAIT 1 0}
+    # A replica that still flags its master would finish an election that it began earlier.
+    - {step: health A1, to: A1, send: CLUSTER NODES, until: healthy A}
+    - {step: health B1, to: B1, send: CLUSTER NODES, until: healthy B}
     - {step: enable A1, to: A1, send: CONFIG SET cluster-replica-no-failover no}
     - {step: enable B1, to: B1, send: CONFIG SET cluster-replica-no-failover no}
 

@@ -43,16 +43,7 @@ Fingerprint ScheduledSpace::fingerprint(State state) const {
 }
 
 void ScheduledSpace::expand(State state, const Fingerprint&, Successors& out) const {
-  const ScheduledState current = decode(state);
-  const std::uint32_t delays_left = schedules_[state.back()].delays_left;
-  add_successors(state, current, delays_left, out);
-  for (const EnabledFault& fault : scheduler_.stepper().list_faults(current)) {
-    if (fault.action.kind() != ActionKind::fault) continue;
-    ScheduledState next = current;
-    next.is_gossiping = false;
-    scheduler_.stepper().take(next, fault.action);
-    add_edge(state, fault.action, next, delays_left, out);
-  }
+  add_successors(state, decode(state), schedules_[state.back()].delays_left, out);
 }
 
 // The recursion ends because each suspension costs a delay and is resumed at most once.
@@ -62,7 +53,6 @@ void ScheduledSpace::add_successors(State origin, const ScheduledState& state,
   std::vector<Action> path;
   scheduler_.list_choices(state, delays_left, choices);
   for (const Choice& choice : choices) {
-    if (choice.action && choice.action->kind() == ActionKind::fault) continue;  // see expand()
     ScheduledState next = state;
     scheduler_.take(next, choice, path);
     if (choice.action) {

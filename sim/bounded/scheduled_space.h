@@ -1,6 +1,5 @@
 // The runs of a system with a bounded number of delays (delay_scheduler.h), as a state graph for
-// analyses that need every end state. Unlike in search_bounded(), a fault never costs a delay, so
-// it can interrupt any message exchange.
+// analyses that need every end state. They are the runs that search_bounded() explores.
 #pragma once
 
 #include <map>

@@ -42,13 +42,13 @@ def run_in_chroot(tmp_path, download_dir, *args, status=0):
 
 def test_check_runs_in_an_empty_root(tmp_path, download_dir):
     text = run_in_chroot(tmp_path, download_dir, "check", "manual/wrong-order")
-    assert "slot 7 has no owner after 4 events (as expected)" in text
+    assert "Slot 7 is left without an owner" in text
 
 
 def test_scenarios_are_built_in(tmp_path, download_dir):
     listed = re.findall(
         r"^  (\S+/\S+)",
-        run_in_chroot(tmp_path, download_dir, "list", "scenarios"),
+        run_in_chroot(tmp_path, download_dir, "list", "scenarios", "--all"),
         re.MULTILINE,
     )
     assert listed == sorted(

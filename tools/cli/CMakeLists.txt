@@ -17,6 +17,7 @@ set(portable_sources
   web/playground.cc
   web/page_data.cc
   web/page_graph.cc
+  report/answer_report.cc
   report/assumptions.cc
   report/colour.cc
   report/help_formatter.cc
@@ -32,6 +33,7 @@ set(portable_sources
   mpi_context.cc
   commands/check.cc
   commands/options.cc
+  commands/variation_options.cc
   report/table.cc
   report/test_reports.cc
   report/verdicts.cc)

@@ -1,4 +1,5 @@
 # End-to-end tests that run the program as a subprocess.
+slotlab_pytest(answer_test)
 slotlab_pytest(assumptions_test LABELS sanitize)
 slotlab_pytest(check_test LABELS sanitize)
 slotlab_pytest(checkpoint_test)
@@ -23,6 +24,7 @@ slotlab_pytest(proposed_fixes_test LABELS slow huge)
 slotlab_pytest(redirections_test LABELS slow)
 slotlab_pytest(repair_test LABELS sanitize)
 slotlab_pytest(route_test)
+slotlab_pytest(scenarios_test)
 slotlab_pytest(serve_test LABELS sanitize)
 slotlab_pytest(severity_test)
 slotlab_pytest(show_test LABELS sanitize)
@@ -39,9 +41,6 @@ if(SLOTLAB_MPI)
   slotlab_pytest(mpi_test LABELS mpi)
 endif()
 
-# Checks every scenario except scenarios/large, which takes hours.
-# Runs with all nodes; bystander_reduction_test covers pruning.
-add_test(NAME scenarios_test COMMAND slotlab check --all-nodes ${PROJECT_SOURCE_DIR}/scenarios)
 # Regression scenarios for the checker: overlapping fault windows and expensive transitions.
 add_test(NAME hard_scenarios_test COMMAND slotlab check ${PROJECT_SOURCE_DIR}/tests/data/hard)
 set_tests_properties(hard_scenarios_test PROPERTIES LABELS sanitize)

@@ -136,13 +136,13 @@ def assert_inconclusive(slotlab, path, reason):
     for options in ([], ["--explain"]):
         result = slotlab.run("check", path, *options)
         assert result.returncode == 3, result.stdout + result.stderr
-        assert reason in result.stdout
+        assert reason.lower() in " ".join(result.stdout.lower().split())
 
 
 def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
     message = "bounded no violation with up to 2 delays"
-    slotlab.expect(3, message, "check", DATA / "plain-failover.yaml")
-    slotlab.expect(0, message, "check", ELECTION, "--delays", 2)
+    slotlab.expect(3, message, "check", DATA / "plain-failover.yaml", "--verbose")
+    slotlab.expect(0, message, "check", ELECTION, "--delays", 2, "--verbose")
     assert_inconclusive(
         slotlab,
         write_election(write_file, "eventually-always: [slot-has-owner]", "slot-has-owner", 0),
@@ -151,7 +151,7 @@ def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
     path = write_election(
         write_file, "leads-to: [{crashed: slot-has-owner}]", "crashed leads to slot-has-owner"
     )
-    slotlab.expect(3, "with no delay after 1 election", "check", path)
+    slotlab.expect(3, "with no delay after 1 election", "check", path, "--verbose")
 
 
 def test_random_search_agrees(slotlab, write_file):
@@ -171,7 +171,7 @@ def test_violation_that_further_elections_do_not_fix_is_reported(slotlab, write_
 
 def test_permitted_migrate_timeout_resolves_a_deadlock(slotlab, write_file):
     path = DATA / "mutual-migrate.yaml"
-    assert "no MIGRATE timeout" in run_unwrapped(slotlab, "check", path)
+    assert "no MIGRATE timeout" in run_unwrapped(slotlab, "check", path, "--verbose")
     path = write_file(path.read_text() + "servers: {max-migrate-timeouts: 2}\n")
     assert check(slotlab, path)["verdict"] == "holds"
 

@@ -82,7 +82,7 @@ def test_expected_violation_exits_0(slotlab):
     assert slotlab.run("check", RIGHT_ORDER).returncode == 0
     result = slotlab.run("check", WRONG_ORDER)
     assert result.returncode == 0, result.stderr
-    assert "VIOLATED" in result.stdout
+    assert result.stdout.startswith("FAIL") and "so the exit status is 0" in result.stdout
 
 
 def write_inverted(tmp_path, name):
@@ -186,15 +186,14 @@ def test_property_option_selects_the_trace(slotlab, tmp_path):
         ("views-agree", "Shortest counterexample for views-agree"),
     ]:
         path = tmp_path / f"{name}.trace"
-        result = slotlab.run("check", WRONG_ORDER, "--property", name, "--trace", path)
+        result = slotlab.run("check", WRONG_ORDER, "--property", name, "--trace", path, "--verbose")
         assert result.returncode == 0, result.stderr
         assert heading in result.stdout
-        # The output includes the command that reproduces the trace.
-        slotlab.expect(0, f"--property {name} --trace", "check", WRONG_ORDER, "--property", name)
+        assert f"slotlab show {path} --open" in " ".join(result.stdout.split())
         event = "B crashes" if name == "crashed" else "persists forever"
         assert event in slotlab.run("show", path).stdout
     # Witnesses are not printed by default, and a property that holds has no trace.
-    assert "witness" not in slotlab.run("check", WRONG_ORDER).stdout
+    assert "witness" not in slotlab.run("check", WRONG_ORDER, "--verbose").stdout
     result = slotlab.run(
         "check", RIGHT_ORDER, "--property", "slot-has-owner", "--trace", tmp_path / "none.trace"
     )
@@ -319,10 +318,11 @@ def test_verdicts_are_colored_only_on_a_terminal(slotlab):
     output = run_on_terminal(slotlab, "check", WRONG_ORDER, "--quiet")
     assert b"\x1b[31mVIOLATED" in output
     assert b"\x1b[32mreached" in output
+    assert run_on_terminal(slotlab, "check", WRONG_ORDER).startswith(b"\x1b[31mFAIL")
     for plain in (
         run_on_terminal(slotlab, "check", WRONG_ORDER, "--quiet", NO_COLOR="1"),
         run_on_terminal(slotlab, "check", WRONG_ORDER, "--quiet", TERM="dumb"),
-        slotlab.run("check", WRONG_ORDER).stdout.encode(),
+        slotlab.run("check", WRONG_ORDER, "--verbose").stdout.encode(),
     ):
         assert b"VIOLATED" in plain
         assert b"\x1b" not in plain
@@ -369,12 +369,9 @@ def test_failure_reports_cause_and_source_line(slotlab, tmp_path):
     path.write_text(text)
     result = slotlab.run("check", path, "--sarif", sarif)
     assert result.returncode == 1
-    assert (
-        "Cause:      operator aborts or B crashes permanently after A releases slot 7"
-        in result.stdout
-    )
+    assert "Cause:      Step 5 (SETSLOT NODE on A) runs before step 4" in result.stdout
     result = json.loads(sarif.read_text())["runs"][0]["results"][0]
-    assert "permanent: slot 7 has no owner (no recovery), because" in result["message"]["text"]
+    assert "permanent: Slot 7 is left without an owner. Step 5" in result["message"]["text"]
     line = result["locations"][0]["physicalLocation"]["region"]["startLine"]
     assert "step: 5" in text.splitlines()[line - 1]
 

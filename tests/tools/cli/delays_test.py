@@ -52,6 +52,7 @@ def test_level_0_of_the_ladder(slotlab, number):
 def test_counterexample_replays_and_is_not_called_shortest(slotlab, tmp_path, name):
     trace = tmp_path / "run.trace"
     args = ["check", find_ladder(4), "--delays", 0, "--property", name, "--trace", trace]
+    args.append("--verbose")
     assert "hortest" not in slotlab.expect(0, f"Shrunk counterexample for {name}", *args)
     slotlab.expect(1, f"{name} VIOLATED", "show", trace)
 
@@ -61,7 +62,7 @@ def test_expired_election_is_not_a_violation(slotlab, write_file):
         "slot-has-owner bounded no violation with up to 2 delays, "
         "with no delay after 1 election (as expected)"
     )
-    output = slotlab.expect(0, message, "check", write_file(FAILOVER), "--delays", 2)
+    output = slotlab.expect(0, message, "check", write_file(FAILOVER), "--delays", 2, "--verbose")
     assert "holds" not in output
     assert "A delay" in output
 
@@ -82,7 +83,7 @@ clients: {{sessions: {{c: {{program: [[{"SET b 1, DEL b, " * 8}GET b]]}}}}}}
 check: {{always: [linearizable]}}
 expect: {{linearizable: holds}}
 """)
-    slotlab.expect(3, "inconclusive a key's history is too ambiguous", "check", path, "--delays", 1)
+    slotlab.expect(3, "INCONCLUSIVE A key's history is too ambiguous", "check", path, "--delays", 1)
 
 
 def test_explaining_a_trace_ignores_the_scenario_bound(slotlab, write_file, tmp_path):
@@ -97,7 +98,7 @@ def test_explaining_a_trace_ignores_the_scenario_bound(slotlab, write_file, tmp_
 
 def test_failover_without_a_majority_is_a_violation(slotlab, write_file):
     path = write_file(FAILOVER.replace("  C: {slots: [anchor]}\n", ""))
-    slotlab.expect(1, "slot-has-owner VIOLATED", "check", path, "--delays", 0)
+    slotlab.expect(1, "left without an owner (slot-has-owner", "check", path, "--delays", 0)
 
 
 def test_scenario_key_requests_a_bound_and_the_option_overrides_it(slotlab, write_file, tmp_path):
@@ -121,18 +122,18 @@ def test_missing_expected_violation_is_inconclusive(slotlab, write_file, tmp_pat
 
 def test_incomplete_level_is_inconclusive(slotlab):
     args = ["check", find_ladder(2), "--delays", 1, "--max-states", 5000]
-    slotlab.expect(3, "inconclusive no violation with 0 delays, but level 1 is incomplete", *args)
+    slotlab.expect(3, "INCONCLUSIVE No violation with 0 delays, but level 1 is incomplete", *args)
 
 
 def test_unreached_fault_is_inconclusive(slotlab, write_file):
     path = write_file(UNREACHABLE_FAULT)
-    slotlab.expect(3, "inconclusive no run reaches the fault", "check", path, "--delays", 1)
+    slotlab.expect(3, "INCONCLUSIVE No run reaches the fault", "check", path, "--delays", 1)
 
 
 def test_unreached_condition_is_inconclusive(slotlab, write_file):
     text = FAILOVER.split("faults:")[0]
     path = write_file(text + "check: {sometimes: [promoted]}\nexpect: {promoted: unreachable}\n")
-    slotlab.expect(3, "inconclusive not reached with 0 delays", "check", path, "--delays", 0)
+    slotlab.expect(3, "promoted: not reached with 0 delays", "check", path, "--delays", 0)
 
 
 def test_plain_check_finds_a_deep_violation_at_any_thread_count(slotlab):

@@ -1,7 +1,5 @@
 """Tests `slotlab check --explain`."""
 
-import re
-
 import pytest
 
 from harness import EQUAL_EPOCHS, RIGHT_ORDER, ROOT, WRONG_ORDER, save_counterexample
@@ -63,14 +61,9 @@ def test_cause(slotlab, write_file, file, cause):
 
 
 def test_suggests_another_step_order(slotlab):
-    assert re.search(
-        r"^run step 4 before step 5\. slot-has-owner then holds \([0-9,]+ states\), "
-        r"except in runs with the permanent crash of B between steps 4 and 5\.$",
-        explain(slotlab, WRONG_ORDER)["suggestion"],
-    )
+    slotlab.expect(0, "Send step 4 before step 5.", "check", WRONG_ORDER)
     # Reordering two steps does not help if the operator aborts between them.
-    aborted = explain(slotlab, "scenarios/operator-stops/after-step-1.yaml")
-    assert aborted["suggestion"] is None
+    assert "Fix:" not in slotlab.output("check", "scenarios/operator-stops/after-step-1.yaml")
 
 
 def test_trace_is_extended_until_the_violation_is_permanent(slotlab, tmp_path):

@@ -4,7 +4,9 @@ import json
 
 
 def test_lists_every_category(slotlab):
-    text = slotlab.run("list").stdout
+    short = slotlab.output("list").splitlines()
+    assert len(short) <= 22 and max(map(len, short)) <= 100
+    text = slotlab.output("list", "--all")
     for token in (
         "  manual/right-order ",
         "slot-has-owner",

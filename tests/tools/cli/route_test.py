@@ -16,4 +16,16 @@ def test_reports_owner_and_redirections(slotlab):
     assert all(item["has_all"].startswith("CROSSSLOT") for item in cross["replies"])
     groups = slotlab.output("route", "foo", "x{foo}", "bar", "--by", "node", *half).splitlines()
     assert groups[0].split()[1:] == ["foo", "x{foo}"]
-    slotlab.expect_error("--from", "route", "foo")
+
+
+# SOURCE: CLUSTER KEYSLOT gives 12182 for foo and 5061 for bar.
+def test_groups_keys_without_a_cluster(slotlab):
+    result = slotlab.run("route", "foo", "bar", "x{foo}", "--by", "slot")
+    assert result.stdout == "C  slot 12182  foo x{foo}\nA  slot 5061  bar\n"
+    assert "without --from or --nodes" in result.stderr
+
+
+def test_groups_unassigned_keys_by_slot(slotlab):
+    args = ("route", "foo", "bar", "x{foo}", "--by", "node", "--nodes", "manual/wrong-order")
+    lines = slotlab.output(*args, status=1).splitlines()
+    assert lines == ["no node  slot 12182  foo x{foo}", "no node  slot 5061  bar"]

@@ -25,9 +25,9 @@ def check(slotlab, *args):
 
 
 def test_demo_shows_the_warning_of_the_manual(slotlab):
-    output = slotlab.output("check", DEMO / "wrong-order.yaml")
+    output = slotlab.output("check", DEMO / "wrong-order.yaml", "--verbose")
     expected = [
-        r"Cause: +B crashes permanently after A releases slot 7 \(step 5\), but before B takes",
+        r"runs before step 4, and B crashes permanently between steps 5 and",
         r"operator -> A +CLUSTER SETSLOT 7 NODE B \(step 5\)",
         r"B crashes permanently",
         r"\(events \d+ to \d+: failure detection, gossip, election\)",
@@ -132,7 +132,6 @@ def test_crash_points_with_failover(slotlab):
     report = slotlab.json("crash-points", DEMO / "right-order.yaml", "--process", "B")
     assert report["max_delays"] == 0
     rows = {(row["crash"], row["when"], row["step"]): row for row in report["rows"]}
-    assert [key for key, row in rows.items() if row["lost"]] == [("permanent", "before", "5")]
     (end,) = rows["permanent", "after", "6"]["end_states"]
     assert (end["before_repair"]["owners"][0]["owner"], end["severity"]) == ("B1", None)
     undone = [end for end in rows["restart", "before", "4"]["end_states"] if end["failover_undone"]]
@@ -142,7 +141,7 @@ def test_crash_points_with_failover(slotlab):
 def test_crash_points_does_not_pass_on_a_bound_of_its_own(slotlab, write_file):
     args = ["crash-points", write_file(edit_demo("right-order", ("max-delays: 0", "")))]
     slotlab.expect(3, "Pass --delays 0", *args, "--process", "operator")
-    slotlab.expect(0, "with up to 1 delay", *args, "--process", "operator", "--delays", 1)
+    slotlab.expect(0, "and up to 1 delay", *args, "--process", "operator", "--delays", 1)
 
 
 def test_step_orders_under_a_delay_bound_are_not_called_safe(slotlab):

@@ -53,7 +53,7 @@ def test_expected_violation_does_not_hide_an_ignored_option(slotlab, write_file)
     text = CLUSTER + "faults: [{crash: A, restart: never}]\n" + CHECK.replace("holds", "violated")
     slotlab.output("check", write_file(text))
     path = write_file(text + "servers: {options: {hz: 1}}\n")
-    slotlab.expect(3, "INCONCLUSIVE: the model ignores the scenario's option hz", "check", path)
+    slotlab.expect(3, "INCONCLUSIVE The model ignores the scenario's option hz", "check", path)
     assert slotlab.json("check", path, path, status=3)["totals"]["inconclusive"] == 2
 
 
@@ -128,7 +128,7 @@ max-delays: 0
 check: {{eventually-always: [failover-possible]}}
 expect: {{failover-possible: holds}}
 """)
-    slotlab.expect(1 if reason else 0, reason or "bounded", "check", path)
+    slotlab.expect(1 if reason else 0, reason or "bounded", "check", path, "--verbose")
 
 
 @pytest.mark.parametrize("options", ([], ["--all-orders"], ["--junit", "report.xml"]))

@@ -176,6 +176,31 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
   return list;
 }
 
+// Replaces each violation that is not permanent with the verdict of the search for one that is.
+void tolerate_mild_violations(const CheckTarget& target, CheckResult& result) {
+  const std::size_t levels = result.bounded ? result.bounded->level_states.size() : 0;
+  for (std::size_t i = 0; i < target.properties.size(); ++i) {
+    sim::PropertyResult& property = result.search.properties[i];
+    if (property.verdict != sim::Verdict::violated || !property.run) continue;
+    const ToleratedViolation violation = summarize_outcome(target, i, property);
+    if (violation.severity == sim::Severity::permanent) continue;
+    result.tolerated.push_back(violation);
+    std::string gap = result.unchecked();
+    if (gap.empty() && i < result.gaps.size()) gap = result.gaps[i];
+    if (gap.empty() && levels <= result.max_delays.value_or(0)) {
+      gap = "the search for a permanent violation is incomplete";
+    }
+    property = {.name = property.name,
+                .modality = property.modality,
+                .verdict = gap.empty() ? sim::Verdict::bounded : sim::Verdict::inconclusive,
+                .depth = {},
+                .run = {},
+                .explanation = gap};
+    if (!gap.empty()) continue;
+    property.explanation = "no permanent violation " + sim::format_delay_bound(*result.bounded);
+  }
+}
+
 }  // namespace
 
 bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index) {
@@ -211,11 +236,13 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   if (const auto delays = find_requested_delays(target, options)) {
     sim::BoundedOptions levels = make_bounded_options(explore, context);
     levels.max_delays = *delays;
+    levels.stop_at = choose_stop_severity(target);
     request = BoundedSearch{.options = levels, .is_bound_requested = true};
   } else if (uses_stages(target, options)) {
     request = StagedSearch{options, explore};
   }
   CheckResult result = search(target, request, context);
+  if (choose_stop_severity(target)) tolerate_mild_violations(target, result);
   // Ranks would see a budget run out at different points, and then disagree about the runs.
   summarize_violations(target, context.communicator ? sim::Budget{} : options.budget, result);
   result.assumptions = target.assumptions;

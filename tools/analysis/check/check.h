@@ -8,6 +8,7 @@
 
 #include "sim/bounded/bounded_search.h"
 #include "sim/explorer.h"
+#include "tools/analysis/check/run_table.h"
 #include "tools/analysis/check/target.h"
 #include "tools/analysis/check/timeline.h"
 #include "tools/analysis/context.h"
@@ -18,10 +19,27 @@ namespace slotlab {
 inline constexpr std::uint64_t kDefaultMaxStates = 10'000'000;
 
 // The description of a counterexample. Its severity is in sim::PropertyResult.
+// check_target() sets only `outcome`; explain_violations() adds the rest.
 struct ViolationSummary {
-  std::string outcome = {};              // The reason for the severity.
-  std::string cause = {};                // The decisive events of the run.
+  // A variant of the scenario in which the same run does not have the outcome.
+  struct Change {
+    std::string advice;  // "send step 4 before step 5"
+    scenario::Scenario scenario;
+  };
+  std::string outcome = {};   // The reason for the severity.
+  std::string headline = {};  // The outcome as a clause for a user: "slot 7 is left without ..."
+  std::string cause = {};     // Sentences; empty if no cause passes the counterfactual test.
+  std::uint32_t line = 0;     // Of the cause in the scenario file, or 0.
   std::vector<std::string> delays = {};  // Deviations from the default schedule that it needs.
+  std::vector<Change> changes = {};
+  RunTable table = {};
+};
+
+// A violation of a default property that is no failure.
+struct ToleratedViolation {
+  std::string property;
+  sim::Severity severity = sim::Severity::permanent;
+  std::string text;  // as ViolationSummary::headline
 };
 
 struct CheckResult {
@@ -42,6 +60,8 @@ struct CheckResult {
   std::vector<bool> unexpected;  // Per property: conclusive, but not the expected verdict.
   std::vector<std::optional<Timeline>> timelines;  // Per property: counterexample or witness.
   std::vector<std::optional<ViolationSummary>> violations;  // Per property: set with a severity.
+  // Their properties have the verdict of the search for a permanent violation.
+  std::vector<ToleratedViolation> tolerated;
   // The target's assumptions, followed by the restrictions that arose during the search.
   std::vector<scenario::Assumption> assumptions;
   std::size_t initial_states = 1;
@@ -62,6 +82,7 @@ extern const char* const kRulesDigest;
 // Explores the target and evaluates its properties. If `target.reduced` is set, explores that
 // instead and validates its traces on the full cluster. If validation fails, discards the reduction
 // and explores the full cluster. See stages.h for the searches that `options.allow_bounded` adds.
+// With the default properties, only a permanent violation counts, and the first ends the search.
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
                          const AnalysisContext& context = {});
 

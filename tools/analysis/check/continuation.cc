@@ -26,7 +26,8 @@ int rank_choice(const sim::Choice& choice) {
 
 Continuation::Continuation(const CheckTarget& target)
     : nodes_(target.roles->nodes),
-      space_(allow_retries(*target.system), target.properties),
+      system_(allow_retries(*target.system)),
+      space_(system_, target.properties),
       scheduler_(space_, nodes_, meter_),
       state_(scheduler_.initial()) {
   scheduler_.set_free_interruptions(true);

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -19,6 +20,7 @@ class Continuation {
   // REQUIRES: `target` is a scenario.
   explicit Continuation(const CheckTarget& target);
 
+  const std::shared_ptr<const sim::System>& system() const { return system_; }
   const sim::SystemSpace& space() const { return space_; }
   sim::DelayScheduler& scheduler() { return scheduler_; }
   const sim::ScheduledState& state() const { return state_; }
@@ -32,6 +34,7 @@ class Continuation {
 
  private:
   std::vector<sim::ActorId> nodes_;
+  std::shared_ptr<const sim::System> system_;
   sim::SystemSpace space_;
   sim::WorkMeter meter_;
   sim::DelayScheduler scheduler_;

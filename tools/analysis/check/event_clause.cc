@@ -1,6 +1,9 @@
 #include "tools/analysis/check/event_clause.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <set>
 
 namespace slotlab {
 
@@ -27,6 +30,23 @@ std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind ki
 std::string format_event_clause_with_command(const sim::EventLabel& label, sim::ActionKind kind) {
   const std::string text = format_event_clause(label, kind);
   return label.step.empty() ? text : fmt::format("{} ({})", text, label.description);
+}
+
+std::string join_with_and(std::vector<std::string> parts) {
+  const std::string last = std::move(parts.back());
+  parts.pop_back();
+  return parts.empty() ? last : fmt::format("{} and {}", fmt::join(parts, ", "), last);
+}
+
+std::string make_sentence(std::string clause) {
+  static const std::set<std::string> kWords = {
+      "a",        "add",   "every", "gossip",  "in",   "messages",    "no",
+      "operator", "read",  "run",   "send",    "slot", "slots",       "start",
+      "step",     "steps", "the",   "traffic", "use",  "replication", "wait"};
+  if (kWords.contains(clause.substr(0, clause.find(' ')))) {
+    clause[0] = static_cast<char>(clause[0] - 'a' + 'A');
+  }
+  return clause.ends_with('.') ? clause : clause + ".";
 }
 
 }  // namespace slotlab

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "sim/system/action.h"
 #include "sim/system/fact.h"
@@ -15,5 +16,10 @@ std::string format_operator_step(const sim::EventLabel& label);
 std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind kind);
 // Appends the command of an operator step: "step 5 reaches A (CLUSTER SETSLOT 7 NODE B)".
 std::string format_event_clause_with_command(const sim::EventLabel& label, sim::ActionKind kind);
+
+// Returns "A, B and C". REQUIRES: `parts` is not empty.
+std::string join_with_and(std::vector<std::string> parts);
+// Adds a full stop, and a capital unless the clause may start with the name of a key or a node.
+std::string make_sentence(std::string clause);
 
 }  // namespace slotlab

@@ -23,8 +23,8 @@ class DelayReducer {
  public:
   DelayReducer(Continuation& continuation, const std::vector<sim::Action>& actions,
                const std::function<bool(const sim::Run&)>& has_same_outcome)
-      : space_(continuation.space()),
-        scheduler_(continuation.scheduler()),
+      : continuation_(continuation),
+        space_(continuation.space()),
         actions_(actions),
         has_same_outcome_(has_same_outcome) {}
 
@@ -93,101 +93,111 @@ class DelayReducer {
 
   // Keeps `delays` if they suffice for the outcome.
   bool try_delays(const std::vector<Delay>& delays) {
-    state_ = scheduler_.initial();
-    run_ = {};
+    PromptReplay replay(continuation_);
     for (std::size_t i = 0; i < actions_.size(); ++i) {
-      std::vector<Delay> active = delays;
-      std::erase_if(active, [&](const Delay& delay) { return i < delay.first || i >= delay.end; });
-      catch_up(active, actions_[i]);
-      if (is_enabled(actions_[i])) take(actions_[i]);
+      replay.catch_up(delays, i, actions_[i]);
+      replay.try_take(actions_[i]);
     }
-    if (!has_same_outcome_(run_)) return false;
+    if (!has_same_outcome_(replay.run())) return false;
     delays_ = delays;
     return true;
   }
 
-  // Takes the actions that would precede `next` if only the `active` delays were in effect.
-  void catch_up(const std::vector<Delay>& active, sim::Action next) {
-    suspend_links(active);
-    for (std::size_t i = 0; i < kMaxPromptEvents; ++i) {
-      scheduler_.list_choices(state_, 0, choices_);
-      if (choices_.empty()) return;
-      const sim::Choice::Kind kind = choices_[0].kind;
-      if (kind != sim::Choice::Kind::standard && kind != sim::Choice::Kind::heartbeat) return;
-      const sim::Action action = *choices_[0].action;
-      if (kind == sim::Choice::Kind::heartbeat || action.kind() == sim::ActionKind::deliver ||
-          fires_first(action, next, active)) {
-        take(action);
-      } else {
-        suspend({sim::Suspension::Kind::timer, action.a(), action.b()});
-      }
-    }
-  }
-
-  void suspend_links(const std::vector<Delay>& active) {
-    state_.suspended.clear();
-    const std::vector<sim::LinkSpec>& links = space_.system().spec().links;
-    for (const Delay& delay : active) {
-      // Links are sorted by sender and receiver.
-      auto link = std::ranges::partition_point(links, [&](const sim::LinkSpec& other) {
-        return other.from != delay.from ? other.from < delay.from : other.to < delay.to;
-      });
-      for (; link != links.end() && link->from == delay.from && link->to == delay.to; ++link) {
-        if (!covers_link(delay, *link)) continue;
-        suspend({sim::Suspension::Kind::link, static_cast<std::size_t>(link - links.begin())});
-      }
-    }
-  }
-
-  void suspend(sim::Suspension suspension) {
-    state_.suspended.insert(std::ranges::lower_bound(state_.suspended, suspension), suspension);
-  }
-
-  // Commands and faults take no time, so only a longer timer lets another one fire.
-  bool fires_first(sim::Action timer, sim::Action next, const std::vector<Delay>& active) const {
-    const sim::EnabledStep* const later = find_step(next);
-    return later != nullptr && later->guard != sim::Guard::can_send &&
-           find_step(timer)->delay_max < later->delay_min &&
-           std::ranges::none_of(
-               active,
-               [&](const Delay& delay) {
-                 return delay.kind == Delay::Kind::timers && sim::index(delay.to) == timer.a();
-               });
-  }
-
-  const sim::EnabledStep* find_step(sim::Action action) const {
-    if (action.kind() != sim::ActionKind::step) return nullptr;
-    const auto actor = static_cast<sim::ActorId>(action.a());
-    const auto& steps = scheduler_.stepper().local_state(state_, actor).steps;
-    const auto step = std::ranges::find(steps, action.b(), &sim::EnabledStep::code);
-    return step == steps.end() ? nullptr : &*step;
-  }
-
-  bool is_enabled(sim::Action action) {
-    if (action.kind() != sim::ActionKind::drop_reply) {
-      return scheduler_.stepper().is_enabled(state_, action);
-    }
-    scheduler_.list_choices(state_, 0, choices_);
-    return std::ranges::any_of(choices_,
-                               [&](const auto& choice) { return choice.action == action; });
-  }
-
-  void take(sim::Action action) {
-    scheduler_.stepper().take(state_, action);
-    run_.actions.push_back(action);
-  }
-
+  Continuation& continuation_;
   const sim::SystemSpace& space_;
-  sim::DelayScheduler& scheduler_;
   const std::vector<sim::Action>& actions_;
   const std::function<bool(const sim::Run&)>& has_same_outcome_;
   std::vector<Delay> delays_;
-  sim::ScheduledState state_;
-  sim::Run run_;
-  std::vector<sim::Choice> choices_;
 };
 
 }  // namespace
+
+PromptReplay::PromptReplay(Continuation& continuation)
+    : space_(continuation.space()),
+      scheduler_(continuation.scheduler()),
+      state_(scheduler_.initial()) {}
+
+bool PromptReplay::try_take(sim::Action action) {
+  if (!is_enabled(action)) return false;
+  take(action);
+  return true;
+}
+
+std::uint32_t PromptReplay::phase(sim::ActorId actor) const {
+  return scheduler_.stepper().local_state(state_, actor).phase;
+}
+
+void PromptReplay::catch_up(std::vector<Delay> active, std::size_t index, sim::Action next) {
+  std::erase_if(active,
+                [&](const Delay& delay) { return index < delay.first || index >= delay.end; });
+  suspend_links(active);
+  for (std::size_t i = 0; i < kMaxPromptEvents; ++i) {
+    scheduler_.list_choices(state_, 0, choices_);
+    if (choices_.empty()) return;
+    const sim::Choice::Kind kind = choices_[0].kind;
+    if (kind != sim::Choice::Kind::standard && kind != sim::Choice::Kind::heartbeat) return;
+    const sim::Action action = *choices_[0].action;
+    if (kind == sim::Choice::Kind::heartbeat || action.kind() == sim::ActionKind::deliver ||
+        fires_first(action, next, active)) {
+      take(action);
+    } else {
+      suspend({sim::Suspension::Kind::timer, action.a(), action.b()});
+    }
+  }
+}
+
+void PromptReplay::suspend_links(const std::vector<Delay>& active) {
+  state_.suspended.clear();
+  const std::vector<sim::LinkSpec>& links = space_.system().spec().links;
+  for (const Delay& delay : active) {
+    // Links are sorted by sender and receiver.
+    auto link = std::ranges::partition_point(links, [&](const sim::LinkSpec& other) {
+      return other.from != delay.from ? other.from < delay.from : other.to < delay.to;
+    });
+    for (; link != links.end() && link->from == delay.from && link->to == delay.to; ++link) {
+      if (!covers_link(delay, *link)) continue;
+      suspend({sim::Suspension::Kind::link, static_cast<std::size_t>(link - links.begin())});
+    }
+  }
+}
+
+void PromptReplay::suspend(sim::Suspension suspension) {
+  state_.suspended.insert(std::ranges::lower_bound(state_.suspended, suspension), suspension);
+}
+
+// Commands and faults take no time, so only a longer timer lets another one fire.
+bool PromptReplay::fires_first(sim::Action timer, sim::Action next,
+                               const std::vector<Delay>& active) const {
+  const sim::EnabledStep* const later = find_step(next);
+  return later != nullptr && later->guard != sim::Guard::can_send &&
+         find_step(timer)->delay_max < later->delay_min &&
+         std::ranges::none_of(
+             active,
+             [&](const Delay& delay) {
+               return delay.kind == Delay::Kind::timers && sim::index(delay.to) == timer.a();
+             });
+}
+
+const sim::EnabledStep* PromptReplay::find_step(sim::Action action) const {
+  if (action.kind() != sim::ActionKind::step) return nullptr;
+  const auto actor = static_cast<sim::ActorId>(action.a());
+  const auto& steps = scheduler_.stepper().local_state(state_, actor).steps;
+  const auto step = std::ranges::find(steps, action.b(), &sim::EnabledStep::code);
+  return step == steps.end() ? nullptr : &*step;
+}
+
+bool PromptReplay::is_enabled(sim::Action action) {
+  if (action.kind() != sim::ActionKind::drop_reply) {
+    return scheduler_.stepper().is_enabled(state_, action);
+  }
+  scheduler_.list_choices(state_, 0, choices_);
+  return std::ranges::any_of(choices_, [&](const auto& choice) { return choice.action == action; });
+}
+
+void PromptReplay::take(sim::Action action) {
+  scheduler_.stepper().take(state_, action);
+  run_.actions.push_back(action);
+}
 
 std::vector<Delay> find_needed_delays(
     Continuation& continuation, const std::vector<sim::Action>& actions,

@@ -68,7 +68,12 @@ class StageRunner {
 
  private:
   sim::ExploreResult& search() { return result_.search; }
-  bool is_decided() { return std::ranges::all_of(search().properties, has_run); }
+  bool has_stopped() {
+    const auto severity = choose_stop_severity(target_);
+    return severity &&
+           std::ranges::count(search().properties, severity, &sim::PropertyResult::severity) > 0;
+  }
+  bool is_decided() { return has_stopped() || std::ranges::all_of(search().properties, has_run); }
   bool can_explore_more() {
     return search().stopped_by == sim::StopCause::states && explored_limit_ < options_.max_states;
   }
@@ -115,8 +120,9 @@ class StageRunner {
       indices.push_back(i);
       model.properties.push_back(target_.properties[i]);
     }
-    if (indices.empty()) return;
+    if (indices.empty() || has_stopped()) return;
     sim::BoundedOptions options = choose_budget();
+    options.stop_at = choose_stop_severity(target_);
     if (!search().complete) {
       for (const sim::PropertyResult& property : search().properties) announce(property);
       options.on_violation = [this](const sim::PropertyResult& found) { announce(found); };
@@ -134,6 +140,8 @@ class StageRunner {
       }
     }
     result_.bounded = std::move(bounded.summary);
+    result_.gaps.resize(target_.properties.size());
+    for (std::size_t i = 0; i < indices.size(); ++i) result_.gaps[indices[i]] = bounded.gaps[i];
   }
 
   sim::BoundedOptions choose_budget() {

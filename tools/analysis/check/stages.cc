@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "models/node/node.h"
+#include "models/scenario/default_checks.h"
 #include "sim/base/input_error.h"
 #include "tools/analysis/check/classifier.h"
 
@@ -39,6 +40,11 @@ sim::BoundedOptions make_bounded_options(const sim::ExploreOptions& options,
           .budget = options.budget,
           .communicator = options.communicator,
           .progress = context.on_progress};
+}
+
+std::optional<sim::Severity> choose_stop_severity(const CheckTarget& target) {
+  if (!target.scenario || !scenario::has_default_checks(*target.scenario)) return std::nullopt;
+  return sim::Severity::permanent;
 }
 
 bool has_deep_failover(const CheckTarget& target) {

@@ -31,6 +31,9 @@ std::optional<std::uint32_t> find_requested_delays(const CheckTarget& target,
 sim::BoundedOptions make_bounded_options(const sim::ExploreOptions& options,
                                          const AnalysisContext& context);
 
+// Returns the severity that ends the search, which is set only for the default properties.
+std::optional<sim::Severity> choose_stop_severity(const CheckTarget& target);
+
 // With automatic failover on five or more nodes, the exhaustive search does not reach a promotion.
 bool has_deep_failover(const CheckTarget& target);
 

@@ -119,8 +119,11 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   target.system = compiled.system;
   target.properties = compiled.properties;
   target.roles = compiled.roles;
-  target.has_expectations = listed || !target.expected_dialect.empty();
+  if (scenario.expects.empty()) target.expected_dialect.clear();
+  target.has_expectations =
+      !scenario.expects.empty() && (listed || !target.expected_dialect.empty());
   for (const scenario::CheckSpec& check : scenario.checks) {
+    if (scenario.expects.empty()) break;
     const scenario::ExpectSpec& expect = scenario.find_expect(
         check.name(), target.expected_dialect.empty() ? compiled.dialect : target.expected_dialect);
     target.expected.push_back(expected_verdict(expect.expectation));

@@ -7,18 +7,16 @@
 #include <map>
 #include <set>
 
+#include "sim/base/text.h"
 #include "sim/drive/run.h"
 #include "sim/explain/shrink.h"
 #include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/needed_delays.h"
+#include "tools/analysis/check/run_cause.h"
 
 namespace slotlab {
 namespace {
 
-using properties::Milestone;
-
-constexpr std::size_t kMaxEarlierEvents = 3;  // Named in a cause.
 // Each probe replays the run with all its gossip, so the cost grows with events times links.
 constexpr std::size_t kMaxProbedSize = 200'000;
 
@@ -38,25 +36,66 @@ bool fits_scenario(const CheckTarget& target, const sim::Run& run) {
   return !world.capacity_hit();
 }
 
-// For example "A, B and C".
-std::string join_with_and(std::vector<std::string> parts) {
-  const std::string last = std::move(parts.back());
-  parts.pop_back();
-  return parts.empty() ? last : fmt::format("{} and {}", fmt::join(parts, ", "), last);
+// Returns the property's own description of its first violation in `run`, or "".
+std::string explain_first_violation(Classifier& classifier, const sim::Property& property,
+                                    const Classification& run) {
+  if (!property.explain || property.modality == sim::Modality::leads_to) return {};
+  Continuation& continuation = classifier.continuation();
+  continuation.restart();
+  for (std::size_t i = 0; i < run.first_violation; ++i) continuation.take(run.actions[i]);
+  std::string text;
+  continuation.space().visit_state(continuation.state().components,
+                                   [&](const auto& view) { text = property.explain(view); });
+  return text;
+}
+
+// Rewords "k is lost" and "k: expected v0 to be readable from its master, found no copy".
+std::string reword_key_problem(const std::string& text) {
+  const std::size_t expected = text.find(": expected ");
+  const std::size_t found = text.find(" to be readable from its master, found ");
+  if (expected == text.npos || found == text.npos) {
+    return text.ends_with(" is lost") ? "the key " + text : text;
+  }
+  const std::string key = "the key " + text.substr(0, expected);
+  if (text.ends_with("found no copy")) return key + " is lost";
+  return fmt::format("{} is not served with its value {} ({})", key,
+                     text.substr(expected + 11, found - expected - 11),
+                     text.substr(text.rfind("found ")));
+}
+
+std::string make_headline(Classifier& classifier, const sim::Property& property,
+                          const Classification& run) {
+  using Kind = properties::Damage::Kind;
+  std::string text = run.outcome;
+  if (run.damage == Kind::views ||
+      (!run.damage && run.severity != sim::Severity::transient &&
+       property.name.ends_with("views-agree") && text.find(": ") != text.npos)) {
+    return "the nodes never agree on the owner of " + text;
+  }
+  if (run.damage == Kind::documented_data ||
+      (!run.damage && run.severity == sim::Severity::transient)) {
+    const std::string first =
+        reword_key_problem(explain_first_violation(classifier, property, run));
+    if (first.empty()) return text;
+    return first + (run.damage ? ": " + text : " for a while, but nothing is lost");
+  }
+  text = reword_key_problem(text);
+  replace_all(text, " has no owner", " is left without an owner");
+  replace_all(text, " have no owner", " are left without an owner");
+  return text;
 }
 
 // Describes one classified run. Positions count events; position 0 is the initial state.
 class RunDescriber {
  public:
-  RunDescriber(Classifier& classifier, std::size_t property, const sim::Run& run,
+  RunDescriber(const CheckTarget& target, std::size_t property, const sim::Run& run,
                const sim::Budget& budget)
-      : classifier_(classifier),
-        system_(classifier.continuation().space().system()),
+      : target_(target),
+        classifier_(target),
         property_(property),
         budget_(budget),
-        result_(classifier.evaluate(property, run)),
-        stem_(make_prefix(result_.actions, std::min(run.cycle_start, run.actions.size()))),
-        labels_(list_labels(result_)) {}
+        result_(classifier_.evaluate(property, run)),
+        stem_(make_prefix(result_.actions, std::min(run.cycle_start, run.actions.size()))) {}
 
   RunSummary describe() {
     RunSummary summary;
@@ -64,21 +103,23 @@ class RunDescriber {
     summary.is_violation = true;
     summary.severity = result_.severity;
     summary.outcome = result_.outcome;
+    summary.headline = make_headline(classifier_, target_.properties[property_], result_);
+    summary.decisive_event = result_.onset;
+    const RunHistory history(target_, classifier_, result_);
     if (result_.severity == sim::Severity::transient && result_.recovery) {
       summary.outcome = fmt::format("the violation ends when {}, and nothing is lost",
-                                    describe_event(*result_.recovery));
-    }
-    summary.decisive_event = result_.onset;
-    summary.cause = describe_cause(result_.onset, "");
-    if (stem_.actions.size() * system_.link_count() > kMaxProbedSize) {
-      summary.delays = {"not analyzed: the run is too long for a cluster of this size"};
-      return summary;
+                                    describe_event(history, *result_.recovery));
     }
     try {
-      probe(summary);
+      if (stem_.actions.size() * target_.system->link_count() <= kMaxProbedSize) {
+        probe(history, summary);
+      } else {
+        summary.delays = {"not analyzed: the run is too long for a cluster of this size"};
+      }
     } catch (const sim::BudgetExceeded&) {
       summary.delays = {"not analyzed: a limit or an interrupt stopped the analysis"};
     }
+    summary.table = make_run_table(history, summary.decisive_event);
     return summary;
   }
 
@@ -88,173 +129,39 @@ class RunDescriber {
     return classifier_.evaluate(property_, run).has_same_outcome(result_);
   }
 
-  // Finds the event from which on the default schedule leads to the outcome, and the delays.
-  void probe(RunSummary& summary) {
+  // Finds the event from which on the default schedule leads to the outcome, the delays and the
+  // cause.
+  void probe(const RunHistory& history, RunSummary& summary) {
     if (!has_same_outcome(stem_)) {
       summary.delays = {"the order of events in the cycle must repeat forever"};
+      summary.cause = "Messages and timers keep occurring in one unfavourable order.";
       return;
     }
     std::size_t fork = stem_.actions.size();
     while (fork > 0 && has_same_outcome(make_prefix(stem_.actions, fork - 1))) --fork;
     if (fork > 0) {
-      std::size_t decisive = fork;
-      while (decisive < result_.onset && !is_key_event(decisive)) ++decisive;
-      summary.decisive_event = decisive;
-      summary.cause = describe_cause(decisive, describe_preempted_event(fork, decisive));
-    } else if (!result_.recovery && result_.severity == sim::Severity::permanent) {
-      summary.cause += ", and no later event restores the property";
+      while (fork < result_.onset && !is_key_event(fork)) ++fork;
+      summary.decisive_event = fork;
     }
-    summary.delays = describe_delays(
+    const std::vector<Delay> delays =
         find_needed_delays(classifier_.continuation(), stem_.actions,
-                           [&](const sim::Run& run) { return has_same_outcome(run); }));
-  }
-
-  std::vector<sim::EventLabel> list_labels(const Classification& run) const {
-    Continuation& continuation = classifier_.continuation();
-    continuation.restart();
-    std::vector<sim::EventLabel> labels;
-    for (const sim::Action action : run.actions) {
-      labels.push_back(continuation.space().describe(continuation.state().components, action));
-      continuation.take(action);
-    }
-    return labels;
-  }
-
-  // Returns the most significant milestone of an event, or null.
-  const Milestone* find_milestone(std::size_t position) const {
-    const Milestone* best = nullptr;
-    for (const Milestone& milestone : result_.milestones) {
-      if (milestone.event != position) continue;
-      if (best == nullptr || milestone.kind < best->kind) best = &milestone;
-    }
-    return best;
-  }
-
-  bool is_fault_or_recovery(std::size_t position) const {
-    const sim::ActionKind kind = result_.actions[position - 1].kind();
-    return sim::is_fault(kind) || kind == sim::ActionKind::recovery;
+                           [&](const sim::Run& run) { return has_same_outcome(run); });
+    summary.delays = describe_delays(history, delays);
+    find_run_cause(history, classifier_, property_, stem_.actions.size(), delays, budget_, summary);
   }
 
   bool is_key_event(std::size_t position) const {
-    return is_fault_or_recovery(position) || find_milestone(position) != nullptr;
-  }
-
-  static std::string describe_milestone(const Milestone& milestone, const sim::EventLabel& label) {
-    if (!label.step.empty()) {
-      return fmt::format("{} ({})", milestone.text, format_operator_step(label));
-    }
-    const bool names_sender =
-        label.id.kind == sim::EventKind::deliver && milestone.kind == Milestone::Kind::claim;
-    return milestone.text + (names_sender ? " on a message from " + label.from : "");
-  }
-
-  std::string describe_event(std::size_t position) const {
-    const sim::EventLabel& label = labels_[position - 1];
     const sim::ActionKind kind = result_.actions[position - 1].kind();
-    const Milestone* const milestone = find_milestone(position);
-    if (milestone != nullptr && !is_fault_or_recovery(position)) {
-      return describe_milestone(*milestone, label);
-    }
-    if (kind != sim::ActionKind::deliver) return format_event_clause(label, kind);
-    return fmt::format("{} receives a message from {}", label.to, label.from);
+    return sim::is_fault(kind) || kind == sim::ActionKind::recovery ||
+           std::ranges::count(result_.milestones, position, &properties::Milestone::event) > 0;
   }
 
-  // Returns the first milestone of the default schedule from before `fork` that the run has not
-  // reached at `decisive`, or "". If that event changes a node, only this node counts.
-  std::string describe_preempted_event(std::size_t fork, std::size_t decisive) {
-    if (result_.severity == sim::Severity::transient && is_fault_or_recovery(decisive)) return {};
-    const Classification safe =
-        classifier_.evaluate(property_, make_prefix(stem_.actions, fork - 1));
-    const Milestone* const own =
-        is_fault_or_recovery(decisive) ? nullptr : find_milestone(decisive);
-    for (const Milestone& milestone : safe.milestones) {
-      if (milestone.event < fork || (own != nullptr && milestone.node != own->node)) continue;
-      const auto same = std::ranges::find_if(result_.milestones, [&](const Milestone& other) {
-        return other.event >= fork && other.event <= decisive && other.text == milestone.text;
-      });
-      if (same == result_.milestones.end()) {
-        return describe_milestone(milestone, list_labels(safe)[milestone.event - 1]);
-      }
-      if (same->event == decisive) break;  // The default schedule has the same order.
-    }
-    return {};
-  }
-
-  // Returns the most significant events before `position`, in order. Ties go to later events.
-  std::vector<std::string> describe_earlier_events(std::size_t position) const {
-    std::multimap<Milestone::Kind, std::size_t> ranked;
-    for (std::size_t i = position - 1; i > 0; --i) {
-      if (sim::is_fault(result_.actions[i - 1].kind())) {
-        ranked.emplace(Milestone::Kind::promotion, i);
-      } else if (const Milestone* const milestone = find_milestone(i)) {
-        ranked.emplace(milestone->kind, i);
-      }
-    }
-    std::set<std::size_t> selected;
-    for (const auto& [kind, event] : ranked) {
-      if (selected.size() >= (kind == Milestone::Kind::open_slot ? 1 : kMaxEarlierEvents)) break;
-      selected.insert(event);
-    }
-    std::vector<std::string> clauses;
-    for (const std::size_t event : selected) clauses.push_back(describe_event(event));
-    return clauses;
-  }
-
-  std::string describe_cause(std::size_t decisive, const std::string& preempted) const {
-    if (decisive == 0) return "the violation exists from the initial state";
-    std::string text = describe_event(decisive);
-    const std::vector<std::string> earlier = describe_earlier_events(decisive);
-    if (!earlier.empty()) text += " after " + join_with_and(earlier);
-    if (!preempted.empty()) text += (earlier.empty() ? " before " : ", but before ") + preempted;
-    if (result_.onset > decisive) text += "; then " + describe_event(result_.onset);
-    return text;
-  }
-
-  // Whether the delay lasts from a fault until a node detects it.
-  bool spans_node_timeout(const Delay& delay) const {
-    bool has_fault = false;
-    for (std::size_t i = delay.first; i < delay.end; ++i) {
-      has_fault = has_fault || sim::is_fault(stem_.actions[i].kind());
-      const std::vector<std::string>& args = labels_[i].id.args;
-      if (has_fault && !args.empty() && args.front() == "suspect") return true;
-    }
-    return false;
-  }
-
-  // Returns one clause per kind of delay and receiver.
-  std::vector<std::string> describe_delays(const std::vector<Delay>& delays) const {
-    static constexpr const char* kNames[] = {"gossip", "replication", "traffic"};
-    std::map<std::pair<Delay::Kind, sim::ActorId>, std::vector<Delay>> groups;
-    for (const Delay& delay : delays) groups[{delay.kind, delay.to}].push_back(delay);
-    std::vector<std::string> clauses;
-    for (const auto& [key, group] : groups) {
-      std::vector<std::string> senders;
-      std::size_t end = 0;
-      bool is_long = false;
-      for (const Delay& delay : group) {
-        senders.push_back(system_.name(delay.from));
-        end = std::max(end, delay.end);
-        is_long = is_long || spans_node_timeout(delay);
-      }
-      const std::string& receiver = system_.name(key.second);
-      const std::string subject =
-          key.first == Delay::Kind::timers
-              ? "a timer of " + receiver
-              : fmt::format("{} from {} to {}", kNames[static_cast<std::size_t>(key.first)],
-                            join_with_and(senders), receiver);
-      clauses.push_back(fmt::format("{}, until {}{}", subject, describe_event(end),
-                                    is_long ? " (longer than the node timeout)" : ""));
-    }
-    return clauses;
-  }
-
-  Classifier& classifier_;
-  const sim::System& system_;
+  const CheckTarget& target_;
+  Classifier classifier_;
   const std::size_t property_;
   const sim::Budget& budget_;
   const Classification result_;
   const sim::Run stem_;
-  const std::vector<sim::EventLabel> labels_;  // Of result_.actions.
 };
 
 // Moves operator commands before the first fault, as long as they make no node send a message. The
@@ -313,6 +220,15 @@ void hide_role_details(TimelineEvent& event) {
   }
 }
 
+void hide_anchor_slot(const std::string& slot, TimelineEvent& event) {
+  const auto is_hidden = [&](const sim::Fact& fact) { return fact.subject == "owner of " + slot; };
+  std::erase_if(event.gained, is_hidden);
+  std::erase_if(event.lost, is_hidden);
+  // Heartbeats list their claims as "slots {7,16382}".
+  replace_all(event.label.description, "," + slot + "}", "}");
+  replace_all(event.label.description, "{" + slot + "}", "{}");
+}
+
 // Returns the activity to which a timer or packet of a node belongs, or "".
 std::string find_routine_activity(const sim::EventId& id) {
   static const std::map<std::string, std::set<std::string>> kActivities = {
@@ -339,10 +255,9 @@ ViolationSummary summarize_violation(const CheckTarget& target, std::size_t prop
   Classifier classifier(target);
   result.run = shrink_violation(target, classifier, property, result, budget);
   const sim::Run& run = *result.run;
+  const Classification outcome = classifier.evaluate(property, run);
   std::size_t depth = std::min(run.cycle_start, run.actions.size());
-  if (result.modality == sim::Modality::always) {
-    depth = classifier.evaluate(property, run).first_violation;
-  }
+  if (result.modality == sim::Modality::always) depth = outcome.first_violation;
   result.depth = static_cast<std::uint32_t>(depth);
   const sim::Property& checked = target.properties[property];
   sim::World world(target.system);
@@ -350,9 +265,32 @@ ViolationSummary summarize_violation(const CheckTarget& target, std::size_t prop
   if (checked.explain && checked.modality != sim::Modality::leads_to && !checked.holds(world)) {
     result.explanation = checked.explain(world);
   }
-  const RunSummary summary = RunDescriber(classifier, property, run, budget).describe();
-  result.severity = summary.severity;
-  return summary;
+  result.severity = outcome.severity;
+  return {.outcome = outcome.outcome};
+}
+
+ToleratedViolation summarize_outcome(const CheckTarget& target, std::size_t property,
+                                     const sim::PropertyResult& result) {
+  Classifier classifier(target);
+  const Classification outcome = classifier.evaluate(property, *result.run);
+  return {result.name, outcome.severity,
+          make_headline(classifier, target.properties[property], outcome)};
+}
+
+void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result) {
+  for (std::size_t i = 0; i < result.violations.size(); ++i) {
+    if (!result.violations[i]) continue;
+    result.violations[i] =
+        RunDescriber(target, i, *result.search.properties[i].run, budget).describe();
+  }
+}
+
+RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run) {
+  Classifier classifier(target);
+  Classification continued = classifier.evaluate(property, run);
+  continued.is_violation = false;
+  continued.damage.reset();
+  return make_run_table(RunHistory(target, classifier, continued), 0);
 }
 
 void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
@@ -369,9 +307,8 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
 }
 
 RunSummary summarize_run(const CheckTarget& target, std::size_t property, const sim::Run& run) {
-  Classifier classifier(target);
   const sim::Budget unlimited;
-  return RunDescriber(classifier, property, run, unlimited).describe();
+  return RunDescriber(target, property, run, unlimited).describe();
 }
 
 bool needs_delay_bound(const scenario::Scenario& scenario) {
@@ -387,7 +324,11 @@ void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& 
     slot.add(static_cast<protocol::SlotClass>(i));
     const std::string name = protocol::format_slots(target.roles->slots, slot);
     subjects.insert("keys of " + name);
-    if (target.roles->anchor_owner[i] == sim::kNoActor) subjects.insert("owner of " + name);
+    if (target.roles->anchor_owner[i] == sim::kNoActor) {
+      subjects.insert("owner of " + name);
+    } else {
+      for (TimelineEvent& event : timeline.events) hide_anchor_slot(name, event);
+    }
   }
   const auto is_significant = [&](const sim::Fact& fact) {
     return fact.authoritative || !fact.gained_text.empty() || subjects.contains(fact.subject);

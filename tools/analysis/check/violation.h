@@ -19,6 +19,16 @@ ViolationSummary summarize_violation(const CheckTarget& target, std::size_t prop
 void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
                           CheckResult& result);
 
+// Classifies result.run without shrinking it. REQUIRES: as for summarize_violation().
+ToleratedViolation summarize_outcome(const CheckTarget& target, std::size_t property,
+                                     const sim::PropertyResult& result);
+
+// Completes result.violations for a report, with the causes. This replays each run many times.
+void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result);
+
+// Returns the table of a witness and its continuation. REQUIRES: `run` is a path of the scenario.
+RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run);
+
 struct RunSummary : ViolationSummary {
   sim::Severity severity = sim::Severity::permanent;
   bool is_violation = false;       // If false, the other members are not valid.
@@ -34,7 +44,7 @@ bool needs_delay_bound(const scenario::Scenario& scenario);
 
 // Sets TimelineEvent::routine_activity for gossip, failure detection and elections, unless the
 // event changes a role, a key, a node's own epoch or the owner of a migrating slot. The event at
-// the 1-based position `keep` is never routine.
+// the 1-based position `keep` is never routine. Also removes all mention of anchor slots.
 void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& timeline);
 
 }  // namespace slotlab

@@ -196,12 +196,14 @@ bool add_crash_outcome(QuiescentState end, RepairSimulator* repair,
     existing->repaired.insert(repaired.begin(), repaired.end());
     existing->operator_statuses.insert(operators);
     existing->severity = std::max(existing->severity, end.severity);
+    existing->result = std::max(existing->result, end.result);
   } else {
     outcomes.push_back({.summary = std::move(end.summary),
                         .operator_statuses = {operators},
                         .violated = std::move(end.violated),
                         .severity = end.severity,
                         .undone_failover = std::move(end.undone_failover),
+                        .result = end.result,
                         .repaired = std::move(repaired)});
   }
   return true;
@@ -227,16 +229,20 @@ std::vector<CrashSpec> list_crashes(const CrashTarget& target,
 }
 
 CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
+                          std::optional<std::uint32_t> max_delays,
                           const sim::ExploreOptions& options) {
-  CrashResult out{.crash = crash, .rows = {}, .complete = false};
+  CrashResult out{.crash = crash, .rows = {}, .complete = false, .max_delays = max_delays};
   const CheckTarget compiled = compile_with_crash(target, crash);
-  QuiescenceSearch search(compiled.system, compiled.roles, target.scenario.max_delays);
+  QuiescenceSearch search(compiled.system, compiled.roles, max_delays);
   if (!search.run(compiled, options)) return out;
   out.unchecked = search.unchecked();
   for (const sim::ActorId op : compiled.roles->operators) {
     out.completed_steps.push_back(search.space().max_phase(op));
   }
-  out.has_blocked_states = search.has_blocked_states();
+  // As in `check`, a delay bound need not cover the runs in which delays defeat every election.
+  out.has_blocked_states =
+      search.has_blocked_states() &&
+      (max_delays.value_or(0) == 0 || scenario::compute_max_elections(*compiled.scenario) == 0);
   std::optional<RepairSimulator> repair;
   if (target.repair != RepairKind::none) {
     // The repair continues with the same nodes.
@@ -320,6 +326,12 @@ std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& targ
   scenario::Scenario scenario = add_any_crash(target.scenario, crashes);
   if (target.runs_fix) scenario.operators.emplace_back().tool.emplace().kind = oper::ToolKind::fix;
   auto list = scenario::assumptions(scenario, target.dialect);
+  if (scenario.max_delays.value_or(0) > 0 && scenario::has_failure_detection(scenario)) {
+    list.push_back(
+        {"election-bound", "at most " +
+                               format_count(scenario::compute_max_elections(scenario), "election") +
+                               " per run"});
+  }
   list.push_back({"single-crash", "one crash, no clients"});
   return list;
 }
@@ -341,7 +353,9 @@ CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& opt
   analysis.crashes.resize(crashes.size());
   sim::WorkerPool pool(options.search.threads);
   pool.run(crashes.size(), [&](std::size_t i) {
-    analysis.crashes[i] = analyze_crash(procedure, crashes[i], explore);
+    const bool is_prompt = options.restarts_without_delays && crashes[i].kind == CrashKind::restart;
+    analysis.crashes[i] =
+        analyze_crash(procedure, crashes[i], is_prompt ? 0u : max_delays, explore);
   });
   analysis.unchecked = list_unchecked(*target.scenario, procedure, analysis.crashes);
   const bool complete = analysis.unchecked.empty() &&

@@ -47,6 +47,7 @@ struct CrashOutcome {
   std::vector<std::string> violated;
   std::optional<sim::Severity> severity;  // See QuiescentState.
   std::string undone_failover;
+  EndResult result = EndResult::ok;
   std::set<RepairedState> repaired;  // Empty for RepairKind::none.
   bool operator==(const CrashOutcome&) const = default;
 };
@@ -60,12 +61,15 @@ struct CrashResult {
   bool complete = false;            // If false, a search stopped early and `rows` is empty.
   bool has_blocked_states = false;  // See QuiescenceSearch.
   std::string unchecked = {};       // Likewise.
+  std::optional<std::uint32_t> max_delays = {};     // nullopt if all interleavings were searched.
   std::vector<std::uint32_t> completed_steps = {};  // By operator: the most in any run.
 };
 
 struct CrashOptions {
   RepairKind repair = RepairKind::fix;
   std::optional<std::string> process = {};  // The process to crash; if unset, each in turn.
+  // One delay multiplies the runs with a restart by several hundred.
+  bool restarts_without_delays = false;
   SearchOptions search = {};  // The depth and state limits apply to each search separately.
 };
 

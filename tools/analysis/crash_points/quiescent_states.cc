@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "models/properties/reachability.h"
 #include "models/properties/registry.h"
 #include "sim/bounded/scheduled_space.h"
 #include "sim/explain/outcome.h"
@@ -103,12 +104,11 @@ bool QuiescenceSearch::is_blocked_by_bound(std::uint32_t state) const {
   return false;
 }
 
-// Returns the damage of a shortest run to `state`.
-std::vector<properties::Damage> QuiescenceSearch::list_damage(std::uint32_t state) const {
+// Classifies a shortest run to `state`.
+void QuiescenceSearch::classify(std::uint32_t state, QuiescentState& out) const {
   std::vector<std::uint32_t> path = {state};
   while (path.back() != 0) path.push_back(parent_[path.back()]);
   std::optional<properties::DamageMonitor> monitor;
-  std::vector<properties::Damage> damage;
   for (; !path.empty(); path.pop_back()) {
     space_.visit_state(system_state(path.back()), [&](const sim::SystemView& view) {
       if (monitor) {
@@ -116,16 +116,19 @@ std::vector<properties::Damage> QuiescenceSearch::list_damage(std::uint32_t stat
       } else {
         monitor.emplace(*roles_, view);
       }
-      if (path.size() == 1) damage = monitor->list_damage(view);
+      if (path.size() == 1) classify(*monitor, view, out);
     });
   }
-  return damage;
 }
 
-void QuiescenceSearch::classify(std::uint32_t state, QuiescentState& out) const {
+void QuiescenceSearch::classify(const properties::DamageMonitor& monitor,
+                                const sim::SystemView& end, QuiescentState& out) const {
   using Kind = properties::Damage::Kind;
   std::vector<std::string> unexplained = out.violated;
-  for (const properties::Damage& damage : list_damage(state)) {
+  if (std::ranges::count(out.violated, "no-open-slots") > 0) {
+    out.result = properties::procedure_done(*roles_, end) ? EndResult::left_open : EndResult::open;
+  }
+  for (const properties::Damage& damage : monitor.list_damage(end)) {
     out.severity = std::max(out.severity, std::optional(damage.severity()));
     if (damage.kind == Kind::documented_data) std::erase(unexplained, "no-key-loss");
     if (damage.kind == Kind::documented_slot) {
@@ -133,8 +136,17 @@ void QuiescenceSearch::classify(std::uint32_t state, QuiescentState& out) const 
       std::erase(unexplained, "views-agree");
     }
     if (damage.kind == Kind::undone_failover) out.undone_failover = damage.text;
+    out.result =
+        std::max(out.result, damage.kind == Kind::unowned_slot      ? EndResult::lost_slot
+                             : damage.kind == Kind::data            ? EndResult::lost_keys
+                             : damage.kind == Kind::views           ? EndResult::split
+                             : damage.kind == Kind::undone_failover ? EndResult::undone_failover
+                                                                    : EndResult::documented_loss);
   }
-  if (!unexplained.empty()) out.severity = sim::Severity::permanent;
+  for (const std::string& property : unexplained) {
+    const sim::Severity severity = monitor.rate_lasting_violation(property, end).severity;
+    out.severity = std::max(out.severity, std::optional(severity));
+  }
 }
 
 QuiescentState QuiescenceSearch::capture_state(std::uint32_t state) const {

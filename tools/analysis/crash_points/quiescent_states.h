@@ -18,6 +18,19 @@
 
 namespace slotlab::crash_points {
 
+// The worst problem of a quiescent state, from the mildest to the worst. `check` fails on those
+// from `left_open` on.
+enum class EndResult : std::uint8_t {
+  ok,
+  open,             // The procedure is unfinished, and a slot is open.
+  documented_loss,  // Keys or slots are lost, or views differ, as documented.
+  left_open,        // The procedure has finished, but a slot is open.
+  split,            // The nodes disagree on an owner.
+  undone_failover,
+  lost_keys,
+  lost_slot,
+};
+
 // A quiescent state, with enough data to start another search from it.
 struct QuiescentState {
   std::vector<std::shared_ptr<const sim::Actor>> actors;
@@ -26,6 +39,7 @@ struct QuiescentState {
   std::vector<std::string> violated;      // The violated members of kEndStateProperties.
   std::optional<sim::Severity> severity;  // nullopt if there is no violation and no damage.
   std::string undone_failover;            // Its description, or empty.
+  EndResult result = EndResult::ok;
 };
 
 // Registry names of the properties that are evaluated in every end state.
@@ -63,8 +77,9 @@ class QuiescenceSearch {
 
  private:
   bool is_blocked_by_bound(std::uint32_t state) const;
-  std::vector<properties::Damage> list_damage(std::uint32_t state) const;
   void classify(std::uint32_t state, QuiescentState& out) const;
+  void classify(const properties::DamageMonitor& monitor, const sim::SystemView& end,
+                QuiescentState& out) const;
   QuiescentState capture_state(std::uint32_t state) const;
   std::vector<std::uint32_t> find_reachable(const std::vector<std::uint32_t>& from) const;
   bool has_empty_channels(std::uint32_t state) const;

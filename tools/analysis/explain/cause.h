@@ -14,7 +14,6 @@ struct Cause {
   std::string text;        // A clause that can follow "because".
   std::string early_step;  // The operator step that triggers the violation; may be empty.
   // A step of the same operator that probably should have run first; may be empty.
-  // suggest_reordering() verifies this.
   std::string late_step;
   std::string operator_name;
 };

@@ -11,7 +11,6 @@
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/trace_replay.h"
-#include "tools/analysis/explain/reordering.h"
 
 namespace slotlab::explain {
 namespace {
@@ -121,8 +120,6 @@ void explain_graph(const CheckTarget& target, const ExplainOptions& options,
   }
   report.violation = describe_violating_state(explored, report);
   report.cause = find_violation_cause(explored, report.graph, property, *report.explanation);
-  report.suggestion = suggest_reordering(target, report.search, property, report.cause,
-                                         kDefaultMaxGraphStates, options.budget);
   report.steps = locate_steps(target, report.cause);
 }
 

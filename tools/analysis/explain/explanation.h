@@ -35,7 +35,6 @@ struct ExplanationReport {
   sim::EventGraph graph;
   std::string violation;  // For example "slot 7 has no owner".
   Cause cause;
-  std::string suggestion;           // A verified reordering of steps; empty if none was found.
   std::vector<StepLocation> steps;  // The operator steps named in the cause.
   Timeline run, safe_run;
 };

@@ -68,7 +68,6 @@ TraceExplanation make_trace_explanation(const CheckTarget& target, const Explana
                                         const sim::Trace& trace) {
   TraceExplanation result{.violation = report.violation,
                           .cause = report.cause.text,
-                          .suggestion = report.suggestion,
                           .no_return = std::nullopt,
                           .deciding = find_deciding_positions(report, trace)};
   // The explanation extends a trace that ends early, so the point of no return may lie beyond it.

@@ -1,19 +1,23 @@
-// `slotlab check`: model-checks scenarios. A single scenario or model gets a full report with the
-// shortest counterexample. Several files or a directory run as a regression suite, with one case
-// per scenario and listed dialect, and a counterexample for each failing case.
+// `slotlab check`: model-checks the documented migration or scenarios. A single scenario gets an
+// answer with its cause and run. Several files or a directory run as a regression suite, with one
+// case per scenario and listed dialect, and a counterexample for each failing case.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>
 
 #include "sim/base/input_error.h"
+#include "tools/analysis/check/fix.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/scenario_files.h"
 #include "tools/analysis/check/trace_replay.h"
+#include "tools/analysis/check/violation.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/server_check.h"
+#include "tools/cli/commands/variation_options.h"
 #include "tools/cli/interrupt.h"
+#include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/check_report.h"
 #include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/initial_orders_report.h"
@@ -22,12 +26,15 @@
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/suite_report.h"
+#include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 namespace {
 
 struct CheckOptions {
   std::vector<std::string> paths;  // Scenario files, directories, textbook:SPEC or one trace.
+  Variation variation;
+  std::optional<std::string> out;  // Output path for the scenario.
   SearchOptions search;
   std::optional<std::string> dialect;       // Overrides the scenario's dialects.
   std::optional<std::string> trace;         // Output path for the trace.
@@ -43,8 +50,9 @@ struct CheckOptions {
   std::shared_ptr<const ServerCheck> server;  // Made from `server_options`; may be null.
 };
 
-// Returns a shell command that checks the same target.
+// Returns a shell command that checks the same file, to which options are then appended.
 std::string make_check_command(const CheckOptions& options) {
+  if (options.paths.empty() || options.variation != Variation{}) return "add";
   std::string text = "slotlab check " + shell_quote(options.paths.front());
   if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
   if (options.property) text += " --property " + shell_quote(*options.property);
@@ -138,12 +146,36 @@ ExitStatus replay_trace_and_report(const CheckOptions& options) {
   return to_exit_status(report.status);
 }
 
+// One line suffices if the binary has confirmed every run.
+std::string format_replays(const ServerReport& server, bool is_verbose) {
+  if (server.verdicts.empty()) return {};
+  if (is_verbose || server.confirmed == 0 || !server.problem.empty()) {
+    return server.verdicts + server.method + "\n";
+  }
+  return wrap_text(
+      "Server:   ",
+      fmt::format(
+          "confirmed on {} {}: unmodified binaries run the same events with the same result",
+          server.json["product"].get<std::string>(), server.json["version"].get<std::string>()));
+}
+
+std::string format_text_report(const CheckOptions& options, const CheckTarget& target,
+                               const CheckResult& result,
+                               const explain::ExplanationReport& explanation, AnswerParts answer) {
+  answer.trace = options.trace.value_or("");
+  const std::string text = target.scenario ? format_answer(target, result, answer) : "";
+  if (target.scenario && !options.verbose && !options.explain) return text;
+  return text + format_check_report(target, result,
+                                    make_report_parts(options, target, result, explanation));
+}
+
 // `trace` is the run to explain, or null.
 ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
                             const sim::Trace* trace) {
   const std::optional<std::size_t> selected = select_checked_property(options, target, trace);
   CheckResult result;
   explain::ExplanationReport explanation;
+  AnswerParts answer;
   {
     const Interrupt interrupt;
     ProgressLine progress(!options.quiet);
@@ -153,7 +185,12 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
     }
     result = check_target(target, options.search, context);
     result.selected_property = selected;
-    if (options.explain || (!options.quiet && !options.json)) {
+    if (!options.quiet || options.json) explain_violations(target, options.search.budget, result);
+    const auto reported = find_reported_property(result);
+    if (!options.quiet && !options.json && reported && result.violations[*reported]) {
+      answer.fixes = find_fixes(target, result, *reported, options.search);
+    }
+    if (options.explain || (!options.quiet && !options.json && !target.scenario)) {
       explanation =
           explain::explain_result(target, result, make_explain_options(options, trace), context);
     }
@@ -171,9 +208,9 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
   } else if (options.quiet) {
     write_out(format_verdicts(target, result) + server.verdicts);
   } else {
-    ReportParts parts = make_report_parts(options, target, result, explanation);
-    parts.server = server.verdicts + server.method;
-    write_out(format_check_report(target, result, parts));
+    answer.server = format_replays(server, options.verbose);
+    answer.server_problem = server.problem;
+    write_out(format_text_report(options, target, result, explanation, answer));
   }
   return server.problem.empty() ? to_exit_status(result.status) : ExitStatus::inconclusive;
 }
@@ -189,15 +226,15 @@ ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarge
   const CheckTarget& target = orders.example_target;
   CheckResult& result = orders.example;
   result.selected_property = selected;
+  if (!options.quiet || options.json) explain_violations(target, options.search.budget, result);
   if (options.trace) save_reported_trace(*options.trace, target, result);
   if (options.json) {
     write_out(format_json(initial_orders_to_json(orders, check_result_to_json(target, result))));
   } else {
-    ReportParts parts = make_report_parts(options, target, result, {});
-    parts.explain_command.clear();
     write_out(format_initial_orders(orders));
-    write_out(options.quiet ? format_verdicts(target, result)
-                            : format_check_report(target, result, parts));
+    write_out(options.quiet || !find_reported_property(result)
+                  ? format_verdicts(target, result)
+                  : format_text_report(options, target, result, {}, {}));
   }
   return to_exit_status(orders.status);
 }
@@ -207,9 +244,14 @@ ExitStatus check_one(const CheckOptions& options) {
   if (options.search.checkpoint && options.search.checkpoint != options.search.resume) {
     require_writable("--checkpoint", *options.search.checkpoint);
   }
-  const std::string& path = options.paths.front();
-  if (options.server && is_trace_file(path)) return replay_trace_and_report(options);
-  if (options.explain && is_trace_file(path)) {
+  std::optional<std::string> path;
+  if (!options.paths.empty()) path = options.paths.front();
+  const bool is_trace = path && is_trace_file(*path);
+  if (is_trace && (options.variation != Variation{} || options.out)) {
+    throw InputError("a trace records its scenario; omit the options that vary or save it");
+  }
+  if (options.server && is_trace) return replay_trace_and_report(options);
+  if (options.explain && is_trace) {
     if (options.dialect) {
       throw InputError("--dialect: a trace records its dialect; omit the option");
     }
@@ -217,13 +259,15 @@ ExitStatus check_one(const CheckOptions& options) {
       throw InputError("--delays: explaining a trace needs the exhaustive search; omit the option");
     }
     // The trace may involve any node, so none is pruned.
-    const sim::Trace trace = read_trace_file(path);
+    const sim::Trace trace = read_trace_file(*path);
     CheckTarget target = load_trace_target(trace, SearchKind::exact);
     // The trace may need more delays than its scenario's `max-delays`.
     if (target.scenario) target.scenario->max_delays.reset();
     return check_and_report(options, std::move(target), &trace);
   }
-  CheckTarget target = load_target(path, options.dialect, options.search.kind);
+  CheckTarget target =
+      load_varied_target(path, options.variation, options.dialect, options.search.kind);
+  save_scenario(options.out, target);
   if (options.all_orders) return check_orders_and_report(options, target);
   if (!options.all_nodes) prune_bystanders(target);
   return check_and_report(options, std::move(target), nullptr);
@@ -233,9 +277,13 @@ CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options
   options.search.budget.stopwatch = {};  // The time limit applies per case.
   ProgressLine progress(!options.quiet);
   const AnalysisContext context = progress.make_context(test_case.file + ": ");
-  const CaseResult result = check_case(test_case, options.search, !options.all_nodes, context);
+  CaseResult result = check_case(test_case, options.search, !options.all_nodes, context);
   explain::ExplanationReport explanation;
-  if (result.target && (options.explain || result.status != CaseStatus::passed)) {
+  const bool has_failed = result.status != CaseStatus::passed;
+  if (result.target && (options.explain || options.json || has_failed)) {
+    explain_violations(*result.target, options.search.budget, result.check);
+  }
+  if (result.target && (options.explain || (has_failed && !result.target->scenario))) {
     explanation = explain::explain_result(*result.target, result.check,
                                           make_explain_options(options, nullptr), context);
   }
@@ -274,6 +322,11 @@ void validate_report_path(std::string_view flag, const std::string& path,
 
 void validate_suite_options(const CheckOptions& options) {
   const SearchOptions& search = options.search;
+  if (options.paths.empty() || options.variation != Variation{} || options.out) {
+    throw InputError(
+        "check: a suite, --junit and --sarif check files as they are; save a variant with --out "
+        "first");
+  }
   for (const auto& [flag, given] :
        {std::pair("--trace", options.trace), std::pair("--property", options.property),
         std::pair("--checkpoint", search.checkpoint), std::pair("--resume", search.resume)}) {
@@ -330,11 +383,6 @@ void validate_server_options(const CheckOptions& options, bool is_single) {
     throw InputError(
         "--stop-at requires a single file and cannot be combined with --junit or --sarif");
   }
-  if (options.all_orders) {
-    throw InputError(
-        "--server cannot be combined with --all-orders; save the counterexample with --trace and "
-        "replay that file");
-  }
   if (std::ranges::any_of(options.paths, is_textbook)) {
     throw InputError("--server: a textbook model cannot run on a server; omit the option");
   }
@@ -351,12 +399,13 @@ ExitStatus run_check(const CheckOptions& given) {
   CheckOptions options = given;
   options.search.allow_bounded = true;
   if (options.explain) options.search.kind = SearchKind::exact;  // Also for textbook models.
-  const bool is_single = options.paths.size() == 1 && !options.junit && !options.sarif &&
-                         !is_scenario_directory(options.paths.front());
+  const bool is_single = options.paths.size() <= 1 && !options.junit && !options.sarif &&
+                         std::ranges::none_of(options.paths, is_scenario_directory);
   if (!options.server_options.servers.empty()) {
     validate_server_options(options, is_single);
     options.server_options.measures_dialect =
-        !options.dialect && !std::ranges::all_of(options.paths, is_trace_file);
+        !options.dialect &&
+        (options.paths.empty() || !std::ranges::all_of(options.paths, is_trace_file));
     options.server = make_server_check(options.server_options);
     if (!options.dialect) options.dialect = options.server->dialect();
   }
@@ -364,29 +413,31 @@ ExitStatus run_check(const CheckOptions& given) {
 }
 
 void declare(CLI::App& command, CheckOptions& options) {
-  command
-      .add_option("PATH", options.paths,
-                  "Scenario files, directories, built-in scenarios or textbook:NAME (example "
-                  "models, some with published state counts; see "
-                  "slotlab list); with --explain or --server, also a saved trace")
-      ->required();
+  command.add_option(
+      "PATH", options.paths,
+      "Scenario files, directories or names from slotlab list; with --explain or "
+      "--server, also a trace. Default: the documented migration of slot 7 from A to "
+      "B on three masters and three replicas of Redis 8, with a crash of any node "
+      "and one delay");
   add_dialect(command, options.dialect);
   add_server_check(command, options.server_options);
   command
       .add_option("--delays", options.search.max_delays,
-                  "Delay-bounded search: delay a link, timer or node at most K times per run; "
-                  "finding no violation counts as success (verdict 'bounded')")
+                  "Check only the runs in which a link, timer or node is held back at most K "
+                  "times, and pass if none of them fails")
       ->type_name("K")
       ->transform(count_validator(0, sim::kMaxDelays));
-  auto* explain_flag =
-      command.add_flag("--explain", options.explain, "Explain the cause of a violation in detail");
   add_trace(command, options.trace);
-  add_property(command, "--property", options.property,
-               "Property whose trace to print, explain and save (default: a violated property)");
   auto* quiet = command.add_flag("--quiet", options.quiet, "Print only verdicts and assumptions");
-  command.add_flag("--verbose", options.verbose, "Also print bounds, settings and resource usage")
+  command.add_flag("--verbose", options.verbose, "Also print every verdict, event and bound")
       ->excludes(quiet);
   add_json(command, options.json);
+  add_fault_options(command, options.variation);
+  add_scenario_options(command, options.variation, options.out);
+  auto* explain_flag = command.add_flag("--explain", options.explain,
+                                        "Also compare all violating runs with all safe runs");
+  add_property(command, "--property", options.property,
+               "Property whose trace to print, explain and save (default: a violated property)");
   command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
       ->type_name("FILE");
   command.add_option("--sarif", options.sarif, "Write the failures to FILE as SARIF")
@@ -402,6 +453,8 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_threads(command, options.search.threads);
   add_limits(command, options.search);
   add_checkpoints(command, options.search);
+  mark_as_expert(command, {"--explain", "--property", "--junit", "--sarif", "--all-orders",
+                           "--all-nodes", "--stop-at"});
 }
 
 }  // namespace
@@ -409,11 +462,13 @@ void declare(CLI::App& command, CheckOptions& options) {
 void add_check(Program& program) {
   program.add({.name = "check",
                .group = kAnalysisGroup,
-               .description = "Model-check scenarios over all interleavings",
-               .examples = "  slotlab check manual/wrong-order\n"
-                           "  slotlab check manual/wrong-order --explain\n"
-                           "  slotlab check manual/wrong-order --server redis-server\n"
-                           "  slotlab check manual --junit results.xml"},
+               .description = "Find out whether a migration can lose a slot or a key",
+               .examples = "  slotlab check --crash B --between 4,5\n"
+                           "  slotlab check --order 1,2,3,5,4,6 --out mine.yaml\n"
+                           "  slotlab check --masters 4 --slots 0-99\n"
+                           "  slotlab check epochs/collision\n"
+                           "  slotlab check redirections/moved-ask-tryagain\n"
+                           "  slotlab check demo/wrong-order --server redis-server"},
               declare, run_check);
 }
 

@@ -8,17 +8,23 @@
 #include "tools/analysis/crash_points/tools.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
+#include "tools/cli/commands/variation_options.h"
 #include "tools/cli/interrupt.h"
+#include "tools/cli/report/crash_grid.h"
 #include "tools/cli/report/crash_report.h"
 #include "tools/cli/report/order_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
+#include "tools/cli/report/shell_quote.h"
 
 namespace slotlab::cli {
 namespace {
 
 struct CrashPointsOptions : crash_points::CrashOptions {
-  std::string file;  // A scenario file or the name of a tool.
+  std::optional<std::string> file;  // A scenario file or the name of a tool.
+  Variation variation;
+  std::optional<std::string> out;
+  bool verbose = false;  // Lists the end states and repairs instead of the grid.
   std::optional<std::string> dialect;
   bool json = false;
   bool orders = false;                   // Check step orders instead of crashes.
@@ -26,16 +32,43 @@ struct CrashPointsOptions : crash_points::CrashOptions {
 };
 
 // A file takes precedence over a tool of the same name.
-CheckTarget load_file_or_tool(const CrashPointsOptions& options) {
-  if (is_textbook(options.file)) {
-    throw InputError(fmt::format("crash-points: '{}' is a textbook model, expected a scenario file",
-                                 options.file));
-  }
+std::optional<scenario::Scenario> find_tool_scenario(const CrashPointsOptions& options) {
+  if (!options.file || std::filesystem::exists(*options.file)) return std::nullopt;
   const std::string dialect = options.dialect.value_or(protocol::dialect_names().front());
   require_dialect(dialect);
-  const auto tool = crash_points::make_tool_scenario(options.file, dialect);
-  if (tool && !std::filesystem::exists(options.file)) return make_target(*tool);
-  return load_target(options.file, options.dialect, SearchKind::exact);
+  return crash_points::make_tool_scenario(*options.file, dialect);
+}
+
+CheckTarget load_file_or_tool(const CrashPointsOptions& options) {
+  if (options.file && is_textbook(*options.file)) {
+    throw InputError(fmt::format("crash-points: '{}' is a textbook model, expected a scenario file",
+                                 *options.file));
+  }
+  const auto tool = find_tool_scenario(options);
+  if (!tool) {
+    return load_varied_target(options.file, options.variation, options.dialect, SearchKind::exact);
+  }
+  if (options.variation != Variation{}) {
+    throw InputError("crash-points: a tool has a fixed cluster; save it with --out and edit it");
+  }
+  return make_target(*tool);
+}
+
+// Returns the `check` command for the same cluster and steps, unless they are those of a tool.
+std::optional<std::string> make_replay_command(const CrashPointsOptions& options,
+                                               const CheckTarget& target) {
+  if (target.scenario->operators.front().tool) return std::nullopt;
+  std::string text = "slotlab check" + (options.file ? " " + shell_quote(*options.file) : "");
+  const auto add = [&](const char* flag, const auto& value) {
+    if (value) text += fmt::format(" {} {}", flag, shell_quote(fmt::format("{}", *value)));
+  };
+  add("--dialect", options.dialect);
+  add("--order", options.variation.order);
+  add("--masters", options.variation.masters);
+  add("--replicas", options.variation.replicas);
+  add("--slots", options.variation.slots);
+  add("--delays", options.search.max_delays);
+  return text;
 }
 
 // Parses chains such as "1<2<4,3<5".
@@ -59,6 +92,7 @@ std::vector<crash_points::OrderConstraint> parse_order_constraints(
 
 ExitStatus run_crash_points(const CrashPointsOptions& options) {
   const CheckTarget target = load_file_or_tool(options);
+  save_scenario(options.out, target);
   const Interrupt interrupt;
   // The progress lines are temporaries, so they are cleared before the report is written.
   if (options.orders) {
@@ -69,18 +103,22 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
                            : format_order_report(target, analysis));
     return to_exit_status(analysis.status);
   }
+  const bool shows_grid = !options.json && !options.verbose;
+  crash_points::CrashOptions crashes = options;
+  if (shows_grid) crashes.repair = crash_points::RepairKind::none;
+  crashes.restarts_without_delays = !options.file && !options.search.max_delays;
   const auto analysis =
-      crash_points::analyze_crashes(target, options, ProgressLine(true).make_context());
+      crash_points::analyze_crashes(target, crashes, ProgressLine(true).make_context());
   write_out(options.json ? format_json(crash_analysis_to_json(target, analysis))
+            : shows_grid ? format_crash_grid(target, analysis, make_replay_command(options, target))
                          : format_crash_report(target, analysis, Interrupt::flag()));
   return to_exit_status(analysis.status);
 }
 
 void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options) {
-  command
-      .add_option("FILE", options.file,
-                  "Scenario file with an operator, or a tool: reshard, fix, rebalance")
-      ->required();
+  command.add_option("FILE", options.file,
+                     "Scenario with an operator, or a tool: reshard, fix, rebalance. Default: the "
+                     "documented migration, as for check");
   CLI::Option* const orders = command.add_flag("--orders", options.orders,
                                                "Check every order of the steps instead of crashes");
   command
@@ -92,10 +130,12 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
   const auto store_repair = [&options](const std::string& name) {
     const auto index = std::ranges::find(kRepairNames, name) - kRepairNames.begin();
     options.repair = static_cast<crash_points::RepairKind>(index);
+    options.verbose = true;
   };
   command
-      .add_option_function<std::string>("--repair", store_repair,
-                                        "Repair to simulate after each crash (default: fix)")
+      .add_option_function<std::string>(
+          "--repair", store_repair,
+          "Like --verbose, with this repair after each crash (default: fix)")
       ->type_name("NAME")
       ->check(CLI::IsMember(std::vector<std::string>(kRepairNames.begin(), kRepairNames.end())))
       ->excludes(orders);
@@ -104,11 +144,15 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
       ->excludes(orders);
   command
       .add_option("--delays", options.search.max_delays,
-                  "Search only runs with at most K delays, as clusters with failover require")
+                  "Check only the runs in which a link, timer or node is held back at most K times")
       ->type_name("K")
       ->transform(count_validator(0, sim::kMaxDelays));
   add_dialect(command, options.dialect);
+  command.add_flag("--verbose", options.verbose, "List every end state, before and after a repair")
+      ->excludes(orders);
   add_json(command, options.json);
+  add_scenario_options(command, options.variation, options.out);
+  mark_as_expert(command, {"--orders", "--keep", "--repair"});
   add_threads(command, options.search.threads);
   add_limits(command, options.search);
 }
@@ -118,9 +162,9 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
 void add_crash_points(Program& program) {
   program.add({.name = "crash-points",
                .group = kAnalysisGroup,
-               .description = "Show the cluster state after a crash at each step",
-               .examples = "  slotlab crash-points reshard --process operator\n"
-                           "  slotlab crash-points manual/right-order-with-keys\n"
+               .description = "Show what each failure does at each step",
+               .examples = "  slotlab crash-points\n"
+                           "  slotlab crash-points reshard --process operator --verbose\n"
                            "  slotlab crash-points manual/wrong-order --orders"},
               declare_crash_points_options, run_crash_points);
 }

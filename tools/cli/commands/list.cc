@@ -20,7 +20,8 @@ namespace slotlab::cli {
 namespace {
 
 struct ListOptions {
-  std::optional<std::string> topic;  // Default: all topics.
+  std::optional<std::string> topic;  // Default: scenarios and versions; with `all`, every topic.
+  bool all = false;
   bool json = false;
 };
 
@@ -29,6 +30,20 @@ struct Item {
   std::string description;
 };
 using Items = std::vector<Item>;
+
+// The scenarios to read first.
+Items list_featured_scenarios() {
+  Items items;
+  for (const char* name :
+       {"demo/wrong-order", "demo/right-order", "demo/unannounced-claim", "demo/undone-failover",
+        "redirections/moved-ask-tryagain", "redirections/migrating-first", "epochs/collision",
+        "epochs/source-and-destination-equal", "left-out/without-step-4", "crashes/power-loss",
+        "network/split-brain", "atomic/one-command-and-a-crash", "failover/guarded",
+        "findings/two-reshards-at-once", "findings/fix-deletes-keys"}) {
+    items.push_back({name, scenario::load_file(name).title});
+  }
+  return items;
+}
 
 Items list_scenarios() {
   Items items;
@@ -134,14 +149,23 @@ constexpr Topic kTopics[] = {
      list_textbook_models}};
 
 ExitStatus list(const ListOptions& options) {
+  const bool is_complete = options.all || options.json;
   const auto is_selected = [&](const char* topic) {
-    return !options.topic || options.topic == topic;
+    return options.topic ? options.topic == topic
+                         : is_complete || std::string_view(topic) == "dialects";
   };
   Json json;
   json["format"] = "slotlab-list/2";
   std::vector<std::string> sections;
+  const bool is_featured = !is_complete && options.topic.value_or("scenarios") == "scenarios";
+  if (is_featured) {
+    sections.push_back(
+        format_items(fmt::format("Scenarios for slotlab check NAME (--all lists all {})",
+                                 scenario::builtin_scenarios().size()),
+                     list_featured_scenarios()));
+  }
   for (const Topic& topic : kTopics) {
-    if (!is_selected(topic.name)) continue;
+    if (is_featured || !is_selected(topic.name)) continue;
     const Items items = topic.items();
     json[topic.name] = items_to_json(items);
     sections.push_back(format_items(topic.title, items));
@@ -155,13 +179,18 @@ ExitStatus list(const ListOptions& options) {
                           fmt::join(protocol::dialect_names(), ", "))
             : format_dialect_matrix());
   }
+  if (is_featured && !options.topic) {
+    sections.emplace_back("Other topics: slotlab list properties, faults or textbook\n");
+  }
   write_out(options.json ? format_json(json) : fmt::format("{}", fmt::join(sections, "\n")));
   return ExitStatus::success;
 }
 
 void declare(CLI::App& command, ListOptions& options) {
-  command.add_option("TOPIC", options.topic, "Topic to list (default: all)")
+  command
+      .add_option("TOPIC", options.topic, "Topic to list (default: scenarios and server versions)")
       ->check(CLI::IsMember({"scenarios", "properties", "faults", "dialects", "textbook"}));
+  command.add_flag("--all", options.all, "List every scenario and, without TOPIC, every topic");
   add_json(command, options.json);
 }
 
@@ -171,7 +200,7 @@ void add_list(Program& program) {
   program.add({.name = "list",
                .group = kInspectionGroup,
                .description = "List scenarios, properties, faults and server versions",
-               .examples = "  slotlab list properties"},
+               .examples = "  slotlab list\n  slotlab list properties"},
               declare, list);
 }
 

@@ -18,7 +18,7 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr const char* kLargeSearchGroup = "Large searches";
+constexpr const char* kExpertGroup = "Expert options";
 
 // Wraps a CLI11 number parser. CLI11 wraps "-1" around and reads "010" as octal, so both are
 // rejected here. The error message gives the invalid value and the expected form.
@@ -83,7 +83,7 @@ void add_threads(CLI::App& command, unsigned& threads) {
                   "(default: one per CPU)")
       ->type_name("N")
       ->transform(count_validator(1, 64))
-      ->group(kLargeSearchGroup);
+      ->group(kExpertGroup);
 }
 
 void add_search_kind(CLI::App& command, SearchOptions& search) {
@@ -98,24 +98,24 @@ void add_search_kind(CLI::App& command, SearchOptions& search) {
           "(default: exact, full for textbook models)")
       ->type_name("KIND")
       ->check(CLI::IsMember(std::vector<std::string>(kSearchKinds.begin(), kSearchKinds.end())))
-      ->group(kLargeSearchGroup);
+      ->group(kExpertGroup);
 }
 
 void add_limits(CLI::App& command, SearchOptions& search) {
   command.add_option("--max-depth", search.max_depth, "Limit the search depth to N events")
       ->type_name("N")
       ->transform(count_validator(0, UINT32_MAX - 1))
-      ->group(kLargeSearchGroup);
+      ->group(kExpertGroup);
   command.add_option("--max-states", search.max_states, "Stop after N distinct states")
       ->type_name("N")
       ->transform(count_validator(1))
-      ->group(kLargeSearchGroup);
+      ->group(kExpertGroup);
   command
       .add_option("--max-memory", search.budget.max_memory_bytes,
                   "Memory limit, such as 512M or 4G")
       ->type_name("SIZE")
       ->transform(size_validator())
-      ->group(kLargeSearchGroup);
+      ->group(kExpertGroup);
   add_time(command, search.budget);
 }
 
@@ -124,7 +124,7 @@ void add_time(CLI::App& command, sim::Budget& budget) {
   command.add_option("--max-time", budget.max_seconds, "Time limit, such as 60s, 5m or 2h")
       ->type_name("TIME")
       ->transform(duration_validator())
-      ->group(kLargeSearchGroup);
+      ->group(kExpertGroup);
 }
 
 void add_checkpoints(CLI::App& command, SearchOptions& search) {
@@ -136,19 +136,19 @@ void add_checkpoints(CLI::App& command, SearchOptions& search) {
       .add_option("--resume", search.resume,
                   "Resume from a checkpoint, and update it unless --checkpoint is given")
       ->type_name("FILE")
-      ->group(kLargeSearchGroup);
+      ->group(kExpertGroup);
   command
       .add_option("--checkpoint", search.checkpoint,
                   "Save the search to FILE periodically, at a limit and on Ctrl-C")
       ->type_name("FILE")
-      ->group(kLargeSearchGroup);
+      ->group(kExpertGroup);
   command
       .add_option("--checkpoint-every", search.checkpoint_seconds,
                   "Checkpoint interval (default: 60s)")
       ->type_name("TIME")
       ->transform(duration_validator())
       ->check(require_file)
-      ->group(kLargeSearchGroup);
+      ->group(kExpertGroup);
 }
 
 void add_dialect(CLI::App& command, std::optional<std::string>& dialect) {
@@ -179,6 +179,12 @@ void add_out(CLI::App& command, std::optional<std::string>& out) {
 
 void add_json(CLI::App& command, bool& json) {
   command.add_flag("--json", json, "Print the result as JSON");
+}
+
+void mark_as_expert(CLI::App& command, const std::vector<std::string>& flags) {
+  for (const std::string& flag : flags) {
+    if (CLI::Option* const option = command.get_option_no_throw(flag)) option->group(kExpertGroup);
+  }
 }
 
 void require_distinct_files(const CLI::App& command) {

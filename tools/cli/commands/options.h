@@ -26,6 +26,9 @@ void add_trace(CLI::App& command, std::optional<std::string>& trace);
 void add_out(CLI::App& command, std::optional<std::string>& out);
 void add_json(CLI::App& command, bool& json);
 
+// Lists those of `flags` that the command has under "Expert options".
+void mark_as_expert(CLI::App& command, const std::vector<std::string>& flags);
+
 // Accepts an integer in [low, high], with an optional decimal suffix K, M or G.
 CLI::Validator count_validator(std::uint64_t low, std::uint64_t high = 1'000'000'000'000'000'000);
 CLI::Validator size_validator();      // Converts "512M" or "4G" to bytes; 1K is 1024.

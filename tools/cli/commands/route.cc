@@ -1,7 +1,11 @@
 // `slotlab route`: shows which node serves each key and how the other nodes reply.
+#include <filesystem>
+
+#include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
+#include "tools/analysis/check/target.h"
 #include "tools/cli/commands/cluster_source.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
@@ -19,6 +23,10 @@ struct RouteOptions {
   bool json = false;
 };
 
+bool has_cluster(const RouteOptions& options) {
+  return !options.source.files.empty() || !options.source.from.empty();
+}
+
 repair::RoutingResult compute_routes(const RouteOptions& options) {
   std::vector<repair::RouteQuery> queries;
   for (const std::string& key : options.keys) {
@@ -26,9 +34,15 @@ repair::RoutingResult compute_routes(const RouteOptions& options) {
     queries.back().push_back(key);
   }
   const ClusterSource& source = options.source;
+  if (!has_cluster(options)) {
+    if (source.dialect) require_dialect(*source.dialect);
+    return repair::route_keys(scenario::load_text("title: t\ncluster: {masters: 3}\n", ""),
+                              source.dialect.value_or("redis-8"), queries);
+  }
   validate_source(source);
   const std::string file = source.files.empty() ? "" : source.files.front();
-  if (!file.ends_with(".yaml") && !file.ends_with(".yml")) {
+  if (!file.ends_with(".yaml") && !file.ends_with(".yml") &&
+      (std::filesystem::exists(file) || !scenario::find_builtin(file))) {
     return repair::route_keys(collect_evidence(source, repair::ProbeScope::topology), queries);
   }
   if (source.files.size() > 1) throw InputError("--nodes: a scenario must be the only file");
@@ -39,6 +53,9 @@ repair::RoutingResult compute_routes(const RouteOptions& options) {
 
 ExitStatus run_route(const RouteOptions& options) try {
   const repair::RoutingResult result = compute_routes(options);
+  if (!has_cluster(options)) {
+    write_err("slotlab: without --from or --nodes, A, B and C each own a third of the slots\n");
+  }
   if (options.json) {
     write_out(format_json(routes_to_json(result)));
   } else if (options.group_by.empty()) {
@@ -53,9 +70,8 @@ ExitStatus run_route(const RouteOptions& options) try {
 
 void declare(CLI::App& command, RouteOptions& options) {
   command.add_option("KEY", options.keys, "Key names")->required();
-  add_source_options(
-      command, options.source, "--nodes",
-      "Files with CLUSTER NODES output (- for standard input), or one scenario file");
+  add_source_options(command, options.source, "--nodes",
+                     "Files with CLUSTER NODES output (- for standard input), or one scenario");
   auto* multi_key =
       command.add_flag("--multi-key", options.multi_key, "Route all keys as one multi-key command");
   command.add_option("--by", options.group_by, "Group the keys by slot or by node")
@@ -70,7 +86,8 @@ void add_route(Program& program) {
   program.add({.name = "route",
                .group = kLiveClusterGroup,
                .description = "Show which node serves a key and how the other nodes reply",
-               .examples = "  slotlab route user:1 user:2 --from 10.0.0.1:6379\n"
+               .examples = "  slotlab route user:1 user:2 '{user:1}:cart' --by slot\n"
+                           "  slotlab route user:1 user:2 --from 10.0.0.1:6379\n"
                            "  slotlab route user:1 user:2 --nodes nodes.txt --by node"},
               declare, run_route);
 }

@@ -7,6 +7,7 @@
 
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/stop_text.h"
+#include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/table.h"
 #include "tools/cli/report/verdicts.h"
@@ -84,9 +85,8 @@ std::string format_bounded_search(const CheckResult& result) {
         fmt::format("; level {} stopped after {} ({})", result.bounded->level_states.size(),
                     format_count(search.states, "state"), format_stop_cause(*search.stopped_by));
   }
-  text += "; " + format_fault_bounds(search) +
-          "\nBy default, messages arrive before timers fire. A delay suspends one link, timer or "
-          "node, or lets a command or fault interrupt a message exchange.";
+  text += "; " + format_fault_bounds(search) + "\n" +
+          explain_delay_bound(result.bounded->level_states.size() > 1 ? 1 : 0);
   return wrap_text(fmt::format("{:<{}}", "Bounded:", kIndent), text);
 }
 
@@ -155,7 +155,8 @@ std::string format_verdicts(const CheckTarget& target, const CheckResult& result
 std::string format_check_report(const CheckTarget& target, const CheckResult& result,
                                 const ReportParts& parts) {
   const sim::ExploreResult& search = result.search;
-  std::string text = target.title + "\n\n" + format_verdicts(target, result) + "\n";
+  std::string text =
+      (target.scenario ? "" : target.title + "\n") + "\n" + format_verdicts(target, result) + "\n";
   if (!parts.server.empty()) text += parts.server + "\n";
   if (!parts.evidence.empty()) text += parts.evidence + "\n";
   if (!result.max_delays) {
@@ -170,7 +171,7 @@ std::string format_check_report(const CheckTarget& target, const CheckResult& re
     if (!command_line.empty()) text += fmt::format("{:<{}}{}\n", label, kIndent, command_line);
   };
   append_command("Explain:", parts.explain_command);
-  append_command("Replay:", parts.replay_command);
+  if (!target.scenario) append_command("Replay:", parts.replay_command);
   append_command("Retry:", parts.retry_command);
   append_command("Accept:", parts.accept_command);
   return text;

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "sim/base/quantities.h"
+#include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/table.h"
 #include "tools/cli/report/wrap.h"
@@ -157,9 +158,13 @@ std::string format_node_crash_rows(const CrashAnalysis& analysis, const CrashRes
 std::string format_crash_delay_bound(const CrashAnalysis& analysis) {
   if (!analysis.max_delays) return "";
   std::string text = fmt::format(
-      "a crash at any point of the runs with {}{}; repairs without delays. Other schedules may end "
-      "differently.",
-      *analysis.max_delays == 0 ? "" : "up to ", format_count(*analysis.max_delays, "delay"));
+      "all runs with {}{}; repairs without delays. {}", *analysis.max_delays == 0 ? "" : "up to ",
+      format_count(*analysis.max_delays, "delay"), explain_delay_bound(*analysis.max_delays));
+  if (std::ranges::any_of(analysis.crashes, [&](const CrashResult& each) {
+        return each.max_delays != analysis.max_delays;
+      })) {
+    text += " Restarts are checked without delays, unless you pass --delays.";
+  }
   if (!analysis.is_bound_requested) text += " Pass --delays 0 to accept this bound.";
   return wrap_text("Bounded:    ", text);
 }
@@ -279,6 +284,7 @@ Json crash_analysis_to_json(const CheckTarget& target, const CrashAnalysis& anal
   for (const CrashResult& result : analysis.crashes) {
     for (const auto& [point, outcomes] : result.rows) {
       json["rows"].push_back(crash_row_to_json(analysis, result.crash, point, outcomes));
+      json["rows"].back()["max_delays"] = result.max_delays ? Json(*result.max_delays) : Json();
     }
   }
   return json;

@@ -245,9 +245,9 @@ std::string format_exact_condition(const ExplanationReport& report) {
 }
 
 std::string format_cause_section(const CheckTarget& target, const ExplanationReport& report) {
-  std::string text = format_labelled_paragraph("Cause:", report.cause.text);
-  if (!report.suggestion.empty())
-    text += format_labelled_paragraph("Suggestion:", report.suggestion);
+  // The cause of a scenario's counterexample is in the answer above.
+  std::string text =
+      format_labelled_paragraph(target.scenario ? "Decisive:" : "Cause:", report.cause.text);
   std::vector<std::string> locations;
   for (const auto& [step, line] : report.steps) {
     locations.push_back(fmt::format("{}:{} step {}", target.name, line, step));
@@ -302,15 +302,6 @@ std::string format_ordering(const ExplanationReport& report, const sim::Ordering
              : first + " before " + format_graph_event(report, ordering.after);
 }
 
-bool explains_reported_run(const CheckResult& result, const ExplanationReport& report) {
-  if (!report.explanation) return false;
-  const sim::PropertyResult& property = result.search.properties[*report.property];
-  if (property.found_by == sim::SearchStage::exhaustive) return true;
-  // The search went on for a worse run. The graph covers it if the violation itself is lasting.
-  return report.explanation->violation_kind == sim::ViolationKind::permanent &&
-         result.violations[*report.property]->outcome == report.violation;
-}
-
 std::string format_outcome(sim::Severity severity, const ViolationSummary& violation) {
   const std::string delays = fmt::format("{}", fmt::join(violation.delays, ";\n"));
   return format_labelled_paragraph(
@@ -328,9 +319,6 @@ std::string format_evidence(const CheckTarget& target, const CheckResult& result
   const auto reported = find_reported_property(result);
   if (reported && result.violations[*reported]) {
     const ViolationSummary& violation = *result.violations[*reported];
-    heading += explains_reported_run(result, report)
-                   ? format_cause_section(target, report)
-                   : format_labelled_paragraph("Cause:", violation.cause);
     run += "\n" + format_outcome(*result.search.properties[*reported].severity, violation);
   } else if (report.explanation) {
     heading += format_cause_section(target, report);
@@ -352,7 +340,6 @@ Json explanation_to_json(const CheckTarget& target, const ExplanationReport& rep
   json["violation"] = report.violation;
   json["summary"] = summarize_explanation(report);
   json["cause"] = report.cause.text;
-  json["suggestion"] = report.suggestion.empty() ? Json() : Json(report.suggestion);
   json["steps"] = Json::array();
   for (const auto& [step, line] : report.steps) {
     json["steps"].push_back({{"step", step}, {"line", line}});

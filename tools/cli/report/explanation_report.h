@@ -8,8 +8,8 @@
 
 namespace slotlab::cli {
 
-// Formats the part of a check report that follows the verdicts. By default this is the cause, if
-// known, and the shortest counterexample. With `in_full` it is the whole explanation, or the reason
+// Formats the part of a check report that follows the verdicts. By default this is the
+// counterexample and its outcome. With `in_full` it is the whole explanation, or the reason
 // why there is none.
 std::string format_evidence(const CheckTarget& target, const CheckResult& result,
                             const explain::ExplanationReport& report, bool in_full);
@@ -23,8 +23,6 @@ std::string summarize_explanation(const explain::ExplanationReport& report);
 std::string format_ordering(const explain::ExplanationReport& report,
                             const sim::Ordering& ordering);
 
-// Whether the cause in `report`, which comes from the state graph, applies to the run in `result`.
-bool explains_reported_run(const CheckResult& result, const explain::ExplanationReport& report);
 // Formats the "Outcome" and "Delays" lines that follow a counterexample.
 std::string format_outcome(sim::Severity severity, const ViolationSummary& violation);
 

@@ -62,7 +62,7 @@ std::string format_fuzz_finding(const fuzz::Finding& finding, const FindingComma
   if (const auto& found = finding.classification) {
     text += wrap_text("Severity:   ",
                       fmt::format("{}: {}", sim::severity_name(found->severity), found->outcome));
-    text += wrap_text("Cause:      ", finding.cause);
+    if (!finding.cause.empty()) text += wrap_text("Cause:      ", finding.cause);
     const std::string delays = fmt::format("{}", fmt::join(finding.delays, "; "));
     text += wrap_text("Delays:     ", delays.empty() ? "none needed" : delays);
   }

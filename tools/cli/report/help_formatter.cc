@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
@@ -30,8 +32,18 @@ std::vector<std::string> list_option_choices(const CLI::Option& option) {
 // Recent versions of CLI11 would reflow the footer, which removes the layout of the examples.
 std::string HelpFormatter::make_help(const CLI::App* app, std::string name,
                                      CLI::AppFormatMode mode) const {
-  return make_description(app) + make_usage(app, name) + make_positionals(app) +
-         make_groups(app, mode) + make_subcommands(app, mode) + "\n" + app->get_footer() + "\n";
+  std::vector<std::string> groups = app->get_groups();
+  std::ranges::stable_partition(groups,
+                                [](const auto& group) { return !group.starts_with("Expert"); });
+  std::string options;
+  for (const std::string& group : groups) {
+    const auto members = app->get_options([&](const CLI::Option* option) {
+      return option->get_group() == group && option->nonpositional();
+    });
+    if (!group.empty() && !members.empty()) options += make_group(group, false, members);
+  }
+  return make_description(app) + make_usage(app, name) + make_positionals(app) + options +
+         make_subcommands(app, mode) + "\n" + app->get_footer() + "\n";
 }
 
 std::string HelpFormatter::make_option(const CLI::Option* option, bool positional) const {

@@ -44,7 +44,7 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
   json["severity"] = violation ? Json(severity_name(*property.severity)) : Json();
   json["severity_search"] = may_be_worse ? Json(describe_severity_search(result)) : Json();
   json["outcome"] = violation ? Json(violation->outcome) : Json();
-  json["cause"] = violation ? Json(violation->cause) : Json();
+  json["cause"] = violation && !violation->cause.empty() ? Json(violation->cause) : Json();
   json["delays"] = violation ? Json(violation->delays) : Json();
   json["trace"] =
       result.timelines[index] ? Json(format_event_labels(*result.timelines[index])) : Json();

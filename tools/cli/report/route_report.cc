@@ -52,7 +52,9 @@ std::string format_key_groups(const repair::RoutingResult& result, bool by_slot)
   std::vector<std::pair<std::string, std::string>> groups;
   for (const repair::Route& route : result.routes) {
     std::string heading = format_serving_nodes(route.replies);
-    if (by_slot) heading += fmt::format("  slot {}", route.slots.front());
+    // Keys without a node can share a command only if they share a slot.
+    if (by_slot || std::ranges::none_of(route.replies, &NodeReplies::serves))
+      heading += fmt::format("  slot {}", route.slots.front());
     const auto it = std::ranges::find(groups, heading, &std::pair<std::string, std::string>::first);
     if (it == groups.end()) {
       groups.emplace_back(heading, format_route_keys(route));

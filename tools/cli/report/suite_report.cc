@@ -7,11 +7,13 @@
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
+#include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/check_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/explanation_report.h"
+#include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 namespace {
@@ -124,20 +126,24 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   }
   const auto reported = find_reported_property(check);
   if (check.bounded || reported) report.note += strip_colours(format_verdicts(target, check));
+  const std::string cause =
+      reported && check.violations[*reported] ? check.violations[*reported]->cause : "";
   report.details = passed && !explain_in_full
                        ? format_assumptions(check.assumptions)
                        : format_verdicts(target, check) +
+                             (cause.empty() ? "" : wrap_text("Cause:      ", cause)) +
                              format_evidence(target, check, explanation, explain_in_full);
   if (passed) return report;
   // The explained violation may be an expected one, and thus not the reason for the failure.
   report.summary = describe_unexpected_result(target, check);
   if (!reported || (target.has_expectations && !check.unexpected[*reported])) return report;
   const sim::PropertyResult& property = check.search.properties[*reported];
-  if (explains_reported_run(check, explanation)) {
+  if (const auto& violation = check.violations[*reported]) {
+    report.summary = make_sentence(violation->headline) + (violation->cause.empty() ? "" : " ") +
+                     violation->cause;
+    report.line = violation->line;
+  } else if (explanation.explanation) {
     report.summary = summarize_explanation(explanation);
-    if (!explanation.steps.empty()) report.line = explanation.steps.front().line;
-  } else if (const auto& violation = check.violations[*reported]) {
-    report.summary = fmt::format("'{}' is violated, because {}", property.name, violation->cause);
   }
   report.severity = property.severity;
   if (report.severity) {

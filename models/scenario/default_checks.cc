@@ -1,0 +1,29 @@
+#include "models/scenario/default_checks.h"
+
+namespace slotlab::scenario {
+
+std::vector<CheckSpec> make_default_checks(const Scenario& scenario) {
+  std::vector<CheckSpec> checks;
+  const auto add = [&](const char* name, sim::Modality modality, const char* then = "") {
+    checks.push_back({.property = {name}, .then = then, .modality = modality});
+  };
+  add("slot-has-owner", sim::Modality::always);
+  add("one-owner", sim::Modality::always);
+  add("no-lost-writes", sim::Modality::always);
+  if (scenario.clients.sessions.empty()) {
+    add("no-key-loss", sim::Modality::always);  // A client might delete an initial key.
+  } else {
+    add("linearizable", sim::Modality::always);
+    add("bounded-redirects", sim::Modality::always);
+  }
+  add("views-agree", sim::Modality::eventually_always);
+  if (!scenario.operators.empty()) add("procedure-done", sim::Modality::leads_to, "no-open-slots");
+  return checks;
+}
+
+bool has_default_checks(const Scenario& scenario) {
+  return scenario.expects.empty() && scenario.checks == make_default_checks(scenario) &&
+         scenario.checks.front().property.at.line == 0;
+}
+
+}  // namespace slotlab::scenario

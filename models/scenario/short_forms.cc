@@ -1,0 +1,379 @@
+#include "models/scenario/short_forms.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <bitset>
+#include <functional>
+
+#include "models/scenario/build.h"
+#include "models/scenario/command_parser.h"
+#include "models/scenario/load_parts.h"
+#include "sim/base/text.h"
+
+namespace slotlab::scenario {
+namespace {
+
+using protocol::Slot;
+using protocol::SlotRange;
+using SlotMask = std::bitset<protocol::kSlots>;
+
+constexpr std::size_t kMaxSizedMasters = 25, kMaxSizedReplicas = 3;
+// A tool that selects slots can pick any of them, so the model needs a class for each.
+constexpr std::size_t kMaxSelectableSlots = 64;
+constexpr std::size_t kRebalancedSlotsPerMaster = 4;
+
+Tree make_scalar(std::string text, Position at) {
+  Tree tree;
+  tree.kind = Tree::Kind::scalar;
+  tree.at = at;
+  tree.text = std::move(text);
+  return tree;
+}
+
+Tree make_container(Tree::Kind kind, Position at) {
+  Tree tree;
+  tree.kind = kind;
+  tree.at = at;
+  return tree;
+}
+
+void add_entry(Tree& map, std::string key, Tree value) {
+  map.keys.push_back({std::move(key), value.at});
+  map.items.push_back(std::move(value));
+}
+
+// Returns the slots that the value of `key` refers to in an operator or a step, if any.
+std::optional<SlotRange> find_slot_argument(const std::string& key, const Tree& value) {
+  if (value.kind != Tree::Kind::scalar) return std::nullopt;
+  if (key == "migrate" || key == "migrate-keys" || key == "slot") {
+    return protocol::parse_slot_range(value.text);
+  }
+  const auto words = split_whitespace(value.text);
+  const bool is_setslot = key == "send" && words.size() > 2 &&
+                          equals_ignore_case(words[0], "CLUSTER") &&
+                          equals_ignore_case(words[1], "SETSLOT");
+  return is_setslot ? protocol::parse_slot_range(words[2]) : std::nullopt;
+}
+
+// Returns the slot arguments of all operators, in file order.
+std::vector<SlotRange> list_slot_arguments(const MapReader& top) {
+  std::vector<SlotRange> ranges;
+  const std::function<void(const Tree&)> visit = [&](const Tree& tree) {
+    for (std::size_t i = 0; i < tree.items.size(); ++i) {
+      if (tree.kind == Tree::Kind::map) {
+        const auto range = find_slot_argument(tree.keys[i].text, tree.items[i]);
+        if (range && std::ranges::count(ranges, *range) == 0) ranges.push_back(*range);
+      }
+      visit(tree.items[i]);
+    }
+  };
+  for (const char* key : {"operator", "operators"}) {
+    if (const auto value = top.find(key)) visit(value->tree());
+  }
+  return ranges;
+}
+
+// SOURCE: Redis 7.0.15, clusterManagerCommandCreate in src/redis-cli.c.
+SlotRange compute_share(std::size_t master, std::size_t masters) {
+  const auto boundary = [&](std::size_t i) {
+    return (2 * i * protocol::kSlots + masters) / (2 * masters);
+  };
+  return {static_cast<Slot>(boundary(master)), static_cast<Slot>(boundary(master + 1) - 1)};
+}
+
+// Without 'keys', the first slot that an operator names has one key.
+Tree read_sized_keys(const MapReader& top, const MapReader& cluster) {
+  if (const auto keys = cluster.find("keys")) {
+    const MapReader map = keys->open_map();
+    for (std::size_t i = 0; i < map.size(); ++i) {
+      const Value names = map.item(i);
+      parse_slot(names, map.key(i).text);
+      if (!names.is_list()) names.number(0, 1000);
+      for (const Value& name : names.is_list() ? names.list("a key") : std::vector<Value>()) {
+        name.text("a key");
+      }
+    }
+    return keys->tree();
+  }
+  Tree keys = make_container(Tree::Kind::map, cluster.at());
+  if (const auto ranges = list_slot_arguments(top); !ranges.empty()) {
+    add_entry(keys, std::to_string(ranges.front().first), make_scalar("1", cluster.at()));
+  }
+  return keys;
+}
+
+std::vector<Slot> select_representatives(SlotRange range, const NamedSlots& named) {
+  return {named.lower_bound(range.first), named.upper_bound(range.last)};
+}
+
+std::vector<Slot> list_owned_slots(const NodeSpec& node) {
+  std::vector<Slot> slots;
+  for (const auto& range : node.slots) {
+    for (int slot = range.value.first; slot <= range.value.last; ++slot) {
+      slots.push_back(static_cast<Slot>(slot));
+    }
+  }
+  std::ranges::sort(slots);
+  return slots;
+}
+
+const NodeSpec* find_slot_owner(const Scenario& scenario, Slot slot) {
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const auto& range : node.slots) {
+      if (range.value.first <= slot && slot <= range.value.last) return &node;
+    }
+  }
+  return nullptr;
+}
+
+// SOURCE: the documentation of CLUSTER SETSLOT, "Redis Cluster live resharding explained".
+void add_documented_steps(const Scenario& scenario, Slot slot, const std::string& from,
+                          const std::string& to, Position at, oper::Plan& plan) {
+  const std::string suffix = plan.empty() ? "" : fmt::format("slot {}", slot);
+  const auto add = [&](oper::Step step, const char* number, std::string detail = {}) {
+    if (!suffix.empty()) detail += (detail.empty() ? "" : ", ") + suffix;
+    step.label = {detail.empty() ? std::string(number) : fmt::format("{} ({})", number, detail),
+                  at};
+    plan.push_back(std::move(step));
+  };
+  add(oper::make_setslot_step(to, slot, "IMPORTING", from), "1");
+  add(oper::make_setslot_step(from, slot, "MIGRATING", to), "2");
+  add(oper::make_migrate_step(slot, from, to), "3");
+  add(oper::make_setslot_step(to, slot, "NODE", to), "4");
+  add(oper::make_setslot_step(from, slot, "NODE", to), "5");
+  bool is_first = true;
+  for (const NodeSpec& node : scenario.nodes) {
+    const std::string& name = node.name.value;
+    if (node.replica_of || name == from || name == to) continue;
+    add(oper::make_setslot_step(name, slot, "NODE", to), "6", is_first ? "" : name);
+    is_first = false;
+  }
+}
+
+void keep_slots(const SlotMask& kept, Scenario& scenario) {
+  for (NodeSpec& node : scenario.nodes) {
+    std::vector<Sourced<SlotRange>> ranges;
+    for (const auto& range : node.slots) {
+      for (std::size_t slot = range.value.first; slot <= range.value.last; ++slot) {
+        if (!kept[slot]) continue;
+        if (slot == range.value.first || !kept[slot - 1]) {
+          ranges.push_back({{static_cast<Slot>(slot), static_cast<Slot>(slot)}, range.at});
+        }
+        ranges.back().value.last = static_cast<Slot>(slot);
+      }
+    }
+    node.slots = std::move(ranges);
+  }
+}
+
+// Returns the slots that keys, views, steps and clients refer to.
+SlotMask find_used_slots(Scenario scenario) {
+  for (NodeSpec& node : scenario.nodes) node.slots.clear();
+  SlotMask used;
+  for (const SlotRange& range : named_slots(scenario)) {
+    for (std::size_t slot = range.first; slot <= range.last; ++slot) used.set(slot);
+  }
+  return used;
+}
+
+// Each source gives its lowest slots. Keeps the first and the last of them, and those in use.
+void reduce_reshard(const Scenario& scenario, const SlotMask& used, ToolSpec& tool,
+                    SlotMask& kept) {
+  std::size_t total = 0, count = 0;
+  for (const auto& source : tool.sources) {
+    total += list_owned_slots(*scenario.node(source.value)).size();
+  }
+  for (const auto& source : tool.sources) {
+    const std::vector<Slot> slots = list_owned_slots(*scenario.node(source.value));
+    if (slots.empty()) continue;
+    const std::size_t share =
+        std::min(slots.size(), (tool.count * slots.size() + total - 1) / total);
+    for (std::size_t i = 0; i < share; ++i) {
+      if (i != 0 && i + 1 != share && !used[slots[i]]) continue;
+      kept.set(slots[i]);
+      ++count;
+    }
+  }
+  tool.count = static_cast<std::uint16_t>(std::clamp<std::size_t>(count, 1, tool.count));
+}
+
+// Shrinks a cluster that is too large for a tool that selects slots. Returns a note, or "".
+std::string reduce_for_tools(Scenario& scenario) {
+  std::size_t total = 0, most = 0;
+  for (const NodeSpec& node : scenario.nodes) {
+    const std::size_t count = list_owned_slots(node).size();
+    total += count;
+    most = std::max(most, count);
+  }
+  const auto selects = [](const OperatorSpec& op) { return op.tool && op.tool->selects_slots(); };
+  if (total <= kMaxSelectableSlots || std::ranges::none_of(scenario.operators, selects)) return {};
+  const SlotMask used = find_used_slots(scenario);
+  SlotMask kept = used;
+  std::vector<std::string> notes;
+  bool rebalances = false;
+  for (OperatorSpec& op : scenario.operators) {
+    if (!selects(op)) continue;
+    const std::uint16_t count = op.tool->count;
+    rebalances = rebalances || count == 0;
+    if (count > 0) reduce_reshard(scenario, used, *op.tool, kept);
+    if (count != op.tool->count) {
+      notes.push_back(fmt::format("{} slots represent the {} that move", op.tool->count, count));
+    }
+  }
+  for (const NodeSpec& node : scenario.nodes) {
+    const std::vector<Slot> slots = list_owned_slots(node);
+    const std::size_t count =
+        rebalances ? (kRebalancedSlotsPerMaster * slots.size() + most - 1) / most : 1;
+    for (std::size_t i = 0; i < std::min(count, slots.size()); ++i) {
+      kept.set(slots[slots.size() - 1 - i]);
+    }
+  }
+  keep_slots(kept, scenario);
+  if (notes.empty()) notes.push_back(fmt::format("{} slots represent all {}", kept.count(), total));
+  return fmt::format("{}", fmt::join(notes, "; "));
+}
+
+}  // namespace
+
+std::optional<Tree> expand_sized_cluster(const MapReader& top, const Value& cluster) {
+  const Tree& tree = cluster.tree();
+  bool is_sized = false;
+  for (std::size_t i = 0; i < tree.keys.size(); ++i) {
+    is_sized =
+        is_sized || (tree.keys[i].text == "masters" && tree.items[i].kind != Tree::Kind::map);
+  }
+  if (!is_sized) return std::nullopt;
+  const MapReader map = cluster.map({"masters", "replicas", "keys"});
+  const auto masters = static_cast<std::size_t>(map.require("masters").number(1, kMaxSizedMasters));
+  const auto replicas = map.find("replicas");
+  const Tree keys = read_sized_keys(top, map);
+  const Position at = cluster.at();
+  const auto name = [](std::size_t master) {
+    return std::string(1, static_cast<char>('A' + master));
+  };
+  Tree nodes = make_container(Tree::Kind::map, at);
+  for (std::size_t master = 0; master < masters; ++master) {
+    const SlotRange share = compute_share(master, masters);
+    Tree slots = make_container(Tree::Kind::list, at);
+    slots.items.push_back(make_scalar(fmt::format("{}-{}", share.first, share.last), at));
+    Tree own_keys = make_container(Tree::Kind::map, at);
+    for (std::size_t i = 0; i < keys.keys.size(); ++i) {
+      const Slot slot = *protocol::parse_slot(keys.keys[i].text);
+      if (slot < share.first || slot > share.last) continue;
+      add_entry(own_keys, keys.keys[i].text, keys.items[i]);
+    }
+    Tree node = make_container(Tree::Kind::map, at);
+    add_entry(node, "slots", std::move(slots));
+    add_entry(node, "keys", std::move(own_keys));
+    add_entry(nodes, name(master), std::move(node));
+  }
+  for (std::size_t i = 1; replicas && i <= replicas->number(0, kMaxSizedReplicas); ++i) {
+    for (std::size_t master = 0; master < masters; ++master) {
+      Tree node = make_container(Tree::Kind::map, at);
+      add_entry(node, "replica-of", make_scalar(name(master), at));
+      add_entry(nodes, name(master) + std::to_string(i), std::move(node));
+    }
+  }
+  return nodes;
+}
+
+NamedSlots find_named_slots(const MapReader& top, const Scenario& scenario) {
+  std::vector<SlotRange> ranges = list_slot_arguments(top);
+  if (std::ranges::any_of(ranges, [](SlotRange range) { return range.first != range.last; })) {
+    Scenario with_clients = scenario;
+    with_clients.clients = read_clients(top, scenario);
+    std::ranges::copy(named_slots(with_clients), std::back_inserter(ranges));
+  }
+  NamedSlots named;
+  for (const SlotRange& range : ranges) named.insert({range.first, range.last});
+  return named;
+}
+
+std::vector<Tree> expand_step(const Value& step, const NamedSlots& named) {
+  const Tree& tree = step.tree();
+  std::vector<Tree> steps;
+  for (std::size_t i = 0; i < tree.keys.size() && steps.empty(); ++i) {
+    const auto range = find_slot_argument(tree.keys[i].text, tree.items[i]);
+    if (!range || range->first == range->last) continue;
+    for (const Slot slot : select_representatives(*range, named)) {
+      Tree& copy = steps.emplace_back(tree);
+      replace_all(copy.items[i].text, fmt::format("{}-{}", range->first, range->last),
+                  std::to_string(slot));
+      copy.items[i].is_quoted = false;
+      for (std::size_t j = 0; j < copy.keys.size() && slot != range->last; ++j) {
+        if (copy.keys[j].text == "step") copy.items[j].text += fmt::format(" (slot {})", slot);
+      }
+    }
+  }
+  return steps;
+}
+
+oper::Plan read_migration(const MapReader& map, const Scenario& scenario, const NamedSlots& named) {
+  const Value slots = map.require("migrate");
+  const SlotRange range = read_range(slots, slots.text("a slot, or a range such as 0-99"));
+  std::vector<std::string> masters;
+  for (const NodeSpec& node : scenario.nodes) {
+    if (!node.replica_of) masters.push_back(node.name.value);
+  }
+  const std::string to = read_reference(map.require("to"), masters, "master").value;
+  const auto from = map.find("from");
+  const std::string source = from ? read_reference(*from, masters, "master").value : "";
+  for (int slot = range.first; slot <= range.last; ++slot) {
+    const NodeSpec* const owner = find_slot_owner(scenario, static_cast<Slot>(slot));
+    if (owner == nullptr) slots.fail(fmt::format("slot {} has no owner in 'cluster'", slot));
+    const std::string& name = owner->name.value;
+    if (name == to) slots.fail(fmt::format("slot {} already belongs to {}", slot, to));
+    if (from && name != source) {
+      slots.fail(fmt::format("slot {} belongs to {}, not to {}", slot, name, source));
+    }
+  }
+  oper::Plan plan;
+  for (const Slot slot : select_representatives(range, named)) {
+    add_documented_steps(scenario, slot, find_slot_owner(scenario, slot)->name.value, to,
+                         slots.at(), plan);
+  }
+  return plan;
+}
+
+std::uint16_t read_slot_count(const Value& value, const Scenario& scenario,
+                              const std::vector<Sourced<std::string>>& sources) {
+  const std::string text = value.text("a number of slots, or a range such as 0-99");
+  if (text.find('-', 1) == std::string::npos) {
+    return static_cast<std::uint16_t>(value.number(1, protocol::kSlots));
+  }
+  const SlotRange range = read_range(value, text);
+  const auto count = static_cast<std::uint16_t>(range.last - range.first + 1);
+  const std::vector<Slot> owned = list_owned_slots(*scenario.node(sources.front().value));
+  if (sources.size() > 1 || owned.size() < count || owned.front() != range.first ||
+      owned[count - 1u] != range.last) {
+    value.fail("reshard moves the lowest slots of its source; use 'migrate' for another range");
+  }
+  return count;
+}
+
+void remove_represented_slots(const MapReader& top, Scenario& scenario) {
+  std::vector<std::string> notes;
+  std::vector<SlotRange> ranges = list_slot_arguments(top);
+  std::erase_if(ranges, [](SlotRange range) { return range.first == range.last; });
+  for (const SlotRange& range : ranges) {
+    const SlotMask used = find_used_slots(scenario);
+    SlotMask kept;
+    std::vector<std::size_t> representatives;
+    for (std::size_t slot = 0; slot < kept.size(); ++slot) {
+      const bool is_inside = range.first <= slot && slot <= range.last;
+      kept[slot] = !is_inside || used[slot];
+      if (is_inside && used[slot]) representatives.push_back(slot);
+    }
+    if (kept.all()) continue;
+    keep_slots(kept, scenario);
+    notes.push_back(fmt::format("slots {} represent {}-{}", fmt::join(representatives, " and "),
+                                range.first, range.last));
+  }
+  if (std::string note = reduce_for_tools(scenario); !note.empty())
+    notes.push_back(std::move(note));
+  if (!notes.empty()) scenario.title += fmt::format(" ({})", fmt::join(notes, "; "));
+}
+
+}  // namespace slotlab::scenario

@@ -1,0 +1,204 @@
+"""Tests `check` and `crash-points` without a file, the short forms, and the default report."""
+
+import re
+
+import pytest
+
+from harness import ROOT
+
+BETWEEN = ("--crash", "B", "--between", "4,5")
+SHORT = """title: t
+dialect: redis-8
+cluster: {masters: 3, replicas: 1}
+operator: {migrate: 7, to: B}
+max-delays: 0
+"""
+
+
+def flatten(text):
+    return " ".join(text.split())
+
+
+def assert_readable(text, max_lines):
+    lines = text.splitlines()
+    assert len(lines) <= max_lines, text
+    assert max(map(len, lines)) <= 100, text
+    assert not re.search(r"no longer true|1638[0-2]|after \d+ events", text), text
+
+
+# SOURCE: the documentation of CLUSTER SETSLOT; Valkey 8 replicates the command (valkey#445).
+def test_crash_between_steps_4_and_5(slotlab):
+    text = slotlab.output("check", *BETWEEN, status=1)
+    assert_readable(text, 30)
+    assert text.startswith("FAIL  Slot 7 is left without an owner (permanent, Redis 8).")
+    assert "B crashes permanently between steps 4 and 5" in flatten(text)
+    assert "--dialect valkey-9" in text
+    survives = slotlab.output("check", *BETWEEN, "--dialect", "valkey-9")
+    assert_readable(survives, 30)
+    assert survives.startswith("PASS") and "with up to 1 delay" in survives
+
+
+def test_order_and_its_fix(slotlab):
+    text = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, "--delays", 0, status=1)
+    assert "Step 5 (SETSLOT NODE on A) runs before step 4" in flatten(text)
+    assert "Send step 4 before step 5. The same check then finds no such" in flatten(text)
+    slotlab.output("check", *BETWEEN, "--delays", 0)
+    # One delay defeats the documented order too, so the fix must not be called complete.
+    text = slotlab.output("check", "demo/wrong-order")
+    assert "but not every failure" in flatten(text)
+
+
+def test_default_properties_fail_only_on_permanent_damage(slotlab, write_file):
+    crash = SHORT + "faults: [{crash: C, restart: never}]\n"
+    report = slotlab.json("check", write_file(crash))
+    assert (report["verdict"], report["as_expected"]) == ("bounded", None)
+    slotlab.expect(0, "(transient)", "check", write_file(crash))
+    slotlab.expect(1, "transient", "check", write_file(crash + "check: {always: [slot-has-owner]}"))
+    slotlab.output("check", write_file(crash + "expect: {slot-has-owner: transient}"))
+
+
+def test_mild_violation_is_no_pass_after_an_incomplete_search(slotlab):
+    text = slotlab.output("check", "--crash", "C", "--max-states", 3000, status=3)
+    assert text.startswith("INCONCLUSIVE")
+
+
+def test_finished_procedure_must_not_leave_a_slot_open(slotlab):
+    args = ("check", "--replicas", 0, "--pause", "C", "--delays", 0, "--order")
+    slotlab.expect(1, "is left out", *args, "1,2,3,4,6")
+    slotlab.output(*args, "1,2,3,4,5")
+
+
+@pytest.mark.parametrize(
+    "options, fault",
+    [
+        (("--restart", "C1"), "crash of C1"),
+        (("--pause", "C1"), "pause of C1"),
+        (("--partition", "A1,C1"), "partition"),
+        (("--abort",), "abort of operator"),
+    ],
+)
+def test_fault_options(slotlab, options, fault):
+    slotlab.expect(0, fault, "check", *options, "--between", "5,6", "--delays", 0)
+
+
+def test_saved_scenario_gives_the_same_result(slotlab, tmp_path):
+    path = tmp_path / "mine.yaml"
+    first = slotlab.json("check", *BETWEEN, "--out", path, status=1)
+    assert path.read_text().count("#") >= 8
+    assert slotlab.json("check", path, status=1)["trace"] == first["trace"]
+
+
+def test_options_vary_a_given_scenario(slotlab):
+    slotlab.output("check", "demo/right-order")
+    slotlab.expect(1, "left without an owner", "check", "demo/right-order", *BETWEEN)
+    args = ("manual/right-order-without-faults", "--masters", 4, "--delays", 0, "--all-nodes")
+    report = slotlab.json("check", *args)
+    assert "D" in report["assumptions"]["initial-order"]
+
+
+@pytest.mark.parametrize(
+    "options, message",
+    [
+        (("--crash", "X"), "--crash: unknown node 'X'"),
+        (("--between", "4,9"), "--between: unknown step '9'"),
+        (("--between", "4"), "expected two steps"),
+        (("--order", "1,1"), "given twice"),
+        (("--slots", "0-16383"), "none can receive"),
+        (("--slots", "x"), "--slots"),
+        (("demo/wrong-order", "--slots", "1"), "edit the file"),
+        (("demo", "--crash", "B"), "as they are"),
+        (("manual/wrong-order", "--order", "1,2,3,4,5"), "needs the old order"),
+    ],
+)
+def test_invalid_variation(slotlab, options, message):
+    slotlab.expect_error(message, "check", *options)
+
+
+def test_range_is_checked_through_representatives(slotlab):
+    args = ("check", "--masters", 4, "--slots", "0-99")
+    assert "4 masters" in slotlab.expect(1, "slots 0 and 99 represent 0-99", *args)
+
+
+@pytest.mark.parametrize(
+    "operator",
+    [
+        "{migrate: 0-5460, to: B}",
+        "{tool: reshard 7.0, slots: 5461, from: A, to: B}",
+        "{tool: reshard 7.0, slots: 0-5460, from: A, to: B}",
+        """{steps: [{step: 1, to: B, send: CLUSTER SETSLOT 0-5460 IMPORTING A},
+            {step: 2, to: A, send: CLUSTER SETSLOT 0-5460 MIGRATING B},
+            {step: 3, migrate-keys: 0-5460, from: A, to: B},
+            {step: 4, to: B, send: CLUSTER SETSLOT 0-5460 NODE B}]}""",
+    ],
+)
+def test_source_loses_its_last_slot_exactly_if_the_range_covers_it(slotlab, write_file, operator):
+    text = "title: t\ncluster: {masters: 3}\nmax-delays: 0\ncheck: {sometimes: [demoted]}\n"
+    path = write_file(text + f"operator: {operator}\n")
+    assert "represent" in slotlab.json("check", path)["title"]
+    fewer = write_file(text + "operator: " + operator.replace("546", "54") + "\n")
+    slotlab.expect(3, "demoted: not reached", "check", fewer)
+
+
+def test_range_includes_the_slots_with_keys(slotlab):
+    path = ROOT / "tests/data/format/short-forms.yaml"
+    slotlab.expect(0, "slots 0 and 7 and 99 represent", "check", path, "--delays", 0)
+
+
+# SOURCE: the comment at the top of each file.
+@pytest.mark.parametrize(
+    "name, cause",
+    [
+        ("left-out/without-step-5", "Step 5 (SETSLOT NODE on A) is left out"),
+        ("left-out/without-step-4", "Step 4 (SETSLOT NODE on B) is left out"),
+        ("left-out/without-step-1-destination-older", "Step 1 (SETSLOT IMPORTING on B) is left"),
+        ("hazards/h03-stale-migrating-state", "left out"),
+        ("hazards/h01-import-aborted", "step 'cancel-import' has aborted the import"),
+        ("epochs/source-and-destination-equal", "A and B start with the same config epoch"),
+        ("demo/unannounced-claim", "B crashes permanently between steps"),
+        ("demo/undone-failover", "without a vote"),
+    ],
+)
+def test_cause(slotlab, name, cause):
+    text = slotlab.output("check", name)
+    assert cause in flatten(" ".join(text.splitlines()[:5])), text
+    assert_readable(text, 36)
+
+
+def test_harmless_conditions_are_not_named(slotlab, write_file):
+    # Every counterexample has the first step and the equal epochs, but neither matters.
+    path = write_file("""title: t
+cluster: {A: {slots: [7, 8]}, B: {slots: [9]}, C: {epoch: 5, slots: [1]}, D: {epoch: 5, slots: [2]}}
+operator:
+  steps:
+    - {step: harmless, to: C, send: CLUSTER SETSLOT 1 STABLE}
+    - {step: drop, to: A, send: CLUSTER DELSLOTS 8}
+""")
+    cause = slotlab.json("check", path, status=1)["properties"][0]["cause"]
+    assert cause.startswith("A gets CLUSTER DELSLOTS 8. ")
+
+
+def test_redirections_and_collision_take_one_command(slotlab):
+    text = slotlab.output("check", "redirections/moved-ask-tryagain")
+    assert_readable(text, 30)
+    run = flatten(text.split("\n\n")[1])
+    assert re.search("MOVED 12182 A.*ASK 12182 B.*TRYAGAIN.*MOVED 12182 B", run)
+    slotlab.expect(0, "A collides with B and takes epoch 3", "check", "epochs/collision")
+
+
+@pytest.mark.no_sanitize
+def test_grid_agrees_with_check(slotlab):
+    text = slotlab.output("crash-points", "--process", "B")
+    assert_readable(text, 25)
+    (row,) = [line.split()[3:] for line in text.splitlines() if "B (destination) crashes" in line]
+    steps = ["start", *"123456", "end"]
+    assert row[4] == "LOST"
+    for cell, after, before in zip(row, steps, steps[1:], strict=False):
+        args = ("check", "--crash", "B", "--between", f"{after},{before}", "--quiet")
+        assert slotlab.run(*args).returncode == int(cell.isupper()), (cell, before)
+    assert "Replay:   slotlab check --crash B --between " in text
+
+
+def test_zero_delays_mean_the_same_in_both_commands(slotlab):
+    rows = slotlab.json("crash-points", "demo/right-order", "--process", "B")["rows"]
+    assert not [row for row in rows if row["lost"]]
+    slotlab.output("check", "demo/right-order")

@@ -1,0 +1,18 @@
+// Checks whether the changes that remove one counterexample also remove the others.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/analysis/check/check.h"
+
+namespace slotlab {
+
+// Returns sentences such as "Send step 4 before step 5. That prevents this run, but not every
+// failure." Each has been checked: by a replay of the run, and by a search of up to 150,000 states
+// under the bounds of `options`. If no change suffices, also tries the newest Valkey.
+// REQUIRES: explain_violations() has described the violation of `property` in `result`.
+std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
+                                    std::size_t property, SearchOptions options);
+
+}  // namespace slotlab

@@ -1,0 +1,427 @@
+#include "tools/analysis/check/run_cause.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
+#include "models/protocol/rules.h"
+#include "tools/analysis/check/counterfactual.h"
+#include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/mechanism.h"
+
+namespace slotlab {
+namespace {
+
+constexpr std::size_t kMaxNamedCommands = 2, kMaxTestedCommands = 8;
+constexpr const char* kDelayNames[] = {"gossip", "replication", "traffic"};  // by Delay::Kind
+
+std::string describe_policy(const client::Policy& policy) {
+  if (!policy.asking) return "does not send ASKING";
+  if (policy.map_on_ask) return "treats ASK like MOVED";
+  if (!policy.pipeline_asking) return "sends ASKING apart from its command";
+  if (!policy.follows_unknown) return "follows no redirection to a node outside its slot map";
+  if (policy.retries_lost_reply) return "resends a command whose reply is lost";
+  if (policy.sticky) return "sends each command to the node that it used last";
+  return policy.map_on_moved ? "" : "does not update its slot map on MOVED";
+}
+
+class ConditionFinder {
+ public:
+  ConditionFinder(const RunHistory& history, Classifier& classifier, std::size_t property,
+                  std::size_t events, const std::vector<Delay>& delays, const sim::Budget& budget,
+                  ViolationSummary& summary)
+      : history_(history),
+        classifier_(classifier),
+        property_(property),
+        events_(events),
+        delays_(delays),
+        budget_(budget),
+        summary_(summary),
+        scenario_(*history.target().scenario) {
+    scenario_.dialects = {{history.target().dialect, {}}};
+    scenario_.expects.clear();
+  }
+
+  std::vector<std::string> find() {
+    // A change proves nothing unless the replay reproduces the violation without it.
+    if (removes({})) return {};
+    const bool is_idle = test_idle_operator();
+    finishes_procedures_ = !is_idle;
+    if (!is_idle) test_procedures();
+    test_epochs();
+    test_setup();
+    test_commands();
+    test_concurrency();
+    test_clients();
+    test_faults();
+    if (conditions_.empty()) test_last_command();
+    if (conditions_.empty() && history_.run().first_violation == 0) {
+      conditions_.emplace_back("the scenario starts in this state");
+    }
+    return std::move(conditions_);
+  }
+
+ private:
+  bool removes(Counterfactual change) {
+    budget_.check();
+    change.finishes_procedures = change.finishes_procedures || finishes_procedures_;
+    return removes_violation(history_, classifier_, property_, events_, delays_, change);
+  }
+
+  // Records `condition` if the violation is gone without it. `advice` may be empty.
+  bool test(const std::string& condition, const Counterfactual& change, std::uint32_t line = 0,
+            const std::string& advice = {}) {
+    if (!removes(change)) return false;
+    conditions_.push_back(condition);
+    if (summary_.line == 0) summary_.line = line;
+    if (!advice.empty()) summary_.changes.push_back({advice, *change.scenario});
+    return true;
+  }
+
+  bool test_plan(std::size_t op, const PlanChange& change) {
+    const std::string owner =
+        scenario_.operators.size() == 1 ? "" : "in " + scenario_.operators[op].name.value + ", ";
+    return test(owner + change.difference,
+                {.scenario = change_plan(scenario_, op, change),
+                 .changed_operator = op,
+                 .step_positions = change.positions},
+                change.line, change.advice.empty() ? "" : owner + change.advice);
+  }
+
+  bool test_idle_operator() {
+    const auto& operators = history_.event(events_).operators;
+    const auto idle = std::ranges::find_if(
+        operators, [](const auto& op) { return !op.next_step.empty() && op.error.empty(); });
+    if (idle == operators.end()) return removes({.finishes_procedures = true});
+    const auto op = static_cast<std::size_t>(idle - operators.begin());
+    return test("the operator never sends " + history_.format_step(op, idle->next_step),
+                {.finishes_procedures = true});
+  }
+
+  void test_procedures() {
+    for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
+      for (const PlanChange& change : list_corrections(scenario_, scenario_.operators[op].steps)) {
+        if (test_plan(op, change)) break;
+      }
+    }
+  }
+
+  void test_epochs() {
+    std::multimap<protocol::Epoch, std::size_t> masters;
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      const RunHistory::NodeState& state = history_.state(0, node);
+      if (state.is_master()) masters.emplace(state.self().config_epoch, node);
+    }
+    const auto tie = std::ranges::adjacent_find(
+        masters, [](const auto& a, const auto& b) { return a.first == b.first; });
+    if (tie == masters.end()) return;
+    scenario::Scenario distinct = scenario_;
+    protocol::Epoch next = 1;
+    for (const auto& [epoch, node] : masters) {
+      next = std::max(next, epoch);
+      distinct.nodes[node].epoch = Sourced<protocol::Epoch>{next++, {}};
+    }
+    test(fmt::format("{} and {} start with the same config epoch", history_.name(tie->second),
+                     history_.name(std::next(tie)->second)),
+         {.scenario = distinct}, scenario_.nodes[tie->second].name.at.line,
+         "wait until the masters have distinct config epochs");
+  }
+
+  void test_setup() {
+    for (std::size_t i = 0; i < scenario_.rules.size(); ++i) {
+      const scenario::RuleSetting& setting = scenario_.rules[i];
+      scenario::Scenario other = scenario_;
+      other.rules[i].enabled = !setting.enabled;
+      test(fmt::format("the rule {} is {}", protocol::rule_name(setting.rule.value),
+                       setting.enabled ? "on" : "off"),
+           {.scenario = other}, setting.rule.at.line);
+    }
+    scenario::Scenario other = scenario_;
+    std::vector<std::string> versions;
+    for (scenario::NodeSpec& node : other.nodes) {
+      if (!node.dialect.value.empty()) {
+        versions.push_back(fmt::format("{} runs {}", node.name.value, node.dialect.value));
+      }
+      node.dialect = {};
+      node.upgrade = false;
+    }
+    if (!versions.empty()) {
+      test(versions.size() > 2 ? "the nodes run different versions" : join_with_and(versions),
+           {.scenario = other}, 0, "run the same version on all nodes");
+    }
+    if (!scenario_.views.empty()) {
+      other = scenario_;
+      other.views.clear();
+      const bool is_open = std::ranges::any_of(scenario_.views, [](const scenario::ViewSpec& view) {
+        return !view.migrating.empty() || !view.importing.empty();
+      });
+      test(is_open ? "a migration is unfinished at the start"
+                   : "the nodes start with different views",
+           {.scenario = other}, scenario_.views.front().node.at.line);
+    }
+    if (const auto& suppressed = scenario_.network.suppressed_heartbeats; !suppressed.empty()) {
+      other = scenario_;
+      other.network.suppressed_heartbeats.clear();
+      test("the scenario suppresses heartbeats", {.scenario = other},
+           suppressed.front().from.at.line);
+    }
+  }
+
+  // Returns the operators and steps that have changed a node up to the outcome, the latest first.
+  std::vector<std::pair<std::size_t, std::size_t>> list_executed_steps() const {
+    std::vector<std::pair<std::size_t, std::size_t>> steps;
+    for (std::size_t position = history_.outcome_position(); position > 0; --position) {
+      const auto op = history_.find_operator(position);
+      if (!op || scenario_.operators[*op].tool) continue;
+      const std::pair<std::size_t, std::size_t> step(
+          *op, history_.event(position - 1).operators[*op].phase);
+      const std::string& command = history_.event(position).label.description;
+      const bool only_reads = command.starts_with("CLUSTER NODES") ||
+                              command.starts_with("CLUSTER INFO") || command.starts_with("WAIT");
+      if (!only_reads && std::ranges::count(steps, step) == 0) steps.push_back(step);
+    }
+    return steps;
+  }
+
+  bool test_command(std::size_t op, std::size_t index) {
+    const oper::Plan& plan = scenario_.operators[op].steps;
+    const oper::Step& step = plan[index];
+    PlanChange change = drop_step(plan, index);
+    const std::string command = step.send ? step.send->command_text.value : "MIGRATE";
+    change.difference = command.ends_with(" STABLE")
+                            ? fmt::format("{} aborts the migration on {}", command, step.to.value)
+                            : fmt::format("{} gets {}", step.to.value, command);
+    return test_plan(op, change);
+  }
+
+  // Tests the commands that are not part of the documented procedure.
+  void test_commands() {
+    std::size_t tested = 0;
+    const std::size_t before = conditions_.size();
+    for (const auto& [op, index] : list_executed_steps()) {
+      if (is_documented_step(scenario_.operators[op].steps[index])) continue;
+      if (++tested > kMaxTestedCommands || conditions_.size() == before + kMaxNamedCommands) break;
+      test_command(op, index);
+    }
+    std::reverse(conditions_.begin() + static_cast<std::ptrdiff_t>(before), conditions_.end());
+    for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
+      const auto& tool = scenario_.operators[op].tool;
+      if (tool && tool->kind == oper::ToolKind::fix) test_tool(op);
+    }
+  }
+
+  void test_tool(std::size_t op) {
+    scenario::Scenario other = scenario_;
+    static constexpr const char* kTools[] = {"--cluster reshard", "--cluster fix", "the controller",
+                                             "--cluster rebalance"};  // by oper::ToolKind
+    const char* const tool = kTools[static_cast<std::size_t>(other.operators[op].tool->kind)];
+    other.operators[op].tool.reset();
+    test(fmt::format("{} runs", tool), {.scenario = other}, scenario_.operators[op].name.at.line);
+  }
+
+  std::set<std::size_t> find_events(sim::ActorId actor) const {
+    std::set<std::size_t> positions;
+    for (std::size_t position = 1; position <= events_; ++position) {
+      const sim::Action action = history_.event(position).action;
+      if (action.kind() == sim::ActionKind::step && action.a() == sim::index(actor)) {
+        positions.insert(position);
+      }
+    }
+    return positions;
+  }
+
+  void test_concurrency() {
+    const std::vector<sim::ActorId>& actors = history_.target().roles->operators;
+    for (std::size_t second = 1; second < actors.size(); ++second) {
+      for (std::size_t first = 0; first < second; ++first) {
+        const scenario::OperatorSpec &a = scenario_.operators[first],
+                                     &b = scenario_.operators[second];
+        const auto waits = [](const scenario::OperatorSpec& op) {
+          return op.wait_for || (!op.steps.empty() && op.steps.front().wait_for);
+        };
+        const std::set<std::size_t> later = find_events(actors[second]);
+        if (waits(a) || waits(b) || later.empty() || find_events(actors[first]).empty()) continue;
+        scenario::Scenario sequential = scenario_;
+        sequential.operators[second].wait_for = a.name;
+        if (test(fmt::format("the operators {} and {} work at the same time", a.name.value,
+                             b.name.value),
+                 {.scenario = sequential, .omitted = later}, b.name.at.line,
+                 fmt::format("start {} only when {} has finished", b.name.value, a.name.value))) {
+          return;
+        }
+      }
+    }
+  }
+
+  void test_clients() {
+    for (std::size_t i = 0; i < scenario_.clients.sessions.size(); ++i) {
+      const scenario::SessionSpec& session = scenario_.clients.sessions[i];
+      const std::string behaviour = describe_policy(session.policy);
+      scenario::Scenario careful = scenario_;
+      careful.clients.sessions[i].policy = {};
+      if (!behaviour.empty() && test("the client " + behaviour, {.scenario = careful},
+                                     session.name.at.line, "use the client policy 'careful'")) {
+        return;
+      }
+      careful = scenario_;
+      careful.clients.sessions[i].reads_from.clear();
+      if (!session.reads_from.empty() &&
+          test("the client reads from the replica " + session.reads_from, {.scenario = careful},
+               session.name.at.line, "read from masters")) {
+        return;
+      }
+    }
+    if (scenario_.clients.sessions.empty() || scenario_.operators.empty()) return;
+    const std::set<std::size_t> requests = find_events(history_.target().roles->clients);
+    if (requests.empty()) return;
+    const std::size_t last = std::min(*requests.rbegin(), history_.run().first_violation);
+    const std::string timing = describe_timing(std::max<std::size_t>(last, 1));
+    test("a client is active" + (timing.starts_with(" after") ? "" : timing),
+         {.omitted = requests});
+  }
+
+  // For example " between steps 4 and 5". Empty unless there is exactly one operator.
+  std::string describe_timing(std::size_t position) const {
+    if (scenario_.operators.size() != 1) return {};
+    const RunHistory::OperatorState& state = history_.event(position - 1).operators.front();
+    if (state.next_step.empty()) return " after " + history_.format_step(0, state.previous_step);
+    const std::string next = history_.format_step(0, state.next_step);
+    for (std::size_t p = position - 1; p > 0; --p) {
+      if (!history_.find_operator(p)) continue;
+      if (history_.format_step(p) == next) return " during " + next;
+      const std::string previous = history_.format_step(p);
+      return fmt::format(" between steps {} and {}", previous.substr(5), next.substr(5));
+    }
+    return " before " + next;
+  }
+
+  void test_faults() {
+    bool explains_delays = false;
+    for (std::size_t position = 1; position <= events_; ++position) {
+      const RunHistory::Event& event = history_.event(position);
+      if (!sim::is_fault(event.action.kind())) continue;
+      if (event.action.kind() == sim::ActionKind::drop_reply) {
+        test(fmt::format("the reply of {} to {} is lost", event.label.to, event.label.description),
+             {.omitted = {position}});
+        continue;
+      }
+      const bool is_abrupt = !delays_.empty() && std::ranges::all_of(delays_, [&](const Delay& d) {
+        const std::size_t node = sim::index(d.from);
+        return d.kind != Delay::Kind::timers && d.end <= position && node < history_.node_count() &&
+               history_.state(position - 1, node).is_live() &&
+               !history_.state(position, node).is_live();
+      });
+      const std::string text = event.label.text() + describe_timing(position) +
+                               (is_abrupt ? ", before its last messages arrive" : "");
+      if (test(text, {.omitted = {position}})) explains_delays = explains_delays || is_abrupt;
+    }
+    // find_needed_delays() has shown that the outcome differs without them.
+    if (!delays_.empty() && !explains_delays) conditions_.push_back(summarize_delays());
+  }
+
+  std::string summarize_delays() const {
+    const Delay& first = delays_.front();
+    const auto all_share = [&](auto member) {
+      return std::ranges::all_of(delays_,
+                                 [&](const Delay& d) { return d.*member == first.*member; });
+    };
+    const sim::System& system = *history_.target().system;
+    if (!all_share(&Delay::kind)) return "messages are delayed";
+    if (first.kind == Delay::Kind::timers)
+      return "a timer of " + system.name(first.to) + " is late";
+    return fmt::format("{}{}{} is delayed", kDelayNames[static_cast<std::size_t>(first.kind)],
+                       all_share(&Delay::from) ? " from " + system.name(first.from) : "",
+                       all_share(&Delay::to) ? " to " + system.name(first.to) : "");
+  }
+
+  // Nothing deviates from the documentation, so a command itself has this effect.
+  void test_last_command() {
+    std::size_t tested = 0;
+    for (const auto& [op, index] : list_executed_steps()) {
+      if (++tested > kMaxTestedCommands || test_command(op, index)) return;
+    }
+    for (std::size_t op = scenario_.operators.size(); conditions_.empty() && op-- > 0;) {
+      if (scenario_.operators[op].tool) test_tool(op);
+    }
+  }
+
+  const RunHistory& history_;
+  Classifier& classifier_;
+  const std::size_t property_, events_;
+  const std::vector<Delay>& delays_;
+  const sim::Budget& budget_;
+  ViolationSummary& summary_;
+  scenario::Scenario scenario_;  // in the checked dialect
+  bool finishes_procedures_ = false;
+  std::vector<std::string> conditions_;
+};
+
+}  // namespace
+
+void find_run_cause(const RunHistory& history, Classifier& classifier, std::size_t property,
+                    std::size_t events, const std::vector<Delay>& delays, const sim::Budget& budget,
+                    ViolationSummary& summary) {
+  std::vector<std::string> conditions =
+      ConditionFinder(history, classifier, property, events, delays, budget, summary).find();
+  if (conditions.empty()) return;
+  if (conditions.size() > 1) conditions.back().insert(0, "and ");
+  summary.cause = make_sentence(fmt::format("{}", fmt::join(conditions, ", ")));
+  for (const std::string& clause :
+       describe_mechanism(history, history.target().properties[property])) {
+    summary.cause += " " + make_sentence(clause);
+  }
+}
+
+std::string describe_event(const RunHistory& history, std::size_t position) {
+  const RunHistory::Event& event = history.event(position);
+  const sim::ActionKind kind = event.action.kind();
+  const properties::Milestone* milestone = nullptr;
+  for (const properties::Milestone& each : history.run().milestones) {
+    if (each.event == position && (milestone == nullptr || each.kind < milestone->kind)) {
+      milestone = &each;
+    }
+  }
+  if (milestone != nullptr && !sim::is_fault(kind) && kind != sim::ActionKind::recovery) {
+    return milestone->text +
+           (event.label.step.empty() ? "" : " (" + format_operator_step(event.label) + ")");
+  }
+  if (kind != sim::ActionKind::deliver) return format_event_clause(event.label, kind);
+  return fmt::format("{} receives a message from {}", event.label.to, event.label.from);
+}
+
+std::vector<std::string> describe_delays(const RunHistory& history,
+                                         const std::vector<Delay>& delays) {
+  const sim::System& system = *history.target().system;
+  std::map<std::pair<Delay::Kind, sim::ActorId>, std::vector<Delay>> groups;
+  for (const Delay& delay : delays) groups[{delay.kind, delay.from}].push_back(delay);
+  std::vector<std::string> clauses;
+  for (const auto& [key, group] : groups) {
+    std::vector<std::string> receivers;
+    std::size_t end = 0;
+    bool is_long = false;  // It lasts from a fault until a node detects that fault.
+    for (const Delay& delay : group) {
+      receivers.push_back(system.name(delay.to));
+      end = std::max(end, delay.end);
+      bool has_fault = false;
+      for (std::size_t position = delay.first + 1; position <= delay.end; ++position) {
+        const RunHistory::Event& event = history.event(position);
+        has_fault = has_fault || sim::is_fault(event.action.kind());
+        is_long = is_long || (has_fault && !event.label.id.args.empty() &&
+                              event.label.id.args.front() == "suspect");
+      }
+    }
+    const std::string& sender = system.name(key.second);
+    clauses.push_back(fmt::format(
+        "{}, until {}{}",
+        key.first == Delay::Kind::timers
+            ? "a timer of " + sender
+            : fmt::format("{} from {} to {}", kDelayNames[static_cast<std::size_t>(key.first)],
+                          sender, join_with_and(receivers)),
+        describe_event(history, end), is_long ? " (longer than the node timeout)" : ""));
+  }
+  return clauses;
+}
+
+}  // namespace slotlab

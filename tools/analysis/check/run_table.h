@@ -1,0 +1,28 @@
+// A run as a table: a row for each event that matters, and a column for each node that does.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+namespace slotlab {
+
+class RunHistory;
+
+struct RunTable {
+  struct Row {
+    std::string kind;                // "step 4", "fault", "gossip", or the name of a client
+    std::string event;               // "B> SETSLOT 7 NODE B"
+    std::vector<std::string> cells;  // by node, after the event: "A, importing"
+    bool is_decisive = false;
+  };
+  std::string heading;  // what the cells show: "owner of slot 7 according to"
+  std::vector<std::string> nodes;
+  std::vector<Row> rows;  // The first is the initial state.
+};
+
+// Merges adjacent gossip, and omits events that change no cell, except commands and faults.
+// `decisive` is the position of the event to mark, or 0.
+RunTable make_run_table(const RunHistory& history, std::size_t decisive);
+
+}  // namespace slotlab

@@ -1,0 +1,315 @@
+#include "tools/analysis/check/variation.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
+#include "models/scenario/default_checks.h"
+#include "models/scenario/load.h"
+#include "models/scenario/write.h"
+#include "sim/base/quantities.h"
+#include "sim/base/suggestion.h"
+#include "sim/base/text.h"
+#include "tools/analysis/check/violation.h"
+
+namespace slotlab {
+namespace {
+
+constexpr const char* kDefaultName = "the documented migration";
+
+[[noreturn]] void reject_option(const char* option, const std::string& message) {
+  throw InputError(fmt::format("{}: {}", option, message));
+}
+
+std::vector<std::string> split_option(const char* option, const std::string& list,
+                                      const std::vector<std::string>& known, const char* noun) {
+  std::vector<std::string> names;
+  for (const std::string_view part : split(list, ',')) {
+    const std::string name(part);
+    if (std::ranges::count(known, name) == 0) {
+      reject_option(option, fmt::format("unknown {} {}; expected {}", noun, quote_input(name),
+                                        format_alternatives(known)));
+    }
+    if (std::ranges::count(names, name) > 0) {
+      reject_option(option, quote_input(name) + " is given twice");
+    }
+    names.push_back(name);
+  }
+  return names;
+}
+
+scenario::Scenario make_default_scenario(const Variation& variation) {
+  const std::string slots = variation.slots.value_or("7");
+  const auto range = protocol::parse_slot_range(slots);
+  if (!range) {
+    reject_option("--slots", quote_input(slots) + " is neither a slot nor a range such as 0-99");
+  }
+  const std::uint32_t masters = variation.masters.value_or(3);
+  const std::uint32_t replicas = variation.replicas.value_or(1);
+  const std::string cluster =
+      fmt::format("dialect: redis-8\ncluster: {{masters: {}, replicas: {}}}\n", masters, replicas);
+  std::vector<std::string> sources, others;
+  for (const scenario::NodeSpec& node : scenario::load_text("title: t\n" + cluster, "").nodes) {
+    if (node.replica_of) continue;
+    const protocol::SlotRange owned = node.slots.front().value;
+    (owned.first <= range->last && range->first <= owned.last ? sources : others)
+        .push_back(node.name.value);
+  }
+  if (others.empty()) {
+    reject_option("--slots", "every master owns some of these slots, so none can receive them");
+  }
+  return scenario::load_text(
+      fmt::format("title: {} {} move{} from {} to {}, on {} and {}\n{}"
+                  "operator: {{migrate: {}, to: {}}}\n"
+                  "faults: [{{crash: any, restart: never}}]\nmax-delays: 1\n",
+                  range->first == range->last ? "Slot" : "Slots", slots,
+                  range->first == range->last ? "s" : "", fmt::join(sources, " and "),
+                  others.front(), format_count(masters, "master"),
+                  format_count(masters * replicas, "replica"), cluster, slots, others.front()),
+      kDefaultName);
+}
+
+std::string find_unused_name(const scenario::Scenario& scenario, const std::string& prefix) {
+  for (int i = 0;; ++i) {
+    const std::string name = !prefix.empty() ? prefix + std::to_string(i + 1)
+                             : i < 26        ? std::string(1, static_cast<char>('A' + i))
+                                             : "M" + std::to_string(i);
+    if (scenario.node(name) == nullptr) return name;
+  }
+}
+
+// A new master gets an anchor slot, or the last slot of the longest range if none is free.
+void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
+  const auto is_master = [](const scenario::NodeSpec& node) { return !node.replica_of; };
+  auto count = static_cast<std::uint32_t>(std::ranges::count_if(scenario.nodes, is_master));
+  if (wanted < count) reject_option("--masters", fmt::format("the scenario has {} already", count));
+  for (; count < wanted; ++count) {
+    scenario::NodeSpec added;
+    added.name.value = find_unused_name(scenario, "");
+    protocol::SlotRange* longest = nullptr;
+    protocol::Epoch epoch = count;
+    for (scenario::NodeSpec& node : scenario.nodes) {
+      if (node.epoch) epoch = std::max(epoch, node.epoch->value);
+      for (auto& range : node.slots) {
+        const int size = range.value.last - range.value.first;
+        if (size > (longest != nullptr ? longest->last - longest->first : 1))
+          longest = &range.value;
+      }
+    }
+    added.epoch = Sourced<protocol::Epoch>{epoch + 1, {}};
+    added.anchor = longest == nullptr;
+    if (longest != nullptr) {
+      added.slots.push_back({{longest->last, longest->last}, {}});
+      --longest->last;
+    }
+    scenario.nodes.push_back(std::move(added));
+  }
+}
+
+void add_replicas(std::uint32_t wanted, scenario::Scenario& scenario) {
+  for (const scenario::NodeSpec& master : std::vector(scenario.nodes)) {
+    if (master.replica_of || !master.joined) continue;
+    auto count = static_cast<std::uint32_t>(std::ranges::count_if(
+        scenario.nodes, [&](const auto& node) { return node.replica_of == master.name; }));
+    if (wanted < count) {
+      reject_option("--replicas", fmt::format("{} has {} already", master.name.value, count));
+    }
+    for (; count < wanted; ++count) {
+      scenario::NodeSpec replica;
+      replica.name.value = find_unused_name(scenario, master.name.value);
+      replica.replica_of = master.name;
+      scenario.nodes.push_back(std::move(replica));
+    }
+  }
+}
+
+scenario::OperatorSpec& require_steps(const char* option, scenario::Scenario& scenario) {
+  if (scenario.operators.empty() || scenario.operators.front().steps.empty()) {
+    reject_option(option, "the scenario's first operator has no steps");
+  }
+  return scenario.operators.front();
+}
+
+// Returns the label without its slot or node: "4" for "4 (slot 99)".
+std::string strip_label(const oper::Step& step) {
+  return step.label.value.substr(0, step.label.value.find(" ("));
+}
+
+// If the steps repeat for several slots, reorders each repetition.
+void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
+  oper::Plan& steps = require_steps("--order", scenario).steps;
+  std::vector<std::string> labels, seen;
+  std::vector<oper::Plan> repetitions(1);
+  for (const oper::Step& step : steps) {
+    const std::string label = strip_label(step);
+    if (std::ranges::count(labels, label) == 0) labels.push_back(label);
+    if (std::ranges::count(seen, label) > 0 && seen.back() != label) {
+      repetitions.emplace_back();
+      seen.clear();
+    }
+    seen.push_back(label);
+    repetitions.back().push_back(step);
+  }
+  const std::vector<std::string> order = split_option("--order", list, labels, "step");
+  steps.clear();
+  for (const oper::Plan& repetition : repetitions) {
+    for (const std::string& label : order) {
+      std::ranges::copy_if(repetition, std::back_inserter(steps),
+                           [&](const oper::Step& step) { return strip_label(step) == label; });
+    }
+  }
+  scenario.title += ", in the order " + list;
+}
+
+void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
+  std::vector<scenario::FaultSpec> faults;
+  const std::vector<std::string> nodes = scenario.node_names();
+  const auto add = [&](const char* option, const std::string& list, sim::FaultKind kind) -> auto& {
+    scenario::FaultSpec& fault = faults.emplace_back();
+    fault.kind = kind;
+    fault.any = list == "any";
+    if (fault.any) return fault;
+    for (const std::string& name : split_option(option, list, nodes, "node")) {
+      fault.actors.push_back({name, {}});
+    }
+    return fault;
+  };
+  for (const auto& list : variation.crash)
+    add("--crash", list, sim::FaultKind::crash).recovers = false;
+  for (const auto& list : variation.restart) add("--restart", list, sim::FaultKind::crash);
+  for (const auto& list : variation.pause) add("--pause", list, sim::FaultKind::pause);
+  for (const auto& list : variation.partition) {
+    auto& actors = add("--partition", list, sim::FaultKind::partition).actors;
+    if (actors.size() > 2 || nodes.size() < 2) {
+      reject_option("--partition", "expected one node to cut off, or two nodes to separate");
+    }
+    if (actors.size() != 1) continue;
+    for (const std::string& node : nodes) {
+      if (node != list) actors.push_back({node, {}});
+    }
+  }
+  if (variation.abort) {
+    if (scenario.operators.empty()) reject_option("--abort", "the scenario has no operator");
+    scenario::FaultSpec& fault = faults.emplace_back();
+    fault.kind = sim::FaultKind::abort;
+    fault.actors = {scenario.operators.front().name};
+  }
+  if (faults.empty()) return;
+  scenario.faults = std::move(faults);
+  for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;
+}
+
+void restrict_faults(const std::string& list, scenario::Scenario& scenario) {
+  const scenario::OperatorSpec& op = require_steps("--between", scenario);
+  std::vector<std::string> labels = {"start"};
+  for (const oper::Step& step : op.steps) labels.push_back(step.label.value);
+  labels.emplace_back("end");
+  std::vector<std::string> ends = split_option("--between", list, labels, "step");
+  if (ends.size() != 2) reject_option("--between", "expected two steps, such as 4,5");
+  if (scenario.faults.empty()) reject_option("--between", "add a fault, such as --crash B");
+  if (std::ranges::find(labels, ends[0]) > std::ranges::find(labels, ends[1])) {
+    std::swap(ends[0], ends[1]);
+  }
+  if (std::ranges::any_of(labels, [](const std::string& label) {
+        return label.ends_with(")") && label.find("slot ") != label.npos;
+      })) {
+    scenario.title += "; faults occur between the steps of one slot";
+  }
+  scenario::WindowSpec window{.operator_name = op.name.value, .after = {}, .before = {}};
+  if (ends[0] != "start") window.after = Sourced<std::string>{ends[0], {}};
+  if (ends[1] != "end") window.before = Sourced<std::string>{ends[1], {}};
+  for (scenario::FaultSpec& fault : scenario.faults) {
+    fault.window = window.after || window.before ? std::optional(window) : std::nullopt;
+  }
+}
+
+// A new order may remove or swap the ends of a window in the file.
+void validate_windows(const scenario::Scenario& scenario) {
+  const oper::Plan& steps = scenario.operators.front().steps;
+  for (const scenario::FaultSpec& fault : scenario.faults) {
+    if (!fault.window || fault.window->operator_name != scenario.operators.front().name.value)
+      continue;
+    const auto find = [&](const auto& label) {
+      return std::ranges::find(steps, *label, &oper::Step::label);
+    };
+    const auto &after = fault.window->after, &before = fault.window->before;
+    if ((after && find(after) == steps.end()) || (before && find(before) == steps.end()) ||
+        (after && before && find(after) > find(before))) {
+      reject_option("--order", "a fault of the scenario needs the old order; add --between");
+    }
+  }
+}
+
+void drop_expectations(scenario::Scenario& scenario) {
+  scenario.expects.clear();
+  std::erase_if(scenario.checks,
+                [](const auto& check) { return check.modality == sim::Modality::sometimes; });
+  if (scenario.checks.empty()) scenario.checks = scenario::make_default_checks(scenario);
+}
+
+}  // namespace
+
+CheckTarget load_varied_target(const std::optional<std::string>& path, const Variation& variation,
+                               const std::optional<std::string>& dialect,
+                               std::optional<SearchKind> search) {
+  scenario::Scenario scenario;
+  if (path) {
+    CheckTarget target = load_target(*path, dialect, search);
+    if (variation == Variation{}) return target;
+    if (!target.scenario) throw InputError("a textbook model has no nodes or steps to vary");
+    if (variation.slots) reject_option("--slots", "the scenario names its slots; edit the file");
+    scenario = std::move(*target.scenario);
+    drop_expectations(scenario);
+    if (variation.masters) add_masters(*variation.masters, scenario);
+    if (variation.replicas) add_replicas(*variation.replicas, scenario);
+    if (scenario.nodes.size() > scenario::kMaxNodes) {
+      throw InputError(fmt::format("a cluster has at most {} nodes", scenario::kMaxNodes));
+    }
+    scenario.title += ", varied";
+  } else {
+    scenario = make_default_scenario(variation);
+  }
+  if (dialect) {
+    require_dialect(*dialect);
+    scenario.dialects = {{*dialect, {}}};
+  }
+  if (variation.order) reorder_steps(*variation.order, scenario);
+  replace_faults(variation, scenario);
+  if (variation.between) restrict_faults(*variation.between, scenario);
+  if (variation.order) validate_windows(scenario);
+  // The bound in a file was chosen for other faults. One delay lets a fault overtake a message.
+  if (needs_delay_bound(scenario))
+    scenario.max_delays = std::max(scenario.max_delays.value_or(1), 1u);
+  return make_target(scenario, std::nullopt, search);
+}
+
+std::string format_commented_scenario(const scenario::Scenario& scenario) {
+  static const std::map<std::string, std::string> kComments = {
+      {"dialect:", "# The server version to model; 'slotlab list' shows the others.\n"},
+      {"cluster:",
+       "# The nodes, with their slots and the keys in each slot.\n"
+       "# Short form: cluster: {masters: 3, replicas: 1}\n"},
+      {"operator:",
+       "# The commands, in order. Node names stand for node IDs.\n"
+       "# Short form of the documented steps: operator: {migrate: 0-99, from: A, to: B}\n"},
+      {"faults:",
+       "# What may go wrong, once each: crash, pause, partition, abort or drop-reply.\n"
+       "# For example: - {crash: B, between-steps: [4, 5], restart: never}\n"},
+      {"max-delays:", "# How often in a run a link, timer or node may be held back.\n"}};
+  std::string text =
+      "# Check this file with 'slotlab check FILE'. All keys: docs/reference/scenario-format.md\n";
+  const std::string yaml = scenario::to_yaml(scenario);
+  for (const std::string_view line :
+       split(std::string_view(yaml).substr(0, yaml.size() - 1), '\n')) {
+    const auto comment = kComments.find(std::string(line.substr(0, line.find(':') + 1)));
+    text += (comment == kComments.end() ? "" : comment->second) + std::string(line) + "\n";
+  }
+  if (!scenario::has_default_checks(scenario)) return text;
+  return text +
+         "\n# Without 'check', only permanent damage to slots, keys or replies is a failure.\n"
+         "# To judge a property as written: check: {always: [slot-has-owner]}\n";
+}
+
+}  // namespace slotlab

@@ -1,0 +1,39 @@
+// The scenario of a check without a file, and the changes that options make to any scenario.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/check/target.h"
+
+namespace slotlab {
+
+// The members are the values of the options with these names. Lists are separated by commas.
+struct Variation {
+  // Each element is one fault, on one of the listed nodes or on "any". Together they replace the
+  // scenario's faults.
+  std::vector<std::string> crash = {}, restart = {}, pause = {};
+  std::vector<std::string> partition = {};  // "B" (from all other nodes), "A,B" or "any"
+  bool abort = false;
+  std::optional<std::string> between = {};  // two steps, or "start" and "end"; for all faults
+  std::optional<std::string> order = {};    // the steps to run
+  std::optional<std::uint32_t> masters = {}, replicas = {};  // replicas per master
+  std::optional<std::string> slots = {};                     // "7" or "0-99"; only without a file
+
+  bool operator==(const Variation&) const = default;
+};
+
+// Loads `path` and applies `variation`, which drops the expected verdicts and reachability goals.
+// Without a path, starts from the documented migration of a slot with one key on three masters and
+// three replicas of Redis 8, with a permanent crash of any node and one delay.
+// ERRORS: throws InputError that names the option, and as load_target().
+CheckTarget load_varied_target(const std::optional<std::string>& path, const Variation& variation,
+                               const std::optional<std::string>& dialect,
+                               std::optional<SearchKind> search);
+
+// Returns the scenario as YAML, with a comment that explains each section.
+std::string format_commented_scenario(const scenario::Scenario& scenario);
+
+}  // namespace slotlab

@@ -1,0 +1,58 @@
+#include "tools/cli/commands/variation_options.h"
+
+#include "tools/cli/commands/options.h"
+#include "tools/cli/report/output.h"
+
+namespace slotlab::cli {
+
+void add_fault_options(CLI::App& command, Variation& variation) {
+  const char* const group = "Faults (these replace the scenario's; NODE can be A,B or any)";
+  const auto add = [&](const char* flag, std::vector<std::string>& lists, const char* description) {
+    command.add_option(flag, lists, description)
+        ->type_name("NODE")
+        ->allow_extra_args(false)
+        ->group(group);
+  };
+  add("--crash", variation.crash, "The node crashes and stays down");
+  add("--restart", variation.restart, "The node crashes and restarts at any later time");
+  add("--pause", variation.pause, "The node stalls for a while");
+  add("--partition", variation.partition,
+      "The node is cut off for a while; with A,B only the link between these two fails");
+  command.add_flag("--abort", variation.abort, "The operator stops and never resumes")
+      ->group(group);
+  command
+      .add_option("--between", variation.between,
+                  "Faults occur only between these steps, such as 4,5, start,1 or 6,end")
+      ->type_name("STEPS")
+      ->group(group);
+}
+
+void add_scenario_options(CLI::App& command, Variation& variation,
+                          std::optional<std::string>& out) {
+  const char* const group = "Cluster and procedure";
+  command.add_option("--order", variation.order, "Run only these steps, such as 1,2,3,5,4,6")
+      ->type_name("STEPS")
+      ->group(group);
+  command.add_option("--masters", variation.masters, "Number of masters (default: 3)")
+      ->type_name("N")
+      ->transform(count_validator(2, 25))
+      ->group(group);
+  command.add_option("--replicas", variation.replicas, "Replicas per master (default: 1)")
+      ->type_name("N")
+      ->transform(count_validator(0, 3))
+      ->group(group);
+  command.add_option("--slots", variation.slots, "The slots to move, such as 0-99 (default: 7)")
+      ->type_name("RANGE")
+      ->group(group);
+  command.add_option("-o,--out", out, "Also save the scenario to FILE, as a starting point")
+      ->type_name("FILE")
+      ->group(group);
+}
+
+void save_scenario(const std::optional<std::string>& out, const CheckTarget& target) {
+  if (!out) return;
+  if (!target.scenario) throw InputError("--out: a textbook model has no scenario");
+  write_file("--out", *out, format_commented_scenario(*target.scenario));
+}
+
+}  // namespace slotlab::cli

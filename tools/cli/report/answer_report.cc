@@ -1,0 +1,337 @@
+#include "tools/cli/report/answer_report.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "models/protocol/rules.h"
+#include "models/scenario/default_checks.h"
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+#include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/stop_text.h"
+#include "tools/analysis/check/verdict_text.h"
+#include "tools/analysis/check/violation.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/shell_quote.h"
+#include "tools/cli/report/table.h"
+#include "tools/cli/report/wrap.h"
+
+namespace slotlab::cli {
+namespace {
+
+constexpr std::size_t kAnswerColumns = 100;
+constexpr std::size_t kMaxRunRows = 36;
+constexpr const char* kDecisiveMark = "<- decisive";
+
+std::string format_answer_line(const char* label, const std::string& text) {
+  return text.empty() ? text : wrap_text(fmt::format("{:<10}", label), text);
+}
+
+// Each line of `text` is a paragraph, indented by the width of `word`.
+std::string format_banner(const std::string& word, std::string (*colour)(std::string_view),
+                          const std::string& text) {
+  return colour(word) + wrap_text(word + "  ", text).substr(word.size());
+}
+
+// Replaces the middle of a long run by one row.
+std::vector<RunTable::Row> select_run_rows(std::vector<RunTable::Row> rows) {
+  if (rows.size() <= kMaxRunRows) return rows;
+  const auto first = rows.begin() + kMaxRunRows / 2, last = rows.end() - kMaxRunRows / 2;
+  *first = {"...", format_count(static_cast<std::uint64_t>(last - first), "more event"),
+            (last - 1)->cells, std::any_of(first, last, std::mem_fn(&RunTable::Row::is_decisive))};
+  rows.erase(first + 1, last);
+  return rows;
+}
+
+// An unchanged cell is a dot. The text of an event wraps within its column.
+std::string format_run_table(const RunTable& table) {
+  if (table.rows.empty()) return {};
+  std::vector<RunTable::Row> rows = select_run_rows(table.rows);
+  std::size_t kind_width = 0, event_width = 0, cells_width = 0;
+  for (std::size_t node = 0; node < table.nodes.size(); ++node) {
+    std::size_t width = table.nodes[node].size();
+    for (const RunTable::Row& row : rows) width = std::max(width, row.cells[node].size());
+    cells_width += width + 2;
+  }
+  for (RunTable::Row& row : rows) {
+    row.kind.resize(std::min<std::size_t>(row.kind.size(), 12));
+    kind_width = std::max(kind_width, row.kind.size());
+    event_width = std::max(event_width, row.event.size());
+  }
+  const std::size_t mark_width = std::string_view(kDecisiveMark).size();
+  const bool has_room = 2 + kind_width + 2 + 24 + 2 + cells_width + mark_width <= kAnswerColumns;
+  const std::size_t used = 2 + kind_width + 2 + 2 + cells_width + (has_room ? mark_width : 0);
+  event_width = std::min(event_width, std::max(kAnswerColumns, used + 16) - used);
+
+  std::vector<TableRow> lines = {{"", ""}};
+  lines[0].insert(lines[0].end(), table.nodes.begin(), table.nodes.end());
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    const bool is_inline_mark = rows[i].is_decisive && !has_room;
+    const std::string event =
+        wrap_text("", rows[i].event + (is_inline_mark ? " (decisive)" : ""), event_width);
+    const auto parts = split(std::string_view(event).substr(0, event.size() - 1), '\n');
+    TableRow& line = lines.emplace_back(TableRow{rows[i].kind, std::string(parts.front())});
+    for (std::size_t node = 0; node < table.nodes.size(); ++node) {
+      const bool is_same = i > 0 && rows[i].cells[node] == rows[i - 1].cells[node];
+      line.push_back(is_same ? "." : rows[i].cells[node]);
+    }
+    line.push_back(rows[i].is_decisive && has_room ? red(kDecisiveMark) : "");
+    for (std::size_t part = 1; part < parts.size(); ++part) {
+      lines.push_back({"", std::string(parts[part]), ""});
+    }
+  }
+  const std::string text = format_table(lines, 2);
+  const std::size_t first_cell = std::min(
+      text.find_first_not_of(' '), kAnswerColumns - std::min(table.heading.size(), kAnswerColumns));
+  return "\n" + std::string(first_cell, ' ') + table.heading + "\n" + text;
+}
+
+class AnswerWriter {
+ public:
+  AnswerWriter(const CheckTarget& target, const CheckResult& result, const AnswerParts& parts)
+      : target_(target),
+        result_(result),
+        parts_(parts),
+        properties_(result.search.properties),
+        has_default_checks_(scenario::has_default_checks(*target.scenario)),
+        reported_(find_reported_property(result)) {
+    // A scenario that only asks whether something can happen is answered by a run.
+    const auto is_goal = [](const auto& p) { return p.modality == sim::Modality::sometimes; };
+    if (!reported_ && !result.selected_property && std::ranges::all_of(properties_, is_goal) &&
+        properties_.front().run) {
+      reported_ = 0;
+    }
+  }
+
+  std::string write() const {
+    std::string text = format_undecided();
+    const bool is_violation = reported_ && result_.violations[*reported_];
+    const bool explains_status =
+        is_violation && (!target_.has_expectations || result_.unexpected[*reported_]);
+    if (result_.status == Status::failed && !explains_status) {
+      text += format_banner("FAIL", red, list_mismatches());
+    }
+    if (is_violation) {
+      text += format_violation(*reported_);
+    } else if (reported_) {
+      text += format_witness(*reported_);
+    } else if (text.empty()) {
+      text = format_pass();
+    }
+    text += "\n";
+    text += parts_.server;
+    text += format_answer_line("Fix:", fmt::format("{}", fmt::join(parts_.fixes, "\n")));
+    text += format_other_results();
+    text += format_answer_line("Scenario:", target_.title);
+    if (!is_violation || result_.status == Status::inconclusive) text += format_bounds();
+    if (is_violation && target_.has_expectations) {
+      text += format_answer_line("Expected:", result_.status == Status::passed
+                                                  ? "this result, so the exit status is 0"
+                                              : explains_status ? list_mismatches()
+                                                                : "");
+    }
+    if (!reported_) return text;
+    return text + format_answer_line(
+                      "Watch:", parts_.trace.empty()
+                                    ? "add --trace run.trace, then: slotlab show run.trace --open"
+                                    : "slotlab show " + shell_quote(parts_.trace) + " --open");
+  }
+
+ private:
+  std::string format_origin(const std::string& detail = {}) const {
+    return fmt::format(" ({}{}{})", detail, detail.empty() ? "" : ", ",
+                       format_dialect(target_.dialect));
+  }
+
+  // Returns the reasons for an exit status of 3.
+  std::string format_undecided() const {
+    if (result_.status != Status::inconclusive && parts_.server_problem.empty()) return {};
+    std::vector<std::string> reasons;
+    const auto add = [&](const std::string& clause) {
+      const std::string reason = clause.empty() ? "" : make_sentence(clause);
+      if (!reason.empty() && std::ranges::count(reasons, reason) == 0) reasons.push_back(reason);
+    };
+    add(parts_.server_problem);
+    add(result_.unhonoured);
+    for (std::size_t i = 0; i < properties_.size(); ++i) {
+      const sim::PropertyResult& property = properties_[i];
+      if (meets_expectation(target_, result_, i)) continue;
+      if (property.verdict == sim::Verdict::bounded && !result_.max_delays) {
+        add(fmt::format(
+            "no failure was found {}, which is not a proof. Add --delays {} to accept it",
+            sim::format_delay_bound(*result_.bounded), result_.bounded->level_states.size() - 1));
+      } else if (property.verdict != sim::Verdict::inconclusive) {
+        add(describe_mismatch(i));
+      } else {
+        add(property.modality == sim::Modality::sometimes && !property.explanation.empty()
+                ? property.name + ": " + property.explanation
+                : property.explanation);
+      }
+    }
+    const std::optional<sim::StopCause> cause = result_.search.stopped_by;
+    if (result_.status == Status::inconclusive && cause && cause != sim::StopCause::delays &&
+        cause != sim::StopCause::decided) {
+      add(fmt::format("the search stopped after {} ({}){}",
+                      format_count(result_.search.states, "state"), format_stop_cause(*cause),
+                      cause == sim::StopCause::states ? "; raise --max-states" : ""));
+    }
+    return format_banner("INCONCLUSIVE", yellow, fmt::format("{}", fmt::join(reasons, "\n")));
+  }
+
+  std::string describe_mismatch(std::size_t index) const {
+    const sim::PropertyResult& property = properties_[index];
+    const std::string found =
+        property.severity ? fmt::format("violated ({})", severity_name(*property.severity))
+        : property.verdict == sim::Verdict::holds && property.modality != sim::Modality::sometimes
+            ? "never violated"
+        : property.verdict == sim::Verdict::bounded
+            ? "not violated within the bound"
+            : to_lower(verdict_label(property.modality, property.verdict));
+    return fmt::format("{} is {}; expected: {}", property.name, found,
+                       describe_expectation(target_, index));
+  }
+
+  std::string list_mismatches() const {
+    std::vector<std::string> lines;
+    for (std::size_t i = 0; i < properties_.size(); ++i) {
+      const bool is_violated = properties_[i].verdict == sim::Verdict::violated;
+      if (target_.has_expectations ? result_.unexpected[i] : is_violated) {
+        lines.push_back(describe_mismatch(i));
+      }
+    }
+    return fmt::format("{}", fmt::join(lines, "\n"));
+  }
+
+  std::string format_violation(std::size_t index) const {
+    const ViolationSummary& violation = *result_.violations[index];
+    const sim::PropertyResult& property = properties_[index];
+    // The user has not named a default property, and need not know which one found the damage.
+    std::string detail = has_default_checks_ ? "" : property.name + ", ";
+    detail += severity_name(*property.severity);
+    std::string text = make_sentence(violation.headline + format_origin(detail));
+    if (!violation.cause.empty()) text += "\n" + violation.cause;
+    return format_banner("FAIL", red, text) + format_run_table(violation.table);
+  }
+
+  std::string format_witness(std::size_t index) const {
+    const sim::PropertyResult& property = properties_[index];
+    const std::string& description = target_.scenario->description;
+    return format_banner(
+               "FOUND", green,
+               make_sentence("a run reaches " + property.name + format_origin()) +
+                   (description.empty() || result_.selected_property ? "" : "\n" + description)) +
+           format_run_table(tabulate_witness(target_, index, *property.run));
+  }
+
+  std::string format_pass() const {
+    const std::string scope = result_.max_delays ? "no run within the bounds below" : "no run";
+    if (has_default_checks_) {
+      return format_banner(
+          "PASS", green,
+          make_sentence(scope + " loses a slot or does other permanent damage" + format_origin()));
+    }
+    std::string text;
+    for (const sim::PropertyResult& property : properties_) {
+      if (property.modality == sim::Modality::sometimes) continue;
+      const properties::PropertyInfo* const info = properties::find_property(property.name);
+      text += fmt::format("\n{}{}", property.name, info == nullptr ? "" : ": ");
+      if (info == nullptr) continue;
+      text += info->description;
+      if (property.modality == sim::Modality::eventually_always) text += " (In the end.)";
+    }
+    return format_banner(
+        "PASS", green,
+        text.empty()
+            ? make_sentence("no run reaches the goal, as expected" + format_origin())
+            : make_sentence(scope + " violates these properties" + format_origin()) + text);
+  }
+
+  std::string format_other_results() const {
+    std::vector<std::string> lines;
+    const auto add = [&](const std::string& text, const std::string& detail) {
+      const auto repeats = [&](const std::string& line) { return line.starts_with(text); };
+      if (std::ranges::none_of(lines, repeats))
+        lines.push_back(fmt::format("{} ({})", text, detail));
+    };
+    const ViolationSummary* const shown =
+        reported_ && result_.violations[*reported_] ? &*result_.violations[*reported_] : nullptr;
+    for (std::size_t i = 0; i < properties_.size(); ++i) {
+      const auto& violation = result_.violations[i];
+      if (violation && i != reported_ &&
+          (shown == nullptr || violation->headline != shown->headline)) {
+        add(violation->headline,
+            properties_[i].name + ", " + severity_name(*properties_[i].severity));
+      }
+      if (target_.has_expectations && properties_[i].verdict != sim::Verdict::inconclusive &&
+          target_.expected[i] != find_expected_verdict(target_, i, properties_[i].verdict)) {
+        add(properties_[i].name + " is not violated", "unlike in " + target_.expected_dialect);
+      }
+    }
+    for (const ToleratedViolation& violation : result_.tolerated) {
+      if (shown == nullptr) add(violation.text, severity_name(violation.severity));
+    }
+    return format_answer_line("Also:", fmt::format("{}", fmt::join(lines, "\n")));
+  }
+
+  std::string format_bounds() const {
+    std::vector<std::string> faults, assumptions;
+    for (const sim::Bound& bound : result_.search.bounds) {
+      if (bound.is_budget && !bound.name.starts_with("0 ") &&
+          bound.name.find(" election") == std::string::npos)
+        faults.push_back(bound.name);
+    }
+    const std::string limits =
+        faults.empty() ? "without faults" : "with at most " + join_with_and(faults);
+    std::string text;
+    if (result_.search.complete && result_.tolerated.empty()) {
+      text = fmt::format("all runs {} ({})", limits, format_count(result_.search.states, "state"));
+    } else if (result_.bounded && !result_.bounded->level_states.empty()) {
+      const auto delays = static_cast<std::uint32_t>(result_.bounded->level_states.size() - 1);
+      text = fmt::format("{}, {}\n{}", describe_bounded_search(*result_.bounded), limits,
+                         explain_delay_bound(delays));
+    }
+    for (const scenario::Assumption& each : result_.assumptions) assumptions.push_back(each.text);
+    return format_answer_line("Checked:", text) +
+           format_answer_line("Assumes:", fmt::format("{}", fmt::join(assumptions, "; ")));
+  }
+
+  const CheckTarget& target_;
+  const CheckResult& result_;
+  const AnswerParts& parts_;
+  const std::vector<sim::PropertyResult>& properties_;
+  const bool has_default_checks_;
+  std::optional<std::size_t> reported_;
+};
+
+}  // namespace
+
+std::string format_answer(const CheckTarget& target, const CheckResult& result,
+                          const AnswerParts& parts) {
+  return AnswerWriter(target, result, parts).write();
+}
+
+std::string format_dialect(const std::string& dialect) {
+  const std::size_t dash = dialect.find('-');
+  const std::size_t end = std::min(dialect.find_first_of("+-", dash + 1), dialect.size());
+  std::string text = dialect.substr(0, end);
+  const auto release = protocol::find_dialect(text), actual = protocol::find_dialect(dialect);
+  if (dash == std::string::npos || !release || !actual) return dialect;
+  text[0] = static_cast<char>(text[0] - 'a' + 'A');
+  text[dash] = ' ';
+  for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+    if (release->rules[i] == actual->rules[i]) continue;
+    text += fmt::format(" {} {}", actual->rules[i] ? "with" : "without",
+                        protocol::rule_name(static_cast<protocol::Rule>(i)));
+  }
+  return text;
+}
+
+const char* explain_delay_bound(std::uint32_t max_delays) {
+  return max_delays == 0
+             ? "Without delays, every message arrives before the next command, fault or timeout."
+             : "A delay holds back a link, timer or node, or lets a command or fault come first.";
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,31 @@
+// The default report of `slotlab check` on a scenario: the answer, its cause, the run as a table,
+// and what to do. check_report.h has the details that --verbose adds.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/check/check.h"
+
+namespace slotlab::cli {
+
+struct AnswerParts {
+  std::vector<std::string> fixes;  // From find_fixes().
+  std::string server;              // The replays on a server binary; may be empty.
+  std::string server_problem;      // Why a replay is not confirmed; may be empty.
+  std::string trace;               // The file to which the run was saved; may be empty.
+};
+
+// Lines have at most 100 columns, unless a single word is longer.
+// REQUIRES: `target` is a scenario, and explain_violations() has completed `result`.
+std::string format_answer(const CheckTarget& target, const CheckResult& result,
+                          const AnswerParts& parts);
+
+// Returns "Redis 7.0" for "redis-7.0", or "Redis 7.0 without bump-on-import".
+std::string format_dialect(const std::string& dialect);
+
+// Explains in a sentence what a bound of `max_delays` permits.
+const char* explain_delay_bound(std::uint32_t max_delays);
+
+}  // namespace slotlab::cli

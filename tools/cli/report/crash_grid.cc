@@ -1,0 +1,174 @@
+#include "tools/cli/report/crash_grid.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/event_clause.h"
+#include "tools/cli/report/answer_report.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/shell_quote.h"
+#include "tools/cli/report/table.h"
+#include "tools/cli/report/wrap.h"
+
+namespace slotlab::cli {
+namespace {
+
+using crash_points::EndResult;
+
+struct CellText {
+  const char* word;
+  const char* meaning;
+};
+// Indexed by EndResult.
+constexpr CellText kCellTexts[] = {
+    {"ok", ""},
+    {"open", "the procedure is stuck and the slot stays open"},
+    {"damaged", "a documented loss, such as a key that no replica had yet"},
+    {"OPEN", "the procedure finishes, but the slot stays open"},
+    {"SPLIT", "the nodes never agree on the owner"},
+    {"WRITES", "a failover is undone, which loses acknowledged writes"},
+    {"KEYS", "keys are lost or unreadable"},
+    {"LOST", "a slot is left without an owner"}};
+
+// By step; the last is after the procedure. nullopt: the failure cannot occur there.
+using GridCells = std::vector<std::optional<EndResult>>;
+
+struct GridRow {
+  const crash_points::CrashResult* first;
+  std::vector<std::string> processes;
+  GridCells cells;
+};
+
+// Uninvolved nodes with equal cells share a row.
+std::vector<GridRow> make_grid_rows(const crash_points::CrashAnalysis& analysis) {
+  std::vector<GridRow> rows;
+  for (const crash_points::CrashResult& result : analysis.crashes) {
+    GridCells cells(analysis.steps.size() + 1);
+    for (const auto& [point, outcomes] : result.rows) {
+      auto& cell = cells[point.step + (point.timing == crash_points::StepTiming::after ? 1 : 0)];
+      for (const auto& outcome : outcomes) cell = std::max(cell, std::optional(outcome.result));
+    }
+    const auto is_uninvolved = [](const crash_points::CrashResult& each) {
+      return each.complete &&
+             (each.crash.role == "bystander" || each.crash.role.starts_with("replica"));
+    };
+    const auto same = std::ranges::find_if(rows, [&](const GridRow& row) {
+      return is_uninvolved(result) && is_uninvolved(*row.first) && row.cells == cells &&
+             row.first->crash.kind == result.crash.kind && row.processes.size() < 4;
+    });
+    if (same == rows.end()) {
+      rows.push_back({&result, {result.crash.process}, std::move(cells)});
+    } else {
+      same->processes.push_back(result.crash.process);
+    }
+  }
+  return rows;
+}
+
+std::string format_grid_cell(const GridRow& row, std::size_t column) {
+  if (!row.first->complete) return yellow("?");
+  const std::optional<EndResult> cell = row.cells[column];
+  if (!cell) return "-";
+  const char* const word = kCellTexts[static_cast<std::size_t>(*cell)].word;
+  return cell == EndResult::ok ? word : cell < EndResult::left_open ? yellow(word) : red(word);
+}
+
+// Continues in another block where the steps would exceed 100 columns.
+std::string format_grid_rows(const crash_points::CrashAnalysis& analysis,
+                             const std::vector<GridRow>& rows) {
+  static constexpr const char* kFailures[] = {"stops", "crashes", "restarts"};  // by CrashKind
+  std::vector<TableRow> start = {{"failure before or during step"}};
+  std::size_t first_width = start[0][0].size();
+  for (const GridRow& row : rows) {
+    const crash_points::CrashSpec& crash = row.first->crash;
+    const bool names_role = crash.role == "source" || crash.role == "destination";
+    start.push_back({fmt::format("{}{} {}", fmt::join(row.processes, " or "),
+                                 names_role ? " (" + crash.role + ")" : "",
+                                 kFailures[static_cast<std::size_t>(crash.kind)])});
+    first_width = std::max(first_width, start.back()[0].size());
+  }
+  std::string text;
+  std::vector<TableRow> block = start;
+  std::size_t width = 2 + first_width;
+  for (std::size_t column = 0; column <= analysis.steps.size(); ++column) {
+    const std::string heading = fmt::format(
+        "{:<6}", column < analysis.steps.size() ? analysis.steps[column].label.value : "after");
+    const std::size_t needed = 2 + std::max<std::size_t>(heading.size(), 7);
+    if (width + needed > 100 && block[0].size() > 1) {
+      text += "\n" + format_table(std::exchange(block, start), 2);
+      width = 2 + first_width;
+    }
+    width += needed;
+    block[0].push_back(heading);
+    for (std::size_t i = 0; i < rows.size(); ++i) {
+      block[i + 1].push_back(format_grid_cell(rows[i], column));
+    }
+  }
+  return text + "\n" + format_table(block, 2);
+}
+
+std::string format_cell_options(const crash_points::CrashAnalysis& analysis, const GridRow& row,
+                                std::size_t column) {
+  static constexpr const char* kFlags[] = {"--abort", "--crash ", "--restart "};  // by CrashKind
+  const crash_points::CrashSpec& crash = row.first->crash;
+  const oper::Plan& steps = analysis.steps;
+  return fmt::format("{}{} --between {}", kFlags[static_cast<std::size_t>(crash.kind)],
+                     crash.kind == crash_points::CrashKind::abort ? "" : shell_quote(crash.process),
+                     shell_quote((column == 0 ? "start" : steps[column - 1].label.value) + "," +
+                                 (column == steps.size() ? "end" : steps[column].label.value)));
+}
+
+std::string format_grid_bounds(const crash_points::CrashAnalysis& analysis) {
+  if (!analysis.max_delays) return "all runs with one failure";
+  const std::uint32_t delays = *analysis.max_delays;
+  const bool differs = std::ranges::any_of(
+      analysis.crashes, [&](const auto& result) { return result.max_delays != delays; });
+  return fmt::format("all runs with one failure and {}{}{}\n{}", delays == 0 ? "" : "up to ",
+                     format_count(delays, "delay"),
+                     differs ? "; restarts without delays, unless you pass --delays" : "",
+                     explain_delay_bound(delays));
+}
+
+}  // namespace
+
+std::string format_crash_grid(const CheckTarget& target,
+                              const crash_points::CrashAnalysis& analysis,
+                              const std::optional<std::string>& check_command) {
+  const std::vector<GridRow> rows = make_grid_rows(analysis);
+  std::map<EndResult, std::string, std::greater<>> options;  // of the first cell with each result
+  for (const GridRow& row : rows) {
+    for (std::size_t column = 0; column < row.cells.size(); ++column) {
+      if (row.cells[column] <= EndResult::ok) continue;
+      options.emplace(*row.cells[column], format_cell_options(analysis, row, column));
+    }
+  }
+  std::vector<std::string> gaps = analysis.unchecked;
+  if (!std::ranges::all_of(analysis.crashes, &crash_points::CrashResult::complete)) {
+    gaps.emplace_back("a limit stopped the rows with '?'; raise --max-states or pass --delays 0");
+  }
+  if (analysis.max_delays && !analysis.is_bound_requested) {
+    gaps.emplace_back("no message was delayed. Pass --delays 0 to accept this, or --delays 1");
+  }
+  std::string text;
+  for (const std::string& gap : gaps) text += wrap_text("INCONCLUSIVE  ", make_sentence(gap));
+  text += wrap_text("", fmt::format("The worst outcome of one failure at each step ({}).",
+                                    format_dialect(target.dialect)));
+  text += format_grid_rows(analysis, rows) + "\n";
+  for (const auto& [result, ignored] : options) {
+    const CellText& cell = kCellTexts[static_cast<std::size_t>(result)];
+    text += fmt::format("  {:<8}{}\n", cell.word, cell.meaning);
+  }
+  if (!options.empty()) text += "\n";
+  for (const std::string& warning : analysis.warnings) text += wrap_text("Warning:  ", warning);
+  text +=
+      wrap_text("Scenario: ", target.title) + wrap_text("Checked:  ", format_grid_bounds(analysis));
+  if (options.empty() || !check_command) return text;
+  return text + fmt::format("Replay:   {} {}\n", *check_command, options.begin()->second);
+}
+
+}  // namespace slotlab::cli

@@ -3,12 +3,14 @@
 
 #include <algorithm>
 #include <string>
+#include <typeinfo>
 #include <utility>
 
 #include "models/properties/clients.h"
 #include "models/properties/failover.h"
 #include "models/properties/keys.h"
 #include "models/properties/ownership.h"
+#include "models/properties/projection.h"
 #include "models/properties/reachability.h"
 #include "models/properties/view.h"
 #include "sim/base/assert.h"
@@ -101,6 +103,12 @@ std::vector<PropertyInfo> make_registry() {
   };
 }
 
+sim::Predicate bind_predicate(const PropertyInfo& entry, const ActorRolesPtr& roles) {
+  return sim::ProjectedPredicate{
+      [roles, holds = entry.holds](const sim::SystemView& view) { return holds(*roles, view); },
+      choose_projection(entry.name)};
+}
+
 }  // namespace
 
 const std::vector<PropertyInfo>& registry() {
@@ -122,9 +130,7 @@ sim::Property make_property(std::string_view name, sim::Modality modality, Actor
   sim::Property property;
   property.name = name;
   property.modality = modality;
-  property.holds = [roles, holds = entry->holds](const sim::SystemView& view) {
-    return holds(*roles, view);
-  };
+  property.holds = bind_predicate(*entry, roles);
   property.explain = [roles, explain = entry->explain](const sim::SystemView& view) {
     return explain(*roles, view);
   };
@@ -141,9 +147,7 @@ sim::Property make_leads_to(std::string_view from, std::string_view to, ActorRol
   if (then->describe_approximation != nullptr) {
     property.describe_approximation = then->describe_approximation;
   }
-  property.then = [roles, holds = then->holds](const sim::SystemView& view) {
-    return holds(*roles, view);
-  };
+  property.then = bind_predicate(*then, roles);
   property.explain = [roles, explain = then->explain](const sim::SystemView& view) {
     return explain(*roles, view);
   };
@@ -151,9 +155,9 @@ sim::Property make_leads_to(std::string_view from, std::string_view to, ActorRol
 }
 
 const node::NodeState& node_state(const sim::SystemView& view, sim::ActorId id) {
-  const auto* node = dynamic_cast<const node::Node*>(&view.actor(id));
-  SIM_ASSERT(node != nullptr);
-  return node->state();
+  const sim::Actor& actor = view.actor(id);
+  SIM_ASSERT(typeid(actor) == typeid(node::Node));  // much faster than dynamic_cast
+  return static_cast<const node::Node&>(actor).state();
 }
 
 const oper::Operator& get_operator(const sim::SystemView& view, sim::ActorId id) {

@@ -1,4 +1,5 @@
 // Accessors for the node and operator state that predicates read. Internal to models/properties.
+// projection.cc declares which parts of a node each predicate reads.
 #pragma once
 
 #include <string>

@@ -29,8 +29,10 @@ struct DelayLevels::Branch {
   Fingerprint key = 0;
   std::uint32_t delays_left = 0;
   std::vector<Choice> choices;
-  bool is_new = false;                       // created in the current batch
-  std::optional<ScheduledState> state = {};  // valid only within one task
+  bool is_new = false;                // created in the current batch
+  const TaskWorker* owner = nullptr;  // the worker whose Ids `state` consists of, or null
+  ScheduledState state = {};
+  bool needs_replay = true;  // no work has been counted for restoring it in the current task
   auto members() { return std::tie(prefix, key, delays_left, choices, is_new); }
 };
 
@@ -55,6 +57,8 @@ class DelayLevels::Task {
       : levels_(levels), worker_(worker), result_(result), stack_(result.stack) {}
 
   void run() {
+    visit_ids_.reserve(kWorkPerLevelTask / 4 * 3);
+    result_.visits.reserve(kWorkPerLevelTask);
     const std::uint64_t max_work = worker_.meter.total() + kWorkPerLevelTask;
     while (!stack_.empty() && worker_.meter.total() < max_work &&
            worker_.monitor.undecided() != 0 &&
@@ -67,7 +71,7 @@ class DelayLevels::Task {
       // Early deviations come first, which finds shorter runs first.
       std::reverse(stack_.begin() + height, stack_.end());
     }
-    for (Branch& branch : stack_) branch.state.reset();
+    for (Branch& branch : stack_) branch.needs_replay = true;
   }
 
  private:
@@ -79,58 +83,99 @@ class DelayLevels::Task {
 
   void take_pending_choice() {
     Branch& branch = stack_.back();
-    if (!branch.state) branch.state = worker_.replay(branch.prefix);
-    state_ = *branch.state;
+    if (branch.owner != &worker_) {
+      branch.state = worker_.replay(branch.prefix);
+      branch.owner = &worker_;
+    } else if (branch.needs_replay) {
+      worker_.meter.add(branch.prefix.path.size());  // work must not depend on the worker
+    }
+    branch.needs_replay = false;
+    state_ = branch.state;
     path_ = branch.prefix.path;
     delays_left_ = branch.delays_left;
     take(branch.choices.back());
     branch.choices.pop_back();
-    if (branch.choices.empty()) stack_.pop_back();
+    if (!branch.choices.empty()) return;
+    spare_.push_back(std::move(branch));
+    stack_.pop_back();
+  }
+
+  // Pushes all choices of the current state except `taken`. Reuses the memory of a finished branch.
+  void push_branch(std::vector<Choice>::iterator taken) {
+    if (spare_.empty()) spare_.emplace_back();
+    Branch& branch = stack_.emplace_back(std::move(spare_.back()));
+    spare_.pop_back();
+    branch.prefix.path = path_;
+    branch.prefix.suspended = state_.suspended;
+    branch.prefix.is_gossiping = state_.is_gossiping;
+    branch.prefix.unmet = state_.unmet;
+    branch.key = result_.visits.back().key;
+    branch.delays_left = delays_left_;
+    branch.choices.assign(choices_.begin(), taken);
+    if (taken != choices_.end()) {
+      branch.choices.insert(branch.choices.end(), taken + 1, choices_.end());
+    }
+    branch.is_new = true;
+    branch.owner = &worker_;
+    branch.state = state_;
+    branch.needs_replay = false;
   }
 
   // Takes the first fair choice of each state and pushes the others. A task never stops in between,
   // so each cycle of such choices is found by the first run that enters it.
   void follow_default_schedule() {
     const std::size_t first_visit = result_.visits.size();
-    while (const std::optional<Fingerprint> key = visit(first_visit)) {
+    while (visit(first_visit, true)) {
       worker_.scheduler.list_choices(state_, delays_left_, choices_);
-      std::optional<Choice> next;
-      if (const auto fair = std::ranges::find_if(choices_, &Choice::is_fair);
-          fair != choices_.end()) {
-        next = *fair;
-        choices_.erase(fair);
-      }
-      if (!choices_.empty()) {
-        stack_.push_back({make_prefix(state_, path_), *key, delays_left_, choices_, true, state_});
-      }
-      if (!next) {
+      const auto fair = std::ranges::find_if(choices_, &Choice::is_fair);
+      if (fair == choices_.end()) {
+        if (!choices_.empty()) push_branch(fair);
         worker_.monitor.check_outcome(state_, path_);
         return;
       }
-      take(*next);
+      if (choices_.size() > 1) push_branch(fair);
+      take(*fair);
+      if (fair->kind == Choice::Kind::heartbeat && delays_left_ == 0 &&
+          !worker_.scheduler.has_free_interruptions() && !deliver(fair->link, first_visit)) {
+        return;
+      }
     }
   }
 
-  // Returns the key of the current state if it must be expanded. The visits from `first_visit` on
-  // belong to the current run.
-  std::optional<Fingerprint> visit(std::size_t first_visit) {
+  // Visits a state whose only choice is to deliver the heartbeat that was just sent on `link`, and
+  // takes that choice. Returns false if the state need not be expanded.
+  bool deliver(LinkId link, std::size_t first_visit) {
+    // Both lookups wait for memory at the same time.
+    const Fingerprint next = worker_.scheduler.stepper().predict_delivery(state_, link);
+    levels_.visited_.prefetch(state_.compute_key(next));
+    if (!visit(first_visit, false)) return false;
+    take({.action = Action::make(ActionKind::deliver, link)});
+    return true;
+  }
+
+  // Returns whether the current state must be expanded, and if so records a visit. The visits from
+  // `first_visit` on belong to the current run.
+  bool visit(std::size_t first_visit, bool may_change_properties) {
     if (path_.size() > std::min(levels_.options_.max_depth, kMaxLevelRunEvents)) {
       result_.is_truncated = true;
-      return std::nullopt;
+      return false;
     }
-    worker_.monitor.observe(state_, path_);
-    const Fingerprint key = state_.compute_key();
+    Fingerprint key = state_.compute_key();
+    levels_.visited_.prefetch(key);
+    const std::uint32_t unmet = state_.unmet;
+    if (may_change_properties) worker_.monitor.observe(state_, path_);
+    if (state_.unmet != unmet) key = state_.compute_key();
     const auto earlier = visit_ids_.find(key);
     if (earlier != visit_ids_.end() &&
         result_.visits[earlier->second].delays_left >= delays_left_) {
       if (earlier->second >= first_visit) check_cycle(key);
-      return std::nullopt;
+      return false;
     }
-    if (levels_.is_visited(key, delays_left_)) return std::nullopt;
+    if (levels_.is_visited(key, delays_left_)) return false;
     visit_ids_[key] = static_cast<Id>(result_.visits.size());
     result_.visits.push_back({key, delays_left_});
     result_.depth = std::max(result_.depth, static_cast<std::uint32_t>(path_.size()));
-    return key;
+    return true;
   }
 
   // The cycle itself may be unfair, so it only marks a state from which to look for a fair one.
@@ -147,6 +192,7 @@ class DelayLevels::Task {
   TaskResult& result_;
   Stack& stack_;
   IdMap visit_ids_;  // key of a state -> index of its last visit in result_.visits
+  std::vector<Branch> spare_;
 
   // The current run.
   ScheduledState state_;
@@ -156,12 +202,12 @@ class DelayLevels::Task {
 };
 
 std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
-  if (max_delays == kFirstLevelWithFreeInterruptions) {
-    for (auto& [key, min_delays] : visited_) min_delays = 0;
-  }
+  if (max_delays == kFirstLevelWithFreeInterruptions) visited_.reset_values();
   std::vector<Stack> stacks(1);
-  stacks[0].push_back(
-      {.prefix = {model_.prefix}, .delays_left = max_delays, .choices = {Choice{}}});
+  Branch& root = stacks[0].emplace_back();
+  root.prefix.path = model_.prefix;
+  root.delays_left = max_delays;
+  root.choices.emplace_back();
   const auto advance = [&](TaskWorker& worker, std::size_t i, TaskResult& result) {
     check_memory();
     worker.scheduler.set_free_interruptions(max_delays >= kFirstLevelWithFreeInterruptions);
@@ -187,15 +233,14 @@ std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
 }
 
 bool DelayLevels::is_visited(Fingerprint key, std::uint32_t delays_left) const {
-  const auto entry = visited_.find(key);
-  return entry != visited_.end() && delays_left < entry->second;
+  return delays_left < visited_.get(key);
 }
 
-// Stops the search before the visited set doubles beyond the memory budget.
+// Stops the search before the visited set grows beyond the memory budget.
 void DelayLevels::check_memory() const {
   const std::uint64_t limit = options_.budget.max_memory_bytes;
-  if (limit == 0 || states() + kMaxStacks * kWorkPerLevelTask < visited_.max_load()) return;
-  const auto growth = std::uint64_t{2} * visited_.bucket_count() * sizeof(IdMap::value_type);
+  const std::uint64_t growth = visited_.growth_bytes(kMaxStacks * kWorkPerLevelTask);
+  if (limit == 0 || growth == 0) return;
   if (os::resident_bytes() + growth > limit) throw BudgetExceeded{StopCause::memory};
 }
 
@@ -218,9 +263,12 @@ void DelayLevels::merge(TaskResult& result) {
     return branch.is_new && is_visited(branch.key, branch.delays_left);
   });
   for (Branch& branch : result.stack) branch.is_new = false;
-  for (const TaskResult::Visit& visit : result.visits) {
-    Id& min_delays = visited_[visit.key];
-    min_delays = std::max(min_delays, visit.delays_left + 1);
+  constexpr std::size_t kPrefetchDistance = 16;
+  static_assert(kMaxDelays < UINT8_MAX);
+  const std::vector<TaskResult::Visit>& visits = result.visits;
+  for (std::size_t i = 0; i < visits.size(); ++i) {
+    if (i + kPrefetchDistance < visits.size()) visited_.prefetch(visits[i + kPrefetchDistance].key);
+    visited_.raise(visits[i].key, static_cast<std::uint8_t>(visits[i].delays_left + 1));
   }
   transitions_ += result.transitions;
   depth_ = std::max(depth_, result.depth);

@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "sim/bounded/delay_table.h"
 #include "sim/bounded/result_collector.h"
 #include "sim/bounded/task_runner.h"
 
@@ -47,7 +48,7 @@ class DelayLevels {
   TaskRunner& runner_;
   ResultCollector& collector_;
   // Key of a state -> the fewest delays left with which another visit can find something new.
-  IdMap visited_;
+  DelayTable visited_;
   bool is_truncated_ = false;
   std::uint64_t transitions_ = 0;
   std::uint32_t depth_ = 0;

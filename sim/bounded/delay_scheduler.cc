@@ -1,6 +1,8 @@
 #include "sim/bounded/delay_scheduler.h"
 
 #include <algorithm>
+#include <array>
+#include <cstring>
 #include <numeric>
 #include <utility>
 
@@ -11,17 +13,11 @@ namespace {
 
 // A timer that is at most this long belongs to the message exchange that started it.
 constexpr Duration kMaxImmediateTimer = milliseconds(10);
-// The number of replies that has_effect() follows, as in PING, PONG, UPDATE.
+// The number of replies that find_effect() follows, as in PING, PONG, UPDATE.
 constexpr int kMaxReplyDepth = 3;
 
 Action make_step_action(ActorId actor, StepCode code, ActionKind kind = ActionKind::step) {
   return Action::make(kind, static_cast<std::uint32_t>(actor), code);
-}
-
-bool changes_state(Stepper& stepper, const GlobalState& state, Action action) {
-  GlobalState next = state;
-  stepper.take(next, action);
-  return next.fingerprint != state.fingerprint;
 }
 
 // std::shuffle gives different results in different standard libraries.
@@ -34,8 +30,10 @@ void shuffle_portably(std::vector<T>& values, Random& random) {
 
 }  // namespace
 
-Fingerprint ScheduledState::compute_key() const {
-  Fingerprint key = fingerprint ^ component_fingerprint(is_gossiping ? 1 : 0, unmet);
+Fingerprint ScheduledState::compute_key() const { return compute_key(fingerprint); }
+
+Fingerprint ScheduledState::compute_key(Fingerprint other) const {
+  Fingerprint key = other ^ component_fingerprint(is_gossiping ? 1 : 0, unmet);
   for (const Suspension suspension : suspended) {
     key ^= suspension.bits;
     key = splitmix64(key);
@@ -61,55 +59,134 @@ void DelayScheduler::shuffle(Random& random) {
   std::ranges::sort(servers_);
   shuffle_portably(link_order_, random);
   shuffle_portably(servers_, random);
+  is_shuffled_ = true;
 }
 
 bool DelayScheduler::is_flowing(const ScheduledState& state, LinkId link) const {
   if (!stepper_.can_receive(state, link)) return false;
-  return state.suspended.empty() ||
-         !(state.is_suspended({Suspension::Kind::link, link}) ||
-           state.is_suspended({Suspension::Kind::input, index(links_[link].to)}) ||
-           state.is_suspended({Suspension::Kind::output, index(links_[link].from)}));
+  for (const Suspension suspension : state.suspended) {
+    if (suspension == Suspension(Suspension::Kind::link, link) ||
+        suspension == Suspension(Suspension::Kind::input, index(links_[link].to)) ||
+        suspension == Suspension(Suspension::Kind::output, index(links_[link].from))) {
+      return false;
+    }
+  }
+  return true;
 }
 
 // Whether sending the message now, or a reply to it, would change an actor. A reply may wait on an
 // empty suspended link. Sending more of them would only fill that link.
-bool DelayScheduler::has_effect(const ScheduledState& state, LinkId link, Id message, int depth) {
-  if (depth > kMaxReplyDepth || !stepper_.environment(state).can_enqueue[link]) return false;
-  if (!is_flowing(state, link) && (depth == 0 || stepper_.has_message(state, link))) return false;
+DelayScheduler::Effect DelayScheduler::find_effect(const ScheduledState& state, LinkId link,
+                                                   Id message, int depth) {
+  if (depth > kMaxReplyDepth || !stepper_.environment(state).can_enqueue[link]) return Effect::none;
+  if (!is_flowing(state, link) && (depth == 0 || stepper_.has_message(state, link))) {
+    return Effect::none_now;
+  }
   const ActorId receiver = links_[link].to;
   const CompactTransition transition = stepper_.compute_transition(state, receiver, message);
-  if (transition.state != stepper_.local_id(state, receiver)) return true;
-  if (transition.outputs == kUnknown) return false;
+  if (transition.state != stepper_.local_id(state, receiver)) return Effect::some;
+  if (transition.outputs == kUnknown) {
+    stepper_.record_no_op(state, receiver, links_[link].from, message);
+    return Effect::none;
+  }
+  Effect effect = Effect::none;
   const std::span<const InternedOutput> outputs =
       stepper_.tables().actors[index(receiver)].outputs[transition.outputs];
-  return std::ranges::any_of(outputs, [&](const InternedOutput& output) {
-    return output.kind != Output::Kind::send ||
-           has_effect(state, output.link, output.input, depth + 1);
-  });
+  for (const InternedOutput& output : outputs) {
+    if (output.kind != Output::Kind::send) return Effect::some;
+    effect = std::max(effect, find_effect(state, output.link, output.input, depth + 1));
+    if (effect == Effect::some) break;
+    if (output.to != links_[link].from) effect = Effect::none_now;
+  }
+  return effect;
 }
 
-DelayScheduler::DefaultAction DelayScheduler::find_default(const ScheduledState& state) {
-  for (const LinkId link : link_order_) {
-    if (stepper_.has_message(state, link) && is_flowing(state, link)) {
-      return {.action = Action::make(ActionKind::deliver, link), .wait_us = 0};
+bool DelayScheduler::changes_state(const GlobalState& state, Action action) {
+  lookahead_ = state;
+  stepper_.take(lookahead_, action);
+  return lookahead_.fingerprint != state.fingerprint;
+}
+
+// Replaces `best` if the timer can fire and has an effect.
+[[gnu::noinline]] void DelayScheduler::consider_timer(const ScheduledState& state, ActorId server,
+                                                      ScheduledTimer& timer, DefaultAction& best) {
+  if (timer.link != kNoLink &&
+      (timer.heartbeat == kUnknown || stepper_.has_message(state, timer.link))) {
+    const EnabledAction& step = stepper_.find_step(state, server, timer.code);
+    if (!stepper_.has_capacity(state, step)) {
+      timer.full_channel = state.components[stepper_.tables().link_component(timer.link)];
+      return;
     }
+    if (stepper_.is_heartbeat(state, server, step)) timer.heartbeat = step.message;
+  }
+  const bool is_heartbeat = timer.heartbeat != kUnknown;
+  if (is_heartbeat) {
+    const Effect effect = find_effect(state, timer.link, timer.heartbeat, 0);
+    if (effect == Effect::none) timer.ignored_by = stepper_.local_id(state, timer.receiver);
+    if (effect != Effect::some) return;
+  }
+  if (state.is_suspended({Suspension::Kind::timer, index(server), timer.code})) return;
+  const Action action = make_step_action(server, timer.code);
+  // A call that the peer refuses would otherwise be retried forever, ahead of all gossip.
+  if (timer.is_call && !changes_state(state, action)) return;
+  best = {action, is_heartbeat ? timer.link : kNoLink, timer.wait_us};
+}
+
+// Returns the first timer in [first, last) that is shorter than `wait_us`, apart from those that
+// consider_timer() is known to reject. It writes nothing, which keeps the loop in registers.
+ScheduledTimer* DelayScheduler::find_candidate(const ScheduledState& state, ActorId server,
+                                               ScheduledTimer* first, ScheduledTimer* last,
+                                               std::uint64_t wait_us) const {
+  const Id* const channels = state.components.data() + stepper_.tables().first_link;
+  for (; first != last; ++first) {
+    const ScheduledTimer& timer = *first;
+    if (timer.wait_us >= wait_us) continue;
+    if (timer.link == kNoLink) break;
+    if (channels[timer.link] != 0) {
+      if (channels[timer.link] != timer.full_channel) break;
+      continue;
+    }
+    if (timer.heartbeat == kUnknown) break;
+    if (!stepper_.is_known_no_op(state, timer.receiver, server, timer.heartbeat) &&
+        stepper_.local_id(state, timer.receiver) != timer.ignored_by) {
+      break;
+    }
+  }
+  return first;
+}
+
+// Returns the first link that can deliver a message, or kNoLink.
+LinkId DelayScheduler::find_delivery(const ScheduledState& state) const {
+  const Id* const channels = state.components.data() + stepper_.tables().first_link;
+  const std::size_t count = link_order_.size();
+  constexpr std::size_t kBlock = 8;
+  for (std::size_t first = 0; first < count; first += kBlock) {
+    // Most links are empty.
+    if (!is_shuffled_ && first + kBlock <= count) {
+      std::array<std::uint64_t, kBlock / 2> pairs{};
+      std::memcpy(pairs.data(), channels + first, sizeof(pairs));
+      if ((pairs[0] | pairs[1] | pairs[2] | pairs[3]) == 0) continue;
+    }
+    for (std::size_t i = first; i < std::min(count, first + kBlock); ++i) {
+      const LinkId link = link_order_[i];
+      if (channels[link] != 0 && is_flowing(state, link)) return link;
+    }
+  }
+  return kNoLink;
+}
+
+[[gnu::flatten]] DelayScheduler::DefaultAction DelayScheduler::find_default(
+    const ScheduledState& state) {
+  if (const LinkId link = find_delivery(state); link != kNoLink) {
+    return {.action = Action::make(ActionKind::deliver, link), .wait_us = 0};
   }
   DefaultAction best;
   for (const ActorId server : servers_) {
-    // list_steps() is a subsequence of these.
-    const EnabledStep* timer = stepper_.local_state(state, server).steps.data();
-    for (const EnabledAction& step : stepper_.list_steps(state, server)) {
-      while (timer->code != step.code) ++timer;
-      if (!timer->fair || timer->delay_max.us >= best.wait_us ||
-          !stepper_.has_capacity(state, step))
-        continue;
-      const bool is_heartbeat = stepper_.is_heartbeat(state, server, step);
-      if (is_heartbeat && !has_effect(state, step.send, step.message, 0)) continue;
-      if (state.is_suspended({Suspension::Kind::timer, index(server), step.code})) continue;
-      const Action action = make_step_action(server, step.code);
-      // A call that the peer refuses would otherwise be retried forever, ahead of all gossip.
-      if (timer->guard == Guard::reachable && !changes_state(stepper_, state, action)) continue;
-      best = {action, is_heartbeat, timer->delay_max.us};
+    std::vector<ScheduledTimer>& timers = stepper_.find_step_list(state, server).timers;
+    ScheduledTimer* const last = timers.data() + timers.size();
+    ScheduledTimer* timer = timers.data();
+    while ((timer = find_candidate(state, server, timer, last, best.wait_us)) != last) {
+      consider_timer(state, server, *timer++, best);
     }
   }
   return best;
@@ -125,7 +202,9 @@ void DelayScheduler::add_external_events(const ScheduledState& state, std::uint3
   };
   for (std::size_t i = 0; i < is_server_.size(); ++i) {
     const auto actor = static_cast<ActorId>(i);
-    for (const EnabledAction& step : stepper_.list_steps(state, actor)) {
+    const StepList& list = stepper_.find_step_list(state, actor);
+    if (!list.has_unfair_action && is_server_[i]) continue;
+    for (const EnabledAction& step : list.steps) {
       const bool is_timer = is_server_[i] && step.fairness != kUnfair;
       if (!is_timer && stepper_.has_capacity(state, step)) {
         add(make_step_action(actor, step.code), step.fairness);
@@ -196,13 +275,16 @@ void DelayScheduler::list_choices(const ScheduledState& state, std::uint32_t max
                                   std::vector<Choice>& out) {
   out.clear();
   const DefaultAction next = find_default(state);
+  const bool is_heartbeat = next.heartbeat_link != kNoLink;
   if (next.action) {
-    out.push_back({.kind = next.is_heartbeat ? Choice::Kind::heartbeat : Choice::Kind::standard,
-                   .is_fair = true,
-                   .action = next.action});
+    Choice& choice = out.emplace_back();
+    choice.kind = is_heartbeat ? Choice::Kind::heartbeat : Choice::Kind::standard;
+    choice.is_fair = true;
+    if (is_heartbeat) choice.link = static_cast<std::uint16_t>(next.heartbeat_link);
+    choice.action = *next.action;
   }
   const bool is_busy =
-      next.wait_us <= kMaxImmediateTimer.us || (next.is_heartbeat && state.is_gossiping);
+      next.wait_us <= kMaxImmediateTimer.us || (is_heartbeat && state.is_gossiping);
   const std::uint32_t cost = is_busy && !has_free_interruptions_ ? 1 : 0;
   if (cost <= max_delays) add_external_events(state, cost, out);
   if (max_delays == 0) return;
@@ -213,14 +295,14 @@ void DelayScheduler::list_choices(const ScheduledState& state, std::uint32_t max
     }
   }
   // A heartbeat is delayed at its delivery.
-  if (next.action && !next.is_heartbeat) add_suspensions(*next.action, out);
+  if (next.action && !is_heartbeat) add_suspensions(*next.action, out);
 }
 
 void DelayScheduler::take(ScheduledState& state, const Choice& choice, std::vector<Action>& path) {
-  for (const std::optional<Action>& action : {choice.stale_heartbeat, choice.action}) {
-    if (!action) continue;
-    stepper_.take(state, *action);
-    path.push_back(*action);
+  for (const std::optional<Action>* action : {&choice.stale_heartbeat, &choice.action}) {
+    if (!*action) continue;
+    stepper_.take(state, **action);
+    path.push_back(**action);
   }
   if (choice.kind == Choice::Kind::resume) {
     std::erase(state.suspended, *choice.suspension);

@@ -47,13 +47,15 @@ struct ScheduledState : GlobalState {
   bool is_suspended(Suspension suspension) const {
     return std::ranges::binary_search(suspended, suspension.bits, {}, &Suspension::bits);
   }
-  Fingerprint compute_key() const;  // covers all members
+  Fingerprint compute_key() const;                   // covers all members
+  Fingerprint compute_key(Fingerprint other) const;  // as if `fingerprint` were `other`
 };
 
 struct Choice {
   enum class Kind : std::uint8_t { standard, heartbeat, external, suspend, resume };
   Kind kind = Kind::standard;  // the first two are the default action
   bool is_fair = false;        // a fair run cannot ignore this choice forever
+  std::uint16_t link = 0;      // of a heartbeat, which is delivered next by default
   std::uint32_t delays = 0;
   std::optional<Action> stale_heartbeat = {};  // taken before `action`
   std::optional<Action> action = {};
@@ -77,16 +79,25 @@ class DelayScheduler {
   void shuffle(Random& random);
   // Sets whether a message exchange or a round of gossip can be interrupted without a delay.
   void set_free_interruptions(bool is_free) { has_free_interruptions_ = is_free; }
+  bool has_free_interruptions() const { return has_free_interruptions_; }
 
  private:
   struct DefaultAction {
     std::optional<Action> action = {};
-    bool is_heartbeat = false;
+    LinkId heartbeat_link = kNoLink;
     std::uint64_t wait_us = UINT64_MAX;  // the timer's longest delay; 0 for a delivery
   };
+  // `none` does not depend on the links or on a third actor; `none_now` may.
+  enum class Effect : std::uint8_t { none, none_now, some };
+  LinkId find_delivery(const ScheduledState& state) const;
+  ScheduledTimer* find_candidate(const ScheduledState& state, ActorId server, ScheduledTimer* first,
+                                 ScheduledTimer* last, std::uint64_t wait_us) const;
   DefaultAction find_default(const ScheduledState& state);
   bool is_flowing(const ScheduledState& state, LinkId link) const;
-  bool has_effect(const ScheduledState& state, LinkId link, Id message, int depth);
+  Effect find_effect(const ScheduledState& state, LinkId link, Id message, int depth);
+  void consider_timer(const ScheduledState& state, ActorId server, ScheduledTimer& timer,
+                      DefaultAction& best);
+  bool changes_state(const GlobalState& state, Action action);
   void add_external_events(const ScheduledState& state, std::uint32_t delays,
                            std::vector<Choice>& out);
   void add_stale_heartbeats(const ScheduledState& state, Choice choice, std::vector<Choice>& out);
@@ -98,6 +109,7 @@ class DelayScheduler {
   std::vector<LinkId> link_order_;
   std::vector<bool> is_server_;  // by actor
   bool has_free_interruptions_ = false;
+  bool is_shuffled_ = false;
   ScheduledState initial_;
   GlobalState lookahead_;  // scratch
 };

@@ -27,7 +27,11 @@ struct PropertyMonitor::FairRound {
 
 PropertyMonitor::PropertyMonitor(const BoundedModel& model, const SystemSpace& space,
                                  Stepper& stepper, WorkMeter& meter)
-    : model_(model), space_(space), stepper_(stepper), meter_(meter) {
+    : model_(model),
+      space_(space),
+      stepper_(stepper),
+      meter_(meter),
+      predicates_(stepper.tables()) {
   for (std::size_t p = 0; p < model.properties.size(); ++p) {
     const Modality modality = model.properties[p].modality;
     const std::uint32_t bit = 1u << p;
@@ -59,7 +63,7 @@ TaskReport PropertyMonitor::end_task() {
 
 // Returns the properties whose predicate P is true.
 std::uint32_t PropertyMonitor::update_unmet(ScheduledState& state) {
-  const PropertyBits bits = space_.check(state.components);
+  const PropertyBits bits = predicates_.check(state.components);
   const auto p = static_cast<std::uint32_t>(bits);
   const auto q = static_cast<std::uint32_t>(bits >> kMaxProperties);
   const std::uint32_t violated = model_.make_classifier ? always_ & (state.unmet | ~p) : 0;
@@ -68,7 +72,8 @@ std::uint32_t PropertyMonitor::update_unmet(ScheduledState& state) {
   return p;
 }
 
-void PropertyMonitor::observe(ScheduledState& state, const std::vector<Action>& path) {
+[[gnu::flatten]] void PropertyMonitor::observe(ScheduledState& state,
+                                               const std::vector<Action>& path) {
   const std::uint32_t satisfied = update_unmet(state);
   const std::uint32_t hits = (always_ & ~satisfied) | (sometimes_ & satisfied);
   for_each_property(hits & undecided_, [&](std::size_t p) {
@@ -77,7 +82,7 @@ void PropertyMonitor::observe(ScheduledState& state, const std::vector<Action>& 
   });
   std::vector<std::uint32_t>& phases = report_.coverage.max_phase;
   for (std::size_t i = 0; i < phases.size(); ++i) {
-    phases[i] = std::max(phases[i], stepper_.local_state(state, static_cast<ActorId>(i)).phase);
+    phases[i] = std::max(phases[i], stepper_.phase(state, static_cast<ActorId>(i)));
   }
 }
 
@@ -180,7 +185,7 @@ void PropertyMonitor::check_lasso(const ScheduledState& state, const Run& run,
   });
 }
 
-void PropertyMonitor::record(std::size_t property, Run run) {
+[[gnu::noinline]] void PropertyMonitor::record(std::size_t property, Run run) {
   Severity severity = Severity::permanent;
   if (model_.make_classifier && model_.properties[property].modality != Modality::sometimes) {
     if (!classify_) classify_ = model_.make_classifier();

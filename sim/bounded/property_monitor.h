@@ -7,6 +7,7 @@
 
 #include "sim/bounded/bounded_search.h"
 #include "sim/bounded/delay_scheduler.h"
+#include "sim/bounded/predicate_cache.h"
 
 namespace slotlab::sim {
 
@@ -79,6 +80,7 @@ class PropertyMonitor {
   const SystemSpace& space_;
   Stepper& stepper_;
   WorkMeter& meter_;
+  PredicateCache predicates_;
   RunClassifier classify_;  // created on first use
   // Sets of properties, one bit each.
   std::uint32_t always_ = 0, sometimes_ = 0, eventually_ = 0, leads_to_ = 0;

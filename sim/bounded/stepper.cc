@@ -5,18 +5,28 @@
 #include "sim/statespace/successor_builder.h"
 
 namespace slotlab::sim {
+namespace {
 
-void Stepper::compute(const CacheMiss& miss, const GlobalState& state) {
+constexpr std::size_t kRecentTransitions = 2048;
+
+}  // namespace
+
+Stepper::Stepper(SystemTables& tables, WorkMeter& meter)
+    : tables_(tables), meter_(meter), actors_(tables.actors.size()), recent_(kRecentTransitions) {}
+
+[[gnu::noinline]] void Stepper::compute(const CacheMiss& miss, const GlobalState& state) {
   constexpr std::uint64_t kCacheMissWork = 16;
   meter_.poll(kCacheMissWork);
   tables_.compute(miss, state.components);
 }
 
-bool Stepper::can_receive(const GlobalState& state, LinkId link) const {
-  if (!environment(state).can_deliver[link]) return false;
-  const ActorId receiver = tables_.receivers[link];
-  return !tables_.any_blocked ||
-         !tables_.is_blocked_on_link(receiver, local_id(state, receiver), link);
+[[gnu::noinline]] void Stepper::add_summaries(ActorId actor) const {
+  std::vector<LocalSummary>& summaries = actors_[index(actor)].summaries;
+  while (summaries.size() < tables_.cache.state_count(actor)) {
+    const LocalState& local = tables_.cache.state(actor, static_cast<Id>(summaries.size()));
+    summaries.push_back({.phase = local.phase, .is_blocked = local.blocked});
+    summaries.back().no_ops.fill(kUnknown);
+  }
 }
 
 bool Stepper::has_capacity(const GlobalState& state, const EnabledAction& step) {
@@ -24,15 +34,52 @@ bool Stepper::has_capacity(const GlobalState& state, const EnabledAction& step) 
       .has_capacity(step);
 }
 
-std::span<const EnabledAction> Stepper::list_steps(const GlobalState& state, ActorId actor) {
+StepList Stepper::make_step_list(const GlobalState& state, ActorId actor) {
   if (!tables_.system.is_up(environment(state).environment, actor)) return {};
   const Id env = state.components[0];
   const Id local = local_id(state, actor);
-  for (;;) {
-    const Id set = tables_.find_enabled_actions(env, actor, local);
-    if (set != kUnknown) return tables_.actors[index(actor)].action_sets[set].items;
+  if (tables_.find_enabled_actions(env, actor, local) == kUnknown) {
     compute({CacheMiss::Kind::enabled_actions, actor, env, local}, state);
   }
+  const Id set = tables_.find_enabled_actions(env, actor, local);
+  StepList list{.steps = tables_.actors[index(actor)].action_sets[set].items};
+  list.timers.reserve(list.steps.size());
+  // list.steps is a subsequence of these.
+  const EnabledStep* declared = local_state(state, actor).steps.data();
+  for (const EnabledAction& step : list.steps) {
+    while (declared->code != step.code) ++declared;
+    if (!declared->fair || !step.dropped_replies.empty()) list.has_unfair_action = true;
+    if (!declared->fair) continue;
+    list.timers.push_back({.wait_us = declared->delay_max.us,
+                           .code = step.code,
+                           .link = step.required_link,
+                           .receiver = declared->peer,
+                           .is_call = declared->guard == Guard::reachable});
+  }
+  return list;
+}
+
+[[gnu::noinline]] void Stepper::load_step_list(const GlobalState& state, ActorId actor,
+                                               std::uint64_t key) {
+  ActorCache& cache = actors_[index(actor)];
+  if (summarize(state, actor).env != state.components[0]) {
+    auto known = cache.lists.find(key);
+    if (known == cache.lists.end()) {
+      StepList& list = step_lists_.emplace_back(make_step_list(state, actor));
+      known = cache.lists.emplace(key, &list).first;
+    }
+    LocalSummary& summary = summarize(state, actor);
+    summary.list = known->second;
+    summary.timers = summary.list->timers.data();
+    summary.env = state.components[0];
+  }
+  cache.last_key = key;
+  cache.last_list = summarize(state, actor).list;
+}
+
+const EnabledAction& Stepper::find_step(const GlobalState& state, ActorId actor, StepCode code) {
+  const auto steps = list_steps(state, actor);
+  return *std::ranges::find(steps, code, &EnabledAction::code);
 }
 
 std::span<const EnabledFault> Stepper::list_faults(const GlobalState& state) {
@@ -43,7 +90,8 @@ std::span<const EnabledFault> Stepper::list_faults(const GlobalState& state) {
   }
 }
 
-void Stepper::compute_path(const GlobalState& state, ActorId actor, const EnabledAction& step) {
+[[gnu::noinline]] void Stepper::compute_path(const GlobalState& state, ActorId actor,
+                                             const EnabledAction& step) {
   const Id set = tables_.find_enabled_actions(state.components[0], actor, local_id(state, actor));
   const auto item = static_cast<Id>(&step - list_steps(state, actor).data());
   compute({CacheMiss::Kind::fast_path, actor, set, item}, state);
@@ -58,11 +106,17 @@ bool Stepper::is_heartbeat(const GlobalState& state, ActorId actor, const Enable
 
 CompactTransition Stepper::compute_transition(const GlobalState& state, ActorId actor, Id input) {
   const Id local = local_id(state, actor);
-  for (;;) {
+  const std::uint64_t key = pair_key(local, input);
+  RecentTransition& recent = recent_[(IntegerHash{}(key) + index(actor)) % kRecentTransitions];
+  while (recent.key != key || recent.actor != actor) {
     const auto* found = SystemTables::find_transition(tables_.actors[index(actor)], local, input);
-    if (found != nullptr) return *found;
-    compute({CacheMiss::Kind::transition, actor, local, input}, state);
+    if (found == nullptr) {
+      compute({CacheMiss::Kind::transition, actor, local, input}, state);
+    } else {
+      recent = {key, *found, actor};
+    }
   }
+  return recent.transition;
 }
 
 bool Stepper::is_enabled(const GlobalState& state, Action action) {
@@ -85,15 +139,69 @@ bool Stepper::build(SuccessorBuilder& builder, const GlobalState& state, Action 
     return builder.fault(*std::ranges::find(faults, action, &EnabledFault::action));
   }
   const auto actor = static_cast<ActorId>(action.a());
-  const auto steps = list_steps(state, actor);
-  const EnabledAction& step = *std::ranges::find(steps, action.b(), &EnabledAction::code);
+  const EnabledAction& step = find_step(state, actor, action.b());
   if (step.path == EnabledAction::Path::unknown) compute_path(state, actor, step);
   if (action.kind() == ActionKind::step) return builder.step(actor, step);
   return builder.step(actor, step, tables_.find_dropped_reply_env(step, state.components));
 }
 
-void Stepper::take(GlobalState& state, Action action) {
+void Stepper::prefetch(ActorId actor, Id local) const {
+  const std::vector<LocalSummary>& summaries = actors_[index(actor)].summaries;
+  if (local >= summaries.size() || summaries[local].timers == nullptr) return;
+  __builtin_prefetch(summaries[local].list);
+  __builtin_prefetch(summaries[local].timers);
+}
+
+[[gnu::flatten]] Fingerprint Stepper::predict_delivery(const GlobalState& state, LinkId link) {
+  const ChannelState& channel =
+      tables_.links[link].channel_states[state.components[tables_.link_component(link)]];
+  const ActorId receiver = tables_.receivers[link];
+  const CompactTransition transition = compute_transition(state, receiver, channel.head);
+  const std::vector<LocalSummary>& summaries = actors_[index(receiver)].summaries;
+  if (transition.state < summaries.size()) __builtin_prefetch(&summaries[transition.state]);
+  return state.fingerprint ^ channel.delta ^ transition.delta;
+}
+
+// Most events are heartbeats on an empty link, or deliveries without outputs. These two functions
+// take such an event without a SuccessorBuilder, and return false for any other.
+bool Stepper::try_heartbeat(GlobalState& state, ActorId actor, StepCode code) {
+  const std::vector<ScheduledTimer>& timers = find_step_list(state, actor).timers;
+  const auto timer = std::ranges::find(timers, code, &ScheduledTimer::code);
+  if (timer == timers.end() || timer->heartbeat == kUnknown) return false;
+  Id& channel = state.components[tables_.link_component(timer->link)];
+  const std::vector<SingletonChannel>& singletons = tables_.links[timer->link].singletons;
+  if (channel != 0 || timer->heartbeat >= singletons.size()) return false;
+  const SingletonChannel next = singletons[timer->heartbeat];
+  if (next.channel == kUnknown) return false;
+  channel = next.channel;
+  state.fingerprint ^= next.delta;
+  return true;
+}
+
+bool Stepper::try_silent_delivery(GlobalState& state, LinkId link) {
+  Id& channel_id = state.components[tables_.link_component(link)];
+  const ChannelState& channel = tables_.links[link].channel_states[channel_id];
+  const ActorId receiver = tables_.receivers[link];
+  const CompactTransition transition = compute_transition(state, receiver, channel.head);
+  prefetch(receiver, transition.state);
+  if (transition.outputs != kUnknown) return false;
+  channel_id = channel.popped;
+  state.components[tables_.state_component(receiver)] = transition.state;
+  state.fingerprint ^= channel.delta ^ transition.delta;
+  return true;
+}
+
+[[gnu::flatten]] void Stepper::take(GlobalState& state, Action action) {
   meter_.add(1);
+  if (action.kind() == ActionKind::deliver && try_silent_delivery(state, action.a())) return;
+  if (action.kind() == ActionKind::step &&
+      try_heartbeat(state, static_cast<ActorId>(action.a()), action.b())) {
+    return;
+  }
+  take_with_builder(state, action);
+}
+
+[[gnu::noinline, gnu::flatten]] void Stepper::take_with_builder(GlobalState& state, Action action) {
   for (;;) {
     scratch_.clear();
     SuccessorBuilder builder(tables_, state.components, state.fingerprint, scratch_);

@@ -4,6 +4,8 @@
 // ERRORS: all functions that compute transitions propagate BudgetExceeded from the WorkMeter.
 #pragma once
 
+#include <array>
+#include <deque>
 #include <span>
 #include <vector>
 
@@ -19,10 +21,31 @@ struct GlobalState {
   Fingerprint fingerprint = 0;
 };
 
+// A fair step, with a copy of the fields that a scheduler reads in most states.
+struct ScheduledTimer {
+  std::uint64_t wait_us = 0;  // the longest delay
+  StepCode code = 0;
+  LinkId link = kNoLink;        // EnabledAction::required_link
+  ActorId receiver = kNoActor;  // of `link`
+  bool is_call = false;         // Guard::reachable
+
+  // What a scheduler has found out about the step, or kUnknown.
+  Id heartbeat = kUnknown;     // its message, if it is a heartbeat
+  Id ignored_by = kUnknown;    // a local state of the receiver in which it never has an effect
+  Id full_channel = kUnknown;  // a state of `link` that has no capacity
+};
+
+// The steps of one actor in one local state and environment.
+struct StepList {
+  std::span<const EnabledAction> steps = {};
+  std::vector<ScheduledTimer> timers = {};  // the fair ones, in the same order
+  bool has_unfair_action = false;           // an unfair step, or one whose reply can be dropped
+};
+
 class Stepper {
  public:
   // REQUIRES: the tables do not drop inert messages.
-  Stepper(SystemTables& tables, WorkMeter& meter) : tables_(tables), meter_(meter) {}
+  Stepper(SystemTables& tables, WorkMeter& meter);
 
   const SystemTables& tables() const { return tables_; }
   const EnvironmentInfo& environment(const GlobalState& state) const {
@@ -34,35 +57,106 @@ class Stepper {
   const LocalState& local_state(const GlobalState& state, ActorId actor) const {
     return tables_.cache.state(actor, local_id(state, actor));
   }
+  std::uint32_t phase(const GlobalState& state, ActorId actor) const {
+    return summarize(state, actor).phase;
+  }
   bool has_message(const GlobalState& state, LinkId link) const {
     return state.components[tables_.link_component(link)] != 0;
   }
   // Whether the receiver would accept a message from `link`.
-  bool can_receive(const GlobalState& state, LinkId link) const;
+  bool can_receive(const GlobalState& state, LinkId link) const {
+    if (!environment(state).can_deliver[link]) return false;
+    const ActorId receiver = tables_.receivers[link];
+    return !summarize(state, receiver).is_blocked ||
+           !tables_.is_blocked_on_link(receiver, local_id(state, receiver), link);
+  }
   bool has_capacity(const GlobalState& state, const EnabledAction& step);
 
   // Returns the steps of `actor` that are enabled if has_capacity() is true.
-  std::span<const EnabledAction> list_steps(const GlobalState& state, ActorId actor);
+  std::span<const EnabledAction> list_steps(const GlobalState& state, ActorId actor) {
+    return find_step_list(state, actor).steps;
+  }
+  StepList& find_step_list(const GlobalState& state, ActorId actor) {
+    ActorCache& cache = actors_[index(actor)];
+    const std::uint64_t key = pair_key(state.components[0], local_id(state, actor));
+    if (key != cache.last_key) load_step_list(state, actor, key);
+    return *cache.last_list;
+  }
+  // REQUIRES: `code` is that of an element of list_steps(state, actor).
+  const EnabledAction& find_step(const GlobalState& state, ActorId actor, StepCode code);
   // Returns the enabled faults and recoveries.
   std::span<const EnabledFault> list_faults(const GlobalState& state);
   // Whether the step's only effect is to enqueue `step.message` on `step.send`.
   // REQUIRES: `step` is an element of list_steps(state, actor).
   bool is_heartbeat(const GlobalState& state, ActorId actor, const EnabledAction& step);
   CompactTransition compute_transition(const GlobalState& state, ActorId actor, Id input);
+  // Remembers that `input` from `sender` causes no change and no output in the local state of
+  // `actor`. This may displace another such input.
+  void record_no_op(const GlobalState& state, ActorId actor, ActorId sender, Id input) {
+    summarize(state, actor).no_ops[index(sender) % kNoOps] = input;
+  }
+  bool is_known_no_op(const GlobalState& state, ActorId actor, ActorId sender, Id input) const {
+    const std::vector<LocalSummary>& summaries = actors_[index(actor)].summaries;
+    const Id local = local_id(state, actor);
+    return local < summaries.size() && summaries[local].no_ops[index(sender) % kNoOps] == input;
+  }
 
   // REQUIRES: `action` is not a drop_reply.
   bool is_enabled(const GlobalState& state, Action action);
   // REQUIRES: `action` is enabled.
   void take(GlobalState& state, Action action);
+  // Returns the fingerprint after the next delivery on `link`, if that has no outputs, and starts
+  // to load the receiver's next state. REQUIRES: the delivery is enabled.
+  Fingerprint predict_delivery(const GlobalState& state, LinkId link);
 
  private:
+  static constexpr std::size_t kNoOps = 8;
+  // The tables scatter what a run reads over many cache lines. These are compact copies.
+  struct alignas(64) LocalSummary {
+    StepList* list = nullptr;                // the last one that was used
+    const ScheduledTimer* timers = nullptr;  // of `list`, for prefetching
+    Id env = kUnknown;                       // of `list`
+    std::uint32_t phase = 0;
+    bool is_blocked = false;
+    std::array<Id, kNoOps> no_ops = {};  // by sender, modulo the size; see record_no_op()
+  };
+  struct ActorCache {
+    mutable std::vector<LocalSummary> summaries;  // by local state
+    // By (environment, local state). The last one is usually needed again.
+    boost::unordered_flat_map<std::uint64_t, StepList*, IntegerHash> lists;
+    std::uint64_t last_key = UINT64_MAX;
+    StepList* last_list = nullptr;
+  };
+  struct RecentTransition {
+    std::uint64_t key = UINT64_MAX;  // (local state, input)
+    CompactTransition transition;
+    ActorId actor = kNoActor;
+  };
+
+  // The reference is valid until the next call.
+  LocalSummary& summarize(const GlobalState& state, ActorId actor) const {
+    std::vector<LocalSummary>& summaries = actors_[index(actor)].summaries;
+    const Id local = local_id(state, actor);
+    if (local >= summaries.size()) add_summaries(actor);
+    return summaries[local];
+  }
+  void add_summaries(ActorId actor) const;
+  void load_step_list(const GlobalState& state, ActorId actor, std::uint64_t key);
+  StepList make_step_list(const GlobalState& state, ActorId actor);
   void compute(const CacheMiss& miss, const GlobalState& state);
   void compute_path(const GlobalState& state, ActorId actor, const EnabledAction& step);
+  void prefetch(ActorId actor, Id local) const;
+  bool try_heartbeat(GlobalState& state, ActorId actor, StepCode code);
+  bool try_silent_delivery(GlobalState& state, LinkId link);
+  void take_with_builder(GlobalState& state, Action action);
   bool build(SuccessorBuilder& builder, const GlobalState& state, Action action);
 
   SystemTables& tables_;
   WorkMeter& meter_;
   Successors scratch_;
+  std::vector<ActorCache> actors_;
+  std::deque<StepList> step_lists_;
+  std::vector<RecentTransition> recent_;  // direct-mapped
 };
 
 }  // namespace slotlab::sim

@@ -7,8 +7,8 @@ namespace {
 
 // Every thread fills its own cache, so more would mostly cost memory.
 constexpr unsigned kMaxTaskThreads = 16;
-// Per thread; each corresponds to a few hundred MB.
-constexpr std::uint64_t kMaxCachedTransitions = 1'000'000, kMaxCachedChecks = 6'000'000;
+// Per thread; it corresponds to a few hundred MB.
+constexpr std::uint64_t kMaxCachedTransitions = 1'000'000;
 
 }  // namespace
 
@@ -96,9 +96,7 @@ void TaskRunner::release(std::unique_ptr<TaskWorker>& worker) {
 
 void TaskRunner::trim_caches() {
   for (std::unique_ptr<TaskWorker>& worker : workers_) {
-    if (!worker) continue;
-    const SystemTables& tables = worker->scheduler.stepper().tables();
-    if (tables.computed > kMaxCachedTransitions || tables.checks.size() > kMaxCachedChecks) {
+    if (worker && worker->scheduler.stepper().tables().computed > kMaxCachedTransitions) {
       release(worker);
     }
   }

@@ -23,7 +23,8 @@ struct IntegerHash {
   }
 };
 using IdMap = boost::unordered_flat_map<std::uint64_t, Id, IntegerHash>;
-using BytesMap = boost::unordered_flat_map<std::string, Id>;
+// boost::hash reads one byte at a time.
+using BytesMap = boost::unordered_flat_map<std::string, Id, std::hash<std::string>>;
 
 constexpr std::uint64_t pair_key(Id a, Id b) { return std::uint64_t{a} << 32 | b; }
 

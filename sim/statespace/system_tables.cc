@@ -2,6 +2,7 @@
 #include "sim/statespace/system_tables.h"
 
 #include <algorithm>
+#include <optional>
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -210,6 +211,7 @@ void SystemTables::compute_enabled_actions(Id env, ActorId actor, Id state) {
   const Environment environment = environments[env].environment;
   const LocalState& local = cache.state(actor, state);
   std::vector<EnabledAction> action_set;
+  action_set.reserve(local.steps.size());
   const std::size_t rules = system.spec().faults.size();
   const std::vector<StepBudget>& budgets = system.spec().step_budgets;
   for (std::size_t i = 0; i < local.steps.size(); ++i) {
@@ -226,11 +228,14 @@ void SystemTables::compute_enabled_actions(Id env, ActorId actor, Id state) {
       item.required_link = system.link(actor, step.peer, step.stream);
       if (item.required_link == kNoLink) continue;
     }
-    Environment after = environment;
-    if (step.budget != kNoBudget) ++after.steps_used[step.budget];
-    item.env = intern(after);
+    item.env = env;
+    std::optional<Environment> after;
+    if (step.budget != kNoBudget) {
+      ++after.emplace(environment).steps_used[step.budget];
+      item.env = intern(*after);
+    }
     if (step.guard == Guard::reachable)
-      item.dropped_replies = list_dropped_replies(actor, local.phase, after);
+      item.dropped_replies = list_dropped_replies(actor, local.phase, after ? *after : environment);
     if (step.fair) {
       const auto actor_index = static_cast<std::uint32_t>(index(actor));
       item.fairness = intern_fairness_class(Action::make(ActionKind::step, actor_index, step.code));

@@ -6,8 +6,15 @@
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
 
+#include "sim/base/assert.h"
+#include "sim/bounded/delay_scheduler.h"
+#include "sim/bounded/delay_table.h"
 #include "sim/parallel/thread_group.h"
+#include "sim/property/projection.h"
 #include "sim/statespace/system_space.h"
 #include "tests/sim/statespace/random_system.h"
 
@@ -95,6 +102,66 @@ RC_GTEST_PROP(BoundedSearch, IsMonotoneAndAgreesWithTheExhaustiveSearch, ()) {
   }
 }
 
+// The scheduler and its stepper cache what they learn in a state. A new scheduler knows nothing.
+RC_GTEST_PROP(BoundedScheduler, CachesChangeNoChoiceAndNoSuccessor, ()) {
+  const auto system = testing::random_system();
+  std::vector<ActorId> servers;
+  for (std::size_t i = 0; i < system->actor_count(); ++i)
+    servers.push_back(static_cast<ActorId>(i));
+  SystemSpace space(system, {});
+  WorkMeter meter;
+  DelayScheduler warm(space, servers, meter);
+  Random random(*rc::gen::arbitrary<std::uint64_t>());
+  const auto list_choices = [](DelayScheduler& scheduler, const ScheduledState& state) {
+    std::vector<Choice> choices;
+    scheduler.list_choices(state, 1, choices);
+    return choices;
+  };
+  const auto is_same = [](const Choice& a, const Choice& b) {
+    return std::tie(a.kind, a.delays, a.stale_heartbeat, a.action, a.suspension) ==
+           std::tie(b.kind, b.delays, b.stale_heartbeat, b.action, b.suspension);
+  };
+  ScheduledState state = warm.initial();
+  std::vector<Action> path;
+  for (int event = 0; event < 100; ++event) {
+    DelayScheduler cold(space, servers, meter);
+    const std::vector<Choice> choices = list_choices(warm, state);
+    RC_ASSERT(std::ranges::equal(choices, list_choices(cold, state), is_same));
+    if (choices.empty() || event % 25 == 24) {
+      World world(system);
+      for (const Action action : std::exchange(path, {})) world.take(action, TraceLevel::none);
+      RC_ASSERT(space.intern_state(world) == state.components);
+      RC_ASSERT(space.fingerprint(state.components) == state.fingerprint);
+      state = warm.initial();
+      continue;
+    }
+    const std::uint64_t chosen = random.bernoulli(1, 2) ? 0 : random.below(choices.size());
+    warm.take(state, choices[static_cast<std::size_t>(chosen)], path);
+  }
+}
+
+TEST(BoundedDelayTable, AgreesWithAMapWhileItGrows) {
+  DelayTable table;
+  std::map<Fingerprint, std::uint8_t> expected;
+  Random random(1);
+  for (int i = 0; i < 20'000; ++i) {
+    // The smallest and the largest keys overflow the first and the last line.
+    const std::uint64_t number = random.below(10'000);
+    const Fingerprint key = number < 40 ? number - 20 : mix_keys(0, number);
+    ASSERT_EQ(table.get(key), expected[key]);
+    const auto value = static_cast<std::uint8_t>(random.between(1, kMaxDelays + 1));
+    table.raise(key, value);
+    expected[key] = std::max(expected[key], value);
+  }
+  table.reset_values();
+  for (const auto& [key, value] : expected) {
+    ASSERT_EQ(table.get(key), 0);
+    table.raise(key, 1);
+    ASSERT_EQ(table.get(key), 1);
+  }
+  EXPECT_EQ(table.size(), expected.size());
+}
+
 // A and B each send one message to C. C starts in state 0, and ends in state 1 if A's message
 // arrives first, which is the default, and otherwise in state 2.
 BoundedModel make_race(std::uint8_t bad_state) {
@@ -131,6 +198,20 @@ TEST(BoundedSearch, NeedsOneDelayToReorderTwoMessages) {
   ASSERT_EQ(list_verdicts(one), (std::vector{violated, violated, violated, holds}));
   EXPECT_EQ(one.search.properties[0].run->actions.size(), 2u);
   EXPECT_EQ(one.search.stopped_by, StopCause::decided);
+}
+
+TEST(BoundedSearch, EvaluatesAPredicatePerProjection) {
+  const auto search = [](Projection projection) {
+    BoundedModel model = make_race(2);
+    // The others remain without a projection.
+    model.properties[0].holds = ProjectedPredicate{model.properties[0].holds, projection};
+    return list_verdicts(search_bounded(model, {.max_delays = 1}));
+  };
+  const Projection is_bad = [](const Actor& actor, Encoder& out) {
+    encode(out, encode_actor(actor) == canonical_bytes(std::uint8_t{2}));
+  };
+  EXPECT_EQ(search(is_bad), (std::vector{violated, violated, violated, holds}));
+  EXPECT_THROW(search([](const Actor&, Encoder&) {}), InternalError);
 }
 
 TEST(BoundedSearch, WalksExceedTheDelayBound) {

@@ -5,10 +5,9 @@ or a missed target of the delay-bounded search.
 Rates are transitions per CPU second, which reduces the effect of other load. If SPIN is installed,
 both checkers run the same two-phase commit model several times. The ratio of their best rates is
 comparable across machines.
-
-usage: bench.py PROGRAM [--long]     --long adds the models that take minutes
 """
 
+import argparse
 import json
 import os
 import pathlib
@@ -47,6 +46,8 @@ MAX_LEVEL_BYTES = 2**30
 PLAIN_CHECK_TARGET = 60  # CPU seconds for a check without options
 FIRST_VIOLATIONS_TARGET = 10  # CPU seconds until it has announced the violations of level 0
 MAX_MISSED_VIOLATIONS = 2  # pairs of shipped scenario and property, with up to 2 delays
+# The greatest share of the baseline's resources that a search with one delay may use.
+BASELINE_TARGETS = {"cpu_seconds": 0.25, "peak_memory_bytes": 0.5}
 
 
 def check(program, target, *flags, statuses=(0, 1)):
@@ -178,6 +179,41 @@ def bench_ladder(program, long):
     return results.count(False)
 
 
+def compare_with_baseline(programs, name, path, max_states):
+    """Returns whether the second program agrees with the first, and meets the targets."""
+    flags = ("--delays", "1", "--max-states", max_states, "--threads", "1")
+    old, new = (check(program, path, *flags, statuses=(0, 1, 3)) for program in programs)
+    verdicts = [
+        [(entry["name"], entry["verdict"], entry["severity"]) for entry in report["properties"]]
+        for report in (old, new)
+    ]
+    is_equal = verdicts[0] == verdicts[1] and not select_properties(new, "inconclusive")
+    print(f"{name}: {new['states']:,} states, verdicts {'equal' if is_equal else 'MISSED'}")
+    results = [is_equal]
+    for key, target in BASELINE_TARGETS.items():
+        share = new[key] / old[key]
+        results.append(share <= target)
+        print(
+            f"  {key:<18} {old[key]:>14,.0f} -> {new[key]:>14,.0f} {share:>5.0%} "
+            f"(target {target:.0%}) {'ok' if results[-1] else 'MISSED'}",
+            flush=True,
+        )
+    return all(results)
+
+
+def bench_baseline(baseline, program, max_states="100M"):
+    """Compares two searches with one delay. Returns the number that miss a target."""
+    print("\none delay, beside the baseline")
+    violated = ROOT / "tests/data/bench/guarded.yaml"
+    with tempfile.TemporaryDirectory() as directory:
+        passing = pathlib.Path(directory, violated.name)
+        passing.write_text(re.sub(r"one-owner, |  one-owner: .*\n", "", violated.read_text()))
+        return sum(
+            not compare_with_baseline((baseline, program), name, path, max_states)
+            for name, path in (("guarded", violated), ("guarded, no violation", passing))
+        )
+
+
 def list_expected_violations(suite):
     """Returns ((file, property), verdict) for each dialect in which a violation is expected."""
     return [
@@ -221,8 +257,12 @@ def bench_recall(program):
 
 
 def main():
-    program = os.path.abspath(sys.argv[1])
-    long = "--long" in sys.argv[2:]
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program", type=os.path.abspath)
+    parser.add_argument("--long", action="store_true", help="add the models that take minutes")
+    parser.add_argument("--baseline", type=os.path.abspath, help="a build of commit 9957e2d9")
+    options = parser.parse_args()
+    program, long = options.program, options.long
     models = KNOWN | (LONG if long else {})
     mismatches = 0
     print(
@@ -263,6 +303,8 @@ def main():
     mismatches += bench_ladder(program, long)
     mismatches += not bench_assumptions(program)
     mismatches += not bench_recall(program)
+    if options.baseline:
+        mismatches += bench_baseline(options.baseline, program)
 
     if shutil.which("spin") is None:
         print("\nSPIN is not installed; skipping the comparison")

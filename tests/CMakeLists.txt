@@ -30,7 +30,7 @@ endfunction()
 # slotlab_gtest(<name> <program> <GoogleTest filter> [LABELS label...] [ENVIRONMENT NAME=VALUE...])
 function(slotlab_gtest name program filter)
   cmake_parse_arguments(ARG "" "" "LABELS;ENVIRONMENT" ${ARGN})
-  add_test(NAME ${name} COMMAND ${program} --gtest_filter=${filter})
+  add_test(NAME ${name} COMMAND ${program} --gtest_brief=1 --gtest_filter=${filter})
   set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" ENVIRONMENT "${ARG_ENVIRONMENT}")
 endfunction()
 

@@ -109,7 +109,7 @@ def test_builtin_procedures(slotlab):
     # Redis 3.0 updates the source first, so an abort at that point leaves the slot unowned.
     old = slotlab.json("crash-points", "reshard", "--process", "operator", "--dialect", "redis-3.0")
     assert [row["step"] for row in old["rows"] if row["lost"]] == ["5"]
-    fix = slotlab.run("crash-points", "fix", "--process", "operator").stdout
+    fix = slotlab.run("crash-points", "fix", "--process", "operator", "--verbose").stdout
     assert "fix does not repair an abort before step 8, before step 9" in " ".join(fix.split())
     slotlab.expect_error(
         "unknown dialect 'redis-1'", "crash-points", "reshard", "--dialect", "redis-1"
@@ -175,6 +175,7 @@ def test_fix_deletes_keys(slotlab):
             "operator",
             "--dialect",
             dialect,
+            "--verbose",
         )
     slotlab.expect(
         0, "fix can delete keys", "crash-points", "fix", "--process", "operator", "--repair", "none"
@@ -187,7 +188,7 @@ def test_unreached_steps(slotlab, write_file):
 
 def test_text_report_shows_every_outcome_and_the_approximated_fix(slotlab):
     args = ("crash-points", "reshard", "--dialect", "redis-8", "--process", "A")
-    text = " ".join(slotlab.expect(0, "redis-cli 7.0.15", *args).split())
+    text = " ".join(slotlab.expect(0, "redis-cli 7.0.15", *args, "--verbose").split())
     for crashed, repaired in list_outcomes(slotlab.json(*args)["rows"]):
         assert crashed["text"] in text and repaired["text"] in text
 

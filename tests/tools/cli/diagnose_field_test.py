@@ -276,7 +276,8 @@ def test_lone_node_with_some_slots(slotlab):
 def test_scenario_has_an_unowned_slot(slotlab, tmp_path):
     gap = format_views(lines=edit_line(A, "0-5460", "0-5459"))
     slotlab.run("diagnose", "-", "--scenario", tmp_path / "gap.yaml", input=gap)
-    assert re.search("slot-has-owner +VIOLATED", slotlab.run("check", tmp_path / "gap.yaml").stdout)
+    output = slotlab.run("check", tmp_path / "gap.yaml", "--quiet").stdout
+    assert re.search("slot-has-owner +VIOLATED", output)
 
 
 def test_text_that_resembles_a_model_name_is_kept(slotlab):

@@ -63,7 +63,7 @@ def test_json_output_has_a_format_version(slotlab, tmp_path):
     "args, message",
     [
         (["chek", RIGHT_ORDER], "did you mean 'check'"),
-        (["check"], "PATH"),
+        (["show"], "required"),
         ([], "missing command"),
         (["check", RIGHT_ORDER, "--thread", "2"], "did you mean '--threads'"),
         (["check", RIGHT_ORDER, "--threads", "0"], "from 1 to 64"),
@@ -143,7 +143,7 @@ def test_help_fits_80_columns_and_has_examples(slotlab):
         page = slotlab.run(*args, "--help").stdout
         assert max(map(len, page.splitlines())) <= 80, args
         if args:
-            assert re.search(rf"Examples:\n  slotlab {args[0]} ", page)
+            assert re.search(rf"Examples:\n  slotlab {args[0]}\s", page)
 
 
 @pytest.mark.parametrize(
@@ -213,7 +213,7 @@ def test_builtin_scenarios(slotlab, tmp_path):
         assert result.returncode == status, result.stdout + result.stderr
         return result.stdout + result.stderr
 
-    assert "  manual/wrong-order " in run_outside_tree("list", "scenarios")
+    assert "  manual/wrong-order " in run_outside_tree("list", "scenarios", "--all")
     assert "slot 7 has no owner" in run_outside_tree("check", "manual/wrong-order", "--quiet")
     assert "4 cases passed" in run_outside_tree("check", "manual")
     for path in (WRONG_ORDER, "manual/wrong-order.yaml", "./manual", "scenarios/manual"):

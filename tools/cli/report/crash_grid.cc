@@ -130,7 +130,7 @@ std::string format_grid_bounds(const crash_points::CrashAnalysis& analysis) {
       analysis.crashes, [&](const auto& result) { return result.max_delays != delays; });
   return fmt::format("all runs with one failure and {}{}{}\n{}", delays == 0 ? "" : "up to ",
                      format_count(delays, "delay"),
-                     differs ? "; restarts without delays, unless you pass --delays" : "",
+                     differs ? " (for restarts only with --delays)" : "",
                      explain_delay_bound(delays));
 }
 
@@ -167,6 +167,13 @@ std::string format_crash_grid(const CheckTarget& target,
   for (const std::string& warning : analysis.warnings) text += wrap_text("Warning:  ", warning);
   text +=
       wrap_text("Scenario: ", target.title) + wrap_text("Checked:  ", format_grid_bounds(analysis));
+  // --verbose has the others.
+  for (const scenario::Assumption& assumption : analysis.assumptions) {
+    for (const char* name :
+         {"approximate-version", "no-failure-detection", "suppressed-heartbeats"}) {
+      if (assumption.name == name) text += wrap_text("Assumes:  ", assumption.text);
+    }
+  }
   if (options.empty() || !check_command) return text;
   return text + fmt::format("Replay:   {} {}\n", *check_command, options.begin()->second);
 }

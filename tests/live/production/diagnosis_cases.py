@@ -1,5 +1,6 @@
 """Input formats as real tools print them, connection options, and plans for nodes."""
 
+import itertools
 import os
 import re
 import ssl
@@ -9,6 +10,7 @@ from .connection_cases import REFERENCE, make_certificate
 from .lab import NEVER, PASSWORD, case
 from .node_cases import wait_for_sync
 from .nodes import Proxy, find_port, until
+from .slot_cases import make_client, repeating
 
 
 def list_kinds(report, section="findings"):
@@ -47,6 +49,27 @@ def input_formats(lab):
         assert "info" in args or replica.address in report["findings"][0]["problem"], args
     saved = lab.finish(lab.start("diagnose", replica.dir + "/nodes.conf", "--json"))
     assert list_kinds(saved) == ["failed-master"]
+
+
+@case("pasted-info-under-writes", core=True)
+def pasted_info_under_writes(lab):
+    """All that a healthy cluster prints must be understood, and must not contradict itself."""
+    nodes = lab.cluster(replicas=(0, 1))
+    keys, send = lab.fill(100, 2000) + lab.fill(8000, 2000), make_client(lab)
+    commands = ["cluster nodes", "cluster info", "info everything", "cluster countkeysinslot 100"]
+    if lab.version >= ((8, 4) if lab.product == "redis" else (9, 0)):
+        jobs = "migration status all" if lab.product == "redis" else "getslotmigrations"
+        commands.append("--no-raw cluster " + jobs)
+    text, cycle = "", itertools.cycle(keys[::100])
+    for master, replica in zip(nodes, nodes[3:]):
+        wait_for_sync(master, replica)
+    with repeating(lambda: send("INCR", next(cycle)), 0.002):
+        for node, command in itertools.product(nodes, commands):
+            args = ["-p", str(node.port), *command.split()]
+            reply = subprocess.check_output([lab.options.tool, *args], text=True)
+            text += f"$ redis-cli {' '.join(args)}\n{reply}"
+    report = lab.finish(lab.start("diagnose", "-", "--json"), text)
+    assert (report["exit"], report["unknown"], report["warnings"]) == (0, [], [])
 
 
 @case("acl-for-diagnosis", core=True)

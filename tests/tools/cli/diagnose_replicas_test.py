@@ -123,6 +123,18 @@ def test_one_side_does_not_rule_out_a_split_brain(slotlab):
         assert "before you heal it" in (report["findings"] + report["warnings"])[0]["next_step"]
 
 
+def test_side_that_may_face_a_majority_is_inconclusive(slotlab):
+    lines = SPLIT_BRAIN.read_text().splitlines(True)
+    for side in lines[:3], lines[3:]:
+        report = diagnose(slotlab, "".join(side))
+        assert report["status"] == "inconclusive" and "split brain" in report["unknown"][0]
+
+
+def test_dead_master_s_next_step_names_repair(slotlab):
+    (finding,) = diagnose(slotlab, format_views((B, C, R), DEAD_A))["findings"]
+    assert "slotlab repair --allow-data-loss" in finding["next_step"]
+
+
 @pytest.mark.parametrize("separator", ("", ",", "|", ";"))
 def test_line_breaks_removed(slotlab, tmp_path, separator):
     def join(**options):
@@ -143,6 +155,11 @@ def test_line_breaks_removed(slotlab, tmp_path, separator):
         ("0-5460\n", "0-5460/", "0-5460/"),
         (B, "node-two", "'node-two'"),
         ("16383\n", "16383\ndb0:keys=many\n", "'db0:keys=many'"),
+        ("16383\n", "16383\nused_memory:9,999,999\n", "'used_memory:9,999,999'"),
+        ("16383\n", "16383\nrole:sla\n", "'role:sla'"),
+        ("16383\n", "16383\ncluster_size:three\n", "'cluster_size:three'"),
+        ("0-5460", "0-5460 ]38-", "']38-'"),
+        ("0-5460", '0-5460" [38-', "an open slot"),
         ("16383\n", "16383\nno route to host\n", "'no route to host'"),
     ],
 )
@@ -179,6 +196,18 @@ def test_split_brain_from_one_view_of_each_side(slotlab):
     assert report["kinds"].split() == ["split-brain"] * 3
 
 
+def count(host, keys):
+    return f"10.0.0.{host}:6379> cluster countkeysinslot 5\n(integer) {keys}\n"
+
+
+def follows(host, port=6379, **fields):
+    link = {"master_host": host, "master_port": port, "master_link_status": "up"}
+    return info(4, role="slave", **link, **fields)
+
+
+FULL = {"used_memory": 1500, "maxmemory": 1000, "maxmemory_policy": "noeviction"}
+
+
 @pytest.mark.parametrize(
     "text, status",
     [
@@ -189,6 +218,37 @@ def test_split_brain_from_one_view_of_each_side(slotlab):
         (info(4, unexpected_error_replies=99), 3),
         (f"# [38->-{B}]\n", 3),
         ("*** Connection refused\n", 3),
+        ("Error:\n", 3),
+        (info(1, 5000) + info(4, 4900), 0),
+        (info(1, 30) + info(4, 35), 0),
+        (info(1, 5000) + info(4, 2550), 3),
+        (info(1, 4000) + info(4, 5000), 3),
+        (stream(1, 90000, 5000) + stream(4, 80000, 4500), 0),
+        (stream(1, 90000, 5000) + stream(4, 50000, 2550), 3),
+        (count(1, 500) + count(4, 498), 0),
+        (count(1, 500) + count(4, 0), 3),
+        (count(1, 500) + info(4, 0), 3),
+        (count(4, 500) + info(1, 0), 3),
+        (info(4, role="master"), 3),
+        (info(4, role="master").replace("role", "    role"), 3),
+        (info(4, role="master").replace("role", "- role"), 3),
+        (info(4, role="slave", master_host="10.0.0.1", master_port=6379), 3),
+        (follows("10.0.0.1") + info(1, connected_slaves=1), 0),
+        (follows("10.0.0.1") + info(1, connected_slaves=0), 3),
+        (follows("10.0.0.2"), 3),
+        (follows("10.0.0.1", 6380), 3),
+        (follows("10.9.9.9", master_replid="a") + info(1, master_replid="a"), 0),
+        (follows("10.0.0.2", master_replid="a") + info(1, master_replid="a"), 3),
+        (follows("10.0.0.1", master_replid="b") + info(1, master_replid="a"), 3),
+        (info(1, **FULL), 3),
+        (info(1, **FULL, mem_not_counted_for_evict=900), 0),
+        (info(1, cluster_enabled=0), 3),
+        (info(1, errorstat_MOVED="count=9", errorstat_CLUSTERDOWN="count=2"), 0),
+        ("master_link_status:down\nmaster_link_status:up\n", 3),
+        ("# Keyspace\ndb0:keys=5000\n# Keyspace\n", 3),
+        ("cluster_known_nodes:4\ncluster_size:3\n", 0),
+        ("cluster_known_nodes:3\n", 3),
+        ("cluster_size:4\n", 3),
     ],
 )
 def test_evidence_against_a_healthy_cluster_counts(slotlab, text, status):

@@ -245,26 +245,44 @@ class ClusterProbe {
     out_.unknown.insert(out_.unknown.end(), errors.begin(), errors.end());
   }
 
+  // A replica that is behind its master is watched until it makes progress. After a full sync, the
+  // stream can start a second late.
+  void compare_replicas() {
+    constexpr int kAttempts = 16;
+    constexpr sim::Duration kInterval = sim::milliseconds(200);
+    const auto is_stalled = [](const auto& each) { return each.second.stalled; };
+    for (int attempt = 0; attempt < kAttempts && !budget_.exhausted(); ++attempt) {
+      if (attempt > 0) transport_.wait(kInterval);
+      transport_.run_tasks(out_.views.size(), [&](std::size_t i) {
+        if (attempt == 0 || out_.nodes.at(out_.views[i].self()->id).stalled)
+          compare_replica(out_.views[i]);
+      });
+      if (std::ranges::none_of(out_.nodes, is_stalled)) return;
+    }
+  }
+
   // Client writes since the master was read can explain that a replica has fewer keys. Reading both
   // in quick succession leaves less to explain. After a failure, the earlier replies are used.
-  void compare_replicas() {
-    transport_.run_tasks(out_.views.size(), [&](std::size_t i) {
-      const View& replica = out_.views[i];
-      const auto master = std::ranges::find(out_.views, replica.self()->master_id,
-                                            [](const View& view) { return view.self()->id; });
-      if (master == out_.views.end() || master->self()->replica || budget_.exhausted()) return;
-      NodeFacts& facts = out_.nodes.at(replica.self()->id);
-      const ReplicationState& expected = out_.nodes.at(master->self()->id).replication;
-      if (facts.master_link_down || !facts.failure.empty() ||
-          facts.replication.offset == expected.offset || facts.replication.keys >= expected.keys)
-        return;
-      catch_query_error([&] {
-        const auto to_master = transport_.connect(master->reached_at);
-        const auto to_replica = transport_.connect(replica.reached_at);
-        const ReplicationState state = query_replication(*to_master);
-        facts.replication = query_replication(*to_replica);
-        facts.master_replication = state;
-      });
+  void compare_replica(const View& replica) {
+    const auto master = std::ranges::find(out_.views, replica.self()->master_id,
+                                          [](const View& view) { return view.self()->id; });
+    if (master == out_.views.end() || master->self()->replica) return;
+    NodeFacts& facts = out_.nodes.at(replica.self()->id);
+    const ReplicationState before = facts.replication;
+    const ReplicationState& expected = out_.nodes.at(master->self()->id).replication;
+    const bool behind = before.offset && before.offset < expected.offset;
+    if (facts.master_link_down || !facts.failure.empty() ||
+        (before.id == expected.id && !behind &&
+         (before.offset == expected.offset || before.keys >= expected.keys)))
+      return;
+    catch_query_error([&] {
+      const auto to_master = transport_.connect(master->reached_at);
+      const auto to_replica = transport_.connect(replica.reached_at);
+      const ReplicationState state = query_replication(*to_master);
+      facts.replication = query_replication(*to_replica);
+      facts.master_replication = state;
+      facts.stalled =
+          behind && facts.replication.id == state.id && facts.replication.offset == before.offset;
     });
   }
 

@@ -44,7 +44,11 @@ std::optional<std::uint64_t> NodeFacts::count_keys() const {
 }
 
 std::string NodeFacts::describe_write_errors() const {
-  return cannot_persist ? "cannot write to its disk (MISCONF)" : refuses_writes;
+  if (cannot_persist) return "cannot write to its disk (MISCONF)";
+  if (memory && memory->refuses_above > 0 &&
+      memory->used - std::min(memory->used, memory->exempt) > memory->refuses_above)
+    return "is above maxmemory";
+  return refuses_writes;
 }
 
 bool NodeFacts::uses_other_databases() const {

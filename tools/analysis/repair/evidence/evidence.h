@@ -64,6 +64,7 @@ struct MemoryUse {
   std::uint64_t used = 0;
   std::uint64_t refuses_above = 0;  // maxmemory with noeviction, else 0
   std::uint64_t evicts_above = 0;   // maxmemory; 0 without a limit or with noeviction
+  std::uint64_t exempt = 0;         // the part of `used` that does not count
 };
 
 // A position in a replication stream, from one reply to INFO.
@@ -98,7 +99,7 @@ struct NodeFacts {
   // The ids of the nodes in its shard. Read only from a master that lists a failing master, on
   // Valkey and since Redis 8.0.
   std::optional<std::set<std::string>> shard = {};
-  std::string refuses_writes = {};  // the reason, if it does: "is above maxmemory"
+  std::string refuses_writes = {};  // why, if it lacks replicas
   bool cannot_persist = false;      // a failed save or AOF write makes it reply MISCONF
   bool paused = false;              // by CLIENT PAUSE, a failover or a slot handover
   bool has_received_votes = false;  // since its start, as a replica in an election
@@ -106,13 +107,15 @@ struct NodeFacts {
   // lists an unassigned slot. Servers before 7.0 do not report them.
   std::set<std::string> subcommands = {};
   bool prefers_hostnames = false;  // in redirections; false if CONFIG is denied
-  bool reports_replica = false;    // in INFO replication
-  bool master_link_down = false;
+  bool reports_master = false, reports_replica = false;  // in INFO replication
+  bool master_link_up = false, master_link_down = false;
+  bool stalled = false;  // its link is up, but it applies nothing of what its master has written
   std::optional<std::uint64_t> link_down_seconds = {};  // unset if it never had a link
   bool syncing = false;                                 // a full sync is in progress
   Address master_address = {};  // to which a replica connects; the host can be "?"
   ReplicationState replication = {};
   std::optional<ReplicationState> master_replication = {};  // read just before `replication`
+  std::optional<std::uint64_t> connected_replicas = {};
   std::size_t active_replicas = 0;  // online, and with an acknowledgement in the last 2 s
   // Set only if min-replicas-to-write is. The second is unset if CONFIG is denied.
   std::optional<std::uint64_t> good_replicas = {}, required_replicas = {};

@@ -28,22 +28,54 @@ void read_memory_limit(std::string_view name, std::string_view value, NodeFacts&
   if (name == "maxmemory") memory.evicts_above = bytes;
   if (name == "maxmemory_policy" && value == "noeviction")
     std::swap(memory.refuses_above, memory.evicts_above);
-  if (name == "mem_not_counted_for_evict" && memory.refuses_above > 0 &&
-      memory.used > memory.refuses_above + bytes) {
-    facts.refuses_writes = "is above maxmemory";
-  }
+  if (name == "mem_not_counted_for_evict") memory.exempt = bytes;
 }
 
-// Returns false for a malformed link status or offset.
-bool read_replication(std::string_view name, std::string_view value, NodeFacts& facts) {
+// Returns true for a field that the diagnosis does not use.
+bool is_valid_info_value(std::string_view name, std::string_view value) {
+  // Words between bars. A final dash stands for any suffix, and "N" for a number.
+  static const std::map<std::string_view, std::string_view> syntax = {
+      {"aof_enabled", "0|1"},
+      {"aof_last_write_status", "ok|err"},
+      {"connected_slaves", "N"},
+      {"evicted_keys", "N"},
+      {"expired_keys", "N"},
+      {"loading", "0|1"},
+      {"master_link_down_since_seconds", "N|-1"},
+      {"master_link_status", "up|down"},
+      {"master_port", "N"},
+      {"master_repl_offset", "N"},
+      {"master_sync_in_progress", "0|1"},
+      {"maxmemory", "N"},
+      {"maxmemory_policy", "noeviction|allkeys-|volatile-"},
+      {"mem_not_counted_for_evict", "N"},
+      {"min_slaves_good_slaves", "N"},
+      {"rdb_last_bgsave_status", "ok|err"},
+      {"role", "master|primary|slave|replica"},
+      {"slave_repl_offset", "N"},
+      {"unexpected_error_replies", "N"},
+      {"used_memory", "N"}};
+  const auto entry = syntax.find(name);
+  if (entry == syntax.end()) return true;
+  return std::ranges::any_of(split(entry->second, '|'), [&](std::string_view word) {
+    if (word == "N") return read_digits<std::uint64_t>(value).has_value();
+    return word.ends_with('-') ? value.starts_with(word) : value == word;
+  });
+}
+
+void read_replication(std::string_view name, std::string_view value, NodeFacts& facts) {
   const auto number = read_digits<std::uint64_t>(value);
-  if (name == "role") facts.reports_replica = value == "slave" || value == "replica";
+  if (name == "role") {
+    facts.reports_replica = value == "slave" || value == "replica";
+    facts.reports_master = !facts.reports_replica;
+  }
+  if (name == "connected_slaves") facts.connected_replicas = number;
   if (name == "master_host") facts.master_address.host = node::is_host(value) ? value : "?";
   if (name == "master_port")
     facts.master_address.port = read_digits<std::uint16_t>(value).value_or(0);
   if (name == "master_link_status") {
     facts.master_link_down = value == "down";
-    return facts.master_link_down || value == "up";
+    facts.master_link_up = value == "up";
   }
   if (name == "master_link_down_since_seconds") facts.link_down_seconds = number;
   if (name == "master_sync_in_progress") facts.syncing = value == "1";
@@ -60,10 +92,8 @@ bool read_replication(std::string_view name, std::string_view value, NodeFacts& 
     facts.good_replicas = number;
     if (number == 0u) facts.refuses_writes = "has too few replicas for min-replicas-to-write";
   }
-  if (name != "slave_repl_offset" && (name != "master_repl_offset" || facts.reports_replica))
-    return true;
-  facts.replication.offset = number;
-  return number.has_value();
+  if (name == "slave_repl_offset" || (name == "master_repl_offset" && !facts.reports_replica))
+    facts.replication.offset = number;
 }
 
 // "cmdstat_cluster|forget", "calls=1,usec=20"
@@ -95,7 +125,9 @@ bool read_info_line(std::string_view line, NodeFacts& facts) {
     facts.replication.keys = 0;
   }
   const std::string_view name = line.substr(0, line.find(':'));
-  const std::string_view value = line.substr(std::min(name.size() + 1, line.size()));
+  if (name == line) return true;
+  const std::string_view value = line.substr(name.size() + 1);
+  if (!is_valid_info_value(name, value)) return false;
   // Redis 8 also has fields such as db0_distrib_strings_sizes.
   if (name.starts_with("db") && read_digits<std::uint64_t>(name.substr(2)))
     return read_database(name, value, facts);
@@ -119,7 +151,8 @@ bool read_info_line(std::string_view line, NodeFacts& facts) {
   if (name == "paused_actions") facts.paused = value != "none";
   if (line == "rdb_last_bgsave_status:err" || line == "aof_last_write_status:err")
     facts.cannot_persist = true;
-  return read_replication(name, value, facts);
+  read_replication(name, value, facts);
+  return true;
 }
 
 std::set<std::string> parse_versions(std::string_view info) {

@@ -14,7 +14,7 @@ namespace slotlab::repair {
 inline constexpr std::int64_t kMaxKeyCount = std::int64_t{1} << 36;
 
 // Adds one line of an INFO reply to `facts`. Lines must be given in the server's order. Returns
-// false for a malformed key count, link status or replication offset.
+// false for a field that the diagnosis uses and whose value is malformed.
 bool read_info_line(std::string_view line, NodeFacts& facts);
 
 // Returns the server versions in INFO output, such as "redis-7.0.15" or "valkey-9.1.0".

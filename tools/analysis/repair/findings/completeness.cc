@@ -60,6 +60,53 @@ void check_master_lines(const Member& master, Diagnosis& out) {
   }
 }
 
+// Returns how INFO contradicts that `replica` follows `master`, or an empty string.
+std::string describe_replica_conflict(const Evidence& evidence, const Topology& topology,
+                                      const Member& replica, const Member& master) {
+  const NodeFacts& facts = replica.facts;
+  if (facts.reports_master) return "it is a master";
+  if (facts.master_link_down || master.is_down()) return "";
+  if (facts.reports_replica && !facts.master_link_up && facts.master_address.port != 0)
+    return "master_link_status is missing";
+  const std::string& id = facts.replication.id;
+  const ReplicationState stream = facts.master_replication.value_or(master.facts.replication);
+  if (!id.empty() && !stream.id.empty() && id != stream.id) return "it has another master_replid";
+  const Address& used = facts.master_address;
+  if (evidence.live || used.host.empty()) return "";
+  const auto is_used = [&](const node::NodeLine& line) {
+    return (used.host == line.ip || used.host == line.hostname) &&
+           (used.port == 0 || used.port == line.port ||
+            used.port + kBusPortOffset == line.bus_port);
+  };
+  if (is_used(master.line) ||
+      std::ranges::any_of(master.seen_by, [&](const auto& each) { return is_used(each.second); }))
+    return "";
+  // A master can have further addresses, which CLUSTER NODES does not list.
+  if (!id.empty() && id == stream.id && !topology.members.contains(used.text())) return "";
+  return "it connects to " + (used.port == 0 ? used.host : used.text());
+}
+
+void check_replica_replies(const Evidence& evidence, Diagnosis& out) {
+  std::map<std::string, std::uint64_t> connected;  // by master
+  for (const auto& [name, replica] : out.topology.members) {
+    if (replica.master.empty() || replica.is_down()) continue;
+    if (!replica.facts.master_link_down) ++connected[replica.master];
+    const std::string conflict =
+        describe_replica_conflict(evidence, out.topology, replica, out.topology.at(replica.master));
+    if (conflict.empty()) continue;
+    out.anomalies.push_back(fmt::format("{} is listed as a replica of {}, but in INFO {}", name,
+                                        replica.master, conflict));
+  }
+  for (const auto& [name, count] : connected) {
+    const auto reported = out.topology.at(name).facts.connected_replicas;
+    if (evidence.live || reported.value_or(count) >= count) continue;
+    out.anomalies.push_back(
+        fmt::format("INFO of {} has connected_slaves:{}, but the views list {}; add INFO "
+                    "replication of its replicas",
+                    name, *reported, count));
+  }
+}
+
 void check_view_formats(Diagnosis& out) {
   for (const auto& [viewer, view] : out.topology.views) {
     if (view.format == View::Format::nodes_conf) {
@@ -120,6 +167,7 @@ void check_completeness(const Evidence& evidence, Diagnosis& out) {
       add_blocking_anomaly(out, "two masters have the address " + member.peer_address.text());
     }
   }
+  check_replica_replies(evidence, out);
   check_view_formats(out);
   check_slot_maps(out);
 }

@@ -72,6 +72,12 @@ class FailureCheck {
     return !complete_ || down_.empty() || is_majority(owners_.size() - down_.size());
   }
 
+  std::string suggest_automatic_repair() const {
+    return fmt::format(
+        " slotlab repair --allow-data-loss {} does that, after it has shown what is lost.",
+        evidence_.live ? "with the same options" : "--from HOST:PORT");
+  }
+
   void report_changed_addresses() {
     Finding finding{
         .kind = FindingKind::changed_addresses, .warning = has_quorum(), .nodes = moved_};
@@ -319,6 +325,7 @@ class FailureCheck {
             ? "check with INFO replication and INFO keyspace that " + chosen->name + " has the data"
             : kChooseReplica,
         mode);
+    if (chosen != nullptr || !evidence_.live) finding.next_step += suggest_automatic_repair();
     finding.withheld = promotion.obstacle;
     if (chosen == nullptr || !complete_) return;
     add_command(finding.commands, *chosen, {"CLUSTER", "FAILOVER", mode});
@@ -351,6 +358,7 @@ class FailureCheck {
     }
     add_forget(finding.commands, topology_, master);
     add_slots_command(finding.commands, *successor, "ADDSLOTS", finding.slots);
+    finding.next_step += suggest_automatic_repair();
     finding.loss = "Their number is unknown, because no running node has a copy";
     finding.discards_data = true;
   }

@@ -157,6 +157,14 @@ class ReplicaComparison {
       if (const Member* source = find_stream_source(topology_, *other))
         loss += ", copied from " + source->name;
     }
+    for (const Member* other : topology_.list_replicas(master_)) {
+      if (!other->is_down() || other->has_lost_address()) continue;
+      loss +=
+          "; " + other->name + " is down and may have later data, which it deletes on its return";
+    }
+    // By default, a replica ignores maxmemory until its promotion.
+    if (replica.facts.memory && replica.facts.memory->evicts_above > 0)
+      loss += "; as a master, " + replica.name + " evicts keys at maxmemory";
     return {&replica, "", std::move(loss)};
   }
 
@@ -199,8 +207,9 @@ bool has_hidden_foreign_keys(const Topology& topology, const Member& replica) {
 
 std::string describe_broken_link(const Evidence& evidence, const Member& replica) {
   if (replica.facts.loading) return "is loading its data set";
-  if (replica.facts.master_link_down)
+  if (replica.facts.master_link_down || replica.facts.reports_master)
     return replica.facts.syncing ? "has not finished its sync" : "is not connected";
+  if (replica.facts.stalled) return "has stopped applying its master's writes";
   if (evidence.live && (!replica.replied || !replica.facts.failure.empty()))
     return "could not be queried";
   return "";

@@ -10,13 +10,28 @@
 namespace slotlab::repair {
 namespace {
 
+constexpr const char* kForceFullSync =
+    "Do not fail over to it. Check its version and its log, then restart it with its nodes.conf "
+    "and without its data files, so that it gets a full sync.";
+
 bool has_open_slots(const Member& member) {
   return !member.line.importing.empty() || !member.line.migrating.empty();
 }
 
-// Returns how many keys of the master's slots the disconnected replica has and the master lacks, at
-// least. Within one history, the master has deleted them on purpose.
-std::uint64_t count_unmatched_keys(const Member& replica, const Member& master) {
+// Whether the replica still has the data of another shard, whose master is running.
+bool comes_from_other_shard(const Topology& topology, const Member& replica) {
+  const std::string& id = replica.facts.replication.id;
+  return std::ranges::any_of(topology.members, [&](const auto& each) {
+    const ReplicationState& stream = each.second.facts.replication;
+    return each.first != replica.master && each.second.is_owner() && !id.empty() &&
+           (id == stream.id || id == stream.previous_id);
+  });
+}
+
+// Returns how many keys the disconnected replica has and its master lacks, at least. Within one
+// history, the master has deleted them on purpose.
+std::uint64_t count_unmatched_keys(const Topology& topology, const Member& replica,
+                                   const Member& master) {
   const NodeFacts &own = replica.facts, &other = master.facts;
   if (!own.master_link_down) return 0;
   if (!own.replication.id.empty() && own.replication.id == other.replication.id) return 0;
@@ -30,7 +45,20 @@ std::uint64_t count_unmatched_keys(const Member& replica, const Member& master) 
     const auto kept = other.keys.slots.find(slot);
     count += subtract(keys.count, kept == other.keys.slots.end() ? 0 : kept->second.count);
   }
-  return count;
+  if (comes_from_other_shard(topology, replica)) return count;
+  // The keys of an unfinished import. Redis 8 shows them only in the total.
+  const auto count_foreign = [&](const NodeFacts& facts, const NodeKeys& keys) {
+    return subtract(facts.count_keys().value_or(0), count_keys_in(keys, master.slots));
+  };
+  return count + subtract(count_foreign(own, own.replica_keys), count_foreign(other, other.keys));
+}
+
+// Whether two pasted counts differ by more than client writes between the replies usually explain.
+bool differ_notably(std::uint64_t a, std::uint64_t b, std::uint64_t tolerance_percent) {
+  constexpr std::uint64_t kToleratedKeys = 10;
+  const auto [low, high] = std::minmax(a, b);
+  return low < high - high / 2 ||
+         high - low > std::max(kToleratedKeys, high / 100 * tolerance_percent);
 }
 
 class ReplicationCheck {
@@ -141,7 +169,7 @@ class ReplicationCheck {
   }
 
   void check_link(const Member& replica, const Member& master) {
-    if (const std::uint64_t count = count_unmatched_keys(replica, master)) {
+    if (const std::uint64_t count = count_unmatched_keys(topology_, replica, master)) {
       return report_unmatched_keys(replica, master, count);
     }
     if (const std::string address = find_dead_address(replica, master); !address.empty()) {
@@ -168,9 +196,6 @@ class ReplicationCheck {
   }
 
   void check_keys(const Member& replica, const Member& master) {
-    constexpr const char* kForceFullSync =
-        "Do not fail over to it. Check its version and its log, then restart it with its "
-        "nodes.conf and without its data files, so that it gets a full sync.";
     if (replica.facts.master_link_down) return;
     if (const std::uint64_t missing = count_missing_keys(evidence_, replica, master)) {
       return report_stale_replica(
@@ -179,32 +204,67 @@ class ReplicationCheck {
                       format_count(missing, "key"), master.name),
           "these keys, if it is promoted", kForceFullSync);
     }
+    if (replica.facts.stalled) {
+      doubt_replica(replica,
+                    "is connected, but has applied none of its master's writes for 3 seconds. "
+                    "Clients that read from it get outdated data, and a failover to it loses them",
+                    "Do not fail over to it. Check it for CLIENT PAUSE, and the network between "
+                    "it and its master.");
+    }
     // Valkey replicates SETSLOT, which can fail on a replica without an effect on its keys.
     const Statistics& statistics = replica.facts.statistics;
     if (statistics.rejected > statistics.count_calls("cluster|setslot")) {
-      out_.anomalies.push_back("the replica " + replica.name + " has rejected writes");
-      warn(FindingKind::stale_replica, replica,
-           fmt::format(
-               "Replica {} has rejected {} of its master since its start, so its data may differ",
-               replica.name, format_count(statistics.rejected, "command")),
-           kForceFullSync);
+      doubt_replica(replica,
+                    fmt::format("has rejected {} of its master since its start, so its data may "
+                                "differ",
+                                format_count(statistics.rejected, "command")),
+                    kForceFullSync);
     }
-    // Pasted replies may lack the offsets, and may be from different times.
-    const auto own = replica.facts.count_keys(), expected = master.facts.count_keys();
-    if (evidence_.live || !own || !expected) return;
-    if (*own / 2 > *expected) {
-      out_.anomalies.push_back("the master " + master.name +
-                               " has far fewer keys than its replica");
+    if (!evidence_.live) compare_pasted_counts(replica, master);
+  }
+
+  void doubt_replica(const Member& replica, const std::string& state, std::string next_step) {
+    out_.anomalies.push_back("whether the replica " + replica.name + " has its master's data");
+    warn(FindingKind::stale_replica, replica, "Replica " + replica.name + " " + state,
+         std::move(next_step));
+  }
+
+  // Pasted replies may lack the offsets, and may be from different times.
+  void compare_pasted_counts(const Member& replica, const Member& master) {
+    const NodeFacts &own = replica.facts, &other = master.facts;
+    const auto report = [&](std::uint64_t copies, std::uint64_t keys, const std::string& where) {
+      doubt_replica(
+          replica,
+          fmt::format("has {}{}, and its master {} has {}. Unless clients have changed that many "
+                      "between the replies, {}",
+                      format_count(copies, "key"), where, master.name, format_number(keys),
+                      copies < keys
+                          ? "clients that read from it miss keys, and a failover to it deletes them"
+                          : "the master has lost keys"),
+          std::string("Compare both nodes again. If the difference remains: ") +
+              (copies < keys ? kForceFullSync : "Save the replica's data before it syncs."));
+    };
+    // Offsets show that there were writes, and count_missing_keys() has checked their amount.
+    const bool has_writes = own.replication.offset && other.replication.offset &&
+                            own.replication.offset != other.replication.offset;
+    const std::uint64_t tolerance = has_writes ? 25 : 5;
+    const auto total = own.count_keys(), expected = other.count_keys();
+    if (total && expected && differ_notably(*total, *expected, tolerance))
+      return report(*total, *expected, "");
+    SlotSet slots;
+    for (const NodeKeys* keys : {&own.keys, &other.keys}) {
+      for (const auto& [slot, each] : keys->slots) slots.set(slot);
     }
-    if (2 * *own >= *expected) return;
-    out_.anomalies.push_back("the replica " + replica.name + " probably lacks keys");
-    warn(
-        FindingKind::stale_replica, replica,
-        fmt::format("Replica {} has {}, and its master {} has {}. Unless it was still syncing, "
-                    "clients that read from it miss keys, and a failover to it deletes them",
-                    replica.name, format_count(*own, "key"), master.name, format_number(*expected)),
-        std::string("Compare INFO on both nodes again. If the difference remains: ") +
-            kForceFullSync);
+    // The total limits a count that was not pasted.
+    const auto count = [](const NodeFacts& facts, const NodeFacts& peer, protocol::Slot slot) {
+      if (facts.keys.slots.contains(slot)) return facts.keys.slots.at(slot).count;
+      return std::min(peer.keys.slots.at(slot).count, facts.count_keys().value_or(UINT64_MAX));
+    };
+    for (const protocol::Slot slot : list_slots(slots)) {
+      const std::uint64_t copies = count(own, other, slot), keys = count(other, own, slot);
+      if (differ_notably(copies, keys, tolerance))
+        return report(copies, keys, fmt::format(" in slot {}", slot));
+    }
   }
 
   // The effect on clients and the repair were observed on Redis 8.8.0.

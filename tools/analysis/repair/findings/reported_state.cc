@@ -127,12 +127,26 @@ void check_writes(const Member& member, Diagnosis& out) {
                           .next_step = next_step});
 }
 
-// A node that CLUSTER INFO counts but no view lists may import a slot or have keys.
+// A node that CLUSTER INFO counts but no view lists may import a slot or have keys. A node that
+// counts fewer has forgotten some, or is in another cluster.
 void check_node_count(const Evidence& evidence, Diagnosis& out) {
   const std::size_t listed = out.topology.members.size() + out.topology.handshakes.size();
+  if (listed == 0) return;
+  std::size_t owners = 0, known_to_all = 0;
+  for (const auto& [name, member] : out.topology.members) {
+    if (member.is_owner()) ++owners;
+    if (member.unknown_to.empty() && !member.is_down()) ++known_to_all;
+  }
   for (const ClusterInfo& info : evidence.infos) {
-    if (listed == 0 || get_field(info, "known_nodes", 0) <= listed) continue;
-    out.anomalies.push_back(info.source + ": CLUSTER INFO counts more nodes than the views list");
+    const std::uint64_t known = get_field(info, "known_nodes", listed);
+    const char* conflict = known > listed         ? "more nodes"
+                           : known < known_to_all ? "fewer nodes"
+                           : get_field(info, "size", owners) != owners
+                               ? "another number of slot owners"
+                               : nullptr;
+    if (conflict == nullptr) continue;
+    out.anomalies.push_back(
+        fmt::format("{}: CLUSTER INFO counts {} than the views list", info.source, conflict));
     return;
   }
 }

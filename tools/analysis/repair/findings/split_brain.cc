@@ -79,7 +79,7 @@ class SplitBrainCheck {
     }
     if (!found_.empty()) return replace_advice();
     add_cautions();
-    check_skipped_nodes();
+    check_unseen_majority();
   }
 
  private:
@@ -221,17 +221,33 @@ class SplitBrainCheck {
     }
   }
 
-  // Another side accepts writes only with a majority of the shards, so that takes as many nodes.
-  void check_skipped_nodes() {
-    Names skipped;
-    std::size_t shards = 0;
+  // A refused connection shows that no server runs at the address; a silent network does not.
+  bool may_run_unseen(const Member& member) const {
+    if (!member.is_down() || member.has_lost_address()) return false;
+    const auto has_failed_with = [&](const char* error) {
+      return member.facts.failure.find(error) != std::string::npos;
+    };
+    return !evidence_.live || member.facts.was_skipped || has_failed_with("timed out") ||
+           has_failed_with("No route") || has_failed_with("unreachable");
+  }
+
+  // Another side accepts writes only if it has a node of most shards. A master without slots may be
+  // the former owner in any shard, unless it has never had an epoch.
+  void check_unseen_majority() {
+    Names unseen, shards;
+    std::size_t owners = 0;
     for (const auto& [name, member] : topology_.members) {
-      if (member.facts.was_skipped && !member.has_lost_address()) skipped.insert(name);
-      if (member.is_owner()) ++shards;
+      if (member.is_owner()) ++owners;
+      if (!may_run_unseen(member) || (!member.line.replica && member.line.epoch == 0)) continue;
+      unseen.insert(name);
+      shards.insert(member.master.empty() ? name : member.master);
     }
-    if (skipped.size() <= shards / 2) return;
-    out_.unknown.push_back(fmt::format(
-        "whether there is a split brain: query {} with --query-failed", format_names(skipped)));
+    if (shards.size() <= owners / 2) return;
+    out_.anomalies.push_back(fmt::format(
+        "whether there is a split brain: if {} still run{} behind a partition, that side can have "
+        "a majority of its own{}",
+        format_names(unseen), unseen.size() == 1 ? "s" : "",
+        topology_.at(*unseen.begin()).facts.was_skipped ? " (use --query-failed)" : ""));
   }
 
   const Evidence& evidence_;

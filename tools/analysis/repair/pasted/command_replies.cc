@@ -94,6 +94,7 @@ bool is_decoration(const Tokens& tokens) {
     for (const char* content : {"->-", "-<-", "(error)", "refused"}) {
       if (has_substring(token, content)) return false;
     }
+    if (equals_ignore_case(token, "error:")) return false;
   }
   const std::string_view first = tokens.front(), last = tokens.back();
   return (tokens.size() < 8 && consists_of(first, "#=-*")) || first.starts_with("```") ||
@@ -207,9 +208,9 @@ class CommandReplyParser {
   // reply.
   void read_cluster_info(std::string_view line) {
     std::vector<ClusterInfo>& infos = text_.evidence.infos;
-    // A node also replies "Hash slot not served" in the state ok.
+    // A node also replies "Hash slot not served" in the state ok. INFO counts past errors.
     if (has_substring(line, "CLUSTERDOWN") && !has_substring(line, "Hash slot not served") &&
-        !std::exchange(has_down_error_, true)) {
+        !has_substring(line, "errorstat_") && !std::exchange(has_down_error_, true)) {
       infos.insert(infos.begin(), {.source = location(line_), .down = true});
     }
     for (const auto& [name, value] : parse_cluster_fields(line)) {
@@ -220,8 +221,11 @@ class CommandReplyParser {
       if (info_fields_.empty() || info_fields_.contains(name)) start_cluster_info();
       info_fields_.insert(name);
       if (name == "state") infos.back().down = value == "fail";
-      if (const auto number = read_digits<std::uint32_t>(value))
+      if (const auto number = read_digits<std::uint32_t>(value)) {
         infos.back().fields[name] = *number;
+      } else if (name != "state") {
+        text_.add_error({line_}, "cannot read the value in " + quote_pasted(line));
+      }
     }
   }
 
@@ -236,10 +240,21 @@ class CommandReplyParser {
   // Replies to INFO have no delimiter, so they are attributed only if one node was queried.
   void read_info(std::string_view line) {
     NodeFacts& facts = out_.facts[info_addresses_.size() == 1 ? *info_addresses_.begin() : ""];
-    if (!read_info_line(line.substr(0, line.find_last_not_of(" \t") + 1), facts)) {
+    line = line.substr(0, line.find_last_not_of(" \t") + 1);
+    line.remove_prefix(std::min(line.find_first_not_of(" \t*-"), line.size()));  // list markers
+    // This field completes the judgement of the memory use.
+    const bool was_unhealthy =
+        shows_unhealthy_node(facts) && !line.starts_with("mem_not_counted_for_evict:");
+    if (line == "# Keyspace") ++out_.keyspaces;
+    if (!read_info_line(line, facts)) {
       text_.add_error({line_}, "cannot read the value in " + quote_pasted(line));
       facts.databases.reset();
       facts.replication.keys.reset();
+    }
+    if (was_unhealthy && !shows_unhealthy_node(facts)) {
+      report_anomaly(line_,
+                     "this contradicts an earlier reply to INFO, or is from another node; put "
+                     "each reply after its command");
     }
     if (info_addresses_.size() > 1 && has_substring(line, ":keys=")) {
       report_anomaly(line_, "the node of this reply is unknown; put each reply after its command");
@@ -254,7 +269,7 @@ class CommandReplyParser {
     const auto colon = tokens[0].find(':');
     if (tokens.size() == 1 && is_full_id(tokens[0])) return;  // the reply to CLUSTER MYID
     if (colon != line.npos && colon + 1 < tokens[0].size() &&
-        is_field_name(tokens[0].substr(0, colon)) &&
+        (is_field_name(tokens[0].substr(0, colon)) || tokens[0].starts_with("errorstat_")) &&
         (tokens.size() == 1 || tokens[0].starts_with("os:") ||
          tokens[0].starts_with("monotonic_clock:"))) {
       read_info_field(tokens[0].substr(0, colon), tokens[0].substr(colon + 1));
@@ -270,7 +285,9 @@ class CommandReplyParser {
     constexpr std::pair<std::string_view, std::string_view> kHealthy[] = {
         {"cluster_state", "ok"},       {"cluster_slots_assigned", "16384"},
         {"cluster_slots_ok", "16384"}, {"cluster_slots_pfail", "0"},
-        {"cluster_slots_fail", "0"},   {"loading", "0"}};
+        {"cluster_slots_fail", "0"},   {"loading", "0"},
+        {"cluster_enabled", "1"},      {"redis_mode", "cluster"},
+        {"server_mode", "cluster"}};
     for (const auto& [field, healthy] : kHealthy) {
       if (name == field && value != healthy)
         report_anomaly(line_, "this value is not that of a healthy node: " +
@@ -409,6 +426,11 @@ class CommandReplyParser {
 };
 
 }  // namespace
+
+bool shows_unhealthy_node(const NodeFacts& facts) {
+  return !facts.describe_write_errors().empty() || facts.paused || facts.loading ||
+         facts.master_link_down || facts.statistics.rejected > 0;
+}
 
 void parse_command_replies(PastedText& text, CommandReplies& out) {
   CommandReplyParser parser(text, out);

@@ -31,8 +31,12 @@ struct KeyCountReply {
 struct CommandReplies {
   std::vector<KeyCountReply> keys;         // complete replies only
   std::map<std::string, NodeFacts> facts;  // by address; empty if the node is unknown
+  std::size_t keyspaces = 0;               // replies to INFO with that section
   std::vector<std::string> values;  // all lines except commands, without redis-cli's formatting
 };
+
+// Whether the replies to INFO show a problem, whichever node has sent them.
+bool shows_unhealthy_node(const NodeFacts& facts);
 
 // Adds the replies in one file to `out`. Also sets View::reached_at, and adds to the evidence the
 // cluster states and the first line that prevents an OK result.

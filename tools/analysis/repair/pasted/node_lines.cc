@@ -50,8 +50,18 @@ bool is_slot_column(std::string_view token) {
 }
 
 bool is_quoted_slot(std::string_view token) {
-  const std::vector<std::string_view> parts = split_at_any(token, "\"'`\\");
+  const std::vector<std::string_view> parts = split_at_any(token, "\"'`\\]})");
   return parts.size() == 1 && is_slot_column(parts.front());
+}
+
+// Also matches one that is cut off before its arrow is complete, but not a date such as [2024-05.
+bool resembles_open_slot(std::string_view token) {
+  if (has_arrow(token)) return true;
+  const std::string_view rest = token.substr(std::min(token.find('['), token.size()));
+  const auto end = rest.find_first_not_of(kDigits, 1);
+  if (rest.size() < 2 || end == 1) return false;
+  const std::string_view arrow = rest.substr(std::min(end, rest.size()), 2);
+  return arrow.empty() || arrow == "-" || arrow == "->" || arrow == "-<";
 }
 
 // A logger that removes line breaks joins the last column of a line to the id of the next, perhaps
@@ -221,7 +231,8 @@ class NodeLineParser {
       out.push_back(restore_slot_column(column));
       closed = column != columns_[i];
     }
-    if (std::ranges::count_if(out, has_arrow) < std::ranges::count_if(columns_, has_arrow)) {
+    if (std::ranges::count_if(out, has_arrow) <
+        std::ranges::count_if(columns_, resembles_open_slot)) {
       text_.add_error(*first_line_, "an open slot in this line is not understood");
       mark_omission();
     }

@@ -97,20 +97,20 @@ void add_cluster_info(const ClusterInfo& info, Evidence& evidence) {
 
 void add_replies(const CommandReplies& replies, Evidence& evidence) {
   // Key counts serve only to compare a replica with its master.
-  const auto keyspaces = std::ranges::count_if(
-      replies.facts, [](const auto& each) { return each.second.databases.has_value(); });
+  const auto has_keyspace = [](const auto& each) { return each.second.databases.has_value(); };
+  const bool comparable =
+      replies.keyspaces > 1 || std::ranges::count_if(replies.facts, has_keyspace) > 1;
   for (const auto& [address, facts] : replies.facts) {
     evidence.other_databases = evidence.other_databases || facts.uses_other_databases();
     if (!facts.other_product.empty()) evidence.other_server = "INFO shows " + facts.other_product;
     if (!facts.version.empty()) evidence.versions.insert(facts.version);
     if (const auto id = find_node_id(evidence, address)) {
       evidence.nodes[*id] = facts;
-    } else if (!facts.describe_write_errors().empty() || facts.paused || facts.loading ||
-               facts.master_link_down) {
+    } else if (shows_unhealthy_node(facts)) {
       evidence.anomalies.emplace_back(
           "a reply to INFO shows an unhealthy node, but not which one; put its command, with an "
           "address from CLUSTER NODES, before it");
-    } else if (facts.databases && keyspaces > 1 && !evidence.views.empty()) {
+    } else if (facts.databases && comparable && !evidence.views.empty()) {
       evidence.anomalies.emplace_back(
           "a reply to INFO keyspace is from an unknown node; put its command, with an address from "
           "CLUSTER NODES, before it");

@@ -202,6 +202,16 @@ def forgotten_master(lab):
     lab.repair()
 
 
+@case("master-forgotten-a-moment-ago", redis=(7, 2))
+def master_forgotten_a_moment_ago(lab):
+    """CLUSTER MEET succeeds, but the next heartbeats remove the master again."""
+    a, forgotten, c = lab.cluster()
+    for node in a, c:
+        node.link.many([("CLUSTER", "FORGET", forgotten.id)])
+    start, lab.entry = time.monotonic(), forgotten.address
+    assert lab.attempt()["exit"] == 1 or time.monotonic() - start > 60
+
+
 def assert_slot_is_reported(lab):
     assert any(100 in finding["slots"] for finding in lab.diagnose()["findings"])
 

@@ -1,12 +1,13 @@
 """Replicas that lack data, keys that vanish during a repair, and split brain."""
 
+import re
 import signal
 
 from .diagnosis_cases import list_kinds
 from .lab import NEVER, case
 from .node_cases import wait_for_sync
-from .nodes import TAG, find_port, raw, until
-from .slot_cases import make_client, repeating
+from .nodes import TAG, Proxy, find_port, raw, until
+from .slot_cases import make_client, repeating, start_atomic_migration
 
 MANUAL = "cluster-replica-no-failover yes", "cluster-allow-replica-migration no"
 # Short waits for a replica that will not recover.
@@ -79,6 +80,103 @@ def only_copy_on_replica(lab):
     until(lambda: not lab.find_topology_problem())
     (finding,) = lab.diagnose()["findings"]
     assert "205 keys" in finding["data_at_risk"] and "First save" in finding["next_step"]
+
+
+@case("only-copy-of-moved-keys-on-a-replica")
+def only_copy_of_moved_keys(lab):
+    """The target restarts from a snapshot that precedes the migration."""
+    _, b, _, replica = lab.cluster(*MANUAL, replicas=(1,))
+    wait_for_sync(b, replica)
+    b("SAVE")
+    lab.half(moved=20)
+    wait_for_sync(b, replica)
+    disconnect(replica)
+    b("CLUSTER", "SAVECONFIG")
+    b.kill()
+    b.start()
+    until(lambda: lab.find_topology_problem() == "open slots")
+    lab.expect_no_change(*IMPATIENT)
+    assert "has 20 keys that its master" in lab.output
+
+
+def restart_empty(node):
+    node.kill()
+    node.start("--dbfilename", "empty.rdb")
+
+
+@case("candidate-restarts-at-the-prompt", restart_empty, "drift")
+@case("candidate-flushed-at-the-prompt", lambda node: node("FLUSHALL"), "keys-lost")
+def candidate_changes_at_prompt(lab, change, outcome):
+    a, _, _, replica = lab.cluster(*MANUAL, "replica-read-only no", replicas=(0,))
+    wait_for_sync(a, replica)
+    lab.fail(a)
+    lab.flags = ["--allow-data-loss"]
+    report = lab.attempt_after(lambda: change(replica))
+    assert (report["outcome"], report["commands"]) == (outcome, 0)
+
+
+@case("later-replica-returns-at-the-prompt")
+def later_replica_returns(lab):
+    """The plan that was confirmed would erase the only copy of 100 keys."""
+    a, _, _, stale, current = lab.cluster(*MANUAL, replicas=(0, 0))
+    wait_for_sync(a, stale)
+    disconnect(stale)
+    lab.fill(100, 100)
+    wait_for_sync(a, current)
+    current("SAVE")
+    lab.fail(current)
+    lab.fail(a)
+    assert f"{current.address} is down and may have later data" in str(lab.diagnose())
+    lab.flags = ["--allow-data-loss"]
+    assert lab.attempt_after(lambda: (current.start(), current.text()))["commands"] == 0
+    lab.fail(a)  # the restarted replica must flag it too
+    lab.repair()
+    assert current.is_master()
+
+
+@case("promoted-replica-loses-keys")
+def promoted_replica_loses_keys(lab):
+    """DEBUG stands for any cause that is not a client's deletion."""
+    debug = ["enable-debug-command yes"] * (lab.version >= (7, 0))
+    a, _, _, replica = lab.cluster(*MANUAL, *debug, replicas=(0,))
+    wait_for_sync(a, replica)
+    replica("SAVE")
+    lab.fill(100, 50)
+    wait_for_sync(a, replica)
+    lab.fail(a)
+    local = find_port()
+
+    def reload(request):
+        if b"FAILOVER" in request:
+            replica("DEBUG", "RELOAD", "NOSAVE")
+
+    Proxy(lab, local, replica.port).drop = reload
+    lab.flags = ["--map", f"{replica.address}={lab.host}:{local}"]
+    report = lab.attempt("--allow-data-loss")
+    assert report["outcome"] == "keys-lost" and "50 keys" in report["reason"]
+
+
+@case("replica-stops-applying-writes")
+def replica_stops_applying(lab):
+    _, b, _, replica = lab.cluster(replicas=(1,))
+    wait_for_sync(b, replica)
+    replica("CLIENT", "PAUSE", 600000, "WRITE")
+    lab.fill(8000, 200)
+    assert lab.diagnose()["exit"] == 3 and "has applied none" in lab.output
+    replica("CLIENT", "UNPAUSE")
+    wait_for_sync(b, replica)
+    assert lab.diagnose()["exit"] == 0
+
+
+@case("atomic-migration-to-an-old-replica", redis=(8, 4), valkey=(9, 0))
+def atomic_migration_to_old_replica(lab):
+    """It is cancelled although it makes progress. A proxy changes the replica's version."""
+    a, _ = start_atomic_migration(lab, 200000, replicas=(1,))
+    replica, local = lab.nodes[3], find_port()
+    proxy = Proxy(lab, local, replica.port)
+    proxy.rewrite = lambda reply: re.sub(rb"(?<=_version:)\d\.\d", b"7.2", reply)
+    lab.flags = ["--map", f"{replica.address}={lab.host}:{local}"]
+    assert lab.repair()["commands"] > 0 and a.owners()[100] == a.id
 
 
 @case("promotion-would-delete-moved-keys", redis=NEVER, valkey=(8, 0))
@@ -180,6 +278,27 @@ def flush(lab, outcome, *commands):
     until(lambda: b.count_keys() > 15)
     b.many(commands)
     assert lab.finish(child)["outcome"] == outcome and "REPAIRED" not in lab.output
+
+
+@case("eviction-during-repair", False)
+@case("eviction-of-orphaned-keys", True, "--allow-data-loss")
+def eviction(lab, stranded, *options):
+    """The receiver gets its limit after the plan was made, so no plan has announced the loss."""
+    a, b, _ = lab.cluster("maxmemory-policy allkeys-random")
+    lab.strand(count=60, moved=55) if stranded else lab.half(count=60)
+    receiver = a if stranded else b
+    local, limits = find_port(), [1, 0]
+
+    def evict(request):
+        if limits and b"MIGRATE" in request and receiver.count_keys() > 30:
+            receiver.many([("CONFIG", "SET", "maxmemory", limit) for limit in limits])
+            limits.clear()
+
+    sender = b if stranded else a
+    Proxy(lab, local, sender.port).drop = evict
+    lab.flags = ["--map", f"{sender.address}={lab.host}:{local}"]
+    report = lab.attempt("--batch", 5, *options)
+    assert report["outcome"] == "keys-lost" and "has evicted keys" in report["reason"]
 
 
 @case("deletes-during-repair", "DEL")

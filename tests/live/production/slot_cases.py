@@ -469,8 +469,8 @@ def target_restarts_empty(lab):
     assert report["outcome"] == "drift" and "has restarted" in report["reason"]
 
 
-def start_atomic_migration(lab, save_delay_us, behind_bgsave=False):
-    a, b, _ = lab.cluster("repl-timeout 3600", password=PASSWORD)
+def start_atomic_migration(lab, save_delay_us, behind_bgsave=False, replicas=()):
+    a, b, *_ = lab.cluster("repl-timeout 3600", password=PASSWORD, replicas=replicas)
     for i in range(600):
         lab.put(TAG[100 + i % 3] + raw(i), "SET", os.urandom(8000))
     a("CONFIG", "SET", "rdb-key-save-delay", save_delay_us)

@@ -3,13 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <tuple>
+#include <utility>
 
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/repair/execute/key_checks.h"
+#include "tools/analysis/repair/execute/plan_set.h"
 #include "tools/analysis/repair/findings/checks.h"
 #include "tools/analysis/repair/findings/replica_data.h"
 #include "tools/analysis/repair/plan/hazards.h"
@@ -32,38 +33,11 @@ constexpr sim::Duration kReconnectTime = sim::seconds(8);
 // the new import early, and the keys that have not moved would be deleted.
 constexpr sim::Duration kHeartbeatDrainTime = sim::seconds(2);
 
-// The actions of a plan, independent of its slot and checks, and the data that it discards.
-using PlanKey = std::tuple<std::vector<std::pair<std::string, std::string>>, std::string>;
-
-PlanKey make_plan_key(const Repair& repair) {
-  std::vector<std::pair<std::string, std::string>> actions;
-  for (const oper::Step& step : substitute_slot(repair.chosen.plan, 0)) {
-    if (is_check(step)) continue;
-    actions.emplace_back(step.to.value,
-                         step.move ? step.move->to.value : step.send->command_text.value);
-  }
-  return {std::move(actions), repair.discards};
-}
-
 SlotSet to_slot_set(const std::vector<Slot>& slots) {
   SlotSet set;
   for (const Slot slot : slots) set.set(slot);
   return set;
 }
-
-// Plans with the slots to which they apply.
-class PlanSet {
- public:
-  void add(const Repair& repair, const SlotSet& slots) { slots_[make_plan_key(repair)] |= slots; }
-  bool contains(const Repair& repair, const SlotSet& slots) const {
-    const auto entry = slots_.find(make_plan_key(repair));
-    return entry != slots_.end() && (slots & ~entry->second).none();
-  }
-  bool empty() const { return slots_.empty(); }
-
- private:
-  std::map<PlanKey, SlotSet> slots_;
-};
 
 SlotSet find_open_slots(const Topology& topology) {
   SlotSet open;
@@ -73,17 +47,6 @@ SlotSet find_open_slots(const Topology& topology) {
     }
   }
   return open;
-}
-
-// Returns the keys of `slots` on all masters, or nullopt if a running master was not counted.
-std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet& slots) {
-  std::uint64_t count = 0;
-  for (const auto& [name, member] : topology.members) {
-    if (member.line.replica || member.is_down()) continue;
-    if (!member.facts.keys.complete) return std::nullopt;
-    count += count_keys_in(member.facts.keys, slots);
-  }
-  return count;
 }
 
 // Returns a node, possibly a replica, whose slot map differs from the owners' claims, or "".
@@ -130,6 +93,10 @@ class Executor {
     diagnose_cluster(probe_cluster(environment_.transport, options_.probe, options_.plan.budget));
     known_slots_ = find_open_slots(topology());
     start_ = topology();
+    // An atomic migration can also finish by itself, and lose keys (docs/findings.md, 3).
+    for (const Finding& finding : last_.diagnosis.findings) {
+      if (finding.migration) watch(to_slot_set(finding.slots));
+    }
     for (unsigned retries = 0;; ++retries) {
       try {
         if (retries > 0) {
@@ -254,7 +221,7 @@ class Executor {
     if (plan_options.cache == nullptr) plan_options.cache = &cache_;
     last_.plans = plan_repairs(last_.evidence, last_.diagnosis, plan_options, environment_.context);
     environment_.check_interrupt();
-    if (!last_.plans.next) return may_change_by_itself() && wait_for_gossip();
+    if (!last_.plans.next) return (may_change_by_itself() && wait_for_gossip()) || await_forget();
     const Finding& finding = last_.diagnosis.findings[*last_.plans.next];
     const Repair& repair = last_.plans.repairs[*last_.plans.next];
     // No plan is completed twice, which bounds the number of rounds.
@@ -262,7 +229,8 @@ class Executor {
     // A master that has only just failed is likely to return between the two migrations.
     if (repair.chosen.returns_slot && retried_ && returns_.empty())
       throw RepairStop{RepairOutcome::drift, "the target has failed; restart it before the repair"};
-    if (!confirmed_.contains(repair, to_slot_set(finding.slots))) confirm();
+    const bool asks = !confirmed_.contains(repair, to_slot_set(finding.slots));
+    if (asks) confirm();
     if (finding.status && finding.status->is_healthy()) environment_.wait(kHeartbeatDrainTime);
     if (finding.migration && !can_lose_keys(finding.migration->job) && !have_migrations_stalled())
       return wait_for_gossip();
@@ -273,9 +241,28 @@ class Executor {
       if (is_cluster_command(step, "FAILOVER"))
         sessions.require_same_data(topology().at(step.to.value));
     }
+    // A node that has the data may have returned while the operator was reading the plan.
+    if (asks && !repair.discards.empty()) return true;
     execute(finding, repair, sessions);
     backoff_ = Backoff(kFirstPause);
     return true;
+  }
+
+  // Since Redis 7.2, each heartbeat repeats the FORGET commands of the last 60 s, and every node
+  // sends one per second. Returns whether a new diagnosis must show that a met node has stayed.
+  bool await_forget() {
+    if (!std::exchange(has_met_, false)) return false;
+    environment_.context.on_progress("checking that the nodes stay connected");
+    environment_.wait(kGracePeriod);
+    return true;
+  }
+
+  // `successor` is a replica whose keys count in place of its master's.
+  void watch(SlotSet slots, const Member* successor = nullptr) {
+    slots &= ~watched_;
+    watched_ |= slots;
+    watched_keys_ += count_keys(topology(), slots).value_or(0);
+    if (successor != nullptr) watched_keys_ += count_keys_in(successor->facts.replica_keys, slots);
   }
 
   bool can_lose_keys(const MigrationJob& job) const {
@@ -374,9 +361,15 @@ class Executor {
     const oper::Plan& plan = repair.chosen.plan;
     for (const oper::Step& step : plan) {
       changed_.insert(topology().at(step.to.value).line.id);
-      if (step.move && finding.status->may_have_keys(step.to.value))
-        receivers_.insert(topology().at(step.move->to.value).line.id);
+      if (is_cluster_command(step, "FAILOVER"))
+        watch(to_slot_set(finding.slots), &topology().at(step.to.value));
+      if (!step.move || !finding.status->may_have_keys(step.to.value)) continue;
+      const Member& target = topology().at(step.move->to.value);
+      receivers_.insert(target.line.id);
+      if (!repair.discards.empty() && target.facts.memory && target.facts.memory->evicts_above > 0)
+        may_evict_.insert(target.line.id);
     }
+    has_met_ = has_met_ || finding.kind == FindingKind::unknown_node;
     PlanRunner runner(environment_, topology(), sessions, plan);
     environment_.observer.on_plan_start(last_);
     if (repair.chosen.returns_slot) {
@@ -427,8 +420,7 @@ class Executor {
     const Status status = last_.diagnosis.status();
     const std::string stale = find_stale_view(topology());
     result_.keys_after = count_keys(topology(), result_.slots);
-    if (result_.slots.any() && result_.keys_after)
-      verify_key_total(environment_, start_, topology());
+    verify_total(result_.slots, result_.keys_before);
     if (status == Status::failed) {
       result_.outcome = RepairOutcome::unrepaired;
       result_.reason = last_.plans.next ? "a problem remains although its plan was executed" : "";
@@ -437,7 +429,16 @@ class Executor {
     const bool verified = status == Status::passed && stale.empty() && result_.keys_after;
     result_.outcome = verified ? RepairOutcome::verified : RepairOutcome::unverified;
     result_.reason = stale.empty() ? "" : "the slot map of " + stale + " is not current";
-    if (verified) verify_replicas();
+    if (!verified) return;
+    verify_total(watched_, watched_keys_);
+    verify_replicas();
+  }
+
+  void verify_total(const SlotSet& slots, std::uint64_t before) const {
+    const auto after = count_keys(topology(), slots);
+    if (slots.none() || !after) return;
+    verify_key_total(environment_, start_, topology(),
+                     {slots, before, *after, receivers_, may_evict_});
   }
 
   void verify_replicas() const try {
@@ -471,7 +472,10 @@ class Executor {
   std::map<std::string, std::string> run_ids_;  // of the nodes in plans for slots, by node id
   Topology start_;                              // of the first diagnosis
   Names changed_, receivers_;  // the ids of the nodes in executed plans, and of those sent keys
-  bool retried_ = false;
+  Names may_evict_;            // receivers whose plan has announced a loss
+  SlotSet watched_;            // of promotions and atomic migrations
+  std::uint64_t watched_keys_ = 0;
+  bool retried_ = false, has_met_ = false;
   SlotSet known_slots_;  // open at the start, or opened by a plan
 };
 

@@ -6,8 +6,10 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
+#include "sim/base/text.h"
 #include "tools/analysis/repair/evidence/info_text.h"
 #include "tools/analysis/repair/findings/checks.h"
+#include "tools/analysis/repair/findings/replica_data.h"
 
 namespace slotlab::repair {
 namespace {
@@ -36,17 +38,18 @@ SlotCounts count_slot_keys(Sessions& sessions, const std::string& node, const Me
 }
 
 // Returns the executions of all commands that may have deleted a key on a client's request: those
-// that are not known to be sent by servers, by the repair or by monitoring.
+// that are not known to be sent by servers, by the repair or by monitoring, or to keep their keys.
 std::uint64_t count_client_calls(const Statistics& statistics) {
-  static const std::set<std::string, std::less<>> known = {
-      "acl",      "asking",         "auth",   "bgsave",  "client",  "cluster", "command",
-      "config",   "dbsize",         "debug",  "dump",    "exec",    "exists",  "get",
-      "hello",    "info",           "keys",   "memory",  "mget",    "migrate", "multi",
-      "pfcount",  "ping",           "psync",  "pttl",    "role",    "save",    "scan",
-      "replconf", "restore-asking", "select", "slowlog", "latency", "ttl",     "watch"};
+  static const std::vector<std::string_view> known = split_whitespace(
+      "acl asking auth bgsave client cluster command config dbsize debug dump exec exists get "
+      "hello info keys latency memory mget migrate multi pfcount ping psync pttl replconf "
+      "restore-asking role save scan select slowlog ttl watch "
+      "append decr decrby hget hgetall hincrby hmget hmset hset incr incrby llen lpush lrange "
+      "mset publish readonly restore rpush sadd set setex setnx smembers type wait xadd zadd "
+      "zincrby zrange");
   std::uint64_t calls = 0;
   for (const auto& [name, count] : statistics.calls) {
-    if (!known.contains(std::string_view(name).substr(0, name.find('|')))) calls += count;
+    if (std::ranges::count(known, name.substr(0, name.find('|'))) == 0) calls += count;
   }
   return calls;
 }
@@ -81,6 +84,16 @@ std::uint64_t count_received_keys(const Topology& topology, const MigrationJob& 
 }
 
 }  // namespace
+
+std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet& slots) {
+  std::uint64_t count = 0;
+  for (const auto& [name, member] : topology.members) {
+    if (member.line.replica || member.is_down()) continue;
+    if (!member.facts.keys.complete) return std::nullopt;
+    count += count_keys_in(member.facts.keys, slots);
+  }
+  return count;
+}
 
 std::map<std::string, std::uint64_t> measure_migrations(const Evidence& evidence,
                                                         Transport& transport) {
@@ -156,11 +169,15 @@ void verify_replica_keys(const RepairEnvironment& environment, const Topology& t
 }
 
 void verify_key_total(const RepairEnvironment& environment, const Topology& start,
-                      const Topology& now) {
+                      const Topology& now, const KeyTotal& total) {
   const RepairResult& result = environment.result;
-  SIM_ASSERT(result.keys_after.has_value());
+  const auto is_involved = [&](const Member& member) {
+    return (member.slots & total.slots).any() || member.facts.uncounted != 0 ||
+           count_keys_in(member.facts.keys, total.slots) > 0 ||
+           total.receivers.contains(member.line.id);
+  };
   Sessions sessions(environment.transport, now);
-  std::uint64_t explained = *result.keys_after + result.duplicates, client_calls = 0;
+  std::uint64_t explained = total.after + result.duplicates, client_calls = 0;
   std::string unknown, evicting;
   for (const auto& [name, member] : now.members) {
     const Member* earlier = start.find_by_id(member.line.id);
@@ -171,6 +188,7 @@ void verify_key_total(const RepairEnvironment& environment, const Topology& star
     const Statistics after = sessions.read_info(name, {"stats", "commandstats"}).statistics;
     const Statistics& before = earlier->facts.statistics;
     require_no_flush(*earlier, after);
+    if (!is_involved(member) && !is_involved(*earlier)) continue;
     if (before.calls.empty() || was_reset(before, after)) {
       unknown = name;
       continue;
@@ -178,15 +196,14 @@ void verify_key_total(const RepairEnvironment& environment, const Topology& star
     client_calls += count_client_calls(after) - count_client_calls(before);
     explained += after.expired - std::min(before.expired, after.expired);
     if (after.evicted <= before.evicted) continue;
-    const bool received = (member.slots & ~earlier->slots & result.slots).any();
-    if (received && !environment.options.plan.allow_data_loss) {
+    if (total.receivers.contains(member.line.id) && !total.may_evict.contains(member.line.id)) {
       evicting = name;
     } else {
       explained += after.evicted - before.evicted;
     }
   }
-  if (explained >= result.keys_before) return;
-  const std::string missing = format_count(result.keys_before - explained, "key");
+  if (explained >= total.before) return;
+  const std::string missing = format_count(total.before - explained, "key");
   if (!evicting.empty()) {
     throw RepairStop{RepairOutcome::keys_lost,
                      fmt::format("the slots lack {}, and {} has evicted keys", missing, evicting)};

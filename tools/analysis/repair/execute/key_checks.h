@@ -7,6 +7,9 @@
 
 namespace slotlab::repair {
 
+// Returns the keys of `slots` on all masters, or nullopt if a running master was not counted.
+std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet& slots);
+
 // By job id, the number of keys that the target of an active atomic migration has received.
 std::map<std::string, std::uint64_t> measure_migrations(const Evidence& evidence,
                                                         Transport& transport);
@@ -20,10 +23,17 @@ std::uint64_t await_replicas(const RepairEnvironment& environment, const Topolog
 void verify_replica_keys(const RepairEnvironment& environment, const Topology& topology,
                          const Member& master, const SlotSet& slots);
 
+// The keys that some slots have on all masters together.
+struct KeyTotal {
+  SlotSet slots = {};
+  std::uint64_t before = 0, after = 0;
+  // The ids of the nodes that were sent keys, and of those whose evictions were announced.
+  Names receivers = {}, may_evict = {};
+};
+
 // Requires that no node was flushed since the diagnosis `start`, and that expiry or clients can
-// explain a decrease from RepairResult::keys_before to keys_after.
-// REQUIRES: keys_after is set, and `now` is the diagnosis that counted it.
+// explain a decrease of the total. `now` is the diagnosis that counted KeyTotal::after.
 void verify_key_total(const RepairEnvironment& environment, const Topology& start,
-                      const Topology& now);
+                      const Topology& now, const KeyTotal& total);
 
 }  // namespace slotlab::repair

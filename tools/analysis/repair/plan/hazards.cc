@@ -261,6 +261,25 @@ const Member* find_former_target(const SlotContext& context, const Candidate& ca
   return nullptr;
 }
 
+// Describes the data that the plan gives up because a master is down or may have been removed.
+std::string describe_absent_data(const SlotContext& context, const Finding& finding,
+                                 const Candidate& candidate) {
+  for (const std::string& failed : list_failed_peers(context)) {
+    if (find_successor(context, context.topology.at(failed))) continue;
+    return "any keys of these slots that only failed master " + failed + " has";
+  }
+  if (may_belong_to_forgotten_master(context, finding)) {
+    return "the keys of the former owner, which may be a master that the cluster has forgotten";
+  }
+  const Member* former = find_former_target(context, candidate);
+  if (former != nullptr && !candidate.returns_slot) {
+    return "all that " + candidate.owner + " has stored since its promotion, if " + former->name +
+           " ever restarts with its nodes.conf: a server bug then undoes the failover. To avoid "
+           "that, restart it before the repair";
+  }
+  return "";
+}
+
 // Adds what the plan assumes about masters that are down or may have been removed.
 void add_absent_masters(const SlotContext& context, const Candidate& candidate,
                         std::vector<std::string>& risks) {
@@ -423,23 +442,10 @@ bool needs_round_trip(const SlotContext& context, const Finding& finding,
 
 std::string describe_discarded_data(const SlotContext& context, const Finding& finding,
                                     const Candidate& candidate) {
-  const SlotStatus& status = context.status;
-  if (classify_slot_repair(status) == RepairKind::update_views) return "";
-  for (const std::string& failed : list_failed_peers(context)) {
-    if (find_successor(context, context.topology.at(failed))) continue;
-    return "any keys of these slots that only failed master " + failed + " has";
-  }
-  if (may_belong_to_forgotten_master(context, finding)) {
-    return "the keys of the former owner, which may be a master that the cluster has forgotten";
-  }
-  const Member* former = find_former_target(context, candidate);
-  if (former != nullptr && !candidate.returns_slot) {
-    return "all that " + candidate.owner + " has stored since its promotion, if " + former->name +
-           " ever restarts with its nodes.conf: a server bug then undoes the failover. To avoid "
-           "that, restart it before the repair";
-  }
-  if (!may_evict(context, candidate)) return "";
-  return "any keys that " + candidate.owner +
+  if (classify_slot_repair(context.status) == RepairKind::update_views) return "";
+  std::string text = describe_absent_data(context, finding, candidate);
+  if (!may_evict(context, candidate)) return text;
+  return text + (text.empty() ? "" : ". Also ") + "any keys that " + candidate.owner +
          " evicts at maxmemory. To avoid that, raise the limit or set maxmemory-policy to "
          "noeviction";
 }

@@ -122,6 +122,7 @@ std::string describe_failure(const RepairResult& result) {
     if (finding.warning) break;
     text += fmt::format("\n  {}: {}{}", finding.problem, repair.no_plan_reason, repair.discards);
   }
+  for (const std::string& unknown : result.last.diagnosis.list_unknown()) text += "\n  " + unknown;
   return text;
 }
 

@@ -5,10 +5,13 @@
 #       - uses: ./third_party/slotlab
 #         with: {path: scenarios}
 #
+# With `server: src/valkey-server`, it builds the merge base of a pull request instead, and compares
+# the two servers. That needs a checkout with `fetch-depth: 0`.
+#
 # The action downloads the static binary of a release. Without one, it builds the source that it
 # came with, which takes several minutes and needs Debian or Ubuntu.
 name: Slotlab
-description: Model-check Redis Cluster and Valkey slot migration scenarios
+description: Model-check Redis Cluster and Valkey scenarios, or regression-test a server patch
 inputs:
   path:
     description: Scenario files and directories, separated by spaces
@@ -16,6 +19,16 @@ inputs:
   options:
     description: Further options of `slotlab check`, such as --sarif slotlab.sarif
     default: --max-time 60s --max-memory 4G
+  server:
+    description: A built server in the repository, to compare with that of the merge base
+  base:
+    description: The branch or commit that the server was changed from
+    default: ${{ github.event.pull_request.base.sha }}
+  build:
+    description: The command that builds the server of the merge base
+    default: make -j8
+  accept:
+    description: The names of intended differences, separated by commas
   release:
     description: The tag of the release to download; by default, the tag in `uses`
   repository:
@@ -27,6 +40,10 @@ runs:
       env:
         SCENARIOS: ${{ inputs.path }}
         OPTIONS: ${{ inputs.options }}
+        BINARY: ${{ inputs.server }}
+        BASE: ${{ inputs.base }}
+        BUILD: ${{ inputs.build }}
+        ACCEPT: ${{ inputs.accept }}
         SERVER: ${{ github.server_url }}
         REPOSITORY: ${{ inputs.repository || github.action_repository }}
         RELEASE: ${{ inputs.release || github.action_ref }}
@@ -42,4 +59,12 @@ runs:
           "$GITHUB_ACTION_PATH/dev" build
           directory=$GITHUB_ACTION_PATH/build/release
         fi
-        "$directory/slotlab" check $SCENARIOS $OPTIONS  # both are lists
+        if [[ -z $BINARY ]]; then
+          exec "$directory/slotlab" check $SCENARIOS $OPTIONS  # both are lists
+        fi
+        commit=$(git merge-base HEAD "${BASE:?set the input base outside a pull request}")
+        old=$(mktemp -d -p "$RUNNER_TEMP")
+        git worktree add --detach "$old" "$commit"
+        (cd "$old" && bash -ec "$BUILD")
+        "$directory/slotlab" compare "./$BINARY" --against "$old/$BINARY" \
+          ${ACCEPT:+--accept "$ACCEPT"}

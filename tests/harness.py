@@ -129,6 +129,19 @@ def install_server(release):
     return path
 
 
+def patch_server(server, old, new, directory):
+    """Returns a copy of a server binary in which a text is replaced by one of the same length."""
+    original = pathlib.Path(shutil.which(server)).resolve()
+    (directory / "bin").mkdir(parents=True)
+    (directory / "lib").symlink_to(original.parents[1] / "lib")  # found relative to the binary
+    contents = original.read_bytes()
+    assert old.encode() in contents and len(old) == len(new)
+    copy = directory / "bin" / pathlib.Path(server).name
+    copy.write_bytes(contents.replace(old.encode(), new.encode()))
+    copy.chmod(0o755)
+    return copy
+
+
 def make_workspace(directory):
     """Links scenarios/ and tests/ into `directory`, so that examples can run and write there."""
     for name in ("scenarios", "tests"):

@@ -19,8 +19,17 @@ if(NOT SLOTLAB_WASM)
   slotlab_library(slotlab_cluster COLD
     SOURCES cluster/*.cc
     LINKS slotlab_process slotlab_scenario nlohmann_json::nlohmann_json OpenSSL::SSL)
+  file(GLOB transcripts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/data/transcripts/*.json)
+  set(builtin_transcripts ${CMAKE_CURRENT_BINARY_DIR}/builtin_transcripts.cc)
+  add_custom_command(OUTPUT ${builtin_transcripts}
+    COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DOUTPUT=${builtin_transcripts}
+            -P ${CMAKE_CURRENT_SOURCE_DIR}/analysis/conformance/embed_transcripts.cmake
+    DEPENDS analysis/conformance/embed_transcripts.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake
+            ${transcripts}
+    VERBATIM)
   slotlab_library(slotlab_analysis COLD
     SOURCES analysis/*.cc EXCLUDE ${portable} analysis/repair/*.cc analysis/slotlab.cc
+            SEPARATE ${builtin_transcripts}
     LINKS slotlab_cluster slotlab_check)
   slotlab_library(slotlab_repair COLD
     SOURCES analysis/repair/*.cc

@@ -79,6 +79,13 @@ std::optional<std::string> Simulation::read_file(HostId host, const std::string&
   return std::string(scheduler_->kernel().view(inode->data));
 }
 
+std::optional<std::string> Simulation::read_synced_file(HostId host,
+                                                        const std::string& path) const {
+  const Inode* const inode = scheduler_->kernel().find(scheduler_->machine(host), path);
+  if (inode == nullptr || inode->is_directory) return std::nullopt;
+  return std::string(scheduler_->kernel().view(inode->synced));
+}
+
 std::vector<std::string> Simulation::list_files(HostId host) const {
   Kernel& kernel = scheduler_->kernel();
   std::vector<std::string> paths;

@@ -70,18 +70,18 @@ foreach(server IN LISTS servers)
     set_tests_properties(live_replay_all_${release} PROPERTIES TIMEOUT 7200)
   endif()
   if(SLOTLAB_SIMULATES_PROCESSES)
-    set(conform FILE conform_server_test.py ARGS --server=${server} -k)
-    slotlab_pytest(live_conform_${release} ${conform} "table or sample" LABELS slow live)
-    slotlab_pytest(live_walks_${release} ${conform} thousand LABELS slow live exhaustive)
+    set(compare FILE compare_server_test.py ARGS --server=${server} -k)
+    slotlab_pytest(live_compare_${release} ${compare} "table or sample" LABELS slow live)
+    slotlab_pytest(live_walks_${release} ${compare} thousand LABELS slow live exhaustive)
     set_tests_properties(live_walks_${release} PROPERTIES TIMEOUT 7200)
   endif()
 endforeach()
 
 if(SLOTLAB_SIMULATES_PROCESSES)
-  slotlab_pytest(conform_server_test ARGS -k command LABELS slow live)
+  slotlab_pytest(compare_server_test ARGS -k command LABELS slow live)
   slotlab_pytest(live_ownership FILE ownership_test.py LABELS slow live)
   slotlab_pytest(live_docs FILE ../tools/cli/docs_test.py ARGS -k on_server LABELS slow live)
-  slotlab_pytest(live_backport FILE conform_server_test.py ARGS -k backport
+  slotlab_pytest(live_backport FILE compare_server_test.py ARGS -k backport
     LABELS slow live exhaustive)
 endif()
 

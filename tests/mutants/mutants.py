@@ -114,7 +114,7 @@ class Runner:
 
 
 class WalkRunner(Runner):
-    """Uses only the random walks of `slotlab conform --server` as tests."""
+    """Uses only the random walks of `slotlab compare` as tests."""
 
     def __init__(self, program, options):
         super().__init__(program, options.jobs)
@@ -125,11 +125,12 @@ class WalkRunner(Runner):
         return self.run(number, "walks", [{**test, **more}])
 
     def measure_dialect(self, server):
-        command = [self.program, "conform", "--server", server, "--walks", "0", "--json"]
+        command = [self.program, "compare", server, "--against", "model", "--only", "probe"]
+        command.append("--json")
         probes = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE)
-        if probes.returncode != 3:  # an undecided rule is assumed from the version
+        if probes.returncode not in (1, 3):  # an undecided rule is assumed from the version
             probes.check_returncode()
-        return json.loads(probes.stdout)["servers"][0]["dialect"]
+        return json.loads(probes.stdout)["new"]["dialect"]
 
     def measure_coverage(self, pool):
         """Replays every walk of the original code. Omits those that do not agree."""

@@ -23,8 +23,8 @@
 #include "tests/mutants/mutation.h"
 #include "tools/analysis/conformance/conform.h"
 #include "tools/analysis/conformance/walk_generator.h"
-#include "tools/analysis/conformance/walks.h"
 #include "tools/analysis/replay/model_run.h"
+#include "tools/analysis/replay/replay.h"
 #include "tools/cli/program.h"
 
 namespace slotlab {
@@ -85,8 +85,8 @@ std::size_t hash_run(const conformance::Walk& walk) {
 // of their replay.
 Json run_walk(const Json& test) {
   const bool has_actions = test.contains("actions");
-  conformance::Walk walk = conformance::generate_walk(
-      test.at("seed"), test.at("dialect"), has_actions ? 0 : conformance::WalkOptions().events);
+  conformance::Walk walk = conformance::generate_walk(test.at("seed"), test.at("dialect"),
+                                                      has_actions ? 0 : conformance::kWalkEvents);
   if (has_actions) {
     sim::World world(walk.target.system);
     for (const std::uint64_t bits : test.at("actions")) {

@@ -95,7 +95,7 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   app.footer(kFooter);
   Program program(app);
   for (const auto add : {add_check, add_fuzz, add_crash_points, add_show, add_step, add_list,
-                         add_test, add_serve, add_diagnose, add_repair, add_route, add_conform}) {
+                         add_compare, add_test, add_serve, add_diagnose, add_repair, add_route}) {
     add(program);
   }
   if (!args.empty() && args.front() == "--complete") {

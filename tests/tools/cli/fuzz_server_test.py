@@ -6,6 +6,8 @@ import xml.etree.ElementTree as xml
 
 import pytest
 
+from harness import patch_server
+
 CLUSTER = """title: t
 cluster:
   A: {slots: [0-5460], keys: {3300: [b]}}
@@ -57,16 +59,34 @@ def test_race_is_saved_and_repeats(slotlab, fuzz, tmp_path):
     logs = [path.read_text() for path in out.glob("violation-1.*.log")]
     assert len(logs) == 3 and all("Ready to accept" in log for log in logs)
     assert len(xml.parse(junit).findall(".//failure")) == 1
-    known = fuzz(RACE, "--runs", finding["seed"], "--known", out / "baseline.json")["known"]
-    assert [entry["runs"] for entry in known] == [1]
 
 
-def test_crash_is_shrunk_and_not_hidden_by_another(fuzz, script, tmp_path):
+def test_failure_of_the_old_binary_is_only_counted(fuzz, script, live_options, tmp_path):
+    lose_slot = script("{to: A, send: CLUSTER SETSLOT 7 NODE B}")
+    (known,) = fuzz(lose_slot, "--runs", 2, "--against", live_options.server)["known"]
+    assert (known["property"], known["runs"]) == ("slot-has-owner", 2)
+    # The same script fails only on a binary with another reply.
+    new = patch_server(live_options.server, "+PONG\r\n", "+PANG\r\n", tmp_path)
+    path = script("{to: A, send: PING, assert: is PANG}")
+    (finding,) = fuzz(path, "--runs", 1, "--against", new, status=1)["findings"]
+    assert finding["property"] == "script-assertion"
+
+
+def test_expected_violation_is_not_left_to_chance(slotlab, fuzz, tmp_path):
+    """A single random run does not hit this race."""
+    fuzz(RACE, "--runs", 1, "--seed", 1)
+    report = fuzz(RACE, "--runs", 1, "--out", tmp_path, status=1)
+    (finding,) = report["findings"]
+    assert (finding["property"], finding["runs"]) == ("no-key-loss", 0)
+    assert "until the cluster is quiescent" in report["counterexample"]
+    slotlab.expect(1, "no-key-loss", "show", tmp_path / "violation-1.trace")
+
+
+def test_crash_is_shrunk(fuzz, script, tmp_path):
     steps = ["{migrate: 3300, to: B}", "{pause: C, for: 5ms}", "{to: B, send: DEBUG ASSERT}"]
     (finding,) = fuzz(script(*steps), "--out", tmp_path, status=1)["findings"]
     assert finding["property"] == "no-server-crash"
     assert (finding["original"], finding["shrunk"]) == ({"operations": 3}, {"operations": 1})
-    fuzz(script("{to: B, send: DEBUG SEGFAULT}"), "--known", tmp_path, status=1)
 
 
 @pytest.mark.parametrize(
@@ -130,7 +150,7 @@ def test_deleted_node_that_claims_slots_is_ignored(fuzz, script):
 
 
 def test_random_faults_are_injected(fuzz):
-    (finding,) = fuzz("scenarios/manual/wrong-order.yaml", status=1)["findings"]
+    (finding,) = fuzz("scenarios/manual/wrong-order.yaml", "--seed", 1, status=1)["findings"]
     assert {"abort", "crash"} & set(finding["operations"])
 
 
@@ -194,17 +214,6 @@ def test_step_that_may_fail_is_listed_if_it_always_does(fuzz, script):
     assert "step 1 never succeeded (A replied ERR unknown command" in unchecked["reason"]
 
 
-def test_known_violation_that_becomes_frequent_is_reported(fuzz, tmp_path):
-    args = ["--runs", 32, "--threads", 1]
-    known = fuzz(*args, "--out", tmp_path, status=1)["findings"]
-    assert fuzz(*args, "--known", tmp_path)["more_frequent"] == []
-    # The same failures, as if a far longer campaign had found no others.
-    path = tmp_path / "baseline.json"
-    path.write_text(json.dumps(json.loads(path.read_text()) | {"runs": 10**9}))
-    report = fuzz(*args, "--known", path, status=1)
-    assert set(report["more_frequent"]) == {each["property"] for each in known}
-
-
 def test_vacuous_checks_and_unused_binaries_are_listed(fuzz, write_file, live_options):
     path = write_file("title: t\ncluster: {A: {slots: [0-16383]}}\nscript: [{sleep: 1ms}]\n")
     report = fuzz(path, "--server", f"old={live_options.server}", "--runs", 1)
@@ -226,12 +235,6 @@ def test_partition_does_not_excuse_a_lost_slot(fuzz, script):
     report = fuzz(path, "--runs", 1, status=1)
     assert report["statistics"]["operations"]["partition"] == 1
     assert [each["property"] for each in report["findings"]] == ["slot-has-owner"]
-
-
-def test_known_lost_slot_does_not_hide_a_lost_key(fuzz, script, tmp_path):
-    lose_slot = "{to: A, send: CLUSTER SETSLOT 7 NODE B}"
-    fuzz(script(lose_slot), "--out", tmp_path, status=1)
-    fuzz(script("{to: A, send: DEL b}", lose_slot), "--runs", 1, "--known", tmp_path, status=1)
 
 
 def test_final_state_waits_for_a_changed_node_timeout(fuzz, script):
@@ -265,4 +268,4 @@ def test_invalid_step(slotlab, live_options, script, step, message):
 def test_invalid_use(slotlab, live_options, script):
     path = script("{sleep: 1s}")
     slotlab.expect_error("only on server binaries", "check", path)
-    slotlab.expect_error("baseline.json", "fuzz", "--server", live_options.server, "--known", path)
+    slotlab.expect_error("excludes", "fuzz", "--server", live_options.server, "--known", path)

@@ -32,11 +32,10 @@ def test_version_is_that_of_the_cmake_project(slotlab):
 
 
 def test_help_lists_the_commands(slotlab):
-    user, developer = slotlab.output("--help").split("For Slotlab developers:")
+    user = slotlab.output("--help")
     pattern = re.compile(r"^  ([a-z][a-z-]+)  ", re.MULTILINE)
-    expected = "check fuzz crash-points show step list test serve diagnose repair route"
+    expected = "check fuzz crash-points show step list compare test serve diagnose repair route"
     assert pattern.findall(user) == expected.split()
-    assert pattern.findall(developer) == ["conform"]
 
 
 @pytest.mark.parametrize("command", ("explain", "find", "survey", "table", "play"))
@@ -259,7 +258,7 @@ def test_assumptions_of_generated_scenarios_are_printed(slotlab):
         ["step", RIGHT_ORDER],
         ["serve", THREE_NODES],
         ["--help"],
-        ["conform", TRANSCRIPT],
+        ["compare", TRANSCRIPT],
         ["crash-points", RIGHT_ORDER, "--process", "operator"],
     ),
 )

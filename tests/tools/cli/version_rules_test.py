@@ -73,7 +73,7 @@ def scenario_texts():
 def transcripts(slotlab):
     """Transcript paths by dialect."""
     paths = {}
-    for item in run_json(slotlab, "conform", TRANSCRIPTS)["transcripts"]:
+    for item in run_json(slotlab, "compare", TRANSCRIPTS)["transcripts"]:
         assert item["verdict"] == "passed", item["file"]
         paths.setdefault(item["dialect"], []).append(item["file"])
     return paths
@@ -95,7 +95,7 @@ def scenario_fails(slotlab, scenario_texts, dialect, flipped):
 
 
 def transcript_fails(slotlab, transcripts, dialect, flipped):
-    return run_json(slotlab, "conform", "--dialect", flipped, *transcripts[dialect])["differ"] > 0
+    return run_json(slotlab, "compare", "--dialect", flipped, *transcripts[dialect])["differ"] > 0
 
 
 def test_each_rule_has_a_case_or_is_listed(slotlab, scenario_texts, transcripts):

@@ -53,18 +53,9 @@ std::vector<std::string> find_unknown_commands(const std::vector<Difference>& di
 // Returns the reference results: from the binary if there is one, otherwise from the transcript.
 RunOutput compute_expected_output(const Transcript& transcript, const ConformOptions& options) {
   if (!options.server) return get_recorded_output(transcript);
-  scenario::Scenario scenario = transcript.cluster;
-  // The transcripts were recorded with these settings.
-  scenario.servers.options = {{{"repl-ping-replica-period"}, "1"},
-                              {{"cluster-require-full-coverage"}, "yes"}};
-  std::ranges::copy(transcript.options, std::back_inserter(scenario.servers.options));
-  cluster::ProcessCluster cluster(
-      scenario, {.binaries = {{"", *options.server}},
-                 .simulation = {.seed = options.seed, .interrupt = options.interrupt}});
-  if (!cluster.wait_until_stable(sim::seconds(40))) {
-    throw InputError(transcript.file + ": the servers did not converge within 40 s");
-  }
-  return run_steps(transcript, cluster);
+  return run_steps(transcript,
+                   *start_servers(transcript, *options.server,
+                                  {.seed = options.seed, .interrupt = options.interrupt}));
 }
 
 std::size_t count_comparisons(const Transcript& transcript, const RunOutput& output) {

@@ -9,7 +9,7 @@
 namespace slotlab::conformance {
 namespace {
 
-constexpr sim::Duration kDeferredReplyTimeout = sim::seconds(40);
+constexpr sim::Duration kHandoffTimeout = sim::seconds(40);
 constexpr std::uint8_t kQueryConnection = 255;
 
 // Returns a field of a map encoded as a flat array, or "" if the field is missing.
@@ -41,11 +41,6 @@ Json MigrationSteps::make_jobs_json(const protocol::Reply& reply) {
     entry["message"] = names_.normalize(find_reply_field(job, "message"));
   }
   return jobs;
-}
-
-void MigrationSteps::send_deferred(const CommandStep& step, protocol::Args args,
-                                   std::uint32_t connection) {
-  deferred_[step.deferred_name] = cluster_.send_async(step.node, std::move(args), connection);
 }
 
 protocol::Reply MigrationSteps::query(const std::string& node, std::vector<std::string> args) {
@@ -86,15 +81,6 @@ bool MigrationSteps::is_satisfied(const Condition& condition) const {
   return false;
 }
 
-Json MigrationSteps::read_deferred_reply(const DeferredReplyStep& step) {
-  const cluster::CallId call = deferred_.at(step.name);
-  if (!step.reply.is_null() && !cluster_.poll(call).complete) {
-    cluster_.advance(kDeferredReplyTimeout, [&] { return cluster_.poll(call).complete; });
-  }
-  const auto response = cluster_.poll(call).reply;
-  return response ? names_.normalize(reply_to_json(*response)) : Json(nullptr);
-}
-
 void MigrationSteps::hold(const HoldStep& step) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kPoints = {
       {{"handoff", "PREVENT-PAUSE"},
@@ -119,7 +105,7 @@ Json MigrationSteps::find_stored_keys(const StoredKeysStep& step) {
 
 void MigrationSteps::run_until_handoff(const std::string& node) {
   hold({.node = node, .before = {}});
-  cluster_.advance(kDeferredReplyTimeout,
+  cluster_.advance(kHandoffTimeout,
                    [&] { return node::pauses_writes(cluster_.node(node).state().jobs); });
 }
 

@@ -17,10 +17,6 @@ class MigrationSteps {
   MigrationSteps(cluster::SimulatedCluster& cluster, NameMap& names)
       : cluster_(cluster), names_(names) {}
 
-  // Sends a command without waiting for its reply.
-  void send_deferred(const CommandStep& step, protocol::Args args, std::uint32_t connection);
-  // Returns the reply to a deferred command, or null if it has not arrived.
-  Json read_deferred_reply(const DeferredReplyStep& step);
   void hold(const HoldStep& step);
   // Releases a suspended migration source and runs until it has sent the handoff, stopping before
   // the target receives it.
@@ -38,7 +34,6 @@ class MigrationSteps {
 
   cluster::SimulatedCluster& cluster_;
   NameMap& names_;
-  std::map<std::string, cluster::CallId> deferred_;  // by name
 };
 
 }  // namespace slotlab::conformance

@@ -13,11 +13,7 @@ namespace slotlab::conformance {
 struct Probe {
   protocol::Rule rule;
   std::string scenario;  // YAML, without title, operators and checks
-  // Events, separated by "; ". One that is not enabled is skipped. They have three forms:
-  //   A: CLUSTER FORGET B   sends a command to A, on one connection per node
-  //   gossip A B            delivers all bus packets from A to B, then a new heartbeat
-  //   deliver A -> B:       takes the first event whose identity, as in a trace, starts like this
-  std::string events;
+  std::string events;    // see event_script.h
   // A rule without which `rule` has no effect, and which it therefore implies.
   std::optional<protocol::Rule> implies = {};
 };

@@ -7,11 +7,8 @@
 
 #include "models/protocol/rules.h"
 #include "models/scenario/build.h"
-#include "models/scenario/load.h"
-#include "sim/base/text.h"
 #include "sim/os/pinned_workers.h"
-#include "sim/system/world.h"
-#include "sim/trace/event_text.h"
+#include "tools/analysis/conformance/event_script.h"
 #include "tools/analysis/conformance/probe_table.h"
 #include "tools/analysis/replay/replay.h"
 
@@ -19,74 +16,6 @@ namespace slotlab::conformance {
 namespace {
 
 using protocol::RuleSet;
-using Words = std::vector<std::string>;
-
-std::vector<Words> split_events(const std::string& text) {
-  std::vector<Words> events;
-  for (const std::string_view event : split(text, ';')) {
-    const auto words = split_whitespace(event);
-    if (!words.empty()) events.emplace_back(words.begin(), words.end());
-  }
-  return events;
-}
-
-// Returns the receiver of a command, or an empty string for any other event.
-std::string find_receiver(const Words& event) {
-  return event[0].ends_with(':') ? event[0].substr(0, event[0].size() - 1) : "";
-}
-
-void add_command(scenario::Scenario& scenario, const Words& event) {
-  std::vector<oper::CommandArg> args;
-  for (const std::string& word : std::span(event).subspan(1)) {
-    if (scenario.node(word) == nullptr) {
-      args.emplace_back(word == "''" ? "" : word);
-    } else {
-      args.push_back(event[1] == "MIGRATE" ? oper::address_arg(word) : oper::id_arg(word));
-    }
-  }
-  const Sourced<std::string> name{"to-" + find_receiver(event), {}};
-  auto op = std::ranges::find(scenario.operators, name, &scenario::OperatorSpec::name);
-  if (op == scenario.operators.end()) op = scenario.operators.emplace(op);
-  op->name = name;
-  op->steps.push_back(oper::make_command_step(find_receiver(event), std::move(args)));
-  op->steps.back().error_policy.on_error = oper::OnError::proceed;
-  oper::number_steps(op->steps);
-}
-
-scenario::Scenario load_probe_scenario(const Probe& probe) {
-  scenario::Scenario scenario = scenario::load_for_serving(
-      "title: probe\n" + probe.scenario, fmt::format("probe of {}", rule_name(probe.rule)));
-  for (const Words& event : split_events(probe.events)) {
-    if (!find_receiver(event).empty()) add_command(scenario, event);
-  }
-  return scenario;
-}
-
-std::vector<sim::Action> resolve_events(const Probe& probe, sim::World world) {
-  std::vector<sim::Action> actions;
-  const auto take = [&](const std::string& prefix) {
-    for (const sim::Action action : world.enabled_actions()) {
-      if (!sim::format_event_id(world.identify(action)).starts_with(prefix)) continue;
-      world.take(action, sim::TraceLevel::none);
-      actions.push_back(action);
-      return true;
-    }
-    return false;
-  };
-  for (const Words& event : split_events(probe.events)) {
-    if (event[0] == "gossip") {
-      const std::string delivery = fmt::format("deliver {} -> {}:", event[1], event[2]);
-      while (take(delivery)) {
-      }
-      take(fmt::format("step {}: heartbeat {}", event[1], event[2]));
-      take(delivery);
-    } else {
-      const std::string to = find_receiver(event);
-      take(to.empty() ? join_with_spaces(event) : fmt::format("step to-{} ", to));
-    }
-  }
-  return actions;
-}
 
 class DialectProber {
  public:
@@ -97,6 +26,17 @@ class DialectProber {
         rules_(table_) {
     for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
       result_.rules.push_back({.rule = static_cast<protocol::Rule>(i), .in_table = table_[i]});
+    }
+  }
+
+  // Takes the rules from another binary. Only those in `suspects` remain to be measured.
+  void inherit(const MeasuredDialect& other, const std::set<protocol::Rule>& suspects) {
+    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+      const RuleMeasurement& known = other.rules[i];
+      if (known.evidence != RuleEvidence::measured) continue;
+      rules_[i] = known.enabled;
+      if (known.is_decided_by_count || suspects.contains(known.rule)) continue;
+      result_.rules[i].evidence = RuleEvidence::measured;
     }
   }
 
@@ -130,8 +70,9 @@ class DialectProber {
                               const RuleSet& rules) const {
     const auto system = scenario::build(scenario, {.dialect = format_name(rules)}).system;
     try {
-      return replay::replay_on_servers(scenario, *system, resolve_events(probe, sim::World(system)),
-                                       binary_, {.interrupt = interrupt_});
+      return replay::replay_on_servers(scenario, *system,
+                                       resolve_script(split_script(probe.events), system), binary_,
+                                       {.interrupt = interrupt_});
     } catch (const InputError& error) {  // an old server lacks one of the scenario's options
       return {.reason = error.what()};
     }
@@ -150,7 +91,8 @@ class DialectProber {
     on[position] = true;
     off[position] = false;
     if (probe.implies) on[static_cast<std::size_t>(*probe.implies)] = true;
-    const scenario::Scenario scenario = load_probe_scenario(probe);
+    const scenario::Scenario scenario =
+        add_script_commands(load_script_cluster(probe.scenario), split_script(probe.events));
     const replay::ReplayResult with = replay(probe, scenario, on);
     const replay::ReplayResult without = replay(probe, scenario, off);
     // An inconclusive replay does not refute its run.
@@ -170,6 +112,7 @@ class DialectProber {
       measurement.evidence = RuleEvidence::no_effect;
     } else {
       measurement.evidence = RuleEvidence::measured;
+      measurement.is_decided_by_count = for_on > 0 && for_off > 0;
       rules_ = for_on > for_off ? on : off;
     }
   }
@@ -191,6 +134,16 @@ MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
                                 const std::atomic<bool>* interrupt) {
   MeasuredDialect result;
   os::run_pinned_workers(1, [&](unsigned) { result = DialectProber(binary, interrupt).run(); });
+  return result;
+}
+
+MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const MeasuredDialect& other,
+                                  const std::set<protocol::Rule>& suspects,
+                                  const std::atomic<bool>* interrupt) {
+  DialectProber prober(binary, interrupt);
+  prober.inherit(other, suspects);
+  MeasuredDialect result;
+  os::run_pinned_workers(1, [&](unsigned) { result = prober.run(); });
   return result;
 }
 

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,7 @@ struct RuleMeasurement {
   bool in_table = false;  // the value that the built-in table has for the binary's version
   RuleEvidence evidence = RuleEvidence::no_probe;
   std::string problem = {};  // if undecided: why the run with the table's value fails; untrusted
+  bool is_decided_by_count = false;  // both runs agree with the binary, but one has more packets
 };
 
 struct MeasuredDialect {
@@ -42,5 +44,11 @@ struct MeasuredDialect {
 // ERRORS: throws InputError if the binary cannot be simulated.
 MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
                                 const std::atomic<bool>* interrupt = nullptr);
+
+// Like measure_dialect(), but faster. It skips the probes that decided the rules of `other`.
+// REQUIRES: unless its rule is in `suspects`, each probe agrees with `binary` in that dialect.
+MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const MeasuredDialect& other,
+                                  const std::set<protocol::Rule>& suspects,
+                                  const std::atomic<bool>* interrupt = nullptr);
 
 }  // namespace slotlab::conformance

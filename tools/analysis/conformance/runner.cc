@@ -20,6 +20,7 @@ namespace {
 constexpr sim::Duration kCommandInterval = sim::milliseconds(3);
 constexpr sim::Duration kRestartDelay = sim::milliseconds(20);
 constexpr sim::Duration kPollLatency = sim::milliseconds(50);
+constexpr sim::Duration kDeferredReplyTimeout = sim::seconds(40);
 
 bool is_cluster_command(const std::vector<std::string>& args) {
   return !args.empty() && equals_ignore_case(args[0], "CLUSTER");
@@ -42,11 +43,11 @@ class TranscriptRunner {
     }
   }
 
-  RunOutput run() {
+  RunOutput run(const StepListener& on_step) {
     for (const Step& step : transcript_.steps) {
       output_.steps.push_back(std::visit(
           [this](const auto& action) -> Json { return this->execute(action); }, step.action));
-      if (output_.wait_error) return output_;
+      if ((on_step && !on_step(output_, names_)) || output_.wait_error) return output_;
     }
     execute(WaitStep{});  // waits for convergence
     if (!output_.wait_error) output_.final_views = collect_views(transcript_.cluster.node_names());
@@ -62,7 +63,7 @@ class TranscriptRunner {
     if (!step.task.empty() || step.record == RecordMode::status) require_model();
     Json result;
     if (!step.deferred_name.empty()) {
-      require_model().send_deferred(step, std::move(args), connection);
+      deferred_[step.deferred_name] = cluster_.send_async(step.node, std::move(args), connection);
     } else if (const auto reply = cluster_.send(step.node, std::move(args), connection)) {
       result = record_reply(step, *reply);
     } else {
@@ -110,8 +111,18 @@ class TranscriptRunner {
     return nullptr;
   }
 
+  // Returns null if the reply has not arrived.
+  Json execute(const DeferredReplyStep& step) {
+    const auto call = deferred_.find(step.name);
+    if (call == deferred_.end()) return nullptr;
+    const auto is_complete = [&] { return cluster_.poll(call->second).complete; };
+    if (!step.reply.is_null() && !is_complete())
+      cluster_.advance(kDeferredReplyTimeout, is_complete);
+    const auto response = cluster_.poll(call->second).reply;
+    return response ? names_.normalize(reply_to_json(*response)) : Json(nullptr);
+  }
+
   Json execute(const ViewStep& step) { return collect_views(step.nodes); }
-  Json execute(const DeferredReplyStep& step) { return require_model().read_deferred_reply(step); }
   Json execute(const StoredKeysStep& step) { return require_model().find_stored_keys(step); }
 
   // Registers the IDs that a command has created, and returns its reply in transcript format.
@@ -188,6 +199,7 @@ class TranscriptRunner {
   cluster::Cluster& cluster_;
   NameMap names_;
   std::map<std::string, std::uint32_t> connections_;  // by their names in the transcript
+  std::map<std::string, cluster::CallId> deferred_;   // by name
   std::optional<MigrationSteps> migration_;           // set if the cluster consists of model nodes
   RunOutput output_;
 };
@@ -298,8 +310,26 @@ Json reduce_reply(Json reply, RecordMode record) {
   return reply;
 }
 
-RunOutput run_steps(const Transcript& transcript, cluster::Cluster& cluster) {
-  return TranscriptRunner(transcript, cluster).run();
+std::unique_ptr<cluster::ProcessCluster> start_servers(
+    const Transcript& transcript, const cluster::ServerBinary& binary,
+    const sim::process::SimulationOptions& simulation) {
+  scenario::Scenario scenario = transcript.cluster;
+  // The transcripts were recorded with these settings.
+  scenario.servers.options = {{{"repl-ping-replica-period"}, "1"},
+                              {{"cluster-require-full-coverage"}, "yes"}};
+  std::ranges::copy(transcript.options, std::back_inserter(scenario.servers.options));
+  auto servers = std::make_unique<cluster::ProcessCluster>(
+      scenario,
+      cluster::ProcessClusterOptions{.binaries = {{"", binary}}, .simulation = simulation});
+  if (!servers->wait_until_stable(sim::seconds(40))) {
+    throw InputError(transcript.file + ": the servers did not converge within 40 s");
+  }
+  return servers;
+}
+
+RunOutput run_steps(const Transcript& transcript, cluster::Cluster& cluster,
+                    const StepListener& on_step) {
+  return TranscriptRunner(transcript, cluster).run(on_step);
 }
 
 RunOutput get_recorded_output(const Transcript& transcript) {

@@ -3,12 +3,15 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "tools/analysis/conformance/name_map.h"
 #include "tools/analysis/conformance/transcript.h"
-#include "tools/cluster/cluster.h"
+#include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::conformance {
 
@@ -25,9 +28,19 @@ std::vector<protocol::SlotRange> find_referenced_slots(const Transcript& transcr
 // Reduces a reply to the part that `record` selects for comparison. Idempotent.
 Json reduce_reply(Json reply, RecordMode record);
 
+// Starts the transcript's nodes on a binary, and waits until they are stable.
+// ERRORS: throws InputError if they do not start or converge.
+std::unique_ptr<cluster::ProcessCluster> start_servers(
+    const Transcript& transcript, const cluster::ServerBinary& binary,
+    const sim::process::SimulationOptions& simulation);
+
+// Receives the output so far after each step. Returning false ends the run.
+using StepListener = std::function<bool(const RunOutput&, const NameMap&)>;
+
 // REQUIRES: `cluster` was started from `transcript.cluster`.
 // ERRORS: throws InputError if the backend cannot execute a step.
-RunOutput run_steps(const Transcript& transcript, cluster::Cluster& cluster);
+RunOutput run_steps(const Transcript& transcript, cluster::Cluster& cluster,
+                    const StepListener& on_step = {});
 // Returns the results recorded in the transcript.
 RunOutput get_recorded_output(const Transcript& transcript);
 

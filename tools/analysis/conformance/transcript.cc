@@ -196,46 +196,6 @@ CommandStep parse_command(const Transcript& transcript, const Value& value) {
   return step;
 }
 
-std::optional<Condition> parse_condition(const std::string& text) {
-  using Kind = Condition::Kind;
-  const auto parts = split_whitespace(text);
-  const std::vector<std::string> tokens(parts.begin(), parts.end());
-  const auto make_condition = [&](Kind kind, std::string other = {}, protocol::Slot slot = 0) {
-    return Condition{.kind = kind, .node = tokens[0], .other = std::move(other), .slot = slot};
-  };
-  if (tokens == std::vector<std::string>{"converged"}) return Condition{};
-  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "master")
-    return make_condition(Kind::is_master);
-  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "ok")
-    return make_condition(Kind::is_ok);
-  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "down")
-    return make_condition(Kind::is_down);
-  if (tokens.size() == 3 && tokens[1] == "in" && tokens[2] == "sync")
-    return make_condition(Kind::in_sync);
-  if (tokens.size() == 5 && tokens[1] == "is" && tokens[2] == "replica" && tokens[3] == "of") {
-    return make_condition(Kind::is_replica_of, tokens[4]);
-  }
-  if (tokens.size() == 5 && tokens[1] == "job" && tokens[3] == "is") {
-    const auto slot = protocol::parse_slot(tokens[2]);
-    if (slot) return make_condition(Kind::job_is, tokens[4], *slot);
-  }
-  if (tokens.size() == 5 && tokens[1] == "at" && (tokens[3] == "is" || tokens[3] == "was")) {
-    return Condition{.kind = tokens[3] == "is" ? Kind::task_is : Kind::task_retried,
-                     .node = tokens[2],
-                     .other = tokens[4],
-                     .task = tokens[0]};
-  }
-  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "fail")
-    return make_condition(Kind::sees_fail, tokens[2]);
-  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "ok")
-    return make_condition(Kind::sees_ok, tokens[2]);
-  if (tokens.size() == 5 && tokens[1] == "sees" && tokens[3] == "at") {
-    const auto slot = protocol::parse_slot(tokens[2]);
-    if (slot) return make_condition(Kind::sees_slot_at, tokens[4], *slot);
-  }
-  return std::nullopt;
-}
-
 WaitStep parse_wait(const Transcript& transcript, const Value& value) {
   const MapReader map = value.map({"wait", "timeout_s"});
   const Value wait_value = map.require("wait");
@@ -402,6 +362,46 @@ void check_faults(const Transcript& transcript, const Value& steps) {
 }
 
 }  // namespace
+
+std::optional<Condition> parse_condition(const std::string& text) {
+  using Kind = Condition::Kind;
+  const auto parts = split_whitespace(text);
+  const std::vector<std::string> tokens(parts.begin(), parts.end());
+  const auto make_condition = [&](Kind kind, std::string other = {}, protocol::Slot slot = 0) {
+    return Condition{.kind = kind, .node = tokens[0], .other = std::move(other), .slot = slot};
+  };
+  if (tokens == std::vector<std::string>{"converged"}) return Condition{};
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "master")
+    return make_condition(Kind::is_master);
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "ok")
+    return make_condition(Kind::is_ok);
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "down")
+    return make_condition(Kind::is_down);
+  if (tokens.size() == 3 && tokens[1] == "in" && tokens[2] == "sync")
+    return make_condition(Kind::in_sync);
+  if (tokens.size() == 5 && tokens[1] == "is" && tokens[2] == "replica" && tokens[3] == "of") {
+    return make_condition(Kind::is_replica_of, tokens[4]);
+  }
+  if (tokens.size() == 5 && tokens[1] == "job" && tokens[3] == "is") {
+    const auto slot = protocol::parse_slot(tokens[2]);
+    if (slot) return make_condition(Kind::job_is, tokens[4], *slot);
+  }
+  if (tokens.size() == 5 && tokens[1] == "at" && (tokens[3] == "is" || tokens[3] == "was")) {
+    return Condition{.kind = tokens[3] == "is" ? Kind::task_is : Kind::task_retried,
+                     .node = tokens[2],
+                     .other = tokens[4],
+                     .task = tokens[0]};
+  }
+  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "fail")
+    return make_condition(Kind::sees_fail, tokens[2]);
+  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "ok")
+    return make_condition(Kind::sees_ok, tokens[2]);
+  if (tokens.size() == 5 && tokens[1] == "sees" && tokens[3] == "at") {
+    const auto slot = protocol::parse_slot(tokens[2]);
+    if (slot) return make_condition(Kind::sees_slot_at, tokens[4], *slot);
+  }
+  return std::nullopt;
+}
 
 std::string make_dialect_name(std::string_view server) {
   std::string name(server);

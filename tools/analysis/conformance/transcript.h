@@ -123,6 +123,9 @@ struct Transcript {
   Json json;         // the complete source document
 };
 
+// Parses the text of a wait, such as "A sees B fail". Returns nullopt if it is malformed.
+std::optional<Condition> parse_condition(const std::string& text);
+
 // `file` is used in error messages. ERRORS: throws InputError, "FILE:LINE:COLUMN: ...".
 Transcript parse_transcript(std::string_view text, const std::string& file);
 // ERRORS: throws InputError if the file is unreadable or invalid.

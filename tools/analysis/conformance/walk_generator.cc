@@ -142,6 +142,20 @@ bool is_idle_heartbeat(const sim::World& world, sim::Action action) {
   return from.owner == to.owner && from.nodes == to.nodes;
 }
 
+// Returns the kind of an event, without its nodes, slots and keys: "crash", "deliver UPDATE",
+// "step election-due", "send CLUSTER SETSLOT NODE".
+std::string classify_event(const sim::EventId& id) {
+  if (id.kind == sim::EventKind::deliver) return "deliver " + id.args.front();
+  if (id.kind != sim::EventKind::step) return sim::format_event_id({.kind = id.kind});
+  if (id.args.empty()) return "step";
+  std::string keywords;
+  for (const std::string& arg : id.args) {
+    const auto is_capital = [](char c) { return c >= 'A' && c <= 'Z'; };
+    if (arg.size() > 1 && std::ranges::all_of(arg, is_capital)) keywords += " " + arg;
+  }
+  return keywords.empty() ? "step " + id.args.front() : "send" + keywords;
+}
+
 // Selects a kind of event by weight, then an event of that kind. Each walk has its own weights, as
 // in swarm testing. sim::KindChooser would spend most of a short walk on heartbeats.
 // SOURCE: Groce et al., Swarm Testing, ISSTA 2012.
@@ -178,25 +192,12 @@ class SwarmChooser final : public sim::Chooser {
 
 }  // namespace
 
-std::string classify_event(const sim::EventId& id) {
-  if (id.kind == sim::EventKind::deliver) return "deliver " + id.args.front();
-  if (id.kind != sim::EventKind::step) return sim::format_event_id({.kind = id.kind});
-  if (id.args.empty()) return "step";
-  std::string keywords;
-  for (const std::string& arg : id.args) {
-    const auto is_capital = [](char c) { return c >= 'A' && c <= 'Z'; };
-    if (arg.size() > 1 && std::ranges::all_of(arg, is_capital)) keywords += " " + arg;
-  }
-  return keywords.empty() ? "step " + id.args.front() : "send" + keywords;
-}
-
 Walk generate_walk(std::uint64_t seed, const std::string& dialect, std::size_t events) {
-  Walk walk{make_target(make_walk_scenario(seed, dialect), {}, SearchKind::full), {}, {}};
+  Walk walk{make_target(make_walk_scenario(seed, dialect), {}, SearchKind::full), {}};
   sim::World world(walk.target.system);
   SwarmChooser chooser(seed);
   for (const sim::RunStep& step : sim::run_with_chooser(world, chooser, events, {}).steps) {
     walk.actions.push_back(step.event.action);
-    walk.kinds.push_back(classify_event(step.event.label.id));
   }
   return walk;
 }

@@ -1,4 +1,4 @@
-// Generates the random walks of the model that `slotlab conform --server` replays.
+// Generates the random walks of the model that `slotlab compare` replays.
 #pragma once
 
 #include <cstdint>
@@ -9,10 +9,11 @@
 
 namespace slotlab::conformance {
 
+inline constexpr std::size_t kWalkEvents = 80;
+
 struct Walk {
   CheckTarget target;
   std::vector<sim::Action> actions;
-  std::vector<std::string> kinds;  // of each action; see classify_event()
 };
 
 // Extends a scenario of fuzz::generate_scenario() with replicas, faults, server settings and
@@ -20,9 +21,5 @@ struct Walk {
 // event is enabled. A longer walk from the same seed starts with the shorter one.
 // REQUIRES: `dialect` names a dialect.
 Walk generate_walk(std::uint64_t seed, const std::string& dialect, std::size_t events);
-
-// Returns the kind of an event, without its nodes, slots and keys: "crash", "deliver UPDATE",
-// "step election-due", "send CLUSTER SETSLOT NODE".
-std::string classify_event(const sim::EventId& id);
 
 }  // namespace slotlab::conformance

@@ -1,13 +1,27 @@
 // Computes a batch of independent results on threads or MPI ranks.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <vector>
 
+#include "sim/os/pinned_workers.h"
 #include "sim/parallel/communicator.h"
 
 namespace slotlab::fuzz {
+
+// Runs each task on a thread that stays on one core, as simulations require.
+struct PinnedPool {
+  unsigned threads = 1;
+
+  void run(std::size_t count, const std::function<void(std::size_t)>& task) const {
+    std::atomic<std::size_t> next = 0;
+    os::run_pinned_workers(threads, [&](unsigned) {
+      for (std::size_t i = next++; i < count; i = next++) task(i);
+    });
+  }
+};
 
 // Returns compute(0) to compute(count - 1) on every rank. Ranks split the batch round-robin;
 // `ranks` is null for a single process. `pool` has the run() of sim::WorkerPool.

@@ -73,6 +73,14 @@ std::optional<Divergence> compare_fields(ActorId node, std::map<std::string, std
   return std::nullopt;
 }
 
+std::optional<Divergence> compare_state_field(ActorId node, const node::NodeState& state,
+                                              const Reply& cluster_info) {
+  const std::string model = state.memory.state_ok ? "ok" : "fail";
+  const std::string server = find_info_field(cluster_info, "cluster_state");
+  if (model == server) return std::nullopt;
+  return Divergence{node, "cluster state", model, server};
+}
+
 // Keeps the range and the master's address and ID. Which replicas are listed depends on offsets.
 void trim_slots_entry(Reply& entry) {
   entry.items.resize(3);
@@ -98,18 +106,7 @@ std::string find_info_field(const Reply& info, const std::string& name) {
   return {};
 }
 
-Comparator::Comparator(const ModelRun& model, ServerGroup& servers)
-    : model_(model), servers_(servers) {
-  for (const ActorId node : model.nodes()) register_keys(model.state(node));
-}
-
-Comparator::Fields Comparator::read_node_table(ActorId node, const std::string& text) const {
-  std::vector<node::NodeLine> lines;
-  try {
-    lines = node::parse_nodes_text(text, "CLUSTER NODES").nodes;
-  } catch (const InputError& error) {
-    throw Divergence{node, "node table", "well-formed", error.what()};
-  }
+Fields describe_node_table(const std::vector<node::NodeLine>& lines, const NodeNamer& name_of) {
   Fields fields;
   for (const node::NodeLine& line : lines) {
     if (line.handshake) {
@@ -118,44 +115,57 @@ Comparator::Fields Comparator::read_node_table(ActorId node, const std::string& 
       if (is_new) fields[fmt::format("handshake with port {}", line.port)] = "in progress";
       continue;
     }
-    const std::string name = servers_.name_of(line.id);
+    const std::string name = name_of(line.id);
     fields["config epoch of " + name] = std::to_string(line.epoch);
     fields["role of " + name] = line.replica ? "replica" : "master";
-    if (!line.master_id.empty()) fields["master of " + name] = servers_.name_of(line.master_id);
+    if (!line.master_id.empty()) fields["master of " + name] = name_of(line.master_id);
     if (!line.no_addr) fields["port of " + name] = std::to_string(line.port);
     if (line.pfail || line.fail) fields["failure flag of " + name] = line.fail ? "FAIL" : "PFAIL";
     if (!line.slots.empty()) fields["slots of " + name] = format_slot_ranges(line.slots);
     for (const node::OpenSlot& open : line.migrating) {
-      fields[fmt::format("state of slot {}", open.slot)] =
-          "migrating to " + servers_.name_of(open.id);
+      fields[fmt::format("state of slot {}", open.slot)] = "migrating to " + name_of(open.id);
     }
     for (const node::OpenSlot& open : line.importing) {
-      fields[fmt::format("state of slot {}", open.slot)] =
-          "importing from " + servers_.name_of(open.id);
+      fields[fmt::format("state of slot {}", open.slot)] = "importing from " + name_of(open.id);
     }
   }
   return fields;
 }
 
-std::optional<Divergence> Comparator::compare_view(ActorId node, const node::NodeState& state) {
+Comparator::Comparator(const ModelRun& model, ServerGroup& servers)
+    : model_(model), servers_(servers) {
+  for (const ActorId node : model.nodes()) register_keys(model.state(node));
+}
+
+Fields Comparator::read_node_table(ActorId node, const std::string& text) const {
+  std::vector<node::NodeLine> lines;
+  try {
+    lines = node::parse_nodes_text(text, "CLUSTER NODES").nodes;
+  } catch (const InputError& error) {
+    throw Divergence{node, "node table", "well-formed", error.what()};
+  }
+  return describe_node_table(lines, std::bind_front(&ServerGroup::name_of, &servers_));
+}
+
+std::optional<Divergence> Comparator::compare_view(ActorId node, const node::NodeState& state,
+                                                   bool includes_state) {
   Fields model = read_node_table(node, node::format_nodes(state.config, model_.settings(node)));
-  Fields server = read_node_table(node, servers_.execute(node, {"CLUSTER", "NODES"}).text);
+  const std::vector<Reply> replies =
+      servers_.query_all(node, {{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}});
+  Fields server = read_node_table(node, replies[0].text);
   model["current epoch"] = std::to_string(state.config.current_epoch);
-  server["current epoch"] =
-      find_info_field(servers_.execute(node, {"CLUSTER", "INFO"}), "cluster_current_epoch");
-  return compare_fields(node, std::move(model), std::move(server));
+  server["current epoch"] = find_info_field(replies[1], "cluster_current_epoch");
+  if (auto found = compare_fields(node, std::move(model), std::move(server))) return found;
+  if (!includes_state) return std::nullopt;
+  return compare_state_field(node, state, replies[1]);
 }
 
 std::optional<Divergence> Comparator::compare_cluster_state(ActorId node,
                                                             const node::NodeState& state) {
-  const std::string model = state.memory.state_ok ? "ok" : "fail";
-  const std::string server =
-      find_info_field(servers_.execute(node, {"CLUSTER", "INFO"}), "cluster_state");
-  if (model == server) return std::nullopt;
-  return Divergence{node, "cluster state", model, server};
+  return compare_state_field(node, state, servers_.execute(node, {"CLUSTER", "INFO"}));
 }
 
-Comparator::Fields Comparator::register_keys(const node::NodeState& state) {
+Fields Comparator::register_keys(const node::NodeState& state) {
   Fields fields;
   for (const node::Keys& slot : state.keys) {
     for (const auto& [key, value] : slot) {

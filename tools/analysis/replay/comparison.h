@@ -1,14 +1,22 @@
 // Compares the state and the replies of a server with those of its model node.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
 
+#include "models/node/persistence/nodes_text.h"
 #include "tools/analysis/replay/server_group.h"
 
 namespace slotlab::replay {
+
+using Fields = std::map<std::string, std::string>;  // values by name, such as "role of B"
+using NodeNamer = std::function<std::string(const std::string& id)>;
+
+// Returns the open slots, and the role, config epoch, port, failure flag and slots of each node.
+Fields describe_node_table(const std::vector<node::NodeLine>& lines, const NodeNamer& name_of);
 
 class Comparator {
  public:
@@ -16,7 +24,8 @@ class Comparator {
 
   // Compares the current epoch, the open slots, and the role, config epoch, failure flags and slots
   // of every known node. REQUIRES (all three): the server is neither down nor blocked.
-  std::optional<Divergence> compare_view(ActorId node, const node::NodeState& state);
+  std::optional<Divergence> compare_view(ActorId node, const node::NodeState& state,
+                                         bool includes_state = false);  // the cluster state
   std::optional<Divergence> compare_cluster_state(ActorId node, const node::NodeState& state);
   // Compares the keys, including hidden ones, with their values and whether they have an expiry.
   std::optional<Divergence> compare_keys(ActorId node, const node::NodeState& state);
@@ -28,8 +37,6 @@ class Comparator {
   const std::set<std::string>& uncompared_replies() const { return uncompared_replies_; }
 
  private:
-  using Fields = std::map<std::string, std::string>;
-
   Fields read_node_table(ActorId node, const std::string& text) const;
   Fields register_keys(const node::NodeState& state);
   std::string format_comparable(const Args& command, Reply reply);

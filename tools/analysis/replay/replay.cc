@@ -9,6 +9,7 @@
 #include "models/protocol/rules.h"
 #include "sim/os/clock.h"
 #include "tools/analysis/replay/client_proxy.h"
+#include "tools/analysis/replay/observer.h"
 #include "tools/analysis/replay/timer_driver.h"
 
 namespace slotlab::replay {
@@ -29,8 +30,10 @@ class Replayer {
     try {
       look_ahead(actions);
       start_cluster();
-      for (const sim::Action action : actions) take(action);
-      complete_comparisons();
+      for (const sim::Action action : actions) {
+        if (result_.event < options_.last_event) take(action);
+      }
+      if (options_.last_event >= actions.size()) complete_comparisons();
       result_.status = ReplayStatus::confirmed;
     } catch (const Divergence& found) {
       result_.status = ReplayStatus::diverged;
@@ -44,7 +47,10 @@ class Replayer {
       result_.reason = "interrupted";
     }
     result_.uncompared_replies = comparator_.uncompared_replies();
-    return result_;
+    if (options_.observes) observer_.read_logs(result_.event);
+    result_.observations = observer_.take_observations();
+    result_.logs = observer_.take_logs();
+    return std::move(result_);
   }
 
   // Whether the run ended while a server chose an orphaned master.
@@ -71,6 +77,16 @@ class Replayer {
     }
     for (const ActorId node : model_.nodes()) attach_replicas(node);
     for (const ActorId node : model_.nodes()) compare(node, model_.state(node));
+    observe({model_.nodes().begin(), model_.nodes().end()});
+  }
+
+  void observe(const std::set<ActorId>& nodes) {
+    if (!options_.observes) return;
+    for (const ActorId node : nodes) {
+      if (!model_.is_alive(node) || is_blocked(model_.state(node))) continue;
+      observer_.observe(result_.event, node);
+    }
+    observer_.read_logs(result_.event);
   }
 
   void attach_replicas(ActorId master) {
@@ -128,13 +144,22 @@ class Replayer {
   void take(sim::Action action) {
     ++result_.event;
     result_.label = model_.world().describe(action);
+    result_.labels.push_back(result_.label);
     if (options_.stop_at == result_.event) {
       options_.on_stop(result_.label, servers_.list_debug_targets());
     }
-    for (const Activation& activation : model_.take(action)) execute(activation);
-    for (const ActorId node : model_.nodes()) {
-      if (data_.flush_replication(node)) compare(node, model_.state(node));
+    std::set<ActorId> affected;
+    for (const Activation& activation : model_.take(action)) {
+      execute(activation);
+      const bool has_packet = message_as<protocol::Packet>(activation.message) != nullptr;
+      if (has_packet || activation.before != activation.after) affected.insert(activation.node);
     }
+    for (const ActorId node : model_.nodes()) {
+      if (!data_.flush_replication(node)) continue;
+      compare(node, model_.state(node));
+      affected.insert(node);
+    }
+    observe(affected);
   }
 
   void execute(const Activation& activation) {
@@ -214,8 +239,7 @@ class Replayer {
       if (is_final) throw UnsupportedEvent{model_.name(node) + " stays blocked in MIGRATE"};
       return;
     }
-    if (auto found = comparator_.compare_view(node, state)) throw *found;
-    if (auto found = comparator_.compare_cluster_state(node, state)) throw *found;
+    if (auto found = comparator_.compare_view(node, state, /*includes_state=*/true)) throw *found;
     if (has_keys_in_transition(node, state) && !is_final) return;
     if (auto found = comparator_.compare_keys(node, state)) throw *found;
     ++result_.states;
@@ -263,6 +287,7 @@ class Replayer {
   DataProxy data_{model_, servers_};
   ClientProxy clients_{model_, servers_, comparator_};
   TimerDriver timers_{model_, plan_, servers_, bus_, data_, comparator_};
+  ReplayObserver observer_{model_, servers_};
   ReplayResult result_;
   bool chooses_orphan_ = false;
 };

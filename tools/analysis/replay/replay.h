@@ -31,6 +31,14 @@ struct Difference {
   std::string server = {};
 };
 
+// A value that a server shows after an event. The model need not predict it. It is untrusted text.
+struct Observation {
+  std::size_t event = 0;
+  std::string node = {};
+  std::string field = {};  // "nodes.conf: config epoch of B"
+  std::string value = {};  // "none" if the field no longer exists
+};
+
 struct ReplayResult {
   ReplayStatus status = ReplayStatus::inconclusive;
   std::size_t run_length = 0;
@@ -45,6 +53,9 @@ struct ReplayResult {
   std::size_t states = 0, replies = 0, packets = 0;
   // Commands whose replies depend on clocks or byte counts, so that only the type was compared.
   std::set<std::string> uncompared_replies = {};
+  std::vector<sim::EventLabel> labels = {};  // of the events that were started
+  // With ReplayOptions::observes: the values that have changed, and the new output of each server.
+  std::vector<Observation> observations = {}, logs = {};
 };
 
 struct DebugTarget {
@@ -59,6 +70,8 @@ struct ReplayOptions {
   // Calls `on_stop` before the event with this 1-based number. The servers wait until it returns.
   std::optional<std::size_t> stop_at = {};
   std::function<void(const sim::EventLabel&, const std::vector<DebugTarget>&)> on_stop = {};
+  bool observes = false;              // see observer.h
+  std::size_t last_event = SIZE_MAX;  // later events affect only the plan of the clocks
 };
 
 // Replays any run of `system` on one process of `binary` per node. The result is deterministic. It

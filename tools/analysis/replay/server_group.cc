@@ -99,6 +99,12 @@ void ServerGroup::crash(ActorId node, sim::CrashKind kind) {
   close(at(node).control);
 }
 
+std::string ServerGroup::read_nodes_conf(ActorId node, bool is_synced) const {
+  return (is_synced ? simulation_.read_synced_file(at(node).host, "nodes.conf")
+                    : simulation_.read_file(at(node).host, "nodes.conf"))
+      .value_or("");
+}
+
 std::vector<DebugTarget> ServerGroup::list_debug_targets() const {
   std::vector<DebugTarget> targets;
   for (const ActorId node : model_.nodes()) {
@@ -139,15 +145,23 @@ bool ServerGroup::tick_until(ActorId node, const std::function<bool()>& done) {
   return true;
 }
 
-Reply ServerGroup::query(ActorId node, const Args& args) {
+std::vector<Reply> ServerGroup::query_all(ActorId node, const std::vector<Args>& commands) {
   std::string request;
-  protocol::append_request(request, args);
+  for (const Args& args : commands) protocol::append_request(request, args);
   send(at(node).control, request);
   cluster::ReplyReader reader;
   reader.feed(std::exchange(receive(at(node).control), {}));
-  std::optional<Reply> reply = reader.next();
-  if (!reply) throw Divergence{node, "process", "accepts commands", "does not reply"};
-  return *std::move(reply);
+  std::vector<Reply> replies;
+  while (replies.size() < commands.size()) {
+    std::optional<Reply> reply = reader.next();
+    if (!reply) throw Divergence{node, "process", "accepts commands", "does not reply"};
+    replies.push_back(*std::move(reply));
+  }
+  return replies;
+}
+
+Reply ServerGroup::query(ActorId node, const Args& args) {
+  return std::move(query_all(node, {args}).front());
 }
 
 Reply ServerGroup::execute(ActorId node, const Args& args) {

@@ -56,6 +56,8 @@ class ServerGroup {
   void start(ActorId node);
   void crash(ActorId node, sim::CrashKind kind);
   const std::string& log(ActorId node) const { return simulation_.output(at(node).host); }
+  // Returns the current contents, or those after a power loss. A missing file is empty.
+  std::string read_nodes_conf(ActorId node, bool is_synced) const;
   std::vector<DebugTarget> list_debug_targets() const;
 
   // Moves the monotonic clock forward, but not the wall clock, from which all deadlines derive.
@@ -69,6 +71,8 @@ class ServerGroup {
 
   // Executes a command in no time. ERRORS: throws Divergence if there is no reply.
   Reply query(ActorId node, const Args& args);
+  // Sends the commands as one pipeline, and returns one reply for each. ERRORS: like query().
+  std::vector<Reply> query_all(ActorId node, const std::vector<Args>& commands);
   // Like query(). ERRORS: also throws UnsupportedEvent for an error reply.
   Reply execute(ActorId node, const Args& args);
   void configure(ActorId node, const std::string& name, const std::string& value);

@@ -14,9 +14,8 @@ namespace slotlab::cli {
 // Section headings of `slotlab --help`.
 inline constexpr const char* kAnalysisGroup = "Model checking";
 inline constexpr const char* kInspectionGroup = "Traces and scenarios";
-inline constexpr const char* kToolTestingGroup = "Testing tools and clients";
+inline constexpr const char* kToolTestingGroup = "Testing servers, tools and clients";
 inline constexpr const char* kLiveClusterGroup = "Live clusters";
-inline constexpr const char* kDevelopmentGroup = "For Slotlab developers";
 
 struct CommandHelp {
   std::string name;
@@ -49,7 +48,7 @@ class Program {
 
 // Each function is defined in its command's file.
 void add_check(Program& program);
-void add_conform(Program& program);
+void add_compare(Program& program);
 void add_diagnose(Program& program);
 void add_repair(Program& program);
 void add_route(Program& program);

@@ -11,6 +11,7 @@
 #include "sim/base/input_error.h"
 #include "tools/analysis/check/scenario_files.h"
 #include "tools/analysis/check/trace_replay.h"
+#include "tools/analysis/conformance/counterexample.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/server_option.h"
@@ -38,6 +39,7 @@ struct FuzzOptions {
   std::optional<std::string> out;      // Output directory.
   std::optional<std::string> junit;    // Output file.
   std::vector<std::string> servers;    // If not empty, binaries run instead of the model.
+  std::optional<std::string> against;  // A binary whose violations are only counted.
   std::optional<std::size_t> stop_at;  // 1-based number of an event.
   SearchOptions search;
   bool json = false;
@@ -162,14 +164,6 @@ std::string save_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& f
   return path;
 }
 
-std::string get_baseline_path(const std::string& directory) { return directory + "/baseline.json"; }
-
-// Keeps the counts of the larger sample, because two samples may have the same seeds.
-void merge_baseline(fuzz::server::Baseline& into, const fuzz::server::Baseline& other) {
-  into.signatures.insert(into.signatures.end(), other.signatures.begin(), other.signatures.end());
-  if (other.counts.runs > into.counts.runs) into.counts = other.counts;
-}
-
 fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) {
   fuzz::server::CampaignOptions campaign;
   if (options.file && (is_textbook(*options.file) || is_trace_file(*options.file))) {
@@ -179,15 +173,11 @@ fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) 
   if (options.file) {
     campaign.scenario = scenario::load_file(*options.file);
   }
-  for (const std::string& path : options.known) {
-    std::error_code ignored;
-    const bool is_directory = std::filesystem::is_directory(path, ignored);
-    const std::string file = is_directory ? get_baseline_path(path) : path;
-    // The first of repeated commands with --known DIR --out DIR starts the baseline.
-    if (path == options.out && !std::filesystem::exists(file)) continue;
-    merge_baseline(campaign.known, read_baseline(file));
-  }
   campaign.binaries = load_servers(options.servers);
+  if (options.against) {
+    campaign.old_binaries = campaign.binaries;
+    campaign.old_binaries[""] = cluster::validate_server(*options.against, &Interrupt::flag());
+  }
   campaign.seed = options.seed.value_or(campaign.seed);
   const bool has_time_limit = options.search.budget.max_seconds > 0;
   campaign.runs = options.runs.value_or(has_time_limit ? UINT64_MAX : campaign.runs);
@@ -201,24 +191,28 @@ fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) 
   return campaign;
 }
 
+// A counterexample of the model has no seed.
 std::string format_server_command(const FuzzOptions& options,
-                                  const std::optional<std::string>& file, std::uint64_t seed) {
+                                  const std::optional<std::string>& file,
+                                  std::optional<std::uint64_t> seed) {
   std::string text = "slotlab fuzz" + (file ? " " + shell_quote(*file) : "");
   for (const std::string& server : options.servers) text += " --server " + shell_quote(server);
   if (options.fail_on) text += " --fail-on " + *options.fail_on;
-  return fmt::format("{} --seed {} --runs 1", text, seed);
+  return seed ? fmt::format("{} --seed {} --runs 1", text, *seed) : text;
 }
 
 // Writes the scenario, the trace and the logs if --out requests them.
 FindingCommands save_server_finding(const FuzzOptions& options,
                                     const fuzz::server::Finding& finding) {
   if (!options.out) {
-    return {format_server_command(options, options.file, finding.occurrences.seed), ""};
+    std::optional<std::uint64_t> seed;
+    if (finding.occurrences.runs > 0) seed = finding.occurrences.seed;
+    return {format_server_command(options, options.file, seed), ""};
   }
   const std::string stem = find_unused_stem(*options.out);
   sim::Trace trace = finding.trace;
   trace.scenario_path = stem + ".yaml";
-  const std::string reproduce = format_server_command(options, trace.scenario_path, *trace.seed);
+  const std::string reproduce = format_server_command(options, trace.scenario_path, trace.seed);
   write_file("--out", trace.scenario_path, trace.scenario_text);
   if (is_root_rank()) sim::write_trace(trace, stem + ".trace");
   for (const auto& [name, log] : finding.logs) {
@@ -230,24 +224,20 @@ FindingCommands save_server_finding(const FuzzOptions& options,
 ExitStatus run_server_fuzz(const FuzzOptions& options) {
   if (options.junit) require_writable("--junit", *options.junit);
   const fuzz::server::CampaignOptions campaign = make_campaign_options(options);
-  fuzz::server::Baseline baseline;
-  if (options.out) {
-    create_output_directory(*options.out);
-    const std::string path = get_baseline_path(*options.out);
-    if (std::filesystem::exists(path)) baseline = read_baseline(path);
-  }
-  merge_baseline(baseline, campaign.known);
+  if (options.out) create_output_directory(*options.out);
   const fuzz::server::CampaignResult result = [&] {
     const Interrupt interrupt;
-    return fuzz::server::fuzz_servers(campaign, ProgressLine(true).make_context());
+    ProgressLine progress(true);
+    // A seed asks for particular random runs.
+    if (!options.file || options.seed || options.stop_at) {
+      return fuzz::server::fuzz_servers(campaign, progress.make_context());
+    }
+    return conformance::fuzz_with_counterexample(campaign, !options.runs, progress.make_context());
   }();
   std::vector<FindingCommands> commands;
   for (const fuzz::server::Finding& finding : result.findings) {
     commands.push_back(save_server_finding(options, finding));
-    baseline.signatures.push_back(finding.signature);
   }
-  merge_baseline(baseline, {.counts = result.counts});
-  if (options.out) write_file("--out", get_baseline_path(*options.out), format_baseline(baseline));
   if (options.junit) write_file("--junit", *options.junit, format_campaign_junit(result, commands));
   write_out(options.json ? format_json(campaign_to_json(options.file, result, commands))
                          : format_campaign_report(result, commands));
@@ -257,8 +247,8 @@ ExitStatus run_server_fuzz(const FuzzOptions& options) {
 ExitStatus run_fuzz(const FuzzOptions& options) {
   if (!options.servers.empty()) return run_server_fuzz(options);
   if (options.file && (options.out || !options.known.empty())) {
-    throw InputError(fmt::format("fuzz: FILE excludes {} unless --server is given",
-                                 options.out ? "--out" : "--known"));
+    throw InputError(options.out ? "fuzz: FILE excludes --out unless --server is given"
+                                 : "fuzz: FILE excludes --known");
   }
   if (options.trace) require_writable("--trace", *options.trace);
   const fuzz::FuzzResult result = compute_fuzz_result(options);
@@ -310,27 +300,32 @@ void declare_generator_options(CLI::App& command, FuzzOptions& options) {
       ->transform(count_validator(1, 1'000'000'000));
   command
       .add_option("--known", options.known,
-                  "Known violations, which are only counted: scenario files or directories; with "
-                  "--server, a baseline.json")
+                  "Known violations, which are only counted: scenario files or directories")
       ->type_name("PATH");
   command
       .add_option("--out", options.out,
                   "Write a scenario and a trace for each violation to DIR; with --server, also the "
-                  "logs and baseline.json")
+                  "logs")
       ->type_name("DIR");
   command.get_option("--count")->group("Generated scenarios (without FILE)")->excludes("FILE");
-  for (const char* const flag : {"--known", "--out"}) {
-    command.get_option(flag)->group("Violations (without FILE, or with --server)");
-  }
+  command.get_option("--known")->group("Generated scenarios (without FILE)");
+  command.get_option("--out")->group("Violations (without FILE, or with --server)");
 }
 
 void declare_server_options(CLI::App& command, FuzzOptions& options) {
   CLI::Option* const server =
       add_server(command, options.servers, "Run this server binary instead of the model")
           ->group("Server binaries");
-  for (const char* flag : {"--goal", "--property", "--dialect", "--trace", "--events", "--count"}) {
+  for (const char* flag :
+       {"--goal", "--property", "--dialect", "--trace", "--events", "--count", "--known"}) {
     server->excludes(flag);
   }
+  command
+      .add_option("--against", options.against,
+                  "Report only the violations that this older binary does not have")
+      ->type_name("PATH")
+      ->group("Server binaries")
+      ->needs(server);
   command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
       ->type_name("FILE")
       ->group("Server binaries")

@@ -8,7 +8,7 @@
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
-#include "tools/cli/report/walk_report.h"
+#include "tools/cli/report/compare_report.h"
 
 namespace slotlab::cli {
 namespace {

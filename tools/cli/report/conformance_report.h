@@ -1,4 +1,4 @@
-// Formats the results of `slotlab conform`.
+// Formats the results of `slotlab compare TRANSCRIPT`.
 #pragma once
 
 #include <string>

@@ -7,7 +7,6 @@
 #include <filesystem>
 
 #include "models/scenario/script.h"
-#include "models/scenario/tree.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/time/time_text.h"
@@ -20,7 +19,6 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr const char* kBaselineFormat = "slotlab-baseline/1";
 constexpr std::size_t kMaxReportedServerEvents = 60;
 
 std::string format_server_signature(const fuzz::server::Signature& signature) {
@@ -40,8 +38,8 @@ std::string format_server_events(const sim::Trace& trace, std::size_t max_count)
       first == 0 ? "" : fmt::format("  ({})\n", format_count(first, "earlier event"));
   for (std::size_t i = first; i < trace.events.size(); ++i) {
     const sim::TraceEvent& event = trace.events[i];
-    text += fmt::format("{:>4}{:>14}  {}\n", i + 1, sim::to_text(event.at.value_or(sim::Instant{})),
-                        printable(event.text()));
+    const std::string time = event.at ? fmt::format("{:>14}", sim::to_text(*event.at)) : "";
+    text += fmt::format("{:>4}{}  {}\n", i + 1, time, printable(event.text()));
   }
   return text;
 }
@@ -68,7 +66,9 @@ std::string format_server_finding(const fuzz::server::Finding& finding,
   text += wrap_text("Severity:   ", fmt::format("{}: {}", severity_name(finding.signature.severity),
                                                 finding.explanation));
   text += wrap_text("Signature:  ", format_server_signature(finding.signature));
-  text += wrap_text("Found in:   ", format_occurrences(finding.occurrences));
+  if (finding.occurrences.runs > 0) {
+    text += wrap_text("Found in:   ", format_occurrences(finding.occurrences));
+  }
   if (finding.operations_after < finding.operations_before) {
     text += fmt::format("Shrunk:     from {} to {}\n", finding.operations_before,
                         format_count(finding.operations_after, "operation"));
@@ -86,33 +86,24 @@ std::string describe_campaign_verdict(const fuzz::server::CampaignResult& result
     text += fmt::format(" worse than {}", severity_name(worst));
   }
   if (!result.findings.empty()) text = format_count(result.findings.size(), "distinct violation");
-  text += " in " + format_count(result.runs, "run");
+  const bool is_replay = !result.findings.empty() && result.findings[0].occurrences.runs == 0;
+  text += " in " + (is_replay ? "a run of the model" : format_count(result.runs, "run"));
   if (!result.coverage_gap.empty()) text += ", but " + result.coverage_gap;
   return text + format_early_stop(result.stopped_by);
 }
 
-std::string format_frequency_increases(const fuzz::server::CampaignResult& result) {
-  std::string text;
-  for (const std::string& check : result.more_frequent) {
-    const auto format_share = [&](fuzz::server::FailureCounts counts) {
-      return format_number(counts.failing_runs[check]) + " of " + format_count(counts.runs, "run");
-    };
-    text += wrap_text("Regression: ",
-                      fmt::format("{} fails in {}, and in the baseline in {}, so its known "
-                                  "violations are reported too",
-                                  check, format_share(result.counts),
-                                  format_share(result.known_counts))) +
-            "\n";
-  }
-  return text;
-}
-
 std::string format_campaign_statistics(const fuzz::server::CampaignResult& result) {
   std::string text;
+  if (!result.counterexample.empty()) {
+    text += wrap_text("Replayed:   ", printable(result.counterexample));
+  }
+  if (result.runs == 0 && !result.findings.empty()) return text;
   for (const auto& [signature, occurrences] : result.known) {
-    text += wrap_text("Known:      ", fmt::format("{} ({}), in {}", signature.check,
-                                                  format_server_signature(signature),
-                                                  format_occurrences(occurrences)));
+    const std::string detail = format_server_signature(signature);
+    text += wrap_text(
+        "Not new:    ",
+        fmt::format("{}{}, in {}; the old binary also violates it", signature.check,
+                    detail.empty() ? "" : " (" + detail + ")", format_occurrences(occurrences)));
   }
   for (const auto& [signature, occurrences] : result.tolerated) {
     text += wrap_text(
@@ -194,7 +185,6 @@ std::string format_campaign_report(const fuzz::server::CampaignResult& result,
                                                                 : yellow("INCONCLUSIVE");
   std::string text = fmt::format("{}, {}\n\n{}: {}\n\n", printable(result.title), result.server,
                                  verdict, describe_campaign_verdict(result));
-  text += format_frequency_increases(result);
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     text += format_server_finding(result.findings[i], commands[i]);
   }
@@ -219,7 +209,7 @@ Json campaign_to_json(const std::optional<std::string>& file,
   json["statistics"] = {{"runs", result.runs},
                         {"simulated_us", result.virtual_time.us},
                         {"operations", result.operations}};
-  json["more_frequent"] = result.more_frequent;
+  json["counterexample"] = result.counterexample.empty() ? Json() : Json(result.counterexample);
   for (const char* key : {"unchecked", "tolerated", "known", "findings"}) json[key] = Json::array();
   for (const auto& [reason, runs] : result.unchecked) {
     json["unchecked"].push_back(occurrences_to_json({{"reason", reason}}, runs));
@@ -244,7 +234,7 @@ std::string format_campaign_junit(const fuzz::server::CampaignResult& result,
     TestReportCase& test_case = cases.emplace_back();
     test_case.file = check;
     test_case.dialect = result.server;
-    test_case.note = format_frequency_increases(result) + format_campaign_statistics(result);
+    test_case.note = format_campaign_statistics(result);
     if (result.status == Status::inconclusive) {
       test_case.status = ExitStatus::inconclusive;
       test_case.summary = describe_campaign_verdict(result);
@@ -278,59 +268,6 @@ Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {
   json["reproduce"] = make_reproduce_command(trace, path);
   json["events"] = server_events_to_json(trace);
   return json;
-}
-
-std::string format_baseline(fuzz::server::Baseline baseline) {
-  auto& signatures = baseline.signatures;
-  std::ranges::sort(signatures);
-  signatures.erase(std::unique(signatures.begin(), signatures.end()), signatures.end());
-  Json json{{"format", kBaselineFormat},
-            {"runs", baseline.counts.runs},
-            {"failing_runs", baseline.counts.failing_runs},
-            {"known", Json::array()}};
-  for (const auto& signature : signatures)
-    json["known"].push_back(server_signature_to_json(signature));
-  return format_json(json);
-}
-
-fuzz::server::Baseline read_baseline(const std::string& path) {
-  const auto make_error = [&](const std::string& problem) {
-    return InputError(path, {}, problem + "; expected a baseline.json from fuzz --server --out");
-  };
-  fuzz::server::Baseline baseline;
-  auto& [signatures, counts] = baseline;
-  try {
-    const auto limit_depth = [&](int depth, Json::parse_event_t, Json&) {
-      if (depth > 8) throw make_error("too deeply nested");
-      return true;
-    };
-    const Json json = Json::parse(scenario::read_file(path), limit_depth);
-    if (json.at("format") != kBaselineFormat) throw make_error("unknown format");
-    const auto read_count = [&](const Json& value, std::uint64_t max) {
-      if (value.is_number_unsigned() && value <= max) return value.get<std::uint64_t>();
-      throw make_error("invalid number of runs");
-    };
-    if (json.contains("runs")) {
-      counts.runs = read_count(json.at("runs"), UINT32_MAX);
-      for (const auto& entry : json.at("failing_runs").items()) {
-        counts.failing_runs[entry.key()] = read_count(entry.value(), counts.runs);
-      }
-    }
-    for (const Json& entry : json.at("known")) {
-      const auto severity = sim::parse_severity(entry.at("severity").get<std::string>());
-      if (!severity)
-        throw make_error(fmt::format("entry {}: unknown severity", signatures.size() + 1));
-      signatures.push_back({entry.at("property").get<std::string>(), *severity,
-                            entry.at("detail").get<std::string>(),
-                            entry.at("operations").get<std::vector<std::string>>()});
-      std::ranges::sort(signatures.back().operations);
-    }
-  } catch (const Json::exception& error) {
-    const auto* syntax = dynamic_cast<const Json::parse_error*>(&error);
-    throw make_error(syntax != nullptr ? fmt::format("invalid JSON at byte {}", syntax->byte)
-                                       : "a key is missing or has the wrong type");
-  }
-  return baseline;
 }
 
 }  // namespace slotlab::cli

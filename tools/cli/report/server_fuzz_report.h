@@ -1,4 +1,4 @@
-// The reports and the baseline file of `slotlab fuzz --server`.
+// The reports of `slotlab fuzz --server`.
 #pragma once
 
 #include <optional>
@@ -24,9 +24,5 @@ std::string format_campaign_junit(const fuzz::server::CampaignResult& result,
 // Format a trace whose driver is kServerDriver, as it was recorded.
 std::string format_server_trace(const sim::Trace& trace, const std::string& path);
 Json server_trace_to_json(const sim::Trace& trace, const std::string& path);
-
-std::string format_baseline(fuzz::server::Baseline baseline);
-// ERRORS: throws InputError that names `path`.
-fuzz::server::Baseline read_baseline(const std::string& path);
 
 }  // namespace slotlab::cli

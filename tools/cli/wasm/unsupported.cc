@@ -18,7 +18,7 @@ const std::atomic<bool>& Interrupt::flag() { return never_interrupted; }
 void add_server_check(CLI::App& /*command*/, ServerCheckOptions& /*options*/) {}
 std::shared_ptr<const ServerCheck> make_server_check(const ServerCheckOptions&) { return nullptr; }
 
-void add_conform(Program& /*program*/) {}
+void add_compare(Program& /*program*/) {}
 void add_repair(Program& /*program*/) {}
 void add_diagnose(Program& /*program*/) {}
 void add_fuzz(Program& /*program*/) {}

@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <tuple>
 
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
@@ -22,6 +24,40 @@ std::string simulate_version_command(const std::string& path) {
   simulation.start(host, {.path = path, .args = {"redis-server", "--version"}});
   simulation.advance(sim::seconds(1));
   return simulation.output(host);
+}
+
+// Returns the documentation of all commands, or an error reply before Redis 7.0.
+std::string simulate_command_docs(const std::string& path) {
+  constexpr std::uint16_t kPort = 6379;
+  sim::process::Simulation simulation;
+  simulation.start(simulation.add_host({kPort}),
+                   {.path = path, .args = {"redis-server", "--jemalloc-bg-thread", "no"}});
+  simulation.advance(sim::seconds(2));
+  const sim::process::StreamId connection = simulation.connect(kPort);
+  simulation.write(connection, "COMMAND DOCS\r\n");
+  simulation.advance(sim::seconds(1));
+  return simulation.read(connection);
+}
+
+// A development branch reports version 255.255.255. It is taken for the latest release that
+// introduced one of its commands. Atomic slot migration arrived late in the work on its release.
+void infer_release(ServerBinary& binary) {
+  const std::string docs = simulate_command_docs(binary.path);
+  if (docs.empty()) throw InputError(printable(binary.path) + ": the server does not start");
+  std::pair release(6, 2);
+  const std::vector<std::string_view> words = split_whitespace(docs);
+  for (std::size_t i = 2; i < words.size(); ++i) {
+    if (words[i - 2] != "since") continue;
+    const std::vector<std::string_view> parts = split(words[i], '.');
+    if (parts.size() != 3) continue;
+    release = std::max(release, std::pair(read_digits<int>(parts[0]).value_or(0),
+                                          read_digits<int>(parts[1]).value_or(0)));
+  }
+  const bool is_valkey = binary.product == "valkey";
+  if (docs.find(is_valkey ? "cluster|migrateslots" : "cluster|migration") == std::string::npos) {
+    release = std::min(release, is_valkey ? std::pair(8, 1) : std::pair(8, 2));
+  }
+  std::tie(binary.major, binary.minor) = release;
 }
 
 std::string find_cli(const ServerBinary& binary) {
@@ -67,6 +103,7 @@ ServerBinary identify_server(const std::string& program) {
   for (const std::string_view token : split_whitespace(output)) {
     if (token.starts_with("build=")) binary.build = printable(token.substr(6));
   }
+  if (binary.major == 255) infer_release(binary);
   binary.cli_path = find_cli(binary);
   // Valkey 7.2 is Redis 7.2 under another name.
   for (const std::string& product : {binary.product, std::string("redis")}) {

@@ -34,7 +34,7 @@ class Transcripts : public testing::TestWithParam<std::string> {};
 
 TEST_P(Transcripts, SimulatedNodesMatchServers) {
   const Outcome outcome = check_transcript(load_transcript(GetParam()), ConformOptions{});
-  EXPECT_EQ(outcome.verdict, Verdict::passed) << "for details, run: slotlab conform " << GetParam();
+  EXPECT_EQ(outcome.verdict, Verdict::passed) << "for details, run: slotlab compare " << GetParam();
 }
 
 INSTANTIATE_TEST_SUITE_P(Redis7_0_15, Transcripts,

@@ -10,10 +10,10 @@
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 #include "sim/os/clock.h"
-#include "sim/os/pinned_workers.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/analysis/fuzz/batch.h"
 #include "tools/analysis/fuzz/server/generator.h"
+#include "tools/analysis/fuzz/server/origin.h"
 #include "tools/analysis/fuzz/server/reduction.h"
 #include "tools/analysis/fuzz/server/scope.h"
 
@@ -32,18 +32,6 @@ constexpr std::size_t kMaxUncheckedReasons = 20;
 // Generated migrations may fail, but not this many in a row.
 constexpr std::uint64_t kMaxFailedMigrations = 20;
 
-// Runs each task on a thread that stays on one core, as simulations require.
-struct PinnedPool {
-  unsigned threads = 1;
-
-  void run(std::size_t count, const std::function<void(std::size_t)>& task) const {
-    std::atomic<std::size_t> next = 0;
-    os::run_pinned_workers(threads, [&](unsigned) {
-      for (std::size_t i = next++; i < count; i = next++) task(i);
-    });
-  }
-};
-
 // The result of a worker's task. Errors are values, so that all ranks stop together.
 template <class Value>
 struct TaskResult {
@@ -57,7 +45,8 @@ struct FailingRun {
   std::uint64_t seed = 0;
   Violation violation;
   Signature signature;
-  auto members() { return std::tie(seed, violation, signature); }
+  Origin origin = Origin::new_binary;
+  auto members() { return std::tie(seed, violation, signature, origin); }
 };
 
 struct StepError {
@@ -106,8 +95,7 @@ class Campaign {
   CampaignResult run() {
     describe();
     if (options_.breakpoint) run_to_breakpoint();
-    search();
-    compare_frequencies();
+    if (options_.runs > 0) search();
     while (shrink_unexplained_failures()) merge_shrunk_runs();
     collect_findings();
     if (result_.findings.empty()) report_failing_steps();
@@ -138,17 +126,12 @@ class Campaign {
   RunRequest make_request(std::uint64_t seed) const {
     return {.seed = seed, .samples_every_run = options_.fail_on == sim::Severity::transient};
   }
-  const Signature* find_known(const Signature& signature) const {
-    const std::vector<Signature>& list = options_.known.signatures;
-    const auto entry =
-        std::ranges::find_if(list, [&](const Signature& known) { return known.covers(signature); });
-    return entry == list.end() ? nullptr : &*entry;
-  }
   bool is_new(const FailingRun& failure) const {
-    return failure.signature.severity >= options_.fail_on && !find_known(failure.signature);
+    return failure.signature.severity >= options_.fail_on && failure.origin == Origin::new_binary;
   }
 
   std::string find_coverage_gap() const {
+    if (has_unknown_origin_) return "a failure is too rare to tell whether it is new";
     const bool is_generated = !options_.scenario;
     for (const auto& goal : list_coverage_goals(make_scenario(options_.seed), is_generated)) {
       if (!covered_.contains(goal)) return "no run " + goal;
@@ -261,13 +244,30 @@ class Campaign {
     throw InputError(fmt::format("run with seed {}: {}", seed, error.what()));
   }
 
+  // `old` collects the failures of a scenario that the old binaries are known to have.
+  void find_origins(RunSummary& run, std::set<Signature>& old) const {
+    const OriginTest test{options_.binaries, options_.old_binaries, options_.budget,
+                          options_.scenario.has_value()};
+    for (FailingRun& failure : run.failures) {
+      if (options_.old_binaries.empty() || !is_new(failure)) continue;
+      failure.origin = old.contains(failure.signature)
+                           ? Origin::old_binary
+                           : test.find_origin(make_scenario(run.seed), make_request(run.seed),
+                                              failure.violation);
+      if (options_.scenario && failure.origin == Origin::old_binary) old.insert(failure.signature);
+    }
+  }
+
   void run_group(std::uint64_t group, std::vector<RunSummary>& runs) const {
     options_.budget.check();
     std::uint64_t seed = std::max(options_.seed, group * kSeedsPerGroup);
     Runner runner(make_scenario(seed), options_.binaries, group, options_.budget.interrupt);
+    std::set<Signature> old_failures;
     for (; seed / kSeedsPerGroup == group && seed - options_.seed < options_.runs; ++seed) {
       options_.budget.check();
-      runs.push_back(run_seed(runner, seed));
+      RunSummary run = run_seed(runner, seed);
+      find_origins(run, old_failures);
+      runs.push_back(std::move(run));
       const auto is_new_failure = [&](const FailingRun& failure) { return is_new(failure); };
       if (options_.scenario && std::ranges::any_of(runs.back().failures, is_new_failure)) return;
     }
@@ -286,36 +286,20 @@ class Campaign {
     covered_.insert(run.covered.begin(), run.covered.end());
     for (const StepError& error : run.ignored_errors)
       ignored_errors_.emplace(error.index, error.text);
-    std::set<std::string> failed_checks;
     for (const FailingRun& failure : run.failures) {
       const Signature& signature = failure.signature;
-      if (signature.severity == sim::Severity::permanent) failed_checks.insert(signature.check);
       if (is_new(failure)) {
         failures_[signature].add(failure);
-      } else if (const Signature* known = find_known(signature)) {
-        result_.known[*known].add(run.seed);
-        if (!known->operations.empty()) hidden_failures_[signature].add(failure);
+      } else if (failure.origin == Origin::old_binary) {
+        result_.known[{signature.check, signature.severity, signature.detail, {}}].add(run.seed);
+      } else if (failure.origin == Origin::unknown) {
+        has_unknown_origin_ = true;
+        result_.unchecked["whether the old binary also violates " + signature.check].add(run.seed);
       } else {
         result_.tolerated[signature].add(run.seed);
         result_.tolerated_outcomes.try_emplace(signature, failure.violation.explanation);
       }
     }
-    if (options_.scenario) return;
-    ++result_.counts.runs;
-    for (const std::string& check : failed_checks) ++result_.counts.failing_runs[check];
-  }
-
-  // Treats the known failures of a check as new if it fails more often than in the baseline.
-  void compare_frequencies() {
-    result_.known_counts = options_.known.counts;
-    std::set<std::string> checks;
-    for (auto& [signature, failures] : hidden_failures_) {
-      if (!is_more_frequent(signature.check, result_.counts, result_.known_counts)) continue;
-      checks.insert(signature.check);
-      result_.known.erase(*find_known(signature));
-      failures_[signature] = std::move(failures);
-    }
-    result_.more_frequent.assign(checks.begin(), checks.end());
   }
 
   void search() {
@@ -348,12 +332,20 @@ class Campaign {
     const bool is_server_failure = failure.violation.is_server_failure();
     Signature signature = failure.signature;
     RunRequest request = make_request(failure.seed);
+    std::optional<Runner> old_runner;  // a shrunk run must not turn into an old failure
+    if (!options_.old_binaries.empty()) {
+      old_runner.emplace(scenario, options_.old_binaries, failure.seed / kSeedsPerGroup,
+                         options_.budget.interrupt);
+    }
     const auto fails = [&](const scenario::Scenario& candidate, std::uint64_t seed) {
       request.seed = seed;
       const RunOutcome outcome = runner.run(candidate, request);
       for (const Violation& violation : outcome.violations) {
         const Signature reduced = make_signature(violation, outcome);
         if (!reduced.covers(failure.signature)) continue;
+        if (old_runner && has_violation(old_runner->run(candidate, request), violation,
+                                        options_.scenario.has_value()))
+          continue;
         signature = reduced;
         if (is_server_failure) request.horizon = outcome.duration + sim::seconds(3);
         return true;
@@ -487,7 +479,7 @@ class Campaign {
   std::map<std::size_t, std::string> ignored_errors_;  // the first one of each script step
   std::uint64_t runs_without_verdict_ = 0;
   std::map<Signature, FailureClass> failures_;  // the new ones, by their signature before shrinking
-  std::map<Signature, FailureClass> hidden_failures_;  // known only by their operations
+  bool has_unknown_origin_ = false;
   std::vector<ShrunkRun> candidates_;
 };
 }  // namespace

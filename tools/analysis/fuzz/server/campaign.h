@@ -10,8 +10,8 @@
 
 #include "models/scenario/assumptions.h"
 #include "tools/analysis/context.h"
-#include "tools/analysis/fuzz/server/baseline.h"
 #include "tools/analysis/fuzz/server/run.h"
+#include "tools/analysis/fuzz/server/signature.h"
 
 namespace slotlab::fuzz::server {
 
@@ -22,10 +22,10 @@ struct CampaignOptions {
   std::uint64_t seed = 1;  // the first one
   std::uint64_t runs = 1000;
   sim::Severity fail_on = sim::Severity::permanent;  // lesser violations are only counted
-  Baseline known = {};                               // likewise
-  std::optional<Breakpoint> breakpoint = {};         // in the run of `seed`
-  unsigned threads = 1;                              // ignored under MPI
-  sim::Budget budget = {};                           // its time limit does not apply to shrinking
+  cluster::ServerBinaries old_binaries = {};  // likewise, those that these binaries also have
+  std::optional<Breakpoint> breakpoint = {};  // in the run of `seed`
+  unsigned threads = 1;                       // ignored under MPI
+  sim::Budget budget = {};                    // its time limit does not apply to shrinking
 };
 
 struct Occurrences {
@@ -39,7 +39,7 @@ struct Occurrences {
 
 struct Finding {
   Signature signature;
-  Occurrences occurrences;  // `seed` is that of the run that was shrunk
+  Occurrences occurrences;  // `seed` was shrunk; no runs for a counterexample of the model
   std::size_t operations_before = 0, operations_after = 0;  // script steps and fault rules
   // The shrunk run, which trace.seed repeats.
   scenario::Scenario scenario;
@@ -55,12 +55,10 @@ struct CampaignResult {
   std::string coverage_gap;  // why runs without a finding do not pass, or ""
   std::optional<sim::StopCause> stopped_by;
   std::vector<Finding> findings;                        // crashes and hangs first
-  std::map<Signature, Occurrences> known;               // by the entry of CampaignOptions::known
+  std::map<Signature, Occurrences> known;               // that the old binaries also have
   std::map<Signature, Occurrences> tolerated;           // below CampaignOptions::fail_on
   std::map<Signature, std::string> tolerated_outcomes;  // that of the first run of each
-  FailureCounts counts;                                 // empty with a scenario
-  FailureCounts known_counts;                           // those of CampaignOptions::known
-  std::vector<std::string> more_frequent;  // the checks for which is_more_frequent() holds
+  std::string counterexample;  // see conformance::fuzz_with_counterexample(); untrusted
   std::uint64_t runs = 0;
   sim::Duration virtual_time;
   std::map<std::string, std::uint64_t> operations;  // by kind

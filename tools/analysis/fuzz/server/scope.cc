@@ -46,7 +46,7 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
   }
   if (options.scenario) {
     list.push_back({"model-settings-ignored",
-                    "'sometimes', 'expect' and the model's rules and bounds do not apply"});
+                    "'sometimes' and the model's rules and bounds do not apply to random runs"});
     const bool has_keys = std::ranges::any_of(
         options.scenario->nodes, [](const scenario::NodeSpec& node) { return !node.keys.empty(); });
     const std::vector<std::string> checks = list_checks(*options.scenario, false);
@@ -70,13 +70,10 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
   } else if (options.binaries.at("").cli_path.empty()) {
     list.push_back({"no-cli", "no fix or del-node, because there is no CLI beside the server"});
   }
-  const auto is_coarse = [](const Signature& known) { return !known.operations.empty(); };
-  if (std::ranges::any_of(options.known.signatures, is_coarse)) {
-    const bool compares = !options.scenario && options.known.counts.runs > 0;
-    list.push_back({"known-by-operations",
-                    fmt::format("a known violation hides new ones of its check that include its "
-                                "operations{}",
-                                compares ? " unless they double its frequency" : "")});
+  if (!options.old_binaries.empty()) {
+    list.push_back({"old-failures",
+                    "a failure of the old binary in the same scenario hides new "
+                    "ones of its check"});
   }
   return list;
 }

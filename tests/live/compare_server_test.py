@@ -1,0 +1,133 @@
+"""`slotlab compare` on the server under test.
+
+The tests of the command itself need Redis 7.0.15 as redis-server.
+"""
+
+import json
+import signal
+import subprocess
+import time
+
+from harness import ROOT, WRONG_ORDER, install_server, patch_server
+
+# Redis 7.0 does not broadcast an epoch bump or a demotion.
+WRONG_DIALECT = "redis-7.0+epoch-change-broadcast"
+BACKPORTED = ["same-shard-keeps-slots", "single-master-marks-fail", "failover-moves-slots"]
+
+# The rules that have no probe. A new rule must get one, or be listed here.
+NO_PROBE = {
+    "before-sleep-rereads-flags",
+    "config-file-atomic",
+    "equal-offsets-ranked-by-id",
+    "export-waits-for-trim",
+    "failed-masters-ranked",
+    "first-eval-counts-zero-masters",
+    "granted-slot-accepts-any-claim",
+    "no-vote-after-restart",
+    "pause-timeout-names-limit",
+    "promotion-always-updates",
+    "replica-header-raises-epoch",
+    "replica-reads-by-flag",
+    "replica-shard-is-masters",
+    "resync-across-failover",
+    "shard-ids",
+    "short-election-delay",
+    "snapshot-matches-replica",
+    "votes-survive-reparenting",
+    "wait-covers-own-writes",
+}
+
+
+def list_corrections(rules):
+    changed = {name for name, rule in rules.items() if rule["enabled"] != rule["in_table"]}
+    return {name: rules[name]["enabled"] for name in changed}
+
+
+def test_table_agrees_with_the_probes(slotlab, live_options):
+    only = ("--only", "probe/bump-on-import")
+    server = slotlab.json("compare", live_options.server, "--against", "model", *only)["new"]
+    assert server["dialect"] == live_options.dialect
+    evidence = {name: rule["evidence"] for name, rule in server["rules"].items()}
+    assert {name for name in evidence if evidence[name] == "no-probe"} == NO_PROBE
+    assert list(evidence.values()).count("no-effect") <= 6
+
+
+def test_sample_of_walks_agrees(slotlab, live_options):
+    args = (live_options.server, "--against", live_options.dialect, "--only", "walk")
+    report = slotlab.json("compare", *args, "--walks", 30)
+    assert (report["runs"], report["incomplete"]) == ({"walk": 30}, {})
+    assert report["events"] >= 30 * 80
+
+
+def test_sample_of_former_differences_agrees(slotlab, live_options):
+    """Replays the stored walks, each of which once diverged on this release."""
+    traces = sorted((ROOT / "tests/data/walks" / live_options.dialect).glob("*.trace"))
+    assert traces, "no walk is stored for this release"
+    for trace in traces:
+        slotlab.expect(0, "confirmed", "check", trace, "--server", live_options.server)
+
+
+def test_thousand_walks(slotlab, live_options):
+    """docs/internals/directed-replay.md lists the known differences."""
+    args = (live_options.server, "--against", "model", "--only", "walk", "--walks", 1000)
+    result = slotlab.run("compare", *args, "--seed", 1000000, "--json", timeout=7200)
+    assert result.returncode in (0, 1), result.stderr
+    report = json.loads(result.stdout)
+    counts = {each["name"]: each["runs"] for each in report["differences"]}
+    crashes = sum(runs for name, runs in counts.items() if name.endswith("/crash"))
+    differing = sum(counts.values()) - crashes + len(report["incomplete"])
+    assert differing <= 10 and differing + crashes <= 20, counts
+
+
+def test_backport_is_found_without_the_version(slotlab, tmp_path):
+    """Each binary claims to be a release that has the rules of the other one."""
+    old = patch_server(install_server("redis-7.2.4"), "7.2.4", "7.2.9", tmp_path / "old")
+    new = patch_server(install_server("redis-7.2.11"), "7.2.11", "7.2.04", tmp_path / "new")
+    report = slotlab.json("compare", new, "--against", old, "--only", "probe", status=1)
+    assert {each["name"] for each in report["differences"] if each["is_rule"]} == set(BACKPORTED)
+    for server, has_rules in ((report["old"], False), (report["new"], True)):
+        assert list_corrections(server["rules"]) == dict.fromkeys(BACKPORTED, has_rules)
+
+
+def test_command_check_uses_the_measured_dialect(slotlab, tmp_path):
+    server = patch_server(install_server("redis-7.0.15"), "7.0.15", "7.0.01", tmp_path)
+    report = slotlab.json("check", WRONG_ORDER, "--server", server, status=1)
+    corrections = {
+        "not-claiming-remembered": True,
+        "update-masks-not-claiming": True,
+        "ask-with-missing-keys-tryagain": True,
+        "replica-reloads-masters-epoch": False,
+    }
+    assert list_corrections(report["server"]["rules"]) == corrections
+    switches = ["-+"[enabled] + name for name, enabled in corrections.items()]
+    assert report["dialect"] == "redis-7.0.1" + "".join(switches)
+
+
+def test_command_shrinks_and_repeats_a_divergence_from_the_model(slotlab, write_file):
+    args = ("compare", "redis-server", "--against", WRONG_DIALECT, "--only", "walk", "--seed", 2)
+    (found,) = slotlab.json(*args, "--walks", 1, status=1)["differences"]
+    example = found["example"]
+    assert found["name"] == "epoch-change-broadcast" and example["field"].startswith("packet to")
+    trace = write_file(example["trace"], "walk.trace")
+    report = slotlab.json("check", trace, "--server", "redis-server", status=3)
+    assert [each["status"] for each in report["server"]["replays"]] == ["diverged"]
+
+
+def test_command_finds_a_change_that_the_model_cannot_see(slotlab, tmp_path):
+    """The model has no CLUSTER SHARDS. The other change, in a log line, is harmless."""
+    quiet = patch_server("redis-server", "Node configuration", "NODE configuration", tmp_path / "1")
+    new = patch_server(quiet, "\0endpoint\0", "\0endpoynt\0", tmp_path / "2")
+    args = ("compare", new, "--against", "redis-server", "--only", "directed/migration")
+    (found,) = slotlab.json(*args, status=1)["differences"]
+    assert found["name"] == "cluster-shards" and found["example"]["events"] == []
+
+
+def test_command_is_inconclusive_after_an_interrupt(slotlab):
+    command = [slotlab.path, "compare", "redis-server", "--against", "redis-7.0"]
+    command += ["--only", "walk", "--walks", "1M"]
+    with subprocess.Popen(command, cwd=ROOT, text=True, stdout=subprocess.PIPE) as process:
+        time.sleep(2)
+        process.send_signal(signal.SIGINT)
+        output = process.communicate(timeout=60)[0]
+    assert process.returncode == 3
+    assert "INCONCLUSIVE: interrupted" in output or not output  # empty if it was still starting

@@ -1,0 +1,90 @@
+"""Tests `slotlab compare` without a server binary."""
+
+import json
+import shlex
+import xml.etree.ElementTree as xml
+
+from harness import ROOT, assert_rejected
+
+TRANSCRIPTS = ROOT / "tests/data/transcripts"
+
+
+def test_modified_transcript_fails(slotlab, tmp_path):
+    good = TRANSCRIPTS / "addslots-guards.json"
+    result = slotlab.run("compare", good)
+    assert (result.returncode, result.stderr) == (0, "")
+    assert "1 transcript: 1 passed" in result.stdout
+    wrong = tmp_path / "wrong.json"
+    text = good.read_text(encoding="utf-8")
+    wrong.write_text(
+        text.replace("ERR Slot 100 is already busy", "ERR Slot 100 is free"), encoding="utf-8"
+    )
+    result = slotlab.run("compare", wrong)
+    assert result.returncode == 1
+    assert "ERR Slot 100 is free" in result.stdout
+    assert json.loads(slotlab.run("compare", wrong, "--json").stdout)["differ"] == 1
+
+
+def test_report_locates_differences(slotlab, write_file):
+    text = (ROOT / "tests/data/conform/small.json").read_text()
+    path = write_file(text.replace('"OK"', '"KO"'), "reply.json")
+    assert slotlab.run("compare", path).stdout.splitlines()[:5] == [
+        f"differs          {path}  (redis-7.0)",
+        '  step 1 (line 12)  {"at": "B", "cmd": ["CLUSTER", "SETSLOT", "100", "IMPORTING", "@A"]}',
+        "    reply",
+        '      expected  {"type": "status", "value": "KO"}',
+        '      got       {"type": "status", "value": "OK"}',
+    ]
+    final = write_file("{}".join(text.rsplit('{"100": "A"}', 1)), "final.json")
+    unknown = write_file(text.replace('"CLUSTER", "MYID"', '"FROBNICATE"'), "unknown.json")
+    report = json.loads(slotlab.run("compare", final, unknown, "--json").stdout)
+    assert report["transcripts"][0]["differences"][0]["step"] == "final"
+    assert report["not_run"] == 1
+
+
+def test_bad_input(slotlab, tmp_path):
+    broken = tmp_path / "broken.json"
+    broken.write_text('{\n  "name": 3\n}', encoding="utf-8")
+    empty = tmp_path / "empty"
+    empty.mkdir()
+    for args, message in [
+        (["compare"], "expected NEW --against OLD"),
+        (["compare", broken], "broken.json:"),
+        (["compare", tmp_path / "none.json"], "none.json"),
+        (["compare", TRANSCRIPTS, "--walks", "3"], "--against"),
+        (["compare", "redis-8"], "add --against OLD"),
+        (["compare", "redis-8", "--against", "redis-8", "--server", "x"], "excludes"),
+        (["compare", "redis-8", "redis-7.0", "--against", "redis-8"], "expected one"),
+        (["compare", "redis-8", "--against", "redis-7.0+x"], "dialect"),
+        (["compare", "redis-8", "--against", "model"], "must be a binary"),
+        (["compare", "redis-8", "--against", "redis-8", "--debug"], "must be a binary"),
+        (["compare", "redis-8", "--against", "redis-8", "--only", "x"], "selects no run"),
+        (["compare", empty], "no transcripts"),
+        (["compare", TRANSCRIPTS, "--dialect", "x"], "dialect"),
+    ]:
+        assert_rejected(slotlab.run(*args), message)
+
+
+def test_dialect_equals_itself(slotlab):
+    report = slotlab.json("compare", "valkey-9", "--against", "valkey-9", "--walks", 1)
+    assert report["verdict"] == "same" and report["incomplete"] == {}
+    assert set(report["runs"]) == {"probe", "directed", "transcript", "walk"}
+
+
+def test_rule_explains_its_runs_and_can_be_accepted(slotlab, tmp_path):
+    args = ["compare", "redis-7.0-bump-on-import", "--against", "redis-7.0", "--only", "directed"]
+    junit = tmp_path / "junit.xml"
+    report = slotlab.json(*args, "--junit", junit, "--threads", 1, status=1)
+    assert slotlab.json(*args, "--threads", 2, status=1) == report
+    (difference,) = report["differences"]
+    assert difference["name"] == "bump-on-import" and difference["runs"] > 1
+    example = difference["example"]
+    # An import needs two commands. Nothing else may remain.
+    commands = [event["text"].split(" ", 3)[-1].split()[-2] for event in example["events"]]
+    assert commands == ["IMPORTING", "NODE"]
+    assert int(example["old"]) > int(example["new"]) and "epoch" in example["field"]
+    (again,) = slotlab.json(*shlex.split(example["command"])[1:], status=1)["differences"]
+    assert again["example"] == example
+    assert len(xml.parse(junit).findall(".//failure")) == 1
+    slotlab.expect(0, "Accepted:   bump-on-import", *args, "--accept", "bump-on-import")
+    slotlab.expect(1, "Unused:     --accept routing", *args, "--accept", "routing")

@@ -1,0 +1,82 @@
+// The node timeout is 1 s. A step that tests the length of a timer keeps a margin of several ticks,
+// so that its result does not depend on the seed. {b} is slot 3300 of A, and foo belongs to C.
+#include "tools/analysis/conformance/suite_tables.h"
+
+namespace slotlab::conformance {
+
+std::vector<SuiteEntry> list_timed_runs() {
+  const std::string four = R"(servers: {node-timeout-ms: 1000}
+cluster:
+  A: {epoch: 1, slots: [0-5460], keys: {3300: ["{b}1"]}}
+  B: {epoch: 2, slots: [5461-10922]}
+  C: {epoch: 3, slots: [10923-16383]}
+  A1: {replica-of: A}
+)";
+  const std::string open =
+      "B: CLUSTER SETSLOT 3300 IMPORTING @A; A: CLUSTER SETSLOT 3300 MIGRATING @B; ";
+  const std::string migrate = "A: MIGRATE %B.ip %B.port '' 0 1000 KEYS ";
+  const std::string finish = "B: CLUSTER SETSLOT 3300 NODE @B; A: CLUSTER SETSLOT 3300 NODE @B; ";
+  const auto restore = [](const std::string& ttl, const std::string& options) {
+    return "A: EVAL return(redis.pcall('restore',KEYS[2],ARGV[1],redis.call('dump',KEYS[1]),"
+           "unpack(ARGV,2))) 2 {b}1 {b}2 " +
+           ttl + " " + options + "; ";
+  };
+  return {
+      {"failure-detection", four,
+       "kill A; sleep 700; look B; wait 2 A1 sees A fail; sleep 300; look A1; "
+       "wait 2 A1 is master; sleep 300; look; restart A; wait 4 A in sync; settle"},
+      {"minority", four,
+       "partition C A B A1; sleep 400; C: SET foo x; wait 2 C is down; C: GET foo; "
+       "wait 2 B sees C fail; heal C A B A1; sleep 500; C: GET foo; B: GET {c}1; "
+       "wait 2 C is ok; wait 3 B sees C ok"},
+      {"shutdown", four,
+       "B: CLUSTER SETSLOT 3300 IMPORTING @A; B: SET {c}1 x; B: SHUTDOWN; sleep 100; restart B; "
+       "sleep 1500; B: GET {c}1; sleep 1000; B: GET {c}1; look B"},
+      {"manual-failover", four,
+       "A/&1: BLPOP {b}list 0; A1: CLUSTER FAILOVER; wait 1 A is replica of A1; sleep 300; "
+       "reply &1; A: GET {b}1; look B"},
+      {"manual-failover-times-out", four,
+       "partition A1 B C; A1: CLUSTER FAILOVER; sleep 100; A/&1: SET {b}1 x; A: GET {b}1; "
+       "sleep 4300; reply &1; sleep 1300; reply &1"},
+      {"stale-replica", four,
+       "A1: CONFIG SET cluster-replica-validity-factor 1; partition A A1; sleep 3000; kill A; "
+       "sleep 3200; look A1; A1: CLUSTER FAILOVER FORCE; wait 2 A1 is master"},
+      {"setslot-times-out", four,
+       "pause A1; A/&1: CLUSTER SETSLOT 3300 MIGRATING @B; "
+       "A/&2: CLUSTER SETSLOT 7 MIGRATING @B TIMEOUT 500; sleep 900; reply &1; reply &2; "
+       "sleep 1500; reply &1; A: GET {b}2"},
+      {"unanswered-handshake", four,
+       "A: CLUSTER MEET 127.0.0.1 1; A: CLUSTER MEET 127.0.0.1 1; sleep 600; look A; sleep 800; "
+       "look A"},
+      {"expired-key-in-open-slot", four,
+       "A: DEBUG SET-ACTIVE-EXPIRE 0; A: SET {b}1 x PX 100; " + open +
+           "sleep 200; A: GET {b}1; A: GET {b}1; " + migrate + "{b}1; look A B"},
+      {"data-types", four,
+       "A: RPUSH {b}l 1 2; A: HSET {b}h f v; A: ZADD {b}z 1 m; A: EXPIRE {b}1 9000; " + open +
+           migrate + "{b}1 {b}l {b}h {b}z; " + finish +
+           "B: LRANGE {b}l 0 -1; B: HGETALL {b}h; B: ZSCORE {b}z m; sleep 100; look"},
+      {"restore", four,
+       restore("9000000", "") + "look A A1; " + restore("0", "") +
+           restore("0", "REPLACE IDLETIME 500") + "A: OBJECT IDLETIME {b}2; look A; " +
+           restore("1", "REPLACE ABSTTL") + "look A A1"},
+      {"clients-of-lost-slot", four,
+       "A: DEL {b}1; A/&1: BLPOP {b}list 0; A/2: SSUBSCRIBE {b}c; A1/2: SSUBSCRIBE {b}c; " + open +
+           "A: SPUBLISH {b}c x; B: SPUBLISH {b}c x; sleep 300; reply &1; " + finish +
+           "sleep 300; reply &1; A: PUBSUB SHARDNUMSUB {b}c; A1: PUBSUB SHARDNUMSUB {b}c"},
+      {"replica-reads", four,
+       "A1: READONLY; A1: GET {b}1; A1: SET {b}1 x; A1: GET foo; A1: MULTI; A1: GET {b}1; "
+       "A1: EXEC; A1: READWRITE; A1: GET {b}1; A1: CLUSTER MYID; A1: REPLICAOF NO ONE; "
+       "A: FAILOVER"},
+      {"cluster-down", four,
+       "A/&1: BLPOP {b}list 0; A: CLUSTER DELSLOTS 7; sleep 200; reply &1; A: GET {b}1; "
+       "A: SPUBLISH {b}c x; A: CONFIG SET cluster-allow-reads-when-down yes; A: GET {b}1; "
+       "A: SET {b}1 x; A: CONFIG SET cluster-require-full-coverage no; sleep 200; A: SET {b}1 x"},
+      {"announced-names", four,
+       "C: CONFIG SET cluster-announce-hostname c.test; "
+       "B: CONFIG SET cluster-preferred-endpoint-type hostname; sleep 1200; B: GET foo; look B"},
+      {"best-replica-wins", four + "  A2: {replica-of: A}\n",
+       "partition A A1; A: SET {b}1 x; kill A; wait 4 A2 is master; wait 3 A1 in sync; look A1"},
+  };
+}
+
+}  // namespace slotlab::conformance

@@ -1,0 +1,43 @@
+#include "tools/analysis/fuzz/server/origin.h"
+
+#include <algorithm>
+#include <optional>
+
+namespace slotlab::fuzz::server {
+
+bool has_violation(const RunOutcome& outcome, const Violation& violation, bool includes_others) {
+  return std::ranges::any_of(outcome.violations, [&](const Violation& each) {
+    const auto is_listed = [&](const std::string& check) {
+      return std::ranges::count(each.other_checks, check) > 0;
+    };
+    return each.is_like(violation) &&
+           (!includes_others || std::ranges::all_of(violation.other_checks, is_listed));
+  });
+}
+
+Origin OriginTest::find_origin(const scenario::Scenario& scenario, RunRequest request,
+                               const Violation& violation) const {
+  constexpr std::uint64_t kGroups = 8;
+  constexpr int kRecurrences = 14;
+  const std::uint64_t first_seed = request.seed;
+  int recurrences = 0;
+  for (std::uint64_t i = 0; i < kGroups; ++i) {
+    const std::uint64_t group = first_seed / kSeedsPerGroup + i;
+    Runner old_runner(scenario, old_binaries, group, budget.interrupt);
+    std::optional<Runner> new_runner;  // most failures do not need it
+    for (std::uint64_t j = 0; j < kSeedsPerGroup; ++j) {
+      budget.check();
+      request.seed = group * kSeedsPerGroup + (first_seed + j) % kSeedsPerGroup;
+      const auto fails = [&](Runner& runner) {
+        return has_violation(runner.run(scenario, request), violation, includes_others);
+      };
+      if (fails(old_runner)) return Origin::old_binary;
+      if (request.seed == first_seed) continue;
+      if (!new_runner) new_runner.emplace(scenario, new_binaries, group, budget.interrupt);
+      if (fails(*new_runner) && ++recurrences == kRecurrences) return Origin::new_binary;
+    }
+  }
+  return Origin::unknown;
+}
+
+}  // namespace slotlab::fuzz::server

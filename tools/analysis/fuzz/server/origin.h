@@ -1,0 +1,36 @@
+// Decides whether a failure of a binary is also one of the binary that it was changed from.
+#pragma once
+
+#include <cstdint>
+
+#include "sim/parallel/budget.h"
+#include "tools/analysis/fuzz/server/run.h"
+
+namespace slotlab::fuzz::server {
+
+enum class Origin : std::uint8_t {
+  new_binary,
+  old_binary,  // it fails in the same way
+  unknown,     // the failure is too rare to tell
+};
+
+// Whether the run has this violation. With `includes_others`, it must also violate the other checks
+// that accompany it, so that an old lost slot does not hide a new lost key.
+bool has_violation(const RunOutcome& outcome, const Violation& violation, bool includes_others);
+
+struct OriginTest {
+  const cluster::ServerBinaries& new_binaries;
+  const cluster::ServerBinaries& old_binaries;
+  const sim::Budget& budget;
+  bool includes_others = false;
+
+  // A patch can change the schedule that a seed selects, so this runs the scenario on both binaries
+  // with up to 256 seeds. The failure is new once it has recurred 14 times, and never on the old
+  // binary. If both fail equally often, that has a probability of 2^-14.
+  // REQUIRES: the run of `request` has the violation on the new binary.
+  // ERRORS: those of Runner, and sim::BudgetExceeded.
+  Origin find_origin(const scenario::Scenario& scenario, RunRequest request,
+                     const Violation& violation) const;
+};
+
+}  // namespace slotlab::fuzz::server

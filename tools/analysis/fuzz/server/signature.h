@@ -1,0 +1,25 @@
+// Groups the failures of a fuzzing campaign.
+#pragma once
+
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "sim/property/severity.h"
+
+namespace slotlab::fuzz::server {
+
+// Identifies a failure across runs and builds. It does not contain the trigger.
+struct Signature {
+  std::string check;
+  sim::Severity severity = sim::Severity::permanent;
+  std::string detail;                   // Violation::detail, or else its other checks
+  std::vector<std::string> operations;  // their kinds, sorted; empty if the violation has a detail
+
+  // Returns true if `other` is the same violation, with at least these kinds of operation.
+  bool covers(const Signature& other) const;
+  auto operator<=>(const Signature&) const = default;
+  auto members() { return std::tie(check, severity, detail, operations); }
+};
+
+}  // namespace slotlab::fuzz::server

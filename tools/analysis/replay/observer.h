@@ -1,0 +1,71 @@
+// Reads what a server shows beyond the state that the model predicts: its other topology replies,
+// its redirections, its replication state and its nodes.conf. Only another binary in the same run
+// can tell whether these values are right.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/analysis/replay/comparison.h"
+
+namespace slotlab::replay {
+
+// Keeps the values that have changed since the last event.
+class ObservationLog {
+ public:
+  // Replaces the fields of one `group` of a node, which is any label.
+  void update(std::size_t event, const std::string& node, const std::string& group, Fields fields);
+  void add(Observation observation) { observations_.push_back(std::move(observation)); }
+  std::vector<Observation> take() { return std::move(observations_); }
+
+ private:
+  std::map<std::pair<std::string, std::string>, Fields> latest_;
+  std::vector<Observation> observations_;
+};
+
+// Returns the fields of a nodes.conf, whose names start with `prefix`.
+Fields describe_nodes_conf(const std::string& text, const std::string& prefix,
+                           const NodeNamer& name_of);
+
+struct Inspection {
+  // Returns one reply for each command, which it sends on one connection.
+  std::function<std::vector<Reply>(const std::vector<Args>&)> query;
+  NodeNamer name_of;
+  std::vector<std::string> keys = {};      // to read, with and without ASKING and READONLY
+  std::vector<std::string> peer_ids = {};  // whose failure reports to count
+  // If set, time is stopped: offsets and histories repeat, but peers do not report theirs. The map
+  // numbers the replication IDs of a run in the order of their appearance.
+  std::map<std::string, std::size_t>* histories = nullptr;
+};
+
+// Changes nothing on the server, unless one of the keys has expired.
+Fields inspect_server(const Inspection& inspection);
+
+// Observes the servers of a replay.
+class ReplayObserver {
+ public:
+  ReplayObserver(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
+
+  // REQUIRES: the server is neither down nor blocked. ERRORS: throws Divergence if it crashes.
+  void observe(std::size_t event, ActorId node);
+  void read_logs(std::size_t event);
+  std::vector<Observation> take_observations() { return log_.take(); }
+  std::vector<Observation> take_logs() { return std::move(output_); }
+
+ private:
+  std::vector<std::string> select_keys(ActorId node);
+
+  const ModelRun& model_;
+  ServerGroup& servers_;
+  ObservationLog log_;
+  std::vector<Observation> output_;
+  std::map<ActorId, std::size_t> output_sizes_;
+  std::map<std::pair<ActorId, bool>, std::string> nodes_confs_;  // by whether it is synced
+  std::map<std::string, std::size_t> histories_;
+  std::set<std::string> keys_;
+};
+
+}  // namespace slotlab::replay

@@ -1,0 +1,317 @@
+#include "tools/cli/report/compare_report.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/shell_quote.h"
+#include "tools/cli/report/test_reports.h"
+#include "tools/cli/report/wrap.h"
+
+namespace slotlab::cli {
+namespace {
+
+using conformance::Change;
+using conformance::Comparison;
+using conformance::MeasuredDialect;
+using conformance::RuleEvidence;
+using conformance::RuleMeasurement;
+
+constexpr std::size_t kChangesWithRuns = 3;  // the others show only their last event
+constexpr std::size_t kMaxListedLostRuns = 5;
+
+const char* rule_evidence_name(RuleEvidence evidence) {
+  constexpr const char* kNames[] = {"measured", "no-probe", "no-effect", "undecided"};
+  return kNames[static_cast<std::size_t>(evidence)];
+}
+
+// Returns "+rule" or "-rule" for each rule that satisfies `select`.
+template <class Predicate>
+std::vector<std::string> list_rule_switches(const MeasuredDialect& dialect, Predicate select) {
+  std::vector<std::string> switches;
+  for (const RuleMeasurement& each : dialect.rules) {
+    if (!select(each)) continue;
+    switches.push_back(fmt::format("{}{}", each.enabled ? '+' : '-', rule_name(each.rule)));
+  }
+  return switches;
+}
+
+std::string describe_side(const conformance::Side& side) {
+  if (!side.binary) return "the model of " + side.dialect;
+  if (side.binary->patch != 255) return side.binary->description();
+  return fmt::format("a development build, taken for {} {}.{}", side.binary->product,
+                     side.binary->major, side.binary->minor);
+}
+
+std::vector<std::string> list_change_names(const Comparison& result, bool is_accepted) {
+  std::vector<std::string> names;
+  for (const Change& change : result.changes) {
+    if (change.is_accepted == is_accepted) names.push_back(change.name);
+  }
+  return names;
+}
+
+std::string summarize_change(const Change& change) {
+  if (change.is_undecided) {
+    return fmt::format("The new side neither has nor lacks this rule: {}",
+                       rule_description(*change.rule));
+  }
+  if (change.rule) {
+    return fmt::format("The {} side has this rule, and the {} one does not: {}",
+                       change.new_has_rule ? "new" : "old", change.new_has_rule ? "old" : "new",
+                       rule_description(*change.rule));
+  }
+  const conformance::Mismatch& mismatch = change.mismatch;
+  const std::string subject = mismatch.subject();
+  if (subject == "crash") {
+    return fmt::format("{} fails only on the {} side.", mismatch.node,
+                       mismatch.old_value == "runs" ? "new" : "old");
+  }
+  const std::map<std::string, const char*> predicates = {
+      {"role", "has another role for a node"},
+      {"slots", "has another owner for a slot"},
+      {"epoch", "has another epoch"},
+      {"open-slot", "has other migrating or importing slots"},
+      {"failure-flag", "has other failure flags"},
+      {"failure-reports", "counts other failure reports"},
+      {"cluster-state", "is in another cluster state"},
+      {"keys", "has other keys, values or TTLs"},
+      {"reply", "replies differently"},
+      {"packet", "sends other packets on the cluster bus"},
+      {"replication", "has another replication state"},
+      {"nodes-conf", "has saved something else in nodes.conf"},
+      {"fsync", "has synced something else to disk"},
+      {"routing", "redirects clients differently"},
+      {"wait", "reaches a state in time on only one side"}};
+  if (mismatch.node.empty()) return "Only one side can execute this run.";
+  return fmt::format("{} {}.", mismatch.node,
+                     predicates.contains(subject) ? predicates.at(subject) : "behaves differently");
+}
+
+std::string format_compare_command(const CompareInvocation& invocation, const Change& change) {
+  return fmt::format("{} --only {}", invocation.command, shell_quote(change.run));
+}
+
+std::string format_change(const Change& change, const CompareInvocation& invocation, bool shows_run,
+                          bool has_new_binary) {
+  std::string text = wrap_text("   ", printable(summarize_change(change)));
+  if (change.runs == 0) return text + "   No run of the suite shows it.\n";
+  const auto add = [&](const char* label, const std::string& value) {
+    text += wrap_text(fmt::format("   {:<10}", label), printable(value));
+  };
+  const conformance::Mismatch& mismatch = change.mismatch;
+  text += "\n";
+  if (shows_run) {
+    const char* label = "Cluster:";
+    for (const std::string& line : change.cluster) add(std::exchange(label, ""), line);
+  }
+  const char* label = shows_run ? "Run:" : "Event:";
+  if (mismatch.event == 0) add(label, "none; the nodes have only started");
+  for (const auto& [number, event] : change.events) {
+    if (!shows_run && number != mismatch.event) continue;
+    text += wrap_text(fmt::format("   {:<10}{:<4}", std::exchange(label, ""), number),
+                      printable(event));
+  }
+  add("Differs:", mismatch.node.empty() ? mismatch.field
+                                        : fmt::format("on {}, {}", mismatch.node, mismatch.field));
+  add("  old:", mismatch.old_value);
+  add("  new:", mismatch.new_value);
+  for (const std::string& line : change.old_log) add("Old log:", line);
+  for (const std::string& line : change.new_log) add("New log:", line);
+  if (!change.functions.empty()) {
+    add("Look at:", fmt::format("{}", fmt::join(change.functions, ", ")));
+  }
+  const std::string command = format_compare_command(invocation, change);
+  text += fmt::format("   Repeat:   {}\n", command);
+  if (shows_run && has_new_binary) text += fmt::format("   With gdb: {} --debug\n", command);
+  return text;
+}
+
+std::string describe_comparison_verdict(const Comparison& result) {
+  const std::string runs = format_count(result.count_runs(), "run");
+  const std::size_t count = list_change_names(result, false).size();
+  if (count > 0) return fmt::format("{} in {}", format_count(count, "difference"), runs);
+  if (result.is_interrupted) return "interrupted after " + runs;
+  if (result.status == Status::inconclusive) {
+    return fmt::format("no difference, but {} of {} could not be compared to their end",
+                       result.lost.size(), runs);
+  }
+  return fmt::format("no {}difference in {}", result.changes.empty() ? "" : "other ", runs);
+}
+
+std::string format_comparison_scope(const Comparison& result, const CompareInvocation& invocation) {
+  std::string text;
+  for (const Change& change : result.changes) {
+    if (!change.is_accepted) continue;
+    text += wrap_text("Accepted:   ", fmt::format("{}; {} compared only up to it", change.name,
+                                                  format_count(change.runs, "run")));
+  }
+  for (const std::string& name : invocation.accepted) {
+    if (std::ranges::count(result.changes, name, &Change::name) > 0) continue;
+    text += wrap_text("Unused:     ", fmt::format("--accept {}", printable(name)));
+  }
+  std::vector<std::string> groups;
+  for (const auto& [group, count] : result.runs) {
+    groups.push_back(fmt::format("{} {}", format_number(count), group));
+  }
+  text += wrap_text("Compared:   ",
+                    fmt::format("{} in {} ({}){}", format_count(result.events, "event"),
+                                format_count(result.count_runs(), "run"), fmt::join(groups, ", "),
+                                result.stopped_early ? "; stopped at the first difference" : ""));
+  if (result.unstable_runs > 0) {
+    text += wrap_text("Ignored:    ",
+                      fmt::format("values in {} that depend on the servers' random numbers",
+                                  format_count(result.unstable_runs, "run")));
+  }
+  if (result.lost.empty()) return text;
+  std::vector<std::string> names;
+  for (const auto& entry : result.lost) names.push_back(entry.first);
+  text += wrap_text("Incomplete: ",
+                    fmt::format("{} ended early, but not because the sides differ: {}",
+                                format_count(names.size(), "run"), fmt::join(names, ", ")));
+  // The reasons matter only if they decide the result.
+  names.resize(result.status == Status::inconclusive ? std::min(names.size(), kMaxListedLostRuns)
+                                                     : 0);
+  for (const std::string& name : names) {
+    text += wrap_text("            ", printable(name + ": " + result.lost.at(name)));
+  }
+  return text;
+}
+
+Json side_to_json(const conformance::Side& side) {
+  return {{"path", side.binary ? Json(side.binary->path) : Json()},
+          {"server", side.binary ? Json(side.binary->description()) : Json()},
+          {"dialect", side.dialect},
+          {"rules", side.measured ? measured_rules_to_json(*side.measured) : Json()}};
+}
+
+Json change_to_json(const Change& change, const CompareInvocation& invocation) {
+  Json json = {{"name", change.name},
+               {"summary", summarize_change(change)},
+               {"is_rule", change.rule.has_value()},
+               {"accepted", change.is_accepted},
+               {"runs", change.runs},
+               {"example", Json()}};
+  if (change.runs == 0) return json;
+  Json events = Json::array();
+  for (const auto& [number, text] : change.events) {
+    events.push_back({{"number", number}, {"text", text}});
+  }
+  json["example"] = {{"run", change.run},
+                     {"cluster", change.cluster},
+                     {"events", std::move(events)},
+                     {"node", change.mismatch.node},
+                     {"field", change.mismatch.field},
+                     {"old", change.mismatch.old_value},
+                     {"new", change.mismatch.new_value},
+                     {"old_log", change.old_log},
+                     {"new_log", change.new_log},
+                     {"functions", change.functions},
+                     {"command", format_compare_command(invocation, change)},
+                     {"trace", change.trace.empty() ? Json() : Json(change.trace)}};
+  return json;
+}
+
+}  // namespace
+
+std::string format_comparison(const Comparison& result, const CompareInvocation& invocation) {
+  const std::string verdict = result.status == Status::failed   ? red("DIFFERENT")
+                              : result.status == Status::passed ? green("SAME")
+                                                                : yellow("INCONCLUSIVE");
+  std::string text = fmt::format("{}: {}\n", verdict, describe_comparison_verdict(result));
+  text += fmt::format("  new: {} ({})\n  old: {} ({})\n\n", printable(invocation.new_name),
+                      describe_side(result.new_side), printable(invocation.old_name),
+                      describe_side(result.old_side));
+  std::size_t number = 0;
+  for (const Change& change : result.changes) {
+    if (change.is_accepted) continue;
+    text += fmt::format("{}. {}{}\n", ++number, printable(change.name),
+                        change.runs == 0 ? "" : ", in " + format_count(change.runs, "run"));
+    text += format_change(change, invocation, number <= kChangesWithRuns,
+                          result.new_side.binary.has_value());
+    text += "\n";
+  }
+  if (number > 0) {
+    text +=
+        fmt::format("If {} intended, add: --accept {}\n\n", number == 1 ? "this is" : "all are",
+                    printable(fmt::to_string(fmt::join(list_change_names(result, false), ","))));
+  }
+  return text + format_comparison_scope(result, invocation);
+}
+
+Json comparison_to_json(const Comparison& result, const CompareInvocation& invocation) {
+  Json json = {{"format", "slotlab-compare/1"},
+               {"verdict", result.status == Status::failed   ? "different"
+                           : result.status == Status::passed ? "same"
+                                                             : "inconclusive"},
+               {"new", side_to_json(result.new_side)},
+               {"old", side_to_json(result.old_side)},
+               {"differences", Json::array()},
+               {"runs", result.runs},
+               {"events", result.events},
+               {"incomplete", result.lost},
+               {"unstable_runs", result.unstable_runs},
+               {"interrupted", result.is_interrupted}};
+  for (const Change& change : result.changes) {
+    json["differences"].push_back(change_to_json(change, invocation));
+  }
+  return json;
+}
+
+std::string format_comparison_junit(const Comparison& result, const CompareInvocation& invocation) {
+  std::vector<TestReportCase> cases(1);
+  cases[0].file = "coverage";
+  cases[0].text = cases[0].note = format_comparison_scope(result, invocation);
+  if (result.status == Status::inconclusive) {
+    cases[0].status = ExitStatus::inconclusive;
+    cases[0].summary = describe_comparison_verdict(result);
+  }
+  for (const Change& change : result.changes) {
+    TestReportCase& test_case = cases.emplace_back();
+    test_case.file = change.name;
+    test_case.status = change.is_accepted ? ExitStatus::success : ExitStatus::failure;
+    test_case.summary = printable(summarize_change(change));
+    test_case.text = format_change(change, invocation, true, result.new_side.binary.has_value());
+    test_case.note = "accepted";
+  }
+  return format_junit_xml(cases);
+}
+
+std::string format_measured_dialect(const MeasuredDialect& dialect) {
+  const std::size_t measured = dialect.count(RuleEvidence::measured);
+  const auto changed =
+      list_rule_switches(dialect, [](const auto& each) { return each.enabled != each.in_table; });
+  std::string text =
+      fmt::format("{} rules were measured on the binary and {} are assumed from its version.",
+                  measured, dialect.rules.size() - measured);
+  if (!changed.empty()) {
+    text += fmt::format(" It differs from that version: {}.", fmt::join(changed, ", "));
+  }
+  if (const std::size_t undecided = dialect.count(RuleEvidence::undecided)) {
+    text += fmt::format(
+        " {} undecided: interrupted, or the binary matched the model neither with nor without the "
+        "rule.",
+        undecided == 1 ? "1 probe is" : format_count(undecided, "probe") + " are");
+  }
+  return wrap_text("Dialect:    ", text);
+}
+
+Json measured_rules_to_json(const MeasuredDialect& dialect) {
+  Json rules = Json::object();
+  for (const RuleMeasurement& each : dialect.rules) {
+    Json& entry = rules[std::string(rule_name(each.rule))];
+    entry = {{"enabled", each.enabled},
+             {"in_table", each.in_table},
+             {"evidence", rule_evidence_name(each.evidence)}};
+    if (!each.problem.empty()) entry["problem"] = each.problem;
+  }
+  return rules;
+}
+
+}  // namespace slotlab::cli

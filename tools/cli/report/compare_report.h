@@ -1,0 +1,30 @@
+// Formats the results of `slotlab compare NEW --against OLD`, and the measured dialect of a binary.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/analysis/conformance/compare.h"
+#include "tools/cli/report/json_report.h"
+
+namespace slotlab::cli {
+
+struct CompareInvocation {
+  std::string new_name, old_name;  // as given on the command line
+  std::string command;             // repeats the comparison
+  std::vector<std::string> accepted;
+};
+
+std::string format_comparison(const conformance::Comparison& result,
+                              const CompareInvocation& invocation);
+// Returns a "slotlab-compare/1" object.
+Json comparison_to_json(const conformance::Comparison& result, const CompareInvocation& invocation);
+// Returns JUnit XML with one test case per difference, and one for the coverage.
+std::string format_comparison_junit(const conformance::Comparison& result,
+                                    const CompareInvocation& invocation);
+
+// Returns a paragraph that says which part of the dialect was measured.
+std::string format_measured_dialect(const conformance::MeasuredDialect& dialect);
+Json measured_rules_to_json(const conformance::MeasuredDialect& dialect);
+
+}  // namespace slotlab::cli

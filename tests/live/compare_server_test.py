@@ -114,9 +114,9 @@ def test_command_shrinks_and_repeats_a_divergence_from_the_model(slotlab, write_
 
 
 def test_command_finds_a_change_that_the_model_cannot_see(slotlab, tmp_path):
-    """The model has no CLUSTER SHARDS. The other change, in a log line, is harmless."""
+    """A replay does not check CLUSTER SHARDS. The other change, in a log line, is harmless."""
     quiet = patch_server("redis-server", "Node configuration", "NODE configuration", tmp_path / "1")
-    new = patch_server(quiet, "\0endpoint\0", "\0endpoynt\0", tmp_path / "2")
+    new = patch_server(quiet, "\0health\0", "\0heaLth\0", tmp_path / "2")
     args = ("compare", new, "--against", "redis-server", "--only", "directed/migration")
     (found,) = slotlab.json(*args, status=1)["differences"]
     assert found["name"] == "cluster-shards" and found["example"]["events"] == []

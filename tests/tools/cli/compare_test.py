@@ -66,7 +66,7 @@ def test_bad_input(slotlab, tmp_path):
 
 
 def test_dialect_equals_itself(slotlab):
-    report = slotlab.json("compare", "valkey-9", "--against", "valkey-9", "--walks", 1)
+    report = slotlab.json("compare", "redis-7.0", "--against", "redis-7.0", "--walks", 1)
     assert report["verdict"] == "same" and report["incomplete"] == {}
     assert set(report["runs"]) == {"probe", "directed", "transcript", "walk"}
 
@@ -86,5 +86,5 @@ def test_rule_explains_its_runs_and_can_be_accepted(slotlab, tmp_path):
     (again,) = slotlab.json(*shlex.split(example["command"])[1:], status=1)["differences"]
     assert again["example"] == example
     assert len(xml.parse(junit).findall(".//failure")) == 1
-    slotlab.expect(0, "Accepted:   bump-on-import", *args, "--accept", "bump-on-import")
-    slotlab.expect(1, "Unused:     --accept routing", *args, "--accept", "routing")
+    slotlab.expect(0, "Accepted: bump-on-import", *args, "--accept", "bump-on-import")
+    slotlab.expect(1, "Unused: --accept routing", *args, "--accept", "routing")

@@ -59,8 +59,9 @@ std::vector<SuiteEntry> list_migrations() {
   const std::string cancel = "A: CLUSTER CANCELSLOTMIGRATIONS; B: CLUSTER MIGRATION CANCEL ALL; ";
   return {
       {"migration", kPair + kA1 + kB1,
-       "A: SET {b}1 x EX 9000; flush; " + open_slot("3300") + migrate("KEYS {b}1") +
-           setslot("A", "3300 NODE B") + migrate("KEYS {b}2") + finish + "settle"},
+       "A: CLUSTER BUMPEPOCH; gossip A B; A: SET {b}1 x EX 9000; flush; " + open_slot("3300") +
+           migrate("KEYS {b}1") + setslot("A", "3300 NODE B") + migrate("KEYS {b}2") + finish +
+           "settle"},
       {"migration-stopped", kPair + kA1 + kB1,
        open_slot("3300") + setslot("A", "3300 STABLE") + setslot("B", "3300 STABLE") +
            open_slot("3300") + setslot("A", "3300 NODE A") + setslot("B", "3300 NODE A")},
@@ -172,14 +173,17 @@ std::vector<SuiteEntry> list_elections() {
        force("A1") + "deliver A1 -> B:"},
       {"vote-for-stale-claim", kTrio + kA1 + "views: {B: {owners: {7365: C}}}",
        force("A1") + "settle"},
-      {"vote-for-master", kTrio + kA1 + "views: {B: {masters: [A1]}, C: {replicas: {A1: none}}}",
+      {"vote-for-master",
+       kTrio + kA1 + "views: {B: {masters: [A1], epochs: {A1: 1}}, C: {replicas: {A1: none}}}",
        force("A1") + "deliver A1 -> B:; deliver A1 -> C:"},
       {"manual-failover", kPair + kA1,
        "A: SET {b}1 x; " + pause + "A/2: SET {b}2 y; deliver A -> A1:; " + request_votes("A1") +
            "flush; " + request_votes("A1") + "settle"},
       {"manual-failover-times-out", kPair + kA1,
        pause + "A/2: SET {b}2 y; step A1: manual-failover-timeout; deliver A -> A1:; " +
-           "step A: manual-failover-timeout; flush"},
+           "step A: manual-failover-timeout; flush; A: DEL {b}2; " + pause + "settle"},
+      {"manual-failover-and-back", kPair + kA1,
+       pause + "settle; A1: SET {b}1 x; flush; A: CLUSTER FAILOVER; settle"},
       {"manual-failover-of-other-master", kPair + kA1,
        "A1: CLUSTER REPLICATE B; crash A1; restart A1; gossip B A1; A1: CLUSTER FAILOVER; settle"},
       {"election-and-new-master", kTrio + kA1,
@@ -230,7 +234,8 @@ std::vector<SuiteEntry> list_administration() {
        "N: CLUSTER SET-CONFIG-EPOCH 7; B: CLUSTER BUMPEPOCH; A: CLUSTER BUMPEPOCH; "
        "A: CLUSTER BUMPEPOCH; gossip A B; " +
            restart("B") + "B: CLUSTER BUMPEPOCH"},
-      {"meet", kPair + kNew, meet + "gossip A B; gossip B N; N: CLUSTER REPLICATE A; settle"},
+      {"meet", "cluster:\n  A: {epoch: 1, slots: [7]}\n" + kNew,
+       meet + "N: CLUSTER REPLICATE A; settle"},
       {"meet-times-out", kPair + kNew, "crash N; A: CLUSTER MEET N; step A: handshake-timeout"},
       {"forget", kTrio + kA1,
        setslot("B", "3300 IMPORTING A") + setslot("B", "8 MIGRATING A") +

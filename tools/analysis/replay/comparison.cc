@@ -173,6 +173,8 @@ Fields Comparator::register_keys(const node::NodeState& state) {
       const std::string text = fmt::format("\"{}\"{}", value, has_expiry ? " with an expiry" : "");
       keys_.insert(key);
       values_[compute_value_digest(value, has_expiry)] = text;
+      values_.try_emplace(compute_value_digest(value, !has_expiry),
+                          fmt::format("\"{}\"{}", value, has_expiry ? "" : " with an expiry"));
       fields["key " + key] = text;
     }
   }

@@ -43,6 +43,12 @@ HostId Network::find_route(SocketAddress address, HostId fallback) const {
   return it == routes_.end() ? fallback : it->second;
 }
 
+void Network::reroute(HostId from, HostId to) {
+  for (auto& [address, host] : routes_) {
+    if (host == from) host = to;
+  }
+}
+
 Network::End& Network::create_connection(HostId from, HostId to, SocketAddress address) {
   End& initiator = ends_[next_stream_];
   End& acceptor = ends_[reverse(next_stream_)];

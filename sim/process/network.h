@@ -33,6 +33,7 @@ class Network {
   void reseed(Random random, const LatencyProfile& latency);
   Duration sample_latency();
   void route(SocketAddress address, HostId host) { routes_[address] = host; }
+  void reroute(HostId from, HostId to);  // all addresses of `from`
   // A host without power neither sends nor receives.
   void set_powered(HostId host, bool powered);
   // Executes a request that concerns one of the host's sockets.

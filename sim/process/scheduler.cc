@@ -78,6 +78,13 @@ void Scheduler::crash(HostId host, CrashKind kind) {
   state_.hosts.at(host).status = Status::down;
 }
 
+void Scheduler::send_signal(HostId host, int signal) {
+  const auto it = std::ranges::find(processes_, host, &ScheduledProcess::host);
+  SIM_ASSERT(it != processes_.end() && signal >= 1 && signal <= 64);
+  kernel_[it->task].pending_signals |= std::uint64_t{1} << (signal - 1);
+  ++machine(host).changes;
+}
+
 int Scheduler::pid(HostId host) const {
   const auto it = std::ranges::find(processes_, host, &ScheduledProcess::host);
   return it == processes_.end() ? 0 : it->guest->pid();
@@ -148,12 +155,9 @@ void Scheduler::flush(StreamId connection) {
 
 void Scheduler::activate(std::size_t index) {
   const ScheduledProcess& process = processes_[index];
-  const std::int64_t clock_offset = machine(process.host).clock_offset;
   ++state_.activations;
+  ++state_.hosts[process.host].activations;
   std::optional<Termination> end = process.guest->run(process.task, hang_cpu_time_);
-  // Busy waiting advances the clock, in a hang by an amount that depends on the real machine.
-  if (end && end->kind == Termination::Kind::hang)
-    machine(process.host).clock_offset = clock_offset;
   handle_requests(process.host, process.guest.get());
   if (end) handle_termination(index, std::move(*end));
 }

@@ -15,6 +15,7 @@ struct HostState {
   Ref<Machine> machine;
   Status status = Status::down;
   std::string output = {};
+  std::uint64_t activations = 0;
 };
 
 struct ScheduledProcess {
@@ -51,6 +52,7 @@ class Scheduler {
   HostId add_host();
   void start(HostId host, const Program& program);
   void crash(HostId host, CrashKind kind);
+  void send_signal(HostId host, int signal);
   int pid(HostId host) const;
   std::optional<Instant> next_due();
 

@@ -31,6 +31,17 @@ void Simulation::start(HostId host, const Program& program) { scheduler_->start(
 
 void Simulation::crash(HostId host, CrashKind kind) { scheduler_->crash(host, kind); }
 
+void Simulation::send_signal(HostId host, int signal) { scheduler_->send_signal(host, signal); }
+
+void Simulation::set_address(HostId host, const std::vector<std::uint16_t>& ports, IpAddress ip) {
+  SIM_ASSERT(status(host) == Status::down);
+  const HostId silent = scheduler_->add_host();
+  scheduler_->network().set_powered(silent, false);
+  scheduler_->network().reroute(host, silent);
+  scheduler_->machine(host).ip = ip;
+  for (const std::uint16_t port : ports) scheduler_->network().route({ip, port}, host);
+}
+
 void Simulation::set_paused(HostId host, bool paused) {
   if (status(host) == Status::down) return;
   scheduler_->state().hosts[host].status = paused ? Status::paused : Status::up;
@@ -216,6 +227,10 @@ std::uint64_t Simulation::digest() const {
 
 std::uint64_t Simulation::event_count() const {
   return scheduler_->state().activations + scheduler_->network().delivery_count();
+}
+
+std::uint64_t Simulation::activation_count(HostId host) const {
+  return scheduler_->state().hosts.at(host).activations;
 }
 
 }  // namespace slotlab::sim::process

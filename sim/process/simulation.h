@@ -30,7 +30,8 @@ namespace slotlab::sim::process {
 struct SimulationOptions {
   std::uint64_t seed = 1;  // for latencies and the programs' entropy
   LatencyProfile latency = {};
-  // A process that uses this much user CPU time without blocking is terminated as hanging.
+  // A process that uses this much user CPU time without blocking is terminated as hanging. If it
+  // reads its clock, it first gets 30 s of virtual time in which to poll for input.
   Duration hang_cpu_time = seconds(1);
   bool debuggable = false;  // lets any process of the same user attach a debugger
   const std::atomic<bool>* interrupt = nullptr;  // once set, runs throw os::Interrupted
@@ -56,6 +57,11 @@ class Simulation {
   // Kills the host's processes. A power loss also reverts each file to its last fsync, and the host
   // is silent until the next start(); only the caller's own connections are reset at once.
   void crash(HostId host, CrashKind kind = CrashKind::process_kill);
+  // Delivers a signal to the host's program once it runs. REQUIRES: the host is not down.
+  void send_signal(HostId host, int signal);
+  // Gives the host another address. Connections to its previous one get no response, until that is
+  // assigned again. REQUIRES: the host is down.
+  void set_address(HostId host, const std::vector<std::uint16_t>& ports, IpAddress ip);
   void set_paused(HostId host, bool paused);             // like SIGSTOP: segments still arrive
   Status status(HostId host) const;                      // up, paused or down
   const std::vector<Termination>& terminations() const;  // oldest first
@@ -150,6 +156,8 @@ class Simulation {
   std::uint64_t digest() const;
   // Counts deliveries and process activations: a deterministic measure of work.
   std::uint64_t event_count() const;
+  // Counts the activations on one host. Its programs change its output and files only in these.
+  std::uint64_t activation_count(HostId host) const;
 
  private:
   std::unique_ptr<Scheduler> scheduler_;

@@ -69,6 +69,9 @@ void await_change(std::int64_t deadline);
 // Lets time pass if the process keeps polling without transferring any data.
 void throttle_polling();
 void note_progress();
+// Called in a signal handler when the process has exceeded its CPU time. Returns true if it has
+// been reading its clock; time then passes at each read.
+bool start_busy_period();
 long sys_clock_gettime(int clock, timespec* time);
 long sys_clock_nanosleep(int clock, int flags, const timespec* time);
 long sys_sched_yield();

@@ -65,6 +65,7 @@ void handle_trapped_call(int, siginfo_t* info, void* context) {
 }
 
 void handle_cpu_limit(int, siginfo_t*, void*) {
+  if (start_busy_period()) return;
   hang_detected = true;
   if (!in_system_call) terminate(GuestOutcome::hung, 0);
 }

@@ -40,6 +40,12 @@ constexpr unsigned kMaxIdlePolls = 200;
 constexpr unsigned kMaxClockReads = 1'000'000;
 constexpr std::int64_t kPollingPause = 1000;
 constexpr unsigned kPollsBetweenPauses = 10;
+// A process is busy once it exceeds kMaxClockReads, or its CPU time with kMinBusyClockReads. Until
+// it waits for input again, each read of the clock takes at least kBusyPause. It hangs if it does
+// not poll for kMaxBusyTime, which exceeds the servers' default busy-reply-threshold of 5 s.
+constexpr unsigned kMinBusyClockReads = 20;
+constexpr std::int64_t kBusyPause = 5000;
+constexpr std::int64_t kMaxBusyTime = 30 * kSecond;
 
 struct Thread {
   int tid = 0;  // 0: the entry is unused
@@ -57,6 +63,8 @@ Thread thread_table[kMaxThreads];
 std::span<Thread> threads(thread_table, 1);
 Thread* current = thread_table;
 unsigned idle_polls = 0, clock_reads = 0;
+volatile bool is_busy = false;
+std::int64_t busy_time = 0;  // since the last poll
 
 bool is_runnable(const Thread& thread) {
   if (thread.tid == 0) return false;
@@ -103,6 +111,15 @@ void block(std::int64_t deadline, bool until_change = false) {
   }
   raise_pending(self.pending_signals);
   raise_pending(task->pending_signals);
+}
+
+// The pauses grow, because the program may compute for a long time between two reads.
+void spend_busy_time() {
+  const std::int64_t pause = std::max(kBusyPause, busy_time / 16);
+  const std::int64_t deadline = local_time() + pause;
+  while (local_time() < deadline) block(deadline);
+  busy_time += pause;
+  if (busy_time > kMaxBusyTime) hang_detected = true;
 }
 
 // Returns what the clock shows at local time 0.
@@ -181,9 +198,20 @@ std::int64_t to_microseconds(const timespec& time) {
   return std::min(time.tv_sec, kNoDeadline / kSecond / 2) * kSecond + (time.tv_nsec + 999) / 1000;
 }
 
-void await_change(std::int64_t deadline) { block(deadline, true); }
+void await_change(std::int64_t deadline) {
+  is_busy = false;
+  busy_time = 0;
+  block(deadline, true);
+}
+
+bool start_busy_period() {
+  if (is_busy || clock_reads < kMinBusyClockReads) return false;
+  is_busy = true;
+  return true;
+}
 
 void throttle_polling() {
+  busy_time = 0;
   if (++idle_polls <= kMaxIdlePolls) return;
   await_change(local_time() + kPollingPause);
   idle_polls = kMaxIdlePolls - kPollsBetweenPauses;
@@ -192,7 +220,8 @@ void throttle_polling() {
 void note_progress() { idle_polls = 0; }
 
 long sys_clock_gettime(int clock, timespec* time) {
-  if (++clock_reads > kMaxClockReads) ++machine().clock_offset;
+  if (++clock_reads > kMaxClockReads) is_busy = true;
+  if (is_busy) spend_busy_time();
   *time = {};
   if (clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID) return 0;
   const std::int64_t now = clock_origin(clock) + local_time();

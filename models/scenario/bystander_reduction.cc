@@ -61,6 +61,9 @@ class BystanderReducer {
     }
     max_epoch_ = full.current_epoch ? full.current_epoch->value : 0;
     for (const auto& [name, epoch] : epochs_) max_epoch_ = std::max(max_epoch_, epoch);
+    for (const NodeSpec& node : full.nodes) {
+      if (node.epoch) max_epoch_ = std::max(max_epoch_, node.epoch->value);  // also of replicas
+    }
   }
 
   std::optional<BystanderReduction> run() {

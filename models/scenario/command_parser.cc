@@ -55,7 +55,11 @@ class CommandParser {
         allows_unknown_(allows_unknown),
         tokens_(tokenize_command(value, value.text("a command"))) {
     out_.command_text = {.value = value.text(), .at = value.at()};
-    for (const CommandToken& token : tokens_) {
+    for (CommandToken& token : tokens_) {
+      // A script expands placeholders such as <A.id> when it sends the command.
+      if (allows_unknown && token.text.starts_with('<') && token.text.ends_with('>')) {
+        token.verbatim = true;
+      }
       out_.args.emplace_back(token.text);
     }
   }

@@ -173,6 +173,7 @@ node::InitialCluster initial_cluster(const SystemLayout& layout) {
     node::InitialNode node;
     if (spec.replica_of) {
       node.master = layout.directory.by_name(spec.replica_of->value);
+      if (spec.epoch) node.config_epoch = spec.epoch->value;
     } else {
       ++masters;
       node.config_epoch = spec.epoch ? spec.epoch->value : masters;

@@ -36,6 +36,7 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   scenario.dialects = read_dialects(top);
   scenario.rules = read_rules(top);
   scenario.nodes = read_cluster(top);
+  if (top.find("script") && !top.find("views")) assign_replica_epochs(scenario.nodes);
   if (const auto epoch = top.find("current-epoch")) {
     scenario.current_epoch = {.value = epoch->number(0, UINT32_MAX), .at = epoch->at()};
   }

@@ -166,7 +166,6 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   if (const auto id = map.find("id")) node.id = {.value = read_id(*id), .at = id->at()};
   if (const auto master = map.find("replica-of")) {
     node.replica_of = {.value = master->text("the name of a master"), .at = master->at()};
-    if (const auto epoch = map.find("epoch")) epoch->fail("a replica has no epoch of its own");
     if (const auto slots = map.find("slots")) slots->fail("a replica has no slots of its own");
   }
   if (const auto epoch = map.find("epoch")) {

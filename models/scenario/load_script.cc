@@ -21,8 +21,11 @@ const std::vector<std::vector<std::string>> kScriptStepKeys = {
     {"migrate", "after", "to", "atomic", "last-step", "background", "on-error"},
     {"cli", "after", "background", "on-error"},
     {"workload", "after", "tags", "for", "background"},
-    {"crash", "after", "for", "power-loss", "background"},
-    {"restart", "after", "binary"},
+    {"log", "after", "assert", "within", "since", "background"},
+    {"edit", "after", "replace", "with"},
+    {"crash", "after", "for", "power-loss", "address", "delete", "background"},
+    {"terminate", "after", "for", "address", "delete", "background"},
+    {"restart", "after", "binary", "address", "delete"},
     {"pause", "after", "for", "background"},
     {"resume", "after"},
     {"partition", "after", "for", "symmetric", "background"},
@@ -39,8 +42,8 @@ sim::Duration read_script_duration(const Value& value) {
 
 class ScriptStepReader {
  public:
-  ScriptStepReader(const Value& value, const std::vector<std::string>& nodes)
-      : keys_(find_keys(value)), map_(value.map(keys_)), nodes_(nodes) {}
+  ScriptStepReader(const Value& value, const std::vector<std::string>& nodes, std::size_t index)
+      : keys_(find_keys(value)), map_(value.map(keys_)), nodes_(nodes), index_(index) {}
 
   ScriptStep read() const {
     const std::string& kind = keys_.front();
@@ -51,6 +54,10 @@ class ScriptStepReader {
       step.action = read_send(value);
     } else if (kind == "migrate") {
       step.action = read_migrate(value);
+    } else if (kind == "log") {
+      step.action = read_log(value);
+    } else if (kind == "edit") {
+      step.action = read_edit(value);
     } else if (kind == "cli") {
       step.action = read_cli(value);
     } else if (kind == "workload") {
@@ -109,6 +116,31 @@ class ScriptStepReader {
     return send;
   }
 
+  LogAction read_log(const Value& value) const {
+    using Test = oper::Condition::Test;
+    const Value condition = map_.require("assert");
+    LogAction log{.nodes = read_nodes(value), .assertion = read_assertion(condition)};
+    if (log.assertion.test != Test::contains && log.assertion.test != Test::lacks) {
+      condition.expected("'contains TEXT' or 'lacks TEXT'");
+    }
+    if (const auto within = map_.find("within")) {
+      if (log.assertion.test == Test::lacks) within->fail("use 'after' to wait before 'lacks'");
+      log.within = read_script_duration(*within);
+    }
+    if (const auto since = map_.find("since")) {
+      log.since = static_cast<std::size_t>(since->number(1, kMaxScriptSteps));
+      if (log.since > index_) since->expected("the number of an earlier step");
+    }
+    return log;
+  }
+
+  EditAction read_edit(const Value& value) const {
+    EditAction edit{.node = read_reference(value, nodes_, "node").value,
+                    .old_text = map_.require("replace").text()};
+    if (const auto text = map_.find("with")) edit.new_text = text->text();
+    return edit;
+  }
+
   MigrateAction read_migrate(const Value& value) const {
     MigrateAction migrate{.slots = read_range(value, value.text("a slot or a range")),
                           .to = read_reference(map_.require("to"), nodes_, "node").value};
@@ -148,6 +180,7 @@ class ScriptStepReader {
   }
 
   sim::Fault identify_fault() const {
+    if (keys_.front() == "terminate") return {.kind = sim::FaultKind::crash};
     for (std::size_t i = 0;; ++i) {
       const sim::Fault fault{.kind = static_cast<sim::FaultKind>(i / 2), .recovery = i % 2 == 1};
       if (keys_.front() == script_fault_key(fault)) return fault;
@@ -155,7 +188,7 @@ class ScriptStepReader {
   }
 
   FaultAction read_fault(const Value& value) const {
-    FaultAction action{.fault = identify_fault()};
+    FaultAction action{.fault = identify_fault(), .is_graceful = keys_.front() == "terminate"};
     sim::Fault& fault = action.fault;
     const bool is_local =
         fault.kind == sim::FaultKind::crash || fault.kind == sim::FaultKind::pause;
@@ -170,12 +203,31 @@ class ScriptStepReader {
     if (const auto flag = map_.find("power-loss")) fault.power_loss = flag->flag();
     if (const auto binary = map_.find("binary")) fault.binary = binary->text("a binary's name");
     if (const auto duration = map_.find("for")) action.duration = read_script_duration(*duration);
+    read_restart_options(action);
     return action;
+  }
+
+  void read_restart_options(FaultAction& action) const {
+    for (const char* key : {"address", "delete"}) {
+      const auto option = map_.find(key);
+      if (!option || action.fault.recovery || action.duration) continue;
+      option->fail(fmt::format("'{}' applies to a restart; add 'for', or move it there", key));
+    }
+    if (const auto address = map_.find("address")) {
+      std::vector<std::string> choices = nodes_;
+      choices.emplace_back(kNewAddress);
+      action.address = read_reference(*address, choices, "node").value;
+    }
+    if (const auto files = map_.find("delete")) {
+      const std::vector<std::string> names(kDeletedFilesNames.begin(), kDeletedFilesNames.end());
+      action.deleted_files = static_cast<DeletedFiles>(files->choice(names));
+    }
   }
 
   const std::vector<std::string>& keys_;
   MapReader map_;
   const std::vector<std::string>& nodes_;
+  std::size_t index_;  // of the step
 };
 
 }  // namespace
@@ -191,12 +243,12 @@ std::shared_ptr<const Script> read_script(const MapReader& top, const Scenario& 
     if (script->steps.size() == kMaxScriptSteps) {
       item.fail(fmt::format("more than {} steps", kMaxScriptSteps));
     }
-    script->steps.push_back(ScriptStepReader(item, nodes).read());
+    script->steps.push_back(ScriptStepReader(item, nodes, script->steps.size()).read());
   }
   if (!skipped) return script;
-  const std::vector<std::string> checks = {kTopologyRepliesAgree, kFailuresDetected,
-                                           kValidRedirections,    "no-undone-failover",
-                                           "replicas-agree",      "valid-elections"};
+  const std::vector<std::string> checks = {
+      kTopologyRepliesAgree, kFailuresDetected, kValidRedirections, "no-undone-failover",
+      "replicas-agree",      "valid-elections", kNoAccidentalMerge};
   for (const Value& item : skipped->list("a check")) {
     script->skipped_checks.push_back(checks[item.choice(checks)]);
   }

@@ -186,8 +186,7 @@ protocol::Epoch compute_cluster_epoch(const Scenario& scenario) {
   protocol::Epoch epoch = scenario.current_epoch ? scenario.current_epoch->value : 0;
   protocol::Epoch masters = 0;
   for (const NodeSpec& node : scenario.nodes) {
-    if (node.replica_of) continue;
-    ++masters;
+    if (!node.replica_of) ++masters;
     if (node.joined) epoch = std::max(epoch, node.epoch ? node.epoch->value : masters);
   }
   return epoch;

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "models/scenario/write.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
@@ -34,12 +36,27 @@ struct StepWriter {
     const sim::Fault& fault = action.fault;
     std::vector<std::string> nodes = {fault.actor};
     if (!fault.peer.empty()) nodes.push_back(fault.peer);
-    add_list(script_fault_key(fault), nodes);
+    add_list(action.key(), nodes);
     if (fault.kind == sim::FaultKind::delay) add("by", sim::to_text(fault.delay));
     if (fault.one_way) add("symmetric", "false");
     if (fault.power_loss) add("power-loss", "true");
     if (!fault.binary.empty()) add("binary", fault.binary);
     if (action.duration) add("for", sim::to_text(*action.duration));
+    if (!action.address.empty()) add("address", action.address);
+    if (action.deleted_files != DeletedFiles::none) {
+      add("delete", kDeletedFilesNames[static_cast<std::size_t>(action.deleted_files)]);
+    }
+  }
+  void operator()(const LogAction& log) {
+    add_list("log", log.nodes);
+    add("assert", oper::format_condition(log.assertion));
+    if (log.within.us > 0) add("within", sim::to_text(log.within));
+    if (log.since > 0) entries.push_back(fmt::format("since: {}", log.since));
+  }
+  void operator()(const EditAction& edit) {
+    add("edit", edit.node);
+    add("replace", edit.old_text);
+    if (!edit.new_text.empty()) add("with", edit.new_text);
   }
   void operator()(const MigrateAction& migrate) {
     const auto [first, last] = migrate.slots;
@@ -83,6 +100,21 @@ void add_default_script_checks(Scenario& scenario) {
   add("no-key-loss", sim::Modality::always);
   add("views-agree", sim::Modality::eventually_always);
 }
+
+// SOURCE: redis-cli 7.0.15, clusterManagerCommandCreate.
+void assign_replica_epochs(std::vector<NodeSpec>& nodes) {
+  protocol::Epoch greatest = 0, masters = 0;
+  for (const NodeSpec& node : nodes) {
+    if (!node.replica_of) ++masters;
+    if (node.joined) greatest = std::max(greatest, node.epoch ? node.epoch->value : masters);
+  }
+  for (NodeSpec& node : nodes) {
+    if (!node.replica_of || node.epoch) continue;
+    node.epoch = {.value = std::min<protocol::Epoch>(++greatest, UINT32_MAX), .at = node.name.at};
+  }
+}
+
+const char* FaultAction::key() const { return is_graceful ? "terminate" : script_fault_key(fault); }
 
 const char* script_fault_key(const sim::Fault& fault) {
   switch (fault.kind) {

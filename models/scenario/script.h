@@ -28,10 +28,37 @@ struct SendAction {
   bool operator==(const SendAction&) const = default;
 };
 
+// Tests the lines that nodes have logged during the run.
+struct LogAction {
+  std::vector<std::string> nodes = {};  // not empty
+  // `contains` or `lacks`. Its text is matched within a line, and '*' stands for any characters.
+  oper::Condition assertion = {};
+  sim::Duration within = {};  // the time to wait for the line
+  std::size_t since = 0;      // the number of an earlier step, 1-based; 0: the start of the run
+  bool operator==(const LogAction&) const = default;
+};
+
+// Replaces each occurrence of a text in the nodes.conf of a node that is down.
+struct EditAction {
+  std::string node = {}, old_text = {}, new_text = {};  // `old_text` is not empty
+  bool operator==(const EditAction&) const = default;
+};
+
+enum class DeletedFiles : std::uint8_t { none, all, nodes_conf, data };
+inline constexpr std::array<const char*, 4> kDeletedFilesNames = {"none", "all", "nodes.conf",
+                                                                  "data"};
+inline constexpr const char* kNewAddress = "new";
+
 // A network fault without a peer applies between its actor and every other node.
 struct FaultAction {
   sim::Fault fault = {};
   std::optional<sim::Duration> duration = {};  // the time until the recovery; unset: none follows
+  bool is_graceful = false;                    // a crash is a SIGTERM
+  // The following apply to a restart, including the one that ends a crash with a duration.
+  std::string address = {};  // kNewAddress, or the node that started at it; empty: unchanged
+  DeletedFiles deleted_files = DeletedFiles::none;
+
+  const char* key() const;  // in a script: script_fault_key(), or "terminate"
   bool operator==(const FaultAction&) const = default;
 };
 
@@ -61,7 +88,8 @@ struct WorkloadAction {
 };
 
 struct ScriptStep {
-  std::variant<SleepAction, SendAction, FaultAction, MigrateAction, CliAction, WorkloadAction>
+  std::variant<SleepAction, SendAction, FaultAction, MigrateAction, CliAction, WorkloadAction,
+               LogAction, EditAction>
       action = SleepAction{};
   sim::Duration after = {};  // the wait before the action
   bool background = false;   // the script continues at once, and ignores the outcome
@@ -73,6 +101,7 @@ struct ScriptStep {
 inline constexpr const char* kTopologyRepliesAgree = "topology-replies-agree";
 inline constexpr const char* kFailuresDetected = "failures-detected";
 inline constexpr const char* kValidRedirections = "valid-redirections";
+inline constexpr const char* kNoAccidentalMerge = "no-accidental-merge";
 
 struct Script {
   std::vector<ScriptStep> steps = {};
@@ -85,6 +114,9 @@ const std::vector<std::string>& skipped_checks(const Scenario& scenario);
 
 // Adds the checks that apply to a scenario with a script and without a `check` section.
 void add_default_script_checks(Scenario& scenario);
+
+// Gives each replica without a config epoch the next unused one, as `--cluster create` does.
+void assign_replica_epochs(std::vector<NodeSpec>& nodes);
 
 // Returns the key of a fault or recovery in a script, such as "crash" or "restart".
 const char* script_fault_key(const sim::Fault& fault);

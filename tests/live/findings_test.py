@@ -34,12 +34,17 @@ def run_to_verdict(slotlab, *args):
     return json.loads(result.stdout)
 
 
-def reproduces(slotlab, finding, servers, repetition):
+def reproduces(slotlab, finding, release, repetition):
     """Runs the page's command. Repetitions after the first use other seeds."""
     seed = ["--seed", 1000 * repetition] if repetition else []
+    servers = make_server_options(finding, release)
     args = [finding.script("trigger"), *servers, "--runs", finding.runs, *seed]
-    outcomes = [each["outcome"] for each in run_to_verdict(slotlab, "fuzz", *args)["findings"]]
+    failures = run_to_verdict(slotlab, "fuzz", *args)["findings"]
+    outcomes = [each["outcome"] for each in failures]
     assert not outcomes or re.search(finding.symptom, "\n".join(outcomes)), outcomes
+    entry = f"docs/findings.md, finding {catalog.FINDINGS.index(finding) + 1}"
+    if failures and repetition == 0 and release in CURRENT:
+        assert entry in [each["entry"] for each in failures], failures[0]["cause"]
     return bool(outcomes)
 
 
@@ -74,7 +79,7 @@ def test_affected(slotlab, pytestconfig, write_file, finding, release):
     is_exhaustive = pytestconfig.getoption("exhaustive")
     servers = make_server_options(finding, release)
     repetitions, failures = 20 if is_exhaustive else 2, 0
-    while failures < repetitions and reproduces(slotlab, finding, servers, failures):
+    while failures < repetitions and reproduces(slotlab, finding, release, failures):
         failures += 1
     if failures > 0:
         control_runs = finding.runs if is_exhaustive else 2
@@ -87,6 +92,13 @@ def test_affected(slotlab, pytestconfig, write_file, finding, release):
     if pytestconfig.getoption("accept"):
         catalog.save_result(finding, release, result)
     assert result == catalog.read_results()[finding.name][release]
+
+
+@pytest.mark.parametrize("name", ["two-reshards-at-once", "moves-both-ways"])
+def test_campaign_trigger_passes_with_the_atomic_option(slotlab, write_file, name):
+    text = (ROOT / catalog.DIRECTORY / name / "trigger.yaml").read_text(encoding="utf-8")
+    text = re.sub(r"--cluster-slots \d+", r"\g<0> --cluster-use-atomic-slot-migration", text)
+    assert_harmless(slotlab, write_file(text), ["--server", install_server(CURRENT[1])], 1)
 
 
 def list_workarounds():
@@ -140,11 +152,22 @@ script:
 
 # The scripts of docs/campaign.md: the symptom, and a replacement that yields a control.
 CAMPAIGN = {
+    "address-reuse-merges-clusters": ("no command joined", "address: B1", "address: new"),
+    "late-votes": ("with (0 votes|1 vote)", ", since: 5", ""),
+    "new-id-blocks-failover": (catalog.LOST_SLOT, "for: 200ms", "for: 10s"),
+    "replica-reset": ("but D replied D .*myself,slave", "of: D}", "of: D, epoch: 0}"),
     "cancel-after-grant": (catalog.LOST_WRITE, "to: B, send", "to: A, send"),
     "crash-after-failback": ("A1 sees A1", "crash: A, after: 2s", "crash: A, after: 60s"),
     "fix-during-failover": (catalog.LOST_SLOT, "after: 100ms", "after: 1s"),
     "last-slot-leaves-during-import": (catalog.LOST_SLOT, "migration: true", "migration: false"),
     "power-loss-after-import": (catalog.LOST_SLOT, "epoch: 1", "epoch: 3"),
+}
+# The mechanisms that only one of the servers has.
+ONLY_ON = {
+    "address-reuse-merges-clusters": catalog.VALKEY,
+    "crash-after-failback": catalog.REDIS,
+    "new-id-blocks-failover": catalog.REDIS,
+    "replica-reset": catalog.VALKEY,
 }
 
 
@@ -152,13 +175,18 @@ CAMPAIGN = {
 @pytest.mark.parametrize("name", CAMPAIGN)
 def test_campaign(slotlab, write_file, name, release):
     symptom, *replacement = CAMPAIGN[name]
-    path = ROOT / catalog.DIRECTORY / "campaign" / f"{name}.yaml"
+    if name == "late-votes" and release in catalog.VALKEY:
+        pytest.skip("the script waits for the log lines of Redis")
+    text = (ROOT / catalog.DIRECTORY / "campaign" / f"{name}.yaml").read_text(encoding="utf-8")
+    if release in catalog.REDIS:
+        text = text.replace("CANCELSLOTMIGRATIONS", "MIGRATION CANCEL ALL")
     servers = ["--server", install_server(release)]
-    if name != "crash-after-failback" or release in catalog.REDIS:  # Valkey resets the election
-        (finding,) = run_to_verdict(slotlab, "fuzz", path, *servers, "--runs", 1)["findings"]
-        assert re.search(symptom, finding["outcome"])
-        path = write_file(path.read_text(encoding="utf-8").replace(*replacement))
-    assert_harmless(slotlab, path, servers, 1)
+    if release in ONLY_ON.get(name, CURRENT):
+        report = run_to_verdict(slotlab, "fuzz", write_file(text), *servers, "--runs", 1)
+        assert any(re.search(symptom, each["outcome"]) for each in report["findings"])
+        assert all(each["entry"] for each in report["findings"])
+        text = text.replace(*replacement)
+    assert_harmless(slotlab, write_file(text), servers, 1)
 
 
 def run_standalone(name, *args):

@@ -17,12 +17,16 @@ script:
   - {to: [A, A1, C], send: CLUSTER NODES, assert: owner 3300 B, within: 10s}
   - {to: A, send: GET b, assert: "is MOVED 3300 <B.host>:<B.port>"}
   - {to: B, send: CLUSTER MYID, assert: is <B.id>}
-  - {to: A, send: NO SUCH COMMAND, on-error: continue}
+  - {to: A, send: CLUSTER FAILOVER, on-error: continue}
   - {workload: hash, tags: a}
   - {cli: check A}
   - {crash: A1, power-loss: true}
   - {to: A1, send: PING, assert: failed}
-  - {restart: A1, binary: next}
+  - {edit: A1, replace: lastVoteEpoch 0, with: lastVoteEpoch 1}
+  - {restart: A1, binary: next, address: new, delete: data}
+  - {log: A1, assert: contains Ready to accept, within: 1s, since: 9}
+  - {log: [B, C], assert: lacks ASSERTION FAILED}
+  - {terminate: A1, for: 10ms}
   - {pause: C}
   - {sleep: 10ms}
   - {resume: C}

@@ -138,7 +138,6 @@ const BadFile kBadFiles[] = {
     {"property-twice", {18, 23}, "'slot-has-owner' is already checked on line 17"},
     {"replica-of-itself", {7, 19}, "'replica-of' forms a cycle through 'C'"},
     {"replica-of-replica", {7, 19}, "'B' is itself a replica; a replica must follow a master"},
-    {"replica-with-epoch", {7, 29}, "a replica has no epoch of its own"},
     {"replica-with-slots", {7, 29}, "a replica has no slots of its own"},
     {"restart-sometimes", {15, 25}, "'restart': expected 'anytime' or 'never', found 'perhaps'"},
     {"retries-zero", {9, 12}, "'retries': expected an integer from 1 to 254, found '0'"},

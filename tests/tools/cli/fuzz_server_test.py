@@ -151,7 +151,7 @@ def test_deleted_node_that_claims_slots_is_ignored(fuzz, script):
 
 def test_random_faults_are_injected(fuzz):
     (finding,) = fuzz("scenarios/manual/wrong-order.yaml", "--seed", 1, status=1)["findings"]
-    assert {"abort", "crash"} & set(finding["operations"])
+    assert any(event["text"].startswith(("abort", "crash")) for event in finding["events"])
 
 
 def test_unknown_is_not_success(fuzz, script):
@@ -209,9 +209,18 @@ expect: {no-lost-writes: holds}
 
 
 def test_step_that_may_fail_is_listed_if_it_always_does(fuzz, script):
-    path = script("{to: A, send: GTE b, on-error: continue}", "{to: A, send: PING}")
+    path = script("{to: B, send: GET b, on-error: continue}", "{to: A, send: PING}")
     (unchecked,) = fuzz(path, "--runs", 2)["unchecked"]
-    assert "step 1 never succeeded (A replied ERR unknown command" in unchecked["reason"]
+    assert "step 1 never succeeded (B replied MOVED" in unchecked["reason"]
+
+
+@pytest.mark.parametrize(
+    "step", ["to: A, send: GTE b", "to: A1, send: CLUSTER FAILOVER FROCE", "cli: reshrd A"]
+)
+def test_misspelt_step_that_may_fail_does_not_pass(fuzz, script, step):
+    path = script(f"{{{step}, on-error: continue}}", "{to: A, send: PING}")
+    gap = fuzz(path, "--runs", 1, status=3)["coverage_gap"]
+    assert gap == "no run sent a valid command in step 1"
 
 
 def test_vacuous_checks_and_unused_binaries_are_listed(fuzz, write_file, live_options):

@@ -2,10 +2,12 @@
 #include "tools/cluster/process/process_cluster.h"
 #include "tests/main.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <cstdlib>
+#include <ranges>
 #include <set>
 
 #include "models/scenario/assumptions.h"
@@ -135,6 +137,65 @@ servers: {node-timeout-ms: 1000, options: {hz: 15}})");
   EXPECT_EQ(cluster.query("B", {"CONFIG", "GET", "hz"}).value().items.at(1).text, "20");
   ASSERT_TRUE(cluster.wait_until_stable(seconds(30)));
   EXPECT_EQ(cluster.snapshot_node("A").view.value().config_epoch, 6u);  // it has the smaller ID
+}
+
+// Describes each node's view and replication state, with ports in place of the random IDs.
+std::string describe_views(ProcessCluster& cluster) {
+  std::string text;
+  for (const properties::NodeSnapshot& node : cluster.snapshot().nodes) {
+    const properties::LocalView& view = node.view.value();
+    text += fmt::format("{}: ok {}, in sync {}, current epoch {}, config epoch {}\n", node.name,
+                        view.state_ok, node.in_sync.value(), view.current_epoch, view.config_epoch);
+    std::set<std::string> lines;
+    for (const node::NodeLine& line : view.nodes) {
+      const node::NodeLine* const master = view.find_node(line.master_id);
+      std::string entry =
+          fmt::format("  {}@{} master {} of {}, epoch {}, connected {}, fail {}", line.port,
+                      line.bus_port, line.master, master ? master->port : 0, line.epoch,
+                      line.connected, line.fail || line.pfail);
+      for (const auto range : line.slots) entry += fmt::format(" {}-{}", range.first, range.last);
+      lines.insert(entry + "\n");
+    }
+    for (const std::string& line : lines) text += line;
+    const Reply shards = cluster.query(node.name, {"CLUSTER", "SHARDS"}).value();
+    text += fmt::format("  {} shards\n", shards.items.size());
+  }
+  // A replica shows its own config epoch only once it is a master.
+  for (const char* replica : {"D", "E", "F"}) {
+    cluster.query(replica, {"CLUSTER", "RESET", "SOFT"});
+    text += fmt::format("own epoch {}\n", cluster.snapshot_node(replica).view.value().config_epoch);
+  }
+  return text;
+}
+
+TEST(Binaries, StartLikeACreatedCluster) {
+  std::string empty = "cluster:\n";
+  for (const char name : std::string("ABCDEF"))
+    empty += fmt::format("  {}: {{joined: false}}\n", name);
+  ProcessCluster created(parse(empty),
+                         {.binaries = {{"", server()}}, .starts_without_files = true});
+  Args args = {"--cluster", "create", "--cluster-replicas", "1", "--cluster-yes"};
+  for (const Endpoint& node : created.endpoints() | std::views::reverse) {
+    args.insert(args.begin() + 2, node.address());
+  }
+  created.start_tool("cli", args);
+  created.advance(seconds(40));
+  ASSERT_EQ(created.tool_status("cli").exit_status, 0) << created.log("cli");
+
+  std::string text =
+      "script: []\ncluster:\n  A: {slots: [0-5460]}\n  B: {slots: [5461-10922]}\n"
+      "  C: {slots: [10923-16383]}\n";
+  for (const char* replica : {"D", "E", "F"}) {  // the tool chooses their masters at random
+    const std::string id = created.snapshot_node(replica).view.value().myself().master_id;
+    for (const char* master : {"A", "B", "C"}) {
+      if (created.initial_id(master) != id) continue;
+      text += fmt::format("  {}: {{replica-of: {}}}\n", replica, master);
+    }
+  }
+  scenario::Scenario scenario = parse(text);
+  scenario.script.reset();
+  ProcessCluster prepared(scenario, {.binaries = {{"", server()}}});
+  EXPECT_EQ(describe_views(prepared), describe_views(created));
 }
 
 TEST(Binaries, RejectUnsafeAndUnknownSettings) {
@@ -277,7 +338,8 @@ TEST(Binaries, ContinueFromASnapshotLikeTheOriginal) {
 
 TEST(Binaries, ReportFailuresAsValues) {
   using Kind = ServerFailure::Kind;
-  ProcessCluster cluster = start(kTwoMasters);
+  // A server that reaches this limit replies BUSY, and then does not hang.
+  ProcessCluster cluster = start(kTwoMasters + "servers: {options: {lua-time-limit: 3600000}}");
   const std::tuple<Args, Kind, const char*> cases[] = {
       {{"DEBUG", "ASSERT"}, Kind::assertion, "'1 == 2' is not true"},
       {{"DEBUG", "PANIC"}, Kind::assertion, "panic: DEBUG PANIC"},

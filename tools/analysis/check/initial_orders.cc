@@ -153,7 +153,7 @@ class InitialOrderChecker {
     std::ranges::sort(nodes, {}, [](const scenario::NodeSpec& node) { return node.id->value; });
     for (const scenario::NodeSpec& node : nodes) {
       order.ids.push_back(node.name.value);
-      if (node.epoch) order.epochs.emplace_back(node.epoch->value, node.name.value);
+      if (!node.replica_of) order.epochs.emplace_back(node.epoch->value, node.name.value);
     }
     std::ranges::sort(order.epochs);
     return order;

@@ -10,6 +10,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/time/time_text.h"
+#include "tools/analysis/fuzz/server/cause.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/shell_quote.h"
@@ -65,6 +66,7 @@ std::string format_server_finding(const fuzz::server::Finding& finding,
   std::string text = wrap_text("Violation:  ", finding.signature.check);
   text += wrap_text("Severity:   ", fmt::format("{}: {}", severity_name(finding.signature.severity),
                                                 finding.explanation));
+  text += wrap_text("Cause:      ", fuzz::server::format_cause(finding.cause));
   text += wrap_text("Signature:  ", format_server_signature(finding.signature));
   if (finding.occurrences.runs > 0) {
     text += wrap_text("Found in:   ", format_occurrences(finding.occurrences));
@@ -151,6 +153,8 @@ Json server_events_to_json(const sim::Trace& trace) {
 Json server_finding_to_json(const fuzz::server::Finding& finding, const FindingCommands& commands) {
   Json json = occurrences_to_json(server_signature_to_json(finding.signature), finding.occurrences);
   json["outcome"] = finding.explanation;
+  json["cause"] = finding.cause.text.empty() ? Json() : Json(finding.cause.text);
+  json["entry"] = finding.cause.entry.empty() ? Json() : Json(finding.cause.entry);
   json["reproduce"] = commands.reproduce;
   json["original"]["operations"] = finding.operations_before;
   json["shrunk"]["operations"] = finding.operations_after;
@@ -256,13 +260,14 @@ std::string format_server_trace(const sim::Trace& trace, const std::string& path
       find_trace_setting(trace, "server"), red("VIOLATED"), printable(trace.property),
       format_server_events(trace, SIZE_MAX),
       wrap_text("Severity:   ", find_trace_setting(trace, "severity") + ": " +
-                                    find_trace_setting(trace, "outcome")),
+                                    find_trace_setting(trace, "outcome")) +
+          wrap_text("Cause:      ", find_trace_setting(trace, "cause")),
       make_reproduce_command(trace, path));
 }
 
 Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {
   Json json{{"format", "slotlab-show-server/1"}, {"property", trace.property}};
-  for (const char* name : {"server", "severity", "outcome"}) {
+  for (const char* name : {"server", "severity", "outcome", "cause"}) {
     json[name] = find_trace_setting(trace, name);
   }
   json["reproduce"] = make_reproduce_command(trace, path);

@@ -183,6 +183,12 @@ void History::on_crash(const std::string& name, bool is_power_loss) {
   }
 }
 
+void History::record_deletion(const std::string& node) {
+  const bool had_aof = std::exchange(nodes_.at(node).has_aof, false);
+  on_crash(node, /*is_power_loss=*/false);
+  nodes_.at(node).has_aof = had_aof;
+}
+
 void History::on_fault(const sim::Fault& fault) {
   if (fault.recovery || !nodes_.contains(fault.actor)) return;
   was_disrupted_ = true;

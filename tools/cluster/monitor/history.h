@@ -40,6 +40,8 @@ class History final : private ClusterListener {
   void record_command(const std::string& node, const protocol::Args& args);
   // Call as soon as a client has received a reply.
   void record_reply(const Exchange& exchange);
+  // Call when the files of a node that is down are deleted.
+  void record_deletion(const std::string& node);
   // Reads the keys of all nodes. Call before commands that are not recorded.
   void observe_all();
 

@@ -19,20 +19,6 @@ using properties::SnapshotResult;
 
 constexpr const char* kUnknownKeys = "the keys of a node are unknown";
 
-SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed) {
-  for (const protocol::SlotRange gap : removed) {
-    for (const protocol::SlotRange range : std::exchange(slots, {})) {
-      if (range.first < gap.first) {
-        slots.push_back({range.first, std::min(range.last, protocol::Slot(gap.first - 1))});
-      }
-      if (range.last > gap.last) {
-        slots.push_back({std::max(range.first, protocol::Slot(gap.last + 1)), range.last});
-      }
-    }
-  }
-  return slots;
-}
-
 bool is_member(const std::string& name, const ClusterSnapshot& members) {
   return std::ranges::count(members.nodes, name, &NodeSnapshot::name) > 0;
 }
@@ -81,6 +67,20 @@ bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& me
 
 }  // namespace
 
+SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed) {
+  for (const protocol::SlotRange gap : removed) {
+    for (const protocol::SlotRange range : std::exchange(slots, {})) {
+      if (range.first < gap.first) {
+        slots.push_back({range.first, std::min(range.last, protocol::Slot(gap.first - 1))});
+      }
+      if (range.last > gap.last) {
+        slots.push_back({std::max(range.first, protocol::Slot(gap.last + 1)), range.last});
+      }
+    }
+  }
+  return slots;
+}
+
 std::optional<bool> has_copy(const std::string& key, const ClusterSnapshot& members) {
   bool is_known = true;
   for (const NodeSnapshot& node : members.nodes) {
@@ -113,6 +113,15 @@ void Monitor::record_removal(const std::string& node) {
   removed_.insert(node);
 }
 
+void Monitor::record_new_identity(const std::string& node) {
+  NodeSnapshot old = cluster_.snapshot_node(node);
+  removed_.insert(node);
+  if (!old.view) return;
+  old.name = name_old_identity(node);
+  old.status = sim::Status::permanently_down;
+  old_identities_.push_back(std::move(old));
+}
+
 // SOURCE: Redis 8.8.0, clusterCommand, which counts no keys in a slot that the node does not serve.
 ClusterSnapshot Monitor::take_snapshot(const std::vector<protocol::Slot>& key_slots) {
   ClusterSnapshot snapshot = cluster_.snapshot(key_slots);
@@ -129,6 +138,7 @@ ClusterSnapshot Monitor::take_snapshot(const std::vector<protocol::Slot>& key_sl
       node.keys[protocol::key_slot(entry.first)].push_back(entry.first);
     }
   }
+  snapshot.nodes.insert(snapshot.nodes.end(), old_identities_.begin(), old_identities_.end());
   return snapshot;
 }
 
@@ -137,6 +147,16 @@ ClusterSnapshot Monitor::select_members(ClusterSnapshot snapshot) const {
 }
 
 Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
+  // If a script forms several clusters, the one that is checked is that of the first slot owner.
+  if (scenario_.script && std::ranges::none_of(scenario_.nodes, &scenario::NodeSpec::joined)) {
+    const ClusterSnapshot all = cluster_.snapshot();
+    const auto first = std::ranges::find_if(all.nodes, [](const NodeSnapshot& node) {
+      return node.view && !node.view->myself().slots.empty();
+    });
+    for (const NodeSnapshot& node : all.nodes) {
+      if (first != all.nodes.end() && node.name != first->name) unjoined_.insert(node.name);
+    }
+  }
   options.node_timeout = sim::milliseconds(scenario_.servers.node_timeout_ms);
   options.was_disrupted = history_.was_disrupted();
   options.has_forgotten_node = has_forgotten_node_;

@@ -19,6 +19,12 @@ inline constexpr const char* kStateOk = "state-ok";
 
 using SlotRanges = std::vector<protocol::SlotRange>;
 
+// Returns the slots that are not in `removed`.
+SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed);
+
+// Returns the name of the identity that a node had before it got a new ID: "A.old".
+inline std::string name_old_identity(const std::string& node) { return node + ".old"; }
+
 // The result of the checks that need no entry in a scenario.
 struct CheckResults {
   std::vector<Violation> violations;
@@ -34,6 +40,9 @@ class Monitor {
   // Call before an operator's command is sent. Faults need not be recorded.
   void record_command(const std::string& node, const protocol::Args& args);
   void record_removal(const std::string& node);  // by --cluster del-node
+  // Call before the nodes.conf of a node that is down is deleted. Its present identity remains in
+  // snapshots as a permanently down node.
+  void record_new_identity(const std::string& node);
   History& history() { return history_; }
   const History& history() const { return history_; }
 
@@ -74,6 +83,7 @@ class Monitor {
   const scenario::Scenario& scenario_;
   History history_;
   std::set<std::string> unjoined_, removed_;
+  std::vector<properties::NodeSnapshot> old_identities_;
   bool has_forgotten_node_ = false;
 };
 

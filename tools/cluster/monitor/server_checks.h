@@ -15,6 +15,14 @@ namespace slotlab::cluster {
 inline constexpr const char* kNoServerCrash = "no-server-crash";
 inline constexpr const char* kNoServerHang = "no-server-hang";
 
+// The mechanism that led to a violation. All members are empty if it is unknown.
+struct Cause {
+  std::string text = {};       // one or two sentences about this run
+  std::string signature = {};  // the same for all runs with this mechanism, on any build
+  std::string entry = {};      // where the documentation lists it; empty if it is new
+  auto members() { return std::tie(text, signature, entry); }
+};
+
 struct Violation {
   std::string check = {};  // a property, or a built-in check
   // Identifies the defect regardless of the run, as the text of an assertion does. May be empty.
@@ -22,12 +30,16 @@ struct Violation {
   std::string explanation = {};
   sim::Severity severity = sim::Severity::permanent;
   std::vector<std::string> other_checks = {};  // violated as severely, but not reported
+  std::string lost_element = {};               // of a workload's key
+  Cause cause = {};
 
   bool is_server_failure() const { return check == kNoServerCrash || check == kNoServerHang; }
   bool is_like(const Violation& other) const {
     return check == other.check && detail == other.detail && severity == other.severity;
   }
-  auto members() { return std::tie(check, detail, explanation, severity, other_checks); }
+  auto members() {
+    return std::tie(check, detail, explanation, severity, other_checks, lost_element, cause);
+  }
 };
 
 Violation describe_server_failure(const ServerFailure& failure);

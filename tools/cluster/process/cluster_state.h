@@ -31,7 +31,8 @@ struct ProcessCluster::Member {
 };
 
 struct ProcessCluster::State {
-  std::vector<Endpoint> endpoints;
+  std::vector<Endpoint> endpoints, initial_endpoints;
+  unsigned new_addresses = 0;
   std::map<std::string, Member> members;
   ServerSetup empty_setup;  // for add_node()
   std::map<ConnectionKey, ClientConnection> connections;

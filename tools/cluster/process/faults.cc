@@ -84,6 +84,8 @@ const std::vector<ServerFailure>& ProcessCluster::failures() {
   while (state_->seen_terminations < simulation_.terminations().size()) {
     const Termination& end = simulation_.terminations()[state_->seen_terminations++];
     if (end.kind == Termination::Kind::exit && end.code == 0) continue;  // SHUTDOWN
+    // terminate() may precede the installation of the server's handler.
+    if (end.kind == Termination::Kind::signal && end.code == SIGTERM) continue;
     for (const auto& [name, member] : state_->members) {
       if (member.host != end.host || member.setup == nullptr) continue;
       std::string_view output = log(name);
@@ -120,6 +122,11 @@ void ProcessCluster::inject(const sim::Fault& fault) {
     find_member(fault.actor).binary.clear();
   }
   start_node(fault.actor);
+}
+
+void ProcessCluster::terminate(const std::string& node) {
+  check_process_fault({.kind = sim::FaultKind::crash, .actor = node}, status(node));
+  simulation_.send_signal(host(node), SIGTERM);
 }
 
 void ProcessCluster::inject_network_fault(const sim::Fault& fault) {

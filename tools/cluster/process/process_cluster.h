@@ -26,6 +26,8 @@ struct ProcessClusterOptions {
   std::map<std::string, std::string> config = {};
   bool directed = false;      // switch to directed mode at the end of the setup
   std::string password = {};  // requirepass; send() and query() authenticate with it
+  // The servers start without files, and choose their own IDs. REQUIRES: starts_empty(scenario).
+  bool starts_without_files = false;
 };
 
 // A server ended without an injected fault.
@@ -99,6 +101,12 @@ class ProcessCluster final : public Cluster {
   // Starts an empty master that knows no other node, and appends it to endpoints().
   // ERRORS: throws InputError if the name is in use or `binary` is not bound.
   Endpoint add_node(const std::string& name, const std::string& binary = {});
+  // Sends SIGTERM. The node is down once it has exited. ERRORS: throws FaultError if it is down.
+  void terminate(const std::string& node);
+  // Gives a node the address at which `former_holder` started, or an unused one if that is empty.
+  // Its previous address stops responding. A node that is down at the target gets an unused one.
+  // ERRORS: throws FaultError unless the node is down and no running node has the address.
+  void move_node(const std::string& node, const std::string& former_holder = {});
   // Starts the redis-cli or valkey-cli of `binary` on a host of its own. It runs as time advances.
   // `args` excludes the program name. The name of a tool that has ended can be reused.
   // ERRORS: throws InputError if the name is in use or there is no such program.
@@ -130,6 +138,7 @@ class ProcessCluster final : public Cluster {
   Member& find_member(const std::string& name) const;
   const ServerSetup& find_setup(const std::string& node) const;
   void register_node(ServerSetup setup, const std::string& binary);
+  void set_address(const std::string& node, const std::string& ip, std::uint16_t port);
   void start_node(const std::string& node);
   void start_new_node(const std::string& node);
   void finish_setup(bool holds_bus);

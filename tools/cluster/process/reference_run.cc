@@ -50,12 +50,31 @@ bool fail_over_and_rejoin(ProcessCluster& cluster) {
   return elected && await_role(cluster, "A", "slave");
 }
 
+// A fork with another cluster protocol may reject a prepared nodes.conf.
+std::unique_ptr<ProcessCluster> start_reference_cluster(ProcessClusterOptions options) {
+  scenario::Scenario scenario = make_reference_scenario();
+  try {
+    return std::make_unique<ProcessCluster>(scenario, options);
+  } catch (const sim::process::SimulationError&) {
+    throw;
+  } catch (const InputError&) {
+    options.starts_without_files = true;
+  }
+  for (scenario::NodeSpec& node : scenario.nodes) {
+    node.slots.clear();
+    node.replica_of.reset();
+    node.joined = false;
+    node.epoch.emplace().value = 0;
+  }
+  return std::make_unique<ProcessCluster>(scenario, options);
+}
+
 }  // namespace
 
 ReferenceRun execute_reference_run(const ServerBinary& binary,
                                    const sim::process::SimulationOptions& options) {
-  ProcessCluster cluster(make_reference_scenario(),
-                         {.binaries = {{"", binary}}, .simulation = options});
+  const auto servers = start_reference_cluster({.binaries = {{"", binary}}, .simulation = options});
+  ProcessCluster& cluster = *servers;
   migrate_reference_slots(cluster);
   const bool completed = fail_over_and_rejoin(cluster) &&
                          cluster.send("B", {"GET", "b"}) == protocol::Reply::bulk("2");

@@ -112,6 +112,19 @@ void protect_orphaned_keys(const scenario::NodeSpec& node, const protocol::SlotC
   }
 }
 
+// A server ignores a replica's own config epoch in nodes.conf, so the node starts as an empty
+// master and is made a replica before it contacts another node. SOURCE: Redis 7.0.15,
+// clusterLoadConfig in src/cluster.c.
+void keep_replica_epoch(const node::NodeSettings& settings, node::DurableState& state,
+                        ServerSetup& setup) {
+  node::NodeRecord& myself = state.nodes.at(state.me);
+  if (myself.master == protocol::kNoNode || myself.config_epoch == 0) return;
+  setup.commands.push_back({"CLUSTER", "REPLICATE", settings.directory[myself.master].id});
+  myself.replica = false;
+  myself.master = protocol::kNoNode;
+  myself.shard = state.me;
+}
+
 // The binary of a node that has a dialect must be such a release.
 void check_dialect_binding(const scenario::Scenario& scenario, const scenario::NodeSpec& node,
                            const ServerBinaries& binaries) {
@@ -158,12 +171,20 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
     setup.upgrade = spec.upgrade;
     add_key_file(scenario, spec, setup);
     protect_orphaned_keys(spec, settings.slots, state, setup);
+    keep_replica_epoch(settings, state, setup);
     const bool has_shards = find_binary(binaries, spec.binary.value).is_at_least(7, 2);
     setup.files["nodes.conf"] =
         node::format_nodes_conf(state, has_shards ? settings : older_settings);
     setups.push_back(std::move(setup));
   }
   return setups;
+}
+
+bool starts_empty(const scenario::Scenario& scenario) {
+  return std::ranges::all_of(scenario.nodes, [](const scenario::NodeSpec& node) {
+    return !node.joined && !node.id && (!node.epoch || node.epoch->value == 0) && !node.anchor &&
+           node.slots.empty() && node.keys.empty();
+  });
 }
 
 ServerSetup make_empty_server_setup(const scenario::Scenario& scenario,

@@ -32,6 +32,9 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& scenario,
                                             const ServerBinaries& binaries,
                                             const ServerConfig& overrides = {});
 
+// Returns true if no node knows another, or has an ID, an epoch, slots or keys.
+bool starts_empty(const scenario::Scenario& scenario);
+
 // Returns the setup of a server that starts without files. The caller sets the endpoint.
 ServerSetup make_empty_server_setup(const scenario::Scenario& scenario,
                                     const ServerConfig& overrides);

@@ -85,11 +85,12 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
   state_->empty_setup = make_empty_server_setup(scenario, options_.config);
   for (ServerSetup& setup : make_server_setups(scenario, options_.binaries, options_.config)) {
     const std::string binary = setup.binary;
+    if (options_.starts_without_files) setup.files.clear();
     register_node(std::move(setup), binary);
   }
   // Start masters first: a replica that cannot reach its master waits a second before retrying.
   // Random gaps give the servers' timers different phases.
-  const bool holds_bus = is_changed_by_gossip(scenario);
+  const bool holds_bus = !options_.starts_without_files && is_changed_by_gossip(scenario);
   for (const Endpoint& node : endpoints()) simulation_.hold_port(get_bus_port(node), holds_bus);
   sim::Random random = sim::Random(options_.simulation.seed).stream("startup");
   for (const bool replicas : {false, true}) {
@@ -143,8 +144,32 @@ void ProcessCluster::register_node(ServerSetup setup, const std::string& binary)
       simulation_.add_host({endpoint.port, get_bus_port(endpoint)}, ip);
   for (const auto& [path, contents] : setup.files) simulation_.write_file(added, path, contents);
   state_->endpoints.push_back(endpoint);
+  state_->initial_endpoints.push_back(endpoint);
   state_->members[endpoint.name] = {added, std::make_shared<ServerSetup>(std::move(setup)), binary};
   find_member(endpoint.name).ip = ip;
+}
+
+void ProcessCluster::set_address(const std::string& node, const std::string& ip,
+                                 std::uint16_t port) {
+  Member& member = find_member(node);
+  const auto setup = std::make_shared<ServerSetup>(*member.setup);
+  setup->endpoint = state_->endpoints[find_fault_target(node)] = Endpoint{node, ip, port};
+  member.setup = setup;
+  member.ip = parse_ip_address(ip);
+  simulation_.set_address(member.host, {port, get_bus_port(setup->endpoint)}, member.ip);
+}
+
+void ProcessCluster::move_node(const std::string& node, const std::string& former_holder) {
+  const std::uint16_t port = find_setup(node).endpoint.port;
+  if (status(node) != sim::Status::down) throw FaultError(node + " is running");
+  if (former_holder.empty()) {
+    const unsigned number = state_->new_addresses++;
+    return set_address(node, fmt::format("127.1.{}.{}", number / 250, number % 250 + 1), port);
+  }
+  const Endpoint target = state_->initial_endpoints[find_fault_target(former_holder)];
+  const auto holder = std::ranges::find(endpoints(), target.address(), &Endpoint::address);
+  if (holder != endpoints().end() && holder->name != node) move_node(std::string(holder->name));
+  set_address(node, target.ip, target.port);
 }
 
 void ProcessCluster::start_node(const std::string& node) {
@@ -167,6 +192,10 @@ void ProcessCluster::start_new_node(const std::string& node) {
   for (const protocol::Args& command : setup.commands) run_setup_command(*this, node, command);
   run_setup_command(*this, node, {"DBSIZE"},
                     protocol::Reply::integer(static_cast<std::int64_t>(setup.key_count)));
+  if (setup.files.contains("nodes.conf")) return;
+  const auto identified = std::make_shared<ServerSetup>(setup);
+  if (const auto reply = query(node, {"CLUSTER", "MYID"})) identified->id = printable(reply->text);
+  find_member(node).setup = identified;
 }
 
 Endpoint ProcessCluster::add_node(const std::string& name, const std::string& binary) {
@@ -179,8 +208,6 @@ Endpoint ProcessCluster::add_node(const std::string& name, const std::string& bi
   ++setup.endpoint.port;
   register_node(setup, binary);
   start_new_node(name);
-  if (const auto reply = query(name, {"CLUSTER", "MYID"})) setup.id = printable(reply->text);
-  find_member(name).setup = std::make_shared<ServerSetup>(setup);
   return setup.endpoint;
 }
 

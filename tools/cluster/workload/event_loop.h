@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,9 @@ class EventLoop {
   // Advances the cluster by `time`. Stops early and returns true once `until` holds, which is
   // evaluated after every event and should be cheap.
   bool run(sim::Duration time, const std::function<bool()>& until);
+
+  // The nodes that may belong to another cluster. A client reaches them only by a redirection.
+  std::set<std::string> foreign_nodes = {};
 
  private:
   struct PendingCall {

@@ -33,7 +33,13 @@ void RoutingClient::execute(protocol::Args args, ExchangeHandler on_done) {
   redirections_ = 0;
   const std::vector<Endpoint>& nodes = loop_.cluster().endpoints();
   const auto owner = owners_.find(protocol::key_slot(args_.at(1)));
-  send_to(owner != owners_.end() ? owner->second : nodes[failures_ % nodes.size()].name);
+  if (owner != owners_.end()) return send_to(owner->second);
+  std::size_t seed = failures_;
+  while (seed < failures_ + nodes.size() &&
+         loop_.foreign_nodes.contains(nodes[seed % nodes.size()].name)) {
+    ++seed;
+  }
+  send_to(nodes[seed % nodes.size()].name);
 }
 
 void RoutingClient::send_to(const std::string& node) {

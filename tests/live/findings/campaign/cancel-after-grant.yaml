@@ -9,6 +9,6 @@ script:
   - {delay: [B, A], by: 200ms, symmetric: false}
   - {migrate: 3300, to: B, atomic: true}
   - {to: B, send: CLUSTER NODES, assert: owner 3300 B, within: 5s}
-  - {to: A, send: CLUSTER MIGRATION CANCEL ALL, on-error: continue}  # Redis
-  - {to: A, send: CLUSTER CANCELSLOTMIGRATIONS, on-error: continue}  # Valkey
+  # On Redis, the command is CLUSTER MIGRATION CANCEL ALL.
+  - {to: A, send: CLUSTER CANCELSLOTMIGRATIONS, on-error: continue}
   - {workload: [string], tags: [b], for: 10ms}

@@ -11,8 +11,8 @@ skip-checks: [topology-replies-agree]
 
 script:
   - {migrate: 3300, to: B}
-  - {to: [A, A1, C], send: CLUSTER NODES, assert: epoch 4 B, within: 20s}
-  - {to: C1, send: CLUSTER NODES, assert: epoch 4 B, within: 20s}
+  - {to: [A, A1, C], send: CLUSTER NODES, assert: epoch 6 B, within: 20s}
+  - {to: C1, send: CLUSTER NODES, assert: epoch 6 B, within: 20s}
   - {crash: C1}
   # B misses the failover.
   - {crash: B}

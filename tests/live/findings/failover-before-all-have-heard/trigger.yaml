@@ -12,7 +12,7 @@ skip-checks: [topology-replies-agree]
 script:
   - {crash: C1}
   - {migrate: 3300, to: B}
-  - {to: [A, A1, C], send: CLUSTER NODES, assert: epoch 4 B, within: 20s}
+  - {to: [A, A1, C], send: CLUSTER NODES, assert: epoch 6 B, within: 20s}
   # B misses the failover.
   - {crash: B}
   - {to: A1, send: CLUSTER FAILOVER}

@@ -1,7 +1,6 @@
 #include "tools/analysis/fuzz/server/campaign.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -12,6 +11,7 @@
 #include "sim/os/clock.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/analysis/fuzz/batch.h"
+#include "tools/analysis/fuzz/server/cause.h"
 #include "tools/analysis/fuzz/server/generator.h"
 #include "tools/analysis/fuzz/server/origin.h"
 #include "tools/analysis/fuzz/server/reduction.h"
@@ -180,7 +180,9 @@ class Campaign {
 
   Signature make_signature(const Violation& violation, const RunOutcome& outcome) const {
     Signature signature{violation.check, violation.severity, violation.detail, {}};
-    if (!violation.detail.empty() || violation.severity < options_.fail_on) return signature;
+    if (violation.severity < options_.fail_on) return signature;
+    signature.detail = describe_failure(violation, options_.scenario.has_value());
+    if (!violation.detail.empty() || !violation.cause.signature.empty()) return signature;
     std::set<std::string> kinds;
     for (const auto& [kind, count] : outcome.operations) {
       const bool delays_messages =
@@ -188,9 +190,6 @@ class Campaign {
       kinds.insert(delays_messages ? "message-delay" : kind);
     }
     if (options_.scenario) kinds.insert("scenario '" + options_.scenario->title + "'");
-    if (options_.scenario && !violation.other_checks.empty()) {
-      signature.detail = fmt::format("also violates {}", fmt::join(violation.other_checks, ", "));
-    }
     signature.operations.assign(kinds.begin(), kinds.end());
     return signature;
   }
@@ -412,8 +411,9 @@ class Campaign {
   // Sorts the candidates, and removes those that a simpler one explains.
   void merge_shrunk_runs() {
     std::ranges::stable_sort(candidates_, {}, [](const ShrunkRun& each) {
-      return std::tuple(!each.original.violation.is_server_failure(), each.signature.check,
-                        each.signature.operations.size());
+      const Violation& violation = each.original.violation;
+      return std::tuple(!violation.is_server_failure(), !violation.cause.entry.empty(),
+                        each.signature.check, each.signature.operations.size());
     });
     for (ShrunkRun& each : std::exchange(candidates_, {})) {
       if (find_candidate(each.signature) == candidates_.size()) {
@@ -425,10 +425,9 @@ class Campaign {
   // Repeats the shrunk run on new servers, as the user will. An interrupt does not cancel this.
   Finding record(const ShrunkRun& candidate) const {
     const Reduction& reduction = candidate.reduction;
-    const Signature& signature = candidate.signature;
     const scenario::Scenario original = make_scenario(candidate.original.seed);
     Finding finding;
-    finding.signature = signature;
+    finding.signature = candidate.signature;
     finding.occurrences.seed = candidate.original.seed;
     finding.operations_before = make_identity_reduction(original, 0).operations.size();
     finding.operations_after = reduction.operations.size();
@@ -441,18 +440,19 @@ class Campaign {
     const auto violation = std::ranges::find_if(outcome.violations, [&](const Violation& each) {
       return each.is_like(candidate.original.violation);
     });
-    finding.explanation = violation != outcome.violations.end()
-                              ? violation->explanation
-                              : candidate.original.violation.explanation +
-                                    " (this did not recur when the run was repeated)";
+    const bool has_recurred = violation != outcome.violations.end();
+    finding.explanation = (has_recurred ? *violation : candidate.original.violation).explanation;
+    if (!has_recurred) finding.explanation += " (this did not recur when the run was repeated)";
+    finding.cause = (has_recurred ? *violation : candidate.original.violation).cause;
     finding.logs = std::move(outcome.logs);
     sim::Trace& trace = finding.trace;
     trace.driver = sim::kServerDriver;
     trace.seed = reduction.seed;
-    trace.property = signature.check;
+    trace.property = finding.signature.check;
     trace.settings = {{"server", result_.server},
-                      {"severity", sim::severity_name(signature.severity)},
-                      {"outcome", finding.explanation}};
+                      {"severity", sim::severity_name(finding.signature.severity)},
+                      {"outcome", finding.explanation},
+                      {"cause", format_cause(finding.cause)}};
     trace.events = std::move(outcome.events);
     trace.scenario_text = scenario::to_yaml(finding.scenario);
     return finding;

@@ -44,6 +44,7 @@ struct Finding {
   // The shrunk run, which trace.seed repeats.
   scenario::Scenario scenario;
   std::string explanation;
+  cluster::Cause cause;
   sim::Trace trace;                         // with the settings "server", "severity" and "outcome"
   std::map<std::string, std::string> logs;  // by node or tool; untrusted
 };
@@ -54,7 +55,7 @@ struct CampaignResult {
   std::string server;        // "redis 8.8.0"
   std::string coverage_gap;  // why runs without a finding do not pass, or ""
   std::optional<sim::StopCause> stopped_by;
-  std::vector<Finding> findings;                        // crashes and hangs first
+  std::vector<Finding> findings;                        // crashes and hangs first, then new causes
   std::map<Signature, Occurrences> known;               // that the old binaries also have
   std::map<Signature, Occurrences> tolerated;           // below CampaignOptions::fail_on
   std::map<Signature, std::string> tolerated_outcomes;  // that of the first run of each

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "models/protocol/key_slot.h"
+#include "models/scenario/load.h"
 #include "models/scenario/script.h"
 #include "tools/analysis/fuzz/server/run.h"
 #include "tools/analysis/fuzz/server/sampling.h"
@@ -16,10 +17,22 @@ using Shard = std::vector<std::string>;  // node names, the master first
 // The hash tags of the slots that have keys and migrate: 3300, 3168, 7365 and 15495.
 const std::vector<std::string> kHashTags = {"b", "f", "c", "a"};
 constexpr const char* kEmptyMaster = "X";
+constexpr const char* kForeignMaster = "Y";          // a cluster of its own
 constexpr const char* kSilentAddress = "192.0.2.1";  // RFC 5737; exists only in the simulation
 
 bool has_atomic_migration(const cluster::ServerBinary& binary) {
   return binary.product == "valkey" ? binary.is_at_least(9, 0) : binary.is_at_least(8, 4);
+}
+
+// Returns the options that make `--cluster reshard` migrate atomically, if it can.
+// SOURCE: valkey-io/valkey#2755 and redis/redis#15338.
+std::optional<std::vector<std::string>> find_atomic_options(const cluster::ServerBinary& binary) {
+  const bool is_valkey = binary.product == "valkey";
+  if (binary.cli_path.empty() ||
+      !(is_valkey ? binary.is_at_least(9, 1) : binary.is_at_least(8, 10))) {
+    return std::nullopt;
+  }
+  return std::vector<std::string>(is_valkey ? 1 : 0, "--cluster-use-atomic-slot-migration");
 }
 
 scenario::NodeSpec make_master(std::size_t index, std::size_t count, protocol::Epoch epoch) {
@@ -60,6 +73,16 @@ std::vector<scenario::NodeSpec> generate_nodes(sim::Random& random) {
     nodes.emplace_back().name.value = kEmptyMaster;
     nodes.back().epoch = Sourced<protocol::Epoch>{0};
   }
+  // A replica has an epoch of its own after --cluster create, and none after add-node.
+  if (random.bernoulli(2, 3)) scenario::assign_replica_epochs(nodes);
+  for (scenario::NodeSpec& node : nodes) {
+    if (!node.epoch) node.epoch = Sourced<protocol::Epoch>{0};
+  }
+  if (masters > 1 && random.bernoulli(1, 8)) {
+    nodes.emplace_back().name.value = kForeignMaster;
+    nodes.back().joined = false;
+    nodes.back().epoch = Sourced<protocol::Epoch>{20};
+  }
   return nodes;
 }
 
@@ -71,6 +94,7 @@ class ScriptGenerator {
                   sim::Random random)
       : scenario_(scenario), binary_(binary), random_(random) {
     for (const scenario::NodeSpec& node : scenario.nodes) {
+      if (!node.joined) continue;
       if (!node.replica_of) shards_.emplace_back();
       shards_.back().push_back(node.name.value);
       for (const auto& keys : node.keys) owners_[keys.slot.value] = shards_.size() - 1;
@@ -82,12 +106,17 @@ class ScriptGenerator {
     }
     source_ = owners_.at(protocol::key_slot(tags_.front()));
     destination_ = sample_other_shard(source_);
+    moving_node_ = sample_node();
   }
 
   scenario::Script generate() {
     const std::vector<Maker> makers = sample_makers();
     const std::uint64_t long_waits_in_8 = random_.between(1, 4);
     scenario::Script script;
+    if (scenario_.node(kForeignMaster) != nullptr) {
+      script.steps.push_back(
+          {make_send({kForeignMaster}, {"CLUSTER", "ADDSLOTS", oper::slot_arg(0)})});
+    }
     for (std::uint64_t left = random_.between(8, 40); left > 0; --left) {
       const sim::Duration wait = sample_wait(long_waits_in_8);
       const Action action = (this->*sample(random_, makers))();
@@ -114,11 +143,19 @@ class ScriptGenerator {
 
   // Returns the enabled kinds of operation. A kind is repeated according to its weight.
   std::vector<Maker> sample_makers() {
-    const bool has_replicas = scenario_.nodes.size() > shards_.size();
+    const bool has_replicas =
+        std::ranges::any_of(shards_, [](const Shard& shard) { return shard.size() > 1; });
     // Without migrations, a script concentrates on role changes under faults.
     const bool can_migrate = shards_.size() > 1 && !(has_replicas && random_.bernoulli(1, 3));
     const bool is_atomic = can_migrate && has_atomic_migration(binary_) && random_.bernoulli(3, 4);
     const bool has_cli = !binary_.cli_path.empty();
+    const bool has_atomic_cli =
+        find_atomic_options(binary_) &&
+        std::ranges::all_of(scenario_.nodes, [](const scenario::NodeSpec& node) {
+          return node.binary.value.empty();
+        });
+    // Without persistence, most restarts only show the documented loss of all keys.
+    const bool persists = scenario_.servers.persist_keys;
     std::vector<Maker> makers;
     const auto add = [&](Maker maker, bool is_possible, unsigned percent, unsigned max_weight) {
       if (!is_possible || !random_.bernoulli(percent, 100)) return;
@@ -126,12 +163,16 @@ class ScriptGenerator {
     };
     while (makers.empty()) {
       add(&ScriptGenerator::make_atomic_migration, is_atomic, 100, 6);
+      add(&ScriptGenerator::make_atomic_reshard, is_atomic && has_atomic_cli, 30, 2);
       add(&ScriptGenerator::make_cancel, is_atomic, 50, 3);
       add(&ScriptGenerator::make_migration, can_migrate, is_atomic ? 15 : 90, 4);
       add(&ScriptGenerator::make_partial_migration, can_migrate, is_atomic ? 5 : 30, 2);
       add(&ScriptGenerator::make_fix, has_cli, 10, 1);
       add(&ScriptGenerator::make_failover, has_replicas, can_migrate ? 60 : 90, 4);
-      add(&ScriptGenerator::make_restart, true, 40, 2);
+      add(&ScriptGenerator::make_restart, true, persists ? 40 : 10, 2);
+      add(&ScriptGenerator::make_new_address, true, persists ? 20 : 5, 1);
+      add(&ScriptGenerator::make_address_reuse, scenario_.node(kForeignMaster) != nullptr, 70, 2);
+      add(&ScriptGenerator::make_new_identity, has_replicas, 6, 1);
       add(&ScriptGenerator::make_partition, true, can_migrate ? 40 : 70, 2);
       add(&ScriptGenerator::make_slowdown, true, can_migrate ? 25 : 50, 2);
       add(&ScriptGenerator::make_reset, true, 20, 2);
@@ -196,6 +237,19 @@ class ScriptGenerator {
     if (random_.bernoulli(1, 8)) ++migrate.slots.last;  // overlaps other migrations only in part
     return migrate;
   }
+  // The tool takes the lowest slots of the source, so it must take enough to reach a key.
+  Action make_atomic_reshard() {
+    const scenario::MigrateAction migrate = sample_migration();
+    const std::string& source = shards_[source_].front();
+    const auto& slots = scenario_.node(source)->slots;
+    const int count = slots.empty() ? 1 : migrate.slots.first + 1 - slots.front().value.first;
+    scenario::CliAction cli{{"reshard", source, "--cluster-from", "<" + source + ".id>",
+                             "--cluster-to", "<" + migrate.to + ".id>", "--cluster-slots",
+                             std::to_string(std::max(count, 1))}};
+    const std::vector<std::string> options = *find_atomic_options(binary_);
+    cli.args.insert(cli.args.end(), options.begin(), options.end());
+    return cli;
+  }
   Action make_cancel() {
     if (binary_.product == "valkey") {
       return make_send(sample_shard(), {"CLUSTER", "CANCELSLOTMIGRATIONS"});
@@ -214,9 +268,33 @@ class ScriptGenerator {
     return make_send({shard->back(), shard->front()}, args);
   }
 
-  Action make_restart() {
-    return scenario::FaultAction{{.actor = sample_node(), .power_loss = random_.bernoulli(1, 5)},
-                                 sample_fault_duration()};
+  scenario::FaultAction sample_restart(const std::string& node) {
+    const std::uint64_t way = random_.below(6);
+    return {{.actor = node, .power_loss = way == 0}, sample_fault_duration(), way >= 4};
+  }
+  Action make_restart() { return sample_restart(sample_node()); }
+  // Only one node moves, because two that move at the same time need not find each other again.
+  Action make_new_address() {
+    scenario::FaultAction restart = sample_restart(moving_node_);
+    restart.address = scenario::kNewAddress;
+    return restart;
+  }
+  Action make_address_reuse() {
+    if (random_.bernoulli(1, 2)) return make_new_address();
+    scenario::FaultAction restart = sample_restart(kForeignMaster);
+    restart.address = moving_node_;
+    return restart;
+  }
+  // Only one node loses its disk. A later membership change may add it again.
+  Action make_new_identity() {
+    if (std::exchange(has_lost_disk_, true)) return make_reset();
+    const Shard* shard = &sample_shard();
+    while (shard->size() == 1) shard = &sample_shard();
+    has_changed_members_ = true;
+    removed_ = shard->back();
+    scenario::FaultAction restart = sample_restart(removed_);
+    restart.deleted_files = scenario::DeletedFiles::all;
+    return restart;
   }
   sim::Fault sample_network_fault(sim::FaultKind kind) {
     sim::Fault fault{.kind = kind, .actor = sample_node(), .peer = sample_node()};
@@ -287,8 +365,8 @@ class ScriptGenerator {
   std::map<protocol::Slot, std::size_t> owners_;  // indices into shards_
   std::size_t source_ = 0, destination_ = 0;      // likewise, for the latest migration
   std::vector<std::string> tags_;
-  std::string removed_;
-  bool has_changed_members_ = false;
+  std::string removed_, moving_node_;
+  bool has_changed_members_ = false, has_lost_disk_ = false;
 };
 
 }  // namespace
@@ -315,6 +393,7 @@ scenario::Scenario generate_scenario(std::uint64_t seed, const cluster::ServerBi
     const auto choice = static_cast<std::ptrdiff_t>(random.below(binaries.size()));
     node.binary.value = std::next(binaries.begin(), choice)->first;
   }
+  scenario::separate_unjoined_nodes(scenario);
   scenario::add_default_script_checks(scenario);
   scenario.script = std::make_shared<const scenario::Script>(
       ScriptGenerator(scenario, binary, sim::Random(seed).stream("script")).generate());

@@ -4,6 +4,7 @@
 
 #include "models/client/client.h"
 #include "models/protocol/key_slot.h"
+#include "tools/analysis/fuzz/server/mechanisms.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -40,11 +41,25 @@ class ActorView final : public sim::SystemView {
 };
 
 // Returns the scenario's slots, without the anchor slots of permanently down nodes.
-std::vector<protocol::SlotRange> list_checked_slots(const properties::ActorRoles& roles,
+// If it has none, returns those that the members have claimed in the run.
+std::vector<protocol::SlotRange> list_checked_slots(const RunContext& context,
                                                     const ClusterSnapshot& snapshot) {
+  const properties::ActorRoles& roles = *context.compiled.roles;
+  if (roles.slots.count() == 0) {
+    const SlotRanges all = {{0, protocol::kSlots - 1}};
+    SlotRanges unclaimed = all;
+    for (const Change& change : context.timeline.changes()) {
+      if (change.kind != Change::Kind::gain ||
+          std::ranges::count(snapshot.nodes, change.node, &NodeSnapshot::name) == 0) {
+        continue;
+      }
+      unclaimed = cluster::subtract_ranges(std::move(unclaimed), change.slots);
+    }
+    return cluster::subtract_ranges(all, unclaimed);
+  }
   std::set<sim::ActorId> lost;
   for (const NodeSnapshot& node : snapshot.nodes) {
-    if (node.status != sim::Status::permanently_down) continue;
+    if (node.status != sim::Status::permanently_down || !context.is_node(node.name)) continue;
     lost.insert(roles.directory[roles.directory.by_name(node.name)].actor);
   }
   std::vector<protocol::SlotRange> slots;
@@ -101,7 +116,7 @@ PropertyChecks::Result PropertyChecks::evaluate_on_actors(const std::string& pro
 PropertyChecks::Result PropertyChecks::evaluate(const std::string& property,
                                                 const ClusterSnapshot& snapshot) const {
   if (std::ranges::count(kActorProperties, property) > 0) return evaluate_on_actors(property);
-  return context_.monitor.evaluate(property, snapshot, list_checked_slots(roles_, snapshot));
+  return context_.monitor.evaluate(property, snapshot, list_checked_slots(context_, snapshot));
 }
 
 PropertyChecks::Result PropertyChecks::evaluate(const scenario::CheckSpec& check,
@@ -157,7 +172,7 @@ properties::Rating PropertyChecks::rate(const std::string& property,
     return worst == wrong_reads_.end() ? properties::Rating{} : worst->second;
   }
   const bool was_interrupted = evaluate_on_actors("operator-aborted").verdict == Verdict::holds;
-  return context_.monitor.rate(property, members, list_checked_slots(roles_, members),
+  return context_.monitor.rate(property, members, list_checked_slots(context_, members),
                                {.was_interrupted = was_interrupted});
 }
 
@@ -169,7 +184,7 @@ bool PropertyChecks::is_healthy() {
     if (check.name() != "no-key-loss" || rate(check.name(), members).excuse.empty()) return false;
   }
   return check_topology(members).empty() &&
-         context_.monitor.check_state(members, list_checked_slots(roles_, members))
+         context_.monitor.check_state(members, list_checked_slots(context_, members))
              .violations.empty();
 }
 
@@ -236,6 +251,7 @@ void PropertyChecks::check_workloads() {
     for (const cluster::ValueAnomaly& anomaly : values.anomalies) {
       add(kWorkloadValues, anomaly.description,
           context_.monitor.history().rate_loss(anomaly.key, anomaly.element, /*is_final=*/true));
+      violations_.back().lost_element = anomaly.element;
     }
   }
   if (has_read_all) context_.outcome.covered.insert(make_check_goal(kWorkloadValues));
@@ -248,10 +264,14 @@ void PropertyChecks::check_left_open_slots(const ClusterSnapshot& members) {
     const Result result = properties::evaluate_property(kNoOpenSlots, ClusterSnapshot{{*node}},
                                                         {{open.slot, open.slot}});
     if (result.verdict != Verdict::violated) continue;
-    return add(kNoOpenSlots,
-               fmt::format("{} exited with status 0, but slot {} is still open on {}", open.tool,
-                           open.slot, open.node),
-               properties::classify({.is_unfinished = true}));
+    add(kNoOpenSlots,
+        fmt::format("{} exited with status 0, but slot {} is still open on {}", open.tool,
+                    open.slot, open.node),
+        properties::classify({.is_unfinished = true}));
+    violations_.back().cause = {
+        "The tool did not close the slot. Its last output is: " + open.last_output,
+        "A tool reports success and leaves a slot open", kCampaignEntry};
+    return;
   }
 }
 
@@ -304,7 +324,7 @@ void PropertyChecks::check_end_state() {
   const std::vector<Violation> topology = check_topology(members);
   cluster::CheckResults built_in[] = {
       context_.monitor.check_failovers(),
-      context_.monitor.check_state(members, list_checked_slots(roles_, members))};
+      context_.monitor.check_state(members, list_checked_slots(context_, members))};
   check_properties(members);
   check_workloads();
   check_left_open_slots(members);

@@ -122,6 +122,11 @@ scenario::Scenario apply_reduction(scenario::Scenario scenario, const Reduction&
   for (const auto& [index, after] : reduction.operations) {
     if (index < steps.size()) {
       script->steps.emplace_back(steps[index]).after = after;
+      if (auto* log = std::get_if<scenario::LogAction>(&script->steps.back().action)) {
+        // The step that it refers to has a new number, or has been removed.
+        log->since = static_cast<std::size_t>(std::ranges::count_if(
+            reduction.operations, [&](const auto& each) { return each.index < log->since; }));
+      }
     } else {
       scenario.faults.push_back(faults[index - steps.size()]);
     }

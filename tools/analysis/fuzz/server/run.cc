@@ -16,6 +16,20 @@ scenario::Scenario remove_script_and_faults(scenario::Scenario scenario) {
   return scenario;
 }
 
+bool forms_cluster(const scenario::Scenario& scenario) {
+  return scenario.script && cluster::starts_empty(scenario);
+}
+
+// ProcessCluster waives full coverage if slots are unassigned, but a script will assign them.
+scenario::Scenario make_initial_state(scenario::Scenario scenario) {
+  auto& options = scenario.servers.options;
+  if (forms_cluster(scenario) && scenario.servers.require_full_coverage) {
+    options.insert(options.begin(),
+                   scenario::ServerOption{{"cluster-require-full-coverage"}, "yes"});
+  }
+  return remove_script_and_faults(std::move(scenario));
+}
+
 std::string make_operator_goal(const std::string& name) { return "finished the steps of " + name; }
 
 // Most races need a fast network, and some need outliers, so the profile varies between runs.
@@ -128,6 +142,10 @@ std::string make_step_goal(std::size_t index) {
   return "completed step " + std::to_string(index + 1);
 }
 
+std::string make_syntax_goal(std::size_t index) {
+  return "sent a valid command in step " + std::to_string(index + 1);
+}
+
 std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
                                              bool is_generated) {
   std::vector<std::string> goals;
@@ -147,6 +165,9 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
     return !std::holds_alternative<scenario::SleepAction>(step.action);
   };
   if (std::ranges::any_of(steps, is_action)) goals.emplace_back(kAnyStepGoal);
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (steps[i].ignores_errors) goals.push_back(make_syntax_goal(i));
+  }
   goals.push_back(make_check_goal(kWorkloadValues));
   return goals;
 }
@@ -155,9 +176,11 @@ Runner::Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries
                std::uint64_t group, const std::atomic<bool>* interrupt, bool debuggable)
     : compiled_(scenario::build(
           scenario::replace_dialects_with_binaries(remove_script_and_faults(scenario)))),
-      cluster_(remove_script_and_faults(scenario),
+      cluster_(make_initial_state(scenario),
                {.binaries = binaries,
-                .simulation = {.seed = group, .debuggable = debuggable, .interrupt = interrupt}}) {
+                .simulation = {.seed = group, .debuggable = debuggable, .interrupt = interrupt},
+                .config = {{"protected-mode", "no"}},  // a node may get another address
+                .starts_without_files = forms_cluster(scenario)}) {
   // Vary the age of the heartbeats, unless gossip would change the initial state.
   if (has_stable_start(scenario, cluster_)) {
     cluster_.advance({sim::Random(group).stream("age").below(sim::seconds(4).us)});
@@ -185,6 +208,7 @@ RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& req
     context.outcome.unchecked.clear();
     context.report(describe_server_failure(cluster_.failures().front()));
   }
+  context.explain_violations();
   context.outcome.duration = context.elapsed();
   for (const std::string& node : scenario.node_names()) {
     if (request.records) context.outcome.logs[node] = cluster_.log(node);

@@ -76,6 +76,7 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
 inline constexpr const char* kAnyStepGoal = "completed any step of the script";
 std::string make_check_goal(const std::string& check);
 std::string make_step_goal(std::size_t index);
+std::string make_syntax_goal(std::size_t index);  // of a step that may fail
 std::string make_operation_goal(const std::string& kind);
 
 // The servers of one group of seeds. The threading rules and errors of ProcessCluster apply.

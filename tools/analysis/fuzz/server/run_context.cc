@@ -6,6 +6,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
+#include "tools/analysis/fuzz/server/cause.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -46,9 +47,16 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
       request(run_request),
       loop(servers),
       monitor(servers, run_scenario),
+      timeline(servers, run_scenario, monitor.history().keys()),
       start_(servers.now()),
       node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   binding.nodes = compiled.roles->directory;
+  const bool has_cluster = std::ranges::any_of(scenario.nodes, &scenario::NodeSpec::joined);
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    const std::string& name = node.name.value;
+    binding.nodes.identities[index(binding.nodes.by_name(name))].id = cluster.initial_id(name);
+    if (has_cluster && !node.joined) loop.foreign_nodes.insert(name);
+  }
   for (const auto& option : scenario.servers.options) {
     observe_option(option.name.value, option.value);
   }
@@ -73,7 +81,46 @@ bool RunContext::must_stop() const {
 }
 
 void RunContext::advance(sim::Duration time, const std::function<bool()>& until) {
-  loop.run(time, [&] { return must_stop() || (until && until()); });
+  loop.run(time, [&] {
+    observe();
+    return must_stop() || (until && until());
+  });
+}
+
+void RunContext::observe() {
+  timeline.update();
+  while (recorded_changes_ < timeline.changes().size()) {
+    const Change& change = timeline.changes()[recorded_changes_++];
+    if (change.kind == Change::Kind::start) update_id(change.node);
+    if (change.kind == Change::Kind::gain || change.kind == Change::Kind::promotion) {
+      observe_terminating_nodes();
+    }
+    if (request.records && !change.text.empty()) {
+      record({.kind = sim::EventKind::step, .actor = change.node}, summarize(change.text));
+    }
+    if (change.kind == Change::Kind::merge && change.reason != Change::Reason::command) {
+      report({scenario::kNoAccidentalMerge, "",
+              fmt::format("{} has added {}, although no command joined their clusters", change.node,
+                          change.peer)});
+    }
+  }
+}
+
+void RunContext::explain_violations() {
+  observe();
+  for (Violation& violation : outcome.violations) {
+    cluster::Cause& cause = violation.cause;
+    if (cause.text.empty()) cause = find_server_cause(timeline, cluster, violation);
+    cause.text = printable(binding.replace_ids_with_names(cause.text));
+    if (!request.records || violation.lost_element.empty()) continue;
+    for (const std::string& key : timeline.keys()) {
+      const auto write = timeline.find_write(key, violation.lost_element);
+      if (!write || !violation.explanation.starts_with(key + ": ")) continue;
+      record({sim::EventKind::step, "workload"},
+             fmt::format("{} lacks write {}, which {} acknowledged at {}", key,
+                         violation.lost_element, write->node, sim::to_text(write->time)));
+    }
+  }
 }
 
 void RunContext::call(const std::string& caller, const std::string& node,
@@ -92,10 +139,13 @@ void RunContext::call(const std::string& caller, const std::string& node,
              fmt::format("{} <- {}: {}", caller, node, text));
     }
     if (!reply || !reply->is_error()) observe_command(node, args);
+    timeline.record_reply(node, args);
+    if (equals_ignore_case(args[0], "MIGRATE")) observe_terminating_nodes();
     observe_reply({node, args, reply});
     on_reply(reply);
   };
   monitor.record_command(node, args);
+  timeline.record_request(node, args);
   const bool is_setslot = args.size() > 2 && to_upper(args[0] + " " + args[1]) == "CLUSTER SETSLOT";
   if (const auto slot = is_setslot ? protocol::parse_slot(args[2]) : std::nullopt) {
     setslot_times[*slot] = cluster.now();
@@ -106,6 +156,10 @@ void RunContext::call(const std::string& caller, const std::string& node,
 
 void RunContext::observe_reply(const cluster::Exchange& exchange) {
   monitor.history().record_reply(exchange);
+  if (const auto write = cluster::parse_element_write(exchange.args);
+      write && exchange.succeeded()) {
+    timeline.record_write(exchange.node, exchange.args[1], write->element);
+  }
   if (const auto violation = check_redirection(cluster, exchange)) report(*violation);
 }
 
@@ -113,10 +167,78 @@ void RunContext::observe_command(const std::string& node, const protocol::Args& 
   if (args.size() > 3 && to_upper(args[0] + " " + args[1]) == "CONFIG SET") {
     for (std::size_t i = 3; i < args.size(); i += 2) observe_option(to_lower(args[i - 1]), args[i]);
   }
-  if (args.size() < 2 || to_upper(args[0] + " " + args[1]) != "CLUSTER RESET") return;
+  if (args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CLUSTER RESET") update_id(node);
+}
+
+void RunContext::update_id(const std::string& node) {
   const auto id = cluster.query(node, {"CLUSTER", "MYID"});
   if (!id || id->is_error() || id->text.empty()) return;
-  binding.nodes.identities[index(binding.nodes.by_name(node))].id = id->text;
+  std::vector<protocol::Identity>& identities = binding.nodes.identities;
+  protocol::Identity old = binding.find_node(node);
+  if (old.id == id->text) return;
+  identities[index(binding.nodes.by_name(node))].id = id->text;
+  old.name = cluster::name_old_identity(node);
+  std::erase_if(identities, [&](const auto& each) { return each.name == old.name; });
+  identities.push_back(std::move(old));
+}
+
+// A server that has received SIGTERM can still receive keys, and may lose these too.
+void RunContext::observe_terminating_nodes() {
+  for (const std::string& node : terminating_) monitor.record_command(node, {"SHUTDOWN"});
+}
+
+bool RunContext::terminate(const std::string& node) {
+  if (is_down(node) || !terminating_.insert(node).second) return false;
+  observe_terminating_nodes();
+  cluster.terminate(node);
+  last_fault = cluster.now();
+  record({.kind = sim::EventKind::control, .args = {"terminate", node}}, "terminate " + node);
+  return true;
+}
+
+void RunContext::record_exit(const std::string& node) {
+  const sim::Fault crash{.actor = node};
+  observe_terminating_nodes();
+  terminating_.erase(node);
+  std::erase_if(active_faults_, [&](const sim::Fault& each) { return ends_fault(crash, each); });
+  active_faults_.push_back(crash);
+  last_fault = cluster.now();
+  record({sim::EventKind::step, node}, node + " exits");
+  on_fault();
+}
+
+bool RunContext::move_node(const std::string& node, const std::string& former_holder) {
+  try {
+    cluster.move_node(node, former_holder);
+  } catch (const cluster::FaultError&) {
+    return false;
+  }
+  for (const cluster::Endpoint& endpoint : cluster.endpoints()) {
+    auto& identity = binding.nodes.identities[index(binding.nodes.by_name(endpoint.name))];
+    identity.ip = endpoint.ip;
+    identity.port = endpoint.port;
+  }
+  record({.kind = sim::EventKind::control, .args = {"address", node, former_holder}},
+         node + (former_holder.empty() ? " gets a new address"
+                                       : " gets the first address of " + former_holder));
+  return true;
+}
+
+void RunContext::delete_files(const std::string& node, scenario::DeletedFiles files) {
+  using enum scenario::DeletedFiles;
+  monitor.history().record_deletion(node);
+  if (files != data) {
+    monitor.record_new_identity(node);
+    loop.foreign_nodes.insert(node);
+  }
+  for (const std::string& path : cluster.simulation().list_files(cluster.host(node))) {
+    if (files == all || (path == "nodes.conf") == (files == nodes_conf)) {
+      cluster.simulation().remove_file(cluster.host(node), path);
+    }
+  }
+  const std::string name = scenario::kDeletedFilesNames[static_cast<std::size_t>(files)];
+  record({.kind = sim::EventKind::control, .args = {"delete", node, name}},
+         fmt::format("delete {} of {}", files == all ? "all files" : name, node));
 }
 
 bool RunContext::apply(const sim::Fault& fault) {
@@ -148,6 +270,7 @@ bool RunContext::inject(const sim::Fault& fault) {
   record({.kind = sim::EventKind::control,
           .args = {scenario::script_fault_key(fault), fault.actor, fault.peer}},
          describe_injection(fault));
+  if (fault.power_loss && !fault.recovery) timeline.record_file_change(fault.actor, true);
   on_fault();
   return true;
 }

@@ -10,6 +10,7 @@
 #include "models/operator/binding.h"
 #include "tools/analysis/fuzz/server/run.h"
 #include "tools/analysis/fuzz/server/sampling.h"
+#include "tools/analysis/fuzz/server/timeline.h"
 #include "tools/cluster/workload/workload.h"
 
 namespace slotlab::fuzz::server {
@@ -24,6 +25,7 @@ class RunContext {
   sim::Random make_random(std::string_view purpose) const;
   bool is_node(const std::string& name) const { return scenario.node(name) != nullptr; }
   bool is_up(const std::string& node) const { return cluster.status(node) == sim::Status::up; }
+  bool is_down(const std::string& node) const { return cluster.status(node) == sim::Status::down; }
 
   // Returns true if a server has failed or the horizon is reached.
   bool must_stop() const;
@@ -44,6 +46,17 @@ class RunContext {
   const std::vector<sim::Fault>& active_faults() const { return active_faults_; }
   bool is_partitioned(const std::string& a, const std::string& b) const;  // in either direction
 
+  // Sends SIGTERM, or returns false if the node is down. Call record_exit() once it has exited.
+  bool terminate(const std::string& node);
+  void record_exit(const std::string& node);
+  // As ProcessCluster::move_node(), but returns false if that is impossible.
+  bool move_node(const std::string& node, const std::string& former_holder);
+  void delete_files(const std::string& node, scenario::DeletedFiles files);  // REQUIRES: it is down
+
+  // Updates the timeline, and records its new changes.
+  void observe();
+  // Adds the causes of the violations. REQUIRES: the run has ended.
+  void explain_violations();
   void record(sim::EventId id, const std::string& label);
   bool is_skipped(const std::string& check) const;
   void report(Violation violation);
@@ -56,6 +69,7 @@ class RunContext {
   const RunRequest request;
   cluster::EventLoop loop;
   cluster::Monitor monitor;
+  Timeline timeline;
   oper::Binding binding;
   std::list<cluster::Workload> workloads;
   RunOutcome outcome;
@@ -68,6 +82,7 @@ class RunContext {
     std::string node;
     protocol::Slot slot = 0;
     std::string tool;  // "step 2 (--cluster rebalance)"
+    std::string last_output = {};
   };
   std::vector<LeftOpenSlot> left_open;  // a later SETSLOT removes the entries of its slot
   std::map<protocol::Slot, sim::Instant> setslot_times;  // of the last one that call() has sent
@@ -76,11 +91,15 @@ class RunContext {
  private:
   void observe_command(const std::string& node, const protocol::Args& args);
   void observe_option(const std::string& name, const std::string& value);
+  void update_id(const std::string& node);
+  void observe_terminating_nodes();
   bool apply(const sim::Fault& fault);
 
   sim::Instant start_;
   sim::Duration node_timeout_;
   std::vector<sim::Fault> active_faults_;
+  std::set<std::string> terminating_;
+  std::size_t recorded_changes_ = 0;
 };
 
 }  // namespace slotlab::fuzz::server

@@ -10,16 +10,18 @@
 namespace slotlab::fuzz::server {
 
 std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is_generated) {
-  std::set<std::string> checks = {
-      kNoServerCrash,           kNoServerHang,           kTopologyRepliesAgree,
-      kFailuresDetected,        kValidRedirections,      cluster::kNoUndoneFailover,
-      cluster::kValidElections, cluster::kReplicasAgree, cluster::kStateOk};
+  std::set<std::string> checks = {kNoServerCrash,           kNoServerHang,
+                                  kTopologyRepliesAgree,    kFailuresDetected,
+                                  kValidRedirections,       cluster::kNoUndoneFailover,
+                                  cluster::kValidElections, cluster::kReplicasAgree,
+                                  cluster::kStateOk,        scenario::kNoAccidentalMerge};
   for (const scenario::CheckSpec& check : scenario.checks) {
     if (check.modality != sim::Modality::sometimes) checks.insert(check.name());
   }
   for (const scenario::ScriptStep& step : scenario::script_steps(scenario)) {
     const auto* send = std::get_if<scenario::SendAction>(&step.action);
     if (send != nullptr && send->assertion) checks.insert(kScriptAssertion);
+    if (std::holds_alternative<scenario::LogAction>(step.action)) checks.insert(kScriptAssertion);
     if (is_generated || std::holds_alternative<scenario::CliAction>(step.action)) {
       checks.insert(kNoOpenSlots);
     }

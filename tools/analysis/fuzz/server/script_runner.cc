@@ -2,8 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+
 #include "models/operator/operator.h"
 #include "sim/base/text.h"
+#include "tools/analysis/fuzz/server/excerpt.h"
 #include "tools/analysis/fuzz/server/migration_plan.h"
 
 namespace slotlab::fuzz::server {
@@ -31,6 +35,16 @@ bool moves_slots(const std::string& subcommand) {
   return subcommand == "reshard" || subcommand == "rebalance" || subcommand == "fix";
 }
 
+// Returns true if a server or a tool has rejected the words of a command, whatever its state.
+bool is_syntax_error(const std::string& error) {
+  const std::string text = to_lower(error);
+  const auto is_part = [&](const char* part) { return text.find(part) != std::string::npos; };
+  return std::ranges::any_of(
+      std::array{"unknown command", "unknown subcommand", "unknown --cluster", "syntax error",
+                 "unrecognized option", "wrong number of arg", "invalid ", "not an integer"},
+      is_part);
+}
+
 std::string find_last_line(const std::string& output) {
   std::vector<std::string_view> lines = split(output, '\n');
   std::erase(lines, "");
@@ -43,6 +57,11 @@ ScriptRunner::ScriptRunner(RunContext& context)
     : context_(context),
       steps_(scenario::script_steps(context.scenario)),
       connection_(context.loop.allocate_connection()) {}
+
+void ScriptRunner::start() {
+  log_positions_[0] = measure_logs();
+  schedule_step(0);
+}
 
 void ScriptRunner::schedule_step(std::size_t index) {
   if (index == steps_.size()) {
@@ -60,6 +79,7 @@ void ScriptRunner::start_step(std::size_t index) {
        .name = fmt::format("step {}", index + 1),
        .connection = step.background ? context_.loop.allocate_connection() : connection_,
        .start = context_.cluster.now()});
+  log_positions_[index + 1] = measure_logs();
   std::visit([&](const auto& action) { execute(tasks_.back(), action); }, step.action);
   if (step.background) schedule_step(index + 1);
 }
@@ -74,6 +94,7 @@ void ScriptRunner::finish_part(Task& task, const std::string& error) {
   if (task.error.empty() && !std::holds_alternative<scenario::SleepAction>(step.action)) {
     context_.outcome.covered.insert(kAnyStepGoal);
   }
+  if (!is_syntax_error(task.error)) context_.outcome.covered.insert(make_syntax_goal(task.index));
   if (task.error.empty() && migrate != nullptr && migrate->atomic) {
     watch_migration(task, *migrate);
   } else if (task.error.empty()) {
@@ -162,24 +183,15 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
   if (matches) return finish_part(task, outcome);
   const std::string assertion = fmt::format("{}: {}", send.command.command_text.value,
                                             oper::format_condition(*send.assertion));
-  context_.report(
-      {kScriptAssertion, assertion,
-       fmt::format("{} asserts '{}', but {}", task.name, assertion, context_.summarize(outcome))});
-  finish_part(task, "its assertion failed");
+  const std::string excerpt = node + " replied " + select_excerpt(result.text, condition);
+  fail_assertion(task, assertion, context_.summarize(reply ? excerpt : outcome));
 }
 
-void ScriptRunner::execute(Task& task, const scenario::FaultAction& action) {
-  const sim::Fault& fault = action.fault;
-  const char* const key = scenario::script_fault_key(fault);
-  if (!context_.inject(fault)) {
-    return skip(task, fmt::format("cannot {} {} in its current state", key, fault.actor));
-  }
-  if (!fault.recovery) count(key);
-  if (!action.duration) return finish_part(task);
-  context_.loop.schedule(*action.duration, [this, &task, &fault] {
-    context_.recover(fault);
-    finish_part(task);
-  });
+void ScriptRunner::fail_assertion(Task& task, const std::string& assertion,
+                                  const std::string& outcome) {
+  context_.report({kScriptAssertion, assertion,
+                   fmt::format("{} asserts '{}', but {}", task.name, assertion, outcome)});
+  finish_part(task, "its assertion failed");
 }
 
 void ScriptRunner::execute(Task& task, const scenario::MigrateAction& migrate) {
@@ -237,6 +249,11 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
       if (moves_slots(tool->args.front())) task.is_undisturbed = other.is_undisturbed = false;
     }
   }
+  std::vector<std::string> nodes;
+  for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
+    if (std::ranges::count(args, node.address()) > 0) nodes.push_back(node.name);
+  }
+  context_.timeline.record_tool_start(subcommand, nodes);
   args.emplace_back("--cluster-yes");
   count(subcommand.ends_with("-node") ? "membership" : subcommand);
   context_.record({.kind = sim::EventKind::step, .actor = task.name, .args = args},
@@ -258,17 +275,20 @@ std::vector<RunContext::LeftOpenSlot> ScriptRunner::list_open_slots() const {
 }
 
 // `fix` closes slots that others have opened, but only on the nodes that it can reach.
-void ScriptRunner::note_open_slots(const Task& task, const std::string& subcommand) {
+void ScriptRunner::note_open_slots(const Task& task, const std::string& subcommand,
+                                   const std::string& output) {
   const bool had_fault = !context_.active_faults().empty() || context_.last_fault >= task.start;
   if (!moves_slots(subcommand) || !task.is_undisturbed || (subcommand == "fix" && had_fault))
     return;
   for (RunContext::LeftOpenSlot& open : list_open_slots()) {
     const auto changed = context_.setslot_times.find(open.slot);
+    // A fault can hide a slot that was open before the tool started.
     if (task.foreign_slots.contains(open.slot) ||
-        (changed != context_.setslot_times.end() && changed->second >= task.start)) {
+        (changed != context_.setslot_times.end() && (changed->second >= task.start || had_fault))) {
       continue;
     }
     open.tool = fmt::format("{} (--cluster {})", task.name, subcommand);
+    open.last_output = context_.summarize(find_last_line(output));
     context_.left_open.push_back(std::move(open));
   }
 }
@@ -290,9 +310,10 @@ void ScriptRunner::wait_for_tool(Task& task) {
   if (context_.request.records) {
     context_.outcome.logs[fmt::format("step.{}", task.index + 1)] = status.output;
   }
-  if (status.exit_status == 0) {
-    note_open_slots(task, std::get<scenario::CliAction>(steps_[task.index].action).args.front());
-  }
+  const std::string& subcommand =
+      std::get<scenario::CliAction>(steps_[task.index].action).args.front();
+  context_.timeline.record_tool_end(subcommand);
+  if (status.exit_status == 0) note_open_slots(task, subcommand, status.output);
   finish_part(task, status.exit_status == 0 ? "" : outcome);
 }
 

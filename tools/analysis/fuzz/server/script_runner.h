@@ -2,6 +2,7 @@
 #pragma once
 
 #include <list>
+#include <map>
 #include <string>
 
 #include "tools/analysis/fuzz/server/actor_group.h"
@@ -14,7 +15,7 @@ class ScriptRunner {
  public:
   explicit ScriptRunner(RunContext& context);
 
-  void start() { schedule_step(0); }
+  void start();
   bool is_idle() const { return active_steps_ == 0; }  // including those in the background
   // Returns why the script stopped at a step, or "" if it did not.
   const std::string& error() const { return error_; }
@@ -46,6 +47,18 @@ class ScriptRunner {
   void execute(Task& task, const scenario::MigrateAction& migrate);
   void execute(Task& task, const scenario::CliAction& cli);
   void execute(Task& task, const scenario::WorkloadAction& spec);
+  void execute(Task& task, const scenario::LogAction& log);
+  void execute(Task& task, const scenario::EditAction& edit);
+
+  void wait_for_exit(Task& task, const scenario::FaultAction& action);
+  void schedule_recovery(Task& task, const scenario::FaultAction& action);
+  // Changes the address and the files of a node that is down. Returns an error, or "".
+  std::string prepare_restart(const scenario::FaultAction& action);
+  std::map<std::string, std::size_t> measure_logs() const;  // their lengths, by node
+  // Searches the lines from the offset `next` on. The step applies to those from `start` on.
+  void search_log(Task& task, const scenario::LogAction& log, const std::string& node,
+                  std::size_t start, std::size_t next);
+  void fail_assertion(Task& task, const std::string& assertion, const std::string& outcome);
 
   void send_to(Task& task, const scenario::SendAction& send, const std::string& node);
   void on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
@@ -53,7 +66,7 @@ class ScriptRunner {
   void run_plan(Task& task, oper::Plan plan, const std::string& purpose);
   void wait_for_tool(Task& task);
   std::vector<RunContext::LeftOpenSlot> list_open_slots() const;  // of the running masters
-  void note_open_slots(const Task& task, const std::string& subcommand);
+  void note_open_slots(const Task& task, const std::string& subcommand, const std::string& output);
   // Counts an atomic migration as completed once the destination's shard claims the slot.
   void watch_migration(const Task& task, const scenario::MigrateAction& migrate);
   std::string expand_placeholders(std::string text) const;
@@ -62,6 +75,8 @@ class ScriptRunner {
   const std::vector<scenario::ScriptStep>& steps_;
   std::uint32_t connection_;  // shared by the steps in the foreground
   std::list<Task> tasks_;
+  // By the number of a step, the offsets in the logs at its start, or after the line that it found.
+  std::map<std::size_t, std::map<std::string, std::size_t>> log_positions_;
   oper::ReportedEpochs epochs_;
   std::size_t active_steps_ = 0;
   std::string error_;

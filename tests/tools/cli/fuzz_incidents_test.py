@@ -1,0 +1,178 @@
+"""Tests of the script steps for the life of a pod and for logs, and of the causes of failures."""
+
+import pytest
+
+from harness import ROOT
+
+CLUSTER = """title: t
+cluster:
+  A: {slots: [0-5460], keys: {3300: [b]}}
+  B: {slots: [5461-10922]}
+  C: {slots: [10923-16383]}
+  A1: {replica-of: A}
+"""
+EMPTY = "title: t\ncluster:\n" + "".join(f"  {name}: {{joined: false}}\n" for name in "ABCX")
+SYNCED = "{to: A1, send: INFO replication, assert: 'contains link_status:up', within: 20s}"
+
+
+@pytest.fixture
+def run(slotlab, live_options, write_file):
+    """A function that runs a script once, and returns the report."""
+
+    def run(*steps, status=0, cluster=CLUSTER, servers="", options=()):
+        text = f"{cluster}servers: {{node-timeout-ms: 1000, {servers}}}\nscript:\n"
+        path = write_file(text + "".join(f"  - {step}\n" for step in steps))
+        args = ["--server", live_options.server, "--runs", 1, "--threads", 1, *options]
+        return slotlab.json("fuzz", path, *args, status=status)
+
+    return run
+
+
+def test_sigterm_follows_the_shutdown_options(run):
+    steps = ["{to: B, send: SET c new}", "{terminate: B, for: 10ms}"]
+    read = "{to: B, send: GET c, assert: is %s, within: 5s}"
+    volatile = "persist-keys: false, options: {shutdown-on-sigterm: %s}"
+    run(*steps, read % "new", servers=volatile % "save")
+    run(*steps, read % "nil", servers=volatile % "nosave")
+
+
+def test_server_that_ignores_sigterm_is_killed(run):
+    run("{pause: A1}", "{terminate: A1}", "{log: A1, assert: lacks SIGTERM}", "{restart: A1}")
+
+
+def test_new_address(run):
+    report = run(
+        "{terminate: A, for: 100ms, address: new}",
+        "{log: [B, A1], assert: 'contains Address updated for node A*<A.host>', within: 5s}",
+        "{to: B, send: GET b, assert: 'is MOVED 3300 127.1.0.1:7001', within: 5s}",
+        SYNCED,
+    )
+    assert report["tolerated"] == report["unchecked"] == []
+
+
+def test_two_nodes_swap_addresses(run):
+    run(
+        "{crash: B}",
+        "{crash: A1}",
+        "{restart: B, address: A1, after: 3s}",
+        "{restart: A1, address: B}",
+        "{to: B, send: CONFIG GET port, assert: is port 7004}",
+        "{to: A1, send: CONFIG GET port, assert: is port 7002}",
+        "{to: [B, A1], send: CLUSTER MEET A}",
+        "{to: C, send: PING}",
+        cluster=CLUSTER + "check: {always: [no-key-loss]}\nexpect: {no-key-loss: holds}\n"
+        "skip-checks: [failures-detected, topology-replies-agree]\n",
+    )
+
+
+def test_address_of_a_running_node_is_refused(run):
+    report = run("{crash: A1}", "{restart: A1, address: B}", status=3)
+    assert "a running node has the address of B" in report["unchecked"][0]["reason"]
+
+
+@pytest.mark.parametrize("files", ["all", "nodes.conf"])
+def test_replica_returns_with_a_new_id(run, files):
+    assert run(f"{{crash: A1, for: 3s, delete: {files}}}")["tolerated"] == []
+
+
+def test_replica_is_replaced(run):
+    run(
+        "{terminate: A1, for: 3s, delete: all, address: new}",
+        "{to: A1, send: CLUSTER MYID, assert: is not <A1.old.id>, within: 1s}",
+        "{to: [A, B, C], send: CLUSTER FORGET <A1.old.id>}",
+        "{cli: add-node A1 A --cluster-slave --cluster-master-id <A.id>}",
+        SYNCED,
+    )
+
+
+def test_loss_of_the_only_disk_is_documented(run):
+    (tolerated,) = run("{crash: B, for: 3s, delete: all}")["tolerated"]
+    assert (tolerated["property"], tolerated["severity"]) == ("slot-has-owner", "documented")
+
+
+def test_cluster_formed_by_commands_is_checked(run):
+    steps = ["{cli: create A B C}", "{to: X, send: CLUSTER ADDSLOTS 7}"]
+    started = "{to: A, send: CLUSTER MYID, assert: lacks 01010101}"  # the ID of a prepared node
+    (unchecked,) = run(*steps, started, cluster=EMPTY)["unchecked"]
+    assert unchecked["reason"] == "X, which belongs to another cluster"
+    lose_slot = "{to: A, send: CLUSTER SETSLOT 7 NODE B}"
+    (finding,) = run(*steps, lose_slot, cluster=EMPTY, status=1)["findings"]
+    assert finding["cause"] == "A gave slot 7 to B, and B did not take it."
+
+
+def test_edit(run):
+    edit = "{edit: C, replace: 'currentEpoch %d', with: currentEpoch 77}"
+    check = "{to: A, send: CLUSTER INFO, assert: 'contains current_epoch:77', within: 5s}"
+    run("{crash: C}", edit % 4, "{restart: C}", check)
+    assert "lacks" in run("{crash: C}", edit % 9, status=3)["unchecked"][0]["reason"]
+    assert "is running" in run(edit % 4, status=3)["unchecked"][0]["reason"]
+
+
+FAILOVER = ["{to: A1, send: CLUSTER FAILOVER}", "{log: A1, assert: contains won, within: 5s}"]
+
+
+@pytest.mark.parametrize(
+    "step, outcome",
+    [
+        ("{log: A1, assert: lacks election*won}", "Failover election won"),
+        ("{log: A1, assert: contains won, since: 2, within: 1s}", "A1 logged no such line"),
+        ("{log: B, assert: contains granted to A1*epoch 9}", "most similar is"),
+        ("{to: B, send: INFO, assert: 'contains cluster_enabled:0'}", "replied cluster_enabled:1"),
+        ("{to: A1, send: CLUSTER NODES, assert: replica C}", "replied C C@17003 master"),
+        ("{to: A1, send: CLUSTER NODES, assert: owner 6000 C}", "replied B B@17002 master"),
+    ],
+)
+def test_failed_assertion_shows_the_relevant_line(run, step, outcome):
+    (finding,) = run(*FAILOVER, step, status=1)["findings"]
+    assert outcome in finding["outcome"]
+
+
+def test_busy_server_sees_time_pass(run):
+    run(
+        "{to: A1, send: EVAL 'while true do end' 0, background: true, on-error: continue}",
+        "{to: A1, send: PING, assert: begins with BUSY, after: 10ms}",
+        "{to: A1, send: SCRIPT KILL}",
+    )
+
+
+def test_trace_shows_the_failover_and_the_lost_write(slotlab, run, tmp_path):
+    steps = ["{after: 2s, partition: A}", "{workload: hash, tags: f, for: 10ms}", "{sleep: 6s}"]
+    options = ["--fail-on", "documented", "--out", tmp_path / "out"]
+    (finding,) = run(*steps, status=1, options=options)["findings"]
+    assert finding["cause"] == "A1 replaced A before it had received the write of {f}hash1."
+    text = slotlab.output("show", tmp_path / "out/violation-1.trace")
+    for event in (
+        "B logs: Failover auth granted to A1",
+        "A1 replaces A as the master of slots 0-5460, with config epoch 5",
+        "A gives up slots 0-5460 to A1",
+        "A no longer stores {f}hash1",
+        "which A acknowledged at",
+        "Cause:      A1 replaced A",
+    ):
+        assert event in text
+
+
+def test_signatures_of_known_mechanisms_are_on_the_campaign_page():
+    page = (ROOT / "docs/campaign.md").read_text(encoding="utf-8").replace("`", "")
+    source = " ".join(
+        " ".join(path.read_text(encoding="utf-8").split())
+        for path in (ROOT / "tools/analysis/fuzz/server").glob("*.cc")
+    )
+    signatures = [part.rsplit('"', 1)[1] for part in source.split('", kCampaignEntry')[:-1]]
+    assert len(signatures) > 10
+    assert [each for each in signatures if f"| {each}" not in page.replace("[", "")] == []
+
+
+@pytest.mark.parametrize(
+    "step, message",
+    [
+        ("{crash: A, address: new}", "applies to a restart"),
+        ("{restart: A, address: Z}", "'Z'"),
+        ("{log: A, assert: is x}", "'contains TEXT' or 'lacks TEXT'"),
+        ("{log: A, assert: lacks x, within: 1s}", "use 'after'"),
+        ("{log: A, assert: lacks x, since: 1}", "an earlier step"),
+    ],
+)
+def test_invalid_step(slotlab, live_options, write_file, step, message):
+    path = write_file(f"{CLUSTER}script: [{step}]\n")
+    slotlab.expect_error(message, "fuzz", path, "--server", live_options.server)

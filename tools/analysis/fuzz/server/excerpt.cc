@@ -1,0 +1,65 @@
+#include "tools/analysis/fuzz/server/excerpt.h"
+
+#include <algorithm>
+
+#include "sim/base/text.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+std::string select_view_lines(const std::string& text, const oper::Condition& condition) {
+  std::string lines;
+  for (const std::string_view line : split(text, '\n')) {
+    const std::string name(line.substr(0, line.find(' ')));
+    oper::Condition test = condition;
+    test.nodes = {name};
+    if (condition.test > oper::Condition::Test::owner) test.test = oper::Condition::Test::myself;
+    const bool is_relevant = condition.tests_slot()
+                                 ? oper::matches({oper::StepResult::Status::ok, text}, test)
+                                 : std::ranges::count(condition.nodes, name) > 0;
+    if (is_relevant && !name.empty()) lines += (lines.empty() ? "" : "; ") + std::string(line);
+  }
+  return lines;
+}
+
+// Returns the position of the longest part of `pattern` that occurs in `text`, or npos.
+std::size_t find_similar_text(std::string_view text, std::string_view pattern) {
+  constexpr std::size_t kMinLength = 4, kMaxLength = 64, kMaxTextBytes = 1 << 16;
+  if (const std::size_t position = text.find(pattern); position != text.npos) return position;
+  const std::size_t skipped = text.size() - std::min(text.size(), kMaxTextBytes);
+  pattern = pattern.substr(0, kMaxLength);
+  for (std::size_t length = pattern.size(); length >= kMinLength; --length) {
+    for (std::size_t start = 0; start + length <= pattern.size(); ++start) {
+      const std::size_t position = text.find(pattern.substr(start, length), skipped);
+      if (position != text.npos) return position;
+    }
+  }
+  return text.npos;
+}
+
+}  // namespace
+
+std::string select_excerpt(const std::string& text, const oper::Condition& condition) {
+  constexpr std::size_t kContextBytes = 60;
+  if (condition.tests_view()) {
+    const std::string lines = select_view_lines(text, condition);
+    return lines.empty() ? text : lines;
+  }
+  const std::size_t position = find_similar_text(text, condition.text);
+  if (position == text.npos || condition.text.empty()) return text;
+  const std::size_t line = position == 0 ? 0 : text.rfind('\n', position - 1) + 1;
+  const std::size_t start = std::max(line, position - std::min(position, kContextBytes));
+  const std::size_t end = std::min(text.find_first_of("\r\n", position), text.size());
+  return (start > line ? "..." : "") + text.substr(start, end - start);
+}
+
+bool contains_pattern(std::string_view line, std::string_view pattern) {
+  for (const std::string_view part : split(pattern, '*')) {
+    const std::size_t position = line.find(part);
+    if (position == line.npos) return false;
+    line.remove_prefix(position + part.size());
+  }
+  return true;
+}
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,33 @@
+// Recognizes the mechanisms by which a change of a Timeline damages a slot. Private to this
+// directory.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "tools/analysis/fuzz/server/timeline.h"
+
+namespace slotlab::fuzz::server {
+
+using cluster::Cause;
+
+// The signature of a mechanism on the campaign page is the title of its row, without markup.
+inline constexpr const char* kCampaignEntry = "docs/campaign.md";
+std::string make_finding_entry(int number);
+
+// The object of a violation, as far as it is known.
+struct Damage {
+  protocol::Slot slot = 0;
+  std::string key = {};                         // may be empty
+  std::optional<AcknowledgedWrite> write = {};  // a lost one, of `key`
+};
+
+// Returns the cause if the change is the decisive step of a mechanism that does such damage.
+// REQUIRES: `change` is an element of timeline.changes().
+std::optional<Cause> match_mechanism(const Timeline& timeline, const Change& change,
+                                     const Damage& damage);
+// Likewise for a change that can do such damage, but also occurs in harmless runs.
+std::optional<Cause> match_risk(const Timeline& timeline, const Change& change,
+                                const Damage& damage);
+
+}  // namespace slotlab::fuzz::server

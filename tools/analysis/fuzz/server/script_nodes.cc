@@ -1,0 +1,142 @@
+// The steps of a script that act on a node's process, address, files or log.
+#include <fmt/format.h>
+
+#include "sim/base/text.h"
+#include "tools/analysis/fuzz/server/excerpt.h"
+#include "tools/analysis/fuzz/server/script_runner.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+constexpr sim::Duration kNodePollInterval = sim::milliseconds(1);
+// SOURCE: Kubernetes, the default of terminationGracePeriodSeconds.
+constexpr sim::Duration kGracePeriod = sim::seconds(30);
+
+}  // namespace
+
+void ScriptRunner::execute(Task& task, const scenario::FaultAction& action) {
+  const sim::Fault& fault = action.fault;
+  if (fault.recovery) {
+    if (const std::string error = prepare_restart(action); !error.empty()) return skip(task, error);
+  }
+  if (!(action.is_graceful ? context_.terminate(fault.actor) : context_.inject(fault))) {
+    return skip(task, fmt::format("cannot {} {} in its current state", action.key(), fault.actor));
+  }
+  if (!fault.recovery) count(action.key());
+  if (action.is_graceful) return wait_for_exit(task, action);
+  schedule_recovery(task, action);
+}
+
+void ScriptRunner::wait_for_exit(Task& task, const scenario::FaultAction& action) {
+  if (context_.cluster.now() >= task.start + kGracePeriod) context_.inject(action.fault);
+  if (!context_.is_down(action.fault.actor)) {
+    context_.loop.schedule(kNodePollInterval,
+                           [this, &task, &action] { wait_for_exit(task, action); });
+    return;
+  }
+  context_.record_exit(action.fault.actor);
+  schedule_recovery(task, action);
+}
+
+// A pod that will return with a new address has released its old one.
+void ScriptRunner::schedule_recovery(Task& task, const scenario::FaultAction& action) {
+  if (!action.duration) return finish_part(task);
+  if (action.address == scenario::kNewAddress) context_.move_node(action.fault.actor, "");
+  context_.loop.schedule(*action.duration, [this, &task, &action] {
+    const std::string error = prepare_restart(action);
+    context_.recover(action.fault);
+    finish_part(task, error);
+  });
+}
+
+std::string ScriptRunner::prepare_restart(const scenario::FaultAction& action) {
+  const std::string& node = action.fault.actor;
+  if (action.fault.kind != sim::FaultKind::crash || !context_.is_down(node)) return "";
+  if (action.address == scenario::kNewAddress) {
+    if (!action.duration) context_.move_node(node, "");
+    count("new-address");
+  } else if (!action.address.empty()) {
+    if (!context_.move_node(node, action.address)) {
+      return fmt::format("a running node has the address of {}", action.address);
+    }
+    count("reused-address");
+  }
+  if (action.deleted_files != scenario::DeletedFiles::none) {
+    context_.delete_files(node, action.deleted_files);
+    count("deleted-files");
+  }
+  return "";
+}
+
+void ScriptRunner::execute(Task& task, const scenario::EditAction& edit) {
+  if (!context_.is_down(edit.node)) return skip(task, edit.node + " is running");
+  sim::process::Simulation& simulation = context_.cluster.simulation();
+  const sim::process::HostId host = context_.cluster.host(edit.node);
+  std::string text = simulation.read_file(host, "nodes.conf").value_or("");
+  const std::string old_text = expand_placeholders(edit.old_text);
+  if (old_text.empty() || text.find(old_text) == std::string::npos) {
+    return skip(task, fmt::format("the nodes.conf of {} lacks '{}'", edit.node, edit.old_text));
+  }
+  replace_all(text, old_text, expand_placeholders(edit.new_text));
+  simulation.write_file(host, "nodes.conf", text);
+  count("edit");
+  context_.record({sim::EventKind::step, task.name},
+                  task.name + " edits nodes.conf of " + edit.node);
+  context_.timeline.record_file_change(edit.node, /*is_power_loss=*/false);
+  context_.observe();
+  finish_part(task);
+}
+
+std::map<std::string, std::size_t> ScriptRunner::measure_logs() const {
+  std::map<std::string, std::size_t> sizes;
+  for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
+    sizes[node.name] = context_.cluster.log(node.name).size();
+  }
+  return sizes;
+}
+
+void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
+  task.open_parts = log.nodes.size();
+  for (const std::string& node : log.nodes) {
+    const std::size_t start = log_positions_.at(log.since).at(node);
+    search_log(task, log, node, start, start);
+  }
+}
+
+void ScriptRunner::search_log(Task& task, const scenario::LogAction& log, const std::string& node,
+                              std::size_t start, std::size_t next) {
+  const std::string& text = context_.cluster.log(node);
+  const auto read = [&](std::size_t from, std::size_t to) {
+    return context_.binding.replace_ids_with_names(text.substr(from, to - from));
+  };
+  oper::Condition condition = log.assertion;
+  condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
+  std::optional<std::string> match;
+  for (std::size_t end = 0; !match && (end = text.find('\n', next)) != text.npos; next = end + 1) {
+    if (contains_pattern(read(next, end), condition.text)) match = read(next, end);
+  }
+  const bool is_wanted = condition.test == oper::Condition::Test::contains;
+  if (match && is_wanted) {
+    log_positions_[task.index + 1][node] = next;
+    context_.record(
+        {sim::EventKind::step, task.name},
+        fmt::format("{} finds in the log of {}: {}", task.name, node, context_.summarize(*match)));
+  }
+  if (match.has_value() == is_wanted) return finish_part(task);
+  if (context_.cluster.now() < task.start + log.within) {
+    context_.loop.schedule(kNodePollInterval, [this, &task, &log, node, start, next] {
+      search_log(task, log, node, start, next);
+    });
+    return;
+  }
+  std::string outcome = node + " logged no such line";
+  const std::string lines = read(std::min(start, text.size()), text.size());
+  if (match) {
+    outcome = node + " logged " + context_.summarize(*match);
+  } else if (const std::string similar = select_excerpt(lines, condition); similar != lines) {
+    outcome += "; the most similar is " + context_.summarize(similar);
+  }
+  fail_assertion(task, "log: " + oper::format_condition(log.assertion), outcome);
+}
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,499 @@
+#include "tools/analysis/fuzz/server/timeline.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "models/protocol/key_slot.h"
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+const SlotRanges kEverySlot = {{0, protocol::kSlots - 1}};
+
+SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b) {
+  return cluster::subtract_ranges(a, cluster::subtract_ranges(a, b));
+}
+
+SlotRanges to_ranges(const std::vector<node::OpenSlot>& slots) {
+  SlotRanges ranges;
+  for (const node::OpenSlot& open : slots) ranges.push_back({open.slot, open.slot});
+  return ranges;
+}
+
+// Returns "slot 7", "slots 0-5460, 5470" or "no slots".
+std::string describe_ranges(const SlotRanges& slots) {
+  constexpr std::size_t kMaxRanges = 4;
+  if (slots.empty()) return "no slots";
+  std::string text = slots.size() == 1 && slots[0].first == slots[0].last ? "slot" : "slots";
+  for (std::size_t i = 0; i < std::min(slots.size(), kMaxRanges); ++i) {
+    text += fmt::format("{} {}", i == 0 ? "" : ",", slots[i].first);
+    if (slots[i].last > slots[i].first) text += fmt::format("-{}", slots[i].last);
+  }
+  return slots.size() > kMaxRanges ? text + " and more" : text;
+}
+
+// Splits slots by the ID of their owner in a view. Unassigned slots have the empty ID.
+std::map<std::string, SlotRanges> group_by_owner(SlotRanges slots,
+                                                 const properties::LocalView& view) {
+  std::map<std::string, SlotRanges> groups;
+  for (const node::NodeLine& line : view.nodes) {
+    SlotRanges owned = intersect_ranges(slots, line.slots);
+    if (owned.empty()) continue;
+    slots = cluster::subtract_ranges(std::move(slots), owned);
+    groups[line.id] = std::move(owned);
+  }
+  if (!slots.empty()) groups[""] = std::move(slots);
+  return groups;
+}
+
+const char* describe_reason(Change::Reason reason) {
+  using enum Change::Reason;
+  static const std::map<Change::Reason, const char*> kTexts = {
+      {election, " (automatic failover)"},
+      {manual, " (manual failover)"},
+      {forced, " (forced failover)"},
+      {takeover, " (takeover)"},
+      {old_votes, " (without a new election)"},
+      {import, " (end of an import)"},
+      {atomic, " (atomic migration)"},
+      {collision, " (epoch collision)"},
+      {fix, " (during fix)"},
+      {power_loss, " (not synced to disk)"}};
+  return kTexts.contains(reason) ? kTexts.at(reason) : "";
+}
+
+}  // namespace
+
+bool contains_slot(const SlotRanges& slots, protocol::Slot slot) {
+  return std::ranges::any_of(
+      slots, [&](protocol::SlotRange range) { return range.first <= slot && slot <= range.last; });
+}
+
+bool contains_slot(const std::vector<node::OpenSlot>& slots, protocol::Slot slot) {
+  return std::ranges::count(slots, slot, &node::OpenSlot::slot) > 0;
+}
+
+bool is_claimed(const SharedView& view, protocol::Slot slot) {
+  return view && contains_slot(view->myself().slots, slot);
+}
+
+Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
+                   const std::vector<std::string>& keys)
+    : cluster_(cluster), keys_(keys) {
+  for (const scenario::NodeSpec& spec : scenario.nodes) {
+    const std::string& name = spec.name.value;
+    Node& node = nodes_.emplace_back(Node{.name = name,
+                                          .shard = next_group_++,
+                                          .cluster = spec.joined ? 0 : next_group_++,
+                                          .host = cluster.host(name),
+                                          .log_offset = cluster.log(name).size()});
+    node.view = read_view(node);
+    names_[cluster.initial_id(name)] = name;
+  }
+  for (const scenario::NodeSpec& spec : scenario.nodes) {
+    const scenario::NodeSpec& master =
+        spec.replica_of ? *scenario.node(spec.replica_of->value) : spec;
+    Node& node = *find_node(spec.name.value);
+    node.shard = find_node(master.name.value)->shard;
+    for (const scenario::KeysInSlot& slot : master.keys) {
+      for (const auto& key : slot.names) node.keys.insert(key.value);
+    }
+  }
+}
+
+Timeline::Node* Timeline::find_node(const std::string& name) {
+  const auto node = std::ranges::find(nodes_, name, &Node::name);
+  return node == nodes_.end() ? nullptr : &*node;
+}
+
+std::string Timeline::find_name(const std::string& id) const {
+  return names_.contains(id) ? names_.at(id) : "";
+}
+
+std::optional<AcknowledgedWrite> Timeline::find_write(const std::string& key,
+                                                      const std::string& element) const {
+  const auto write = writes_.find({key, element});
+  return write == writes_.end() ? std::nullopt : std::optional(write->second);
+}
+
+Change& Timeline::add(const Node& node, Change change, const SharedView& before) {
+  change.node = node.name;
+  change.time = cluster_.now();
+  change.before = before ? before : node.view;
+  change.after = node.view;
+  if (const Node* peer = find_node(change.peer)) change.peer_view = peer->view;
+  change.shard = node.shard;
+  change.sync = node.sync;
+  if (!change.text.empty()) {
+    change.text = fmt::format("{} {}{}", node.name, change.text, describe_reason(change.reason));
+  }
+  return changes_.emplace_back(std::move(change));
+}
+
+void Timeline::update() {
+  for (Node& node : nodes_) {
+    const std::uint64_t activations = cluster_.simulation().activation_count(node.host);
+    if (std::exchange(node.activations, activations) == activations) continue;
+    read_log(node);
+    compare_views(node);
+  }
+}
+
+void Timeline::record_file_change(const std::string& name, bool is_power_loss) {
+  Node& node = *find_node(name);
+  node.has_lost_power = is_power_loss;
+  compare_views(node);
+  node.has_lost_power = false;
+}
+
+void Timeline::join_clusters(const Node& a, const Node& b) {
+  const unsigned from = a.cluster, to = b.cluster;
+  for (Node& node : nodes_) {
+    if (node.cluster == from) node.cluster = to;
+  }
+}
+
+void Timeline::record_request(const std::string& name, const protocol::Args& args) {
+  Node& node = *find_node(name);
+  add(node, {.kind = Change::Kind::request, .args = args});
+  if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
+  node.requests.push_back(to_upper(args[1]));
+  if (node.requests.back() != "MEET" || args.size() < 4) return;
+  for (const cluster::Endpoint& peer : cluster_.endpoints()) {
+    if (peer.address() == args[2] + ":" + args[3]) join_clusters(node, *find_node(peer.name));
+  }
+}
+
+void Timeline::record_reply(const std::string& name, const protocol::Args& args) {
+  if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
+  std::vector<std::string>& requests = find_node(name)->requests;
+  const auto request = std::ranges::find(requests, to_upper(args[1]));
+  if (request != requests.end()) requests.erase(request);
+}
+
+void Timeline::record_write(const std::string& name, const std::string& key,
+                            const std::string& element) {
+  writes_[{key, element}] = {name, cluster_.now()};
+  find_node(name)->keys.insert(key);
+}
+
+void Timeline::record_tool_start(const std::string& subcommand,
+                                 const std::vector<std::string>& nodes) {
+  if (subcommand == "fix") ++running_fixes_;
+  for (const std::string& name : nodes) join_clusters(*find_node(name), *find_node(nodes.front()));
+}
+
+void Timeline::record_tool_end(const std::string& subcommand) {
+  if (subcommand == "fix") --running_fixes_;
+}
+
+void Timeline::read_log(Node& node) {
+  const std::string_view log = cluster_.simulation().output(node.host);
+  // A query can append to the log, so the lines are copied first.
+  const std::size_t start = std::min(node.log_offset, log.size());  // a long log is truncated
+  const std::size_t end = log.rfind('\n') + 1;
+  node.log_offset = std::max(start, end);
+  if (end <= start) return;
+  const std::string lines(log.substr(start, end - start));
+  for (const std::string_view line : split(lines, '\n')) {
+    const std::size_t level = std::min(line.find(" * "), line.find(" # "));
+    if (level != std::string_view::npos) read_log_line(node, line.substr(level + 3));
+  }
+}
+
+// SOURCE: the messages of Redis 6.2.6 to 8.8.0, and of Valkey 9.0.3 and 9.1.0.
+void Timeline::read_log_line(Node& node, std::string_view line) {
+  using enum Change::Reason;
+  const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
+  const auto quote = [&](Change::Kind kind) {
+    add(node, {.kind = kind, .text = "logs: " + std::string(line)});
+  };
+  if (has("Ready to accept connections")) {
+    node.sync = Change::Sync::restarted;
+    node.failover = election;
+    node.has_candidacy = false;
+    add(node, {.kind = Change::Kind::start});
+    observe_keys(node, kEverySlot, restart);
+  } else if (has("sync: Finished with success") || has("Successful partial resync")) {
+    node.sync = Change::Sync::done;
+    add(node, {.text = has("partial") ? "continues to replicate" : "completes a full sync"});
+    observe_keys(node, kEverySlot);
+  } else if (has("failover") && has(" request accepted")) {
+    node.failover = has("Forced") ? forced : manual;
+  } else if (has("Manual failover timed out")) {
+    node.failover = election;
+  } else if (has("Starting a failover election")) {
+    node.has_candidacy = true;
+    quote(Change::Kind::remark);
+  } else if (has("Failover election won")) {
+    node.promotion = node.has_candidacy ? node.failover : old_votes;
+  } else if (has("Taking over the ")) {
+    node.promotion = takeover;
+  } else if (has("configEpoch collision")) {
+    node.has_collision = true;
+  } else if (has("is ready to takeover slots") || has("completed successfully. This node")) {
+    node.has_atomic_import = true;
+  } else if (has("Write pause timeout") || has("Write loss risk")) {
+    quote(Change::Kind::pause_timeout);
+  } else if (has("payload version or checksum are wrong")) {
+    quote(Change::Kind::rejected_payload);
+  } else if (has("Failover auth granted") || has("as failing (quorum") || has("Sending MEET") ||
+             has("Ignore stale message") || has("Address updated for node")) {
+    quote(Change::Kind::remark);
+  }
+}
+
+SharedView Timeline::read_view(Node& node) {
+  std::optional<std::string> config = cluster_.simulation().read_file(node.host, "nodes.conf");
+  if (!config || *config == node.config) return nullptr;
+  node.config = std::move(*config);
+  try {
+    node::NodesText table = node::parse_nodes_text(node.config, "nodes.conf");
+    if (std::ranges::count(table.nodes, true, &node::NodeLine::myself) != 1) return nullptr;
+    return std::make_shared<const properties::LocalView>(properties::LocalView{
+        .nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)});
+  } catch (const InputError&) {
+    return nullptr;  // a fork may have another format; its failures then have no cause
+  }
+}
+
+void Timeline::compare_views(Node& node) {
+  const SharedView view = read_view(node);
+  if (!view) return;
+  const SharedView before = std::exchange(node.view, view);
+  names_[view->myself().id] = node.name;
+  if (!before) return;
+  if (before->myself().id != view->myself().id) {
+    names_[before->myself().id] = cluster::name_old_identity(node.name);
+    node.shard = next_group_++;
+    add(node, {.text = "has a new ID"}, before);
+    return;
+  }
+  add_merges(node, before);
+  if (before->myself().replica && view->myself().master) {
+    add_promotion(node, before);
+  } else {
+    add_epoch(node, before, add_gains(node, before));
+  }
+  add_releases(node, before);
+  add_open_slots(node, before);
+  add_follow(node, before);
+  node.has_collision = node.has_atomic_import = false;
+}
+
+Change::Reason Timeline::find_reason(const Node& node,
+                                     std::initializer_list<const char*> commands) const {
+  if (node.has_lost_power) return Change::Reason::power_loss;
+  for (const char* command : commands) {
+    if (std::ranges::count(node.requests, command) > 0) return Change::Reason::command;
+  }
+  return running_fixes_ > 0 ? Change::Reason::fix : Change::Reason::other;
+}
+
+void Timeline::add_merges(Node& node, const SharedView& before) {
+  for (const node::NodeLine& line : node.view->nodes) {
+    if (before->find_node(line.id) != nullptr) continue;
+    const Node* const peer = find_node(find_name(line.id));
+    if (peer == nullptr || peer == &node || !peer->view) continue;
+    // Nodes that have never known each other's owners belong to different clusters.
+    bool has_conflict = false, shares_owner = false;
+    for (const node::NodeLine& own : before->nodes) {
+      if (own.slots.empty()) continue;
+      shares_owner = shares_owner || (!own.myself && peer->view->find_node(own.id) != nullptr);
+      for (const node::NodeLine& other : peer->view->nodes) {
+        has_conflict |= own.id != other.id && !intersect_ranges(own.slots, other.slots).empty();
+      }
+    }
+    const bool is_requested = peer->cluster == node.cluster;
+    if (is_requested && (!has_conflict || shares_owner)) continue;
+    add(node,
+        {.kind = Change::Kind::merge,
+         .peer = peer->name,
+         .reason = is_requested ? Change::Reason::command : Change::Reason::other,
+         .text = "adds " + peer->name + " of another cluster"},
+        before);
+    join_clusters(node, *peer);
+  }
+}
+
+void Timeline::add_promotion(Node& node, const SharedView& before) {
+  const node::NodeLine& myself = node.view->myself();
+  const std::string master = find_name(before->myself().master_id);
+  const std::optional<Change::Reason> reason = std::exchange(node.promotion, std::nullopt);
+  node.failover = Change::Reason::election;
+  node.has_candidacy = node.has_candidacy && reason == Change::Reason::takeover;
+  if (!reason && myself.slots.empty()) {
+    add(node, {Change::Kind::detachment, {}, master, {}, {}, "becomes an empty master"}, before);
+    node.shard = next_group_++;
+  } else {
+    add(node,
+        {Change::Kind::promotion,
+         {},
+         master,
+         myself.slots,
+         reason.value_or(find_reason(node, {})),
+         fmt::format("replaces {} as the master of {}, with config epoch {}", master,
+                     describe_ranges(myself.slots), myself.epoch)},
+        before);
+    if (Node* const holder = find_node(master); holder != nullptr && holder->view) {
+      SlotRanges slots = to_ranges(holder->view->myself().importing);
+      for (const SlotRanges* own : {&holder->view->myself().slots, &myself.slots}) {
+        slots.insert(slots.end(), own->begin(), own->end());
+      }
+      compare_keys(*holder, &node, slots);
+    }
+  }
+  node.sync = Change::Sync::done;
+}
+
+Change::Reason Timeline::add_gains(Node& node, const SharedView& before) {
+  const SlotRanges gained =
+      cluster::subtract_ranges(node.view->myself().slots, before->myself().slots);
+  Change::Reason reason = Change::Reason::other;
+  if (gained.empty()) return reason;
+  for (const auto& [id, slots] : group_by_owner(gained, *before)) {
+    const auto& importing = before->myself().importing;
+    const auto open = std::ranges::find(importing, slots.front().first, &node::OpenSlot::slot);
+    const std::string source = find_name(open == importing.end() ? id : open->id);
+    reason = find_reason(node, {"SETSLOT", "ADDSLOTS", "ADDSLOTSRANGE"});
+    if (open != importing.end() && reason != Change::Reason::fix) reason = Change::Reason::import;
+    if (node.has_atomic_import) reason = Change::Reason::atomic;
+    add(node,
+        {Change::Kind::gain,
+         {},
+         source,
+         slots,
+         reason,
+         "takes " + describe_ranges(slots) + (source.empty() ? "" : " from " + source)},
+        before);
+    observe_keys(node, slots);
+  }
+  return reason;
+}
+
+void Timeline::add_epoch(Node& node, const SharedView& before, Change::Reason gain) {
+  const node::NodeLine &old = before->myself(), &myself = node.view->myself();
+  if (!old.master || !myself.master || old.epoch == myself.epoch) return;
+  Change::Reason reason = gain != Change::Reason::other ? gain : find_reason(node, {"BUMPEPOCH"});
+  if (node.has_collision && gain == Change::Reason::other) reason = Change::Reason::collision;
+  add(node,
+      {.kind = Change::Kind::epoch,
+       .reason = reason,
+       .text = fmt::format("changes its config epoch from {} to {}", old.epoch, myself.epoch)},
+      before);
+}
+
+void Timeline::add_releases(Node& node, const SharedView& before) {
+  const SlotRanges lost =
+      cluster::subtract_ranges(before->myself().slots, node.view->myself().slots);
+  if (lost.empty()) return;
+  for (const auto& [id, slots] : group_by_owner(lost, *node.view)) {
+    const std::string owner = find_name(id);
+    add(node,
+        {Change::Kind::release,
+         {},
+         owner,
+         slots,
+         find_reason(node, {"SETSLOT", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"}),
+         fmt::format("gives up {}{}", describe_ranges(slots), owner.empty() ? "" : " to " + owner)},
+        before);
+    compare_keys(node, find_node(owner), slots);
+  }
+}
+
+void Timeline::add_open_slots(Node& node, const SharedView& before) {
+  const node::NodeLine &old = before->myself(), &myself = node.view->myself();
+  if (!myself.master) return;
+  const auto add_new = [&](Change::Kind kind, const auto& was, const auto& is, const char* text) {
+    for (const node::OpenSlot& open : is) {
+      if (std::ranges::count(was, open) > 0) continue;
+      const std::string peer = find_name(open.id);
+      add(node,
+          {kind,
+           {},
+           peer,
+           {{open.slot, open.slot}},
+           {},
+           fmt::format(fmt::runtime(text), open.slot, peer)},
+          before);
+    }
+  };
+  add_new(Change::Kind::import, old.importing, myself.importing, "imports slot {} from {}");
+  add_new(Change::Kind::migration, old.migrating, myself.migrating, "migrates slot {} to {}");
+  for (const node::OpenSlot& open : old.importing) {
+    if (contains_slot(myself.importing, open.slot) || is_claimed(node.view, open.slot)) continue;
+    const SlotRanges slots = {{open.slot, open.slot}};
+    add(node,
+        {Change::Kind::closure,
+         {},
+         find_name(open.id),
+         slots,
+         find_reason(node, {"SETSLOT"}),
+         fmt::format("stops importing slot {}", open.slot)},
+        before);
+    compare_keys(node, find_node(find_name(open.id)), slots);
+  }
+}
+
+void Timeline::add_follow(Node& node, const SharedView& before) {
+  const std::string& id = node.view->myself().master_id;
+  if (id.empty() || id == before->myself().master_id) return;
+  const std::string name = find_name(id);
+  const SlotRanges importing = to_ranges(before->myself().importing);
+  Node* const master = find_node(name);
+  const bool is_new_shard = master != nullptr && master->shard != node.shard;
+  add(node,
+      {Change::Kind::follow,
+       {},
+       name,
+       is_new_shard ? importing : SlotRanges{},
+       find_reason(node, {"REPLICATE"}),
+       "becomes a replica of " + name},
+      before);
+  if (is_new_shard) {
+    if (before->myself().master) compare_keys(node, master, importing);
+    node.shard = master->shard;
+    node.sync = Change::Sync::new_shard;
+  } else if (before->myself().master) {
+    node.sync = Change::Sync::demoted;
+  }
+}
+
+void Timeline::observe_keys(Node& node, const SlotRanges& slots, Change::Reason reason) {
+  std::vector<std::string> keys, deleted;
+  for (const std::string& key : keys_) {
+    if (contains_slot(slots, protocol::key_slot(key))) keys.push_back(key);
+  }
+  const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node.name, keys);
+  if (!stored) return;
+  for (const std::string& key : keys) {
+    if (stored->contains(key)) {
+      node.keys.insert(key);
+    } else if (node.keys.erase(key) > 0) {
+      deleted.push_back(key);
+    }
+  }
+  if (deleted.empty()) return;
+  std::string text = "no longer stores " + deleted.front();
+  if (deleted.size() > 1) text += " and " + format_count(deleted.size() - 1, "other key");
+  const protocol::Slot slot = protocol::key_slot(deleted.front());
+  add(node, {Change::Kind::deletion, {}, {}, {{slot, slot}}, reason, text, deleted});
+}
+
+void Timeline::compare_keys(Node& holder, Node* other, const SlotRanges& slots) {
+  const std::size_t index = changes_.size() - 1;
+  std::set<std::string> keys = holder.keys;
+  observe_keys(holder, slots);
+  if (other != nullptr) observe_keys(*other, slots);
+  keys.insert(holder.keys.begin(), holder.keys.end());
+  for (const std::string& key : keys) {
+    if (!contains_slot(slots, protocol::key_slot(key))) continue;
+    if (other == nullptr || !other->keys.contains(key)) changes_[index].keys.push_back(key);
+  }
+}
+
+}  // namespace slotlab::fuzz::server

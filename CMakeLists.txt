@@ -27,6 +27,8 @@ else()
   else()
     find_package(fmt 9 REQUIRED)
   endif()
+  find_library(SLOTLAB_LIBEDIT edit REQUIRED)  # line editing in `slotlab step`
+  find_path(SLOTLAB_LIBEDIT_INCLUDE_DIR editline/readline.h REQUIRED)
   find_package(OpenSSL REQUIRED)
   find_package(CLI11 2.1 REQUIRED)
   find_package(nlohmann_json 3.11 REQUIRED)

@@ -14,6 +14,7 @@ dependencies:
   - cli11
   - fmt
   - libboost-devel
+  - libedit
   - nlohmann_json
   - openssl
   - xxhash

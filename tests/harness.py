@@ -1,6 +1,8 @@
 """Helpers and scenarios shared by the Python tests."""
 
+import contextlib
 import functools
+import http.client
 import json
 import os
 import pathlib
@@ -8,6 +10,7 @@ import re
 import shutil
 import socket
 import subprocess
+import urllib.parse
 
 import pytest
 
@@ -107,6 +110,36 @@ class Slotlab:
             patch.setenv("SLOTLAB", self.path)
             patch.chdir(ROOT)
             return slotlab_serve.Cluster(*args)
+
+
+class PageServer:
+    """A client of `slotlab learn`. tools/cli/web/page_api.h documents the requests."""
+
+    def __init__(self, url):
+        self.url = url
+        self.address, self.root = urllib.parse.urlsplit(url)[1:3]
+
+    def fetch(self, path, body=None, **headers):
+        """Returns the status and the body. Sends POST if there is a body."""
+        with contextlib.closing(http.client.HTTPConnection(self.address, timeout=600)) as client:
+            client.request("GET" if body is None else "POST", path, body, headers)
+            response = client.getresponse()
+            return response.status, response.read().decode()
+
+    def call(self, op, **request):
+        return json.loads(self.fetch(self.root + "api", json.dumps({"op": op, **request}))[1])
+
+
+@contextlib.contextmanager
+def serve_page(slotlab):
+    """Runs `slotlab learn`, and checks that it survives until it is stopped."""
+    command = [slotlab.path, "learn", "--no-open", "--port", "0"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            yield PageServer(process.stdout.readline().split()[-1])
+        finally:
+            process.terminate()
+        assert process.wait() == 0
 
 
 def assert_rejected(result, *messages):

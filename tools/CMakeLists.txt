@@ -15,7 +15,12 @@ slotlab_library(slotlab_check COLD
   SOURCES ${portable} SEPARATE ${rules_digest}
   LINKS slotlab_scenario)
 
-if(NOT SLOTLAB_WASM)
+if(SLOTLAB_WASM)
+  # Native builds have these sources in slotlab_analysis and slotlab_cluster.
+  slotlab_library(slotlab_session COLD
+    SOURCES analysis/session/*.cc cluster/cluster.cc cluster/serve/control_syntax.cc
+    LINKS slotlab_check nlohmann_json::nlohmann_json fmt::fmt)
+else()
   slotlab_library(slotlab_cluster COLD
     SOURCES cluster/*.cc
     LINKS slotlab_process slotlab_scenario nlohmann_json::nlohmann_json OpenSSL::SSL)

@@ -18,17 +18,20 @@ CHROMIUM_FLAGS = """--headless --disable-gpu --disable-quic --no-first-run --dis
 class Browser(webdriver.Chrome):
     """Adds shorthands to Selenium's driver. Elements are identified by CSS selectors."""
 
-    def emulate(self, width=1280, height=900, scheme="light"):
+    def emulate(self, width=1366, height=768, scheme="light", motion="reduce"):
         metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
         self.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
-        feature = {"name": "prefers-color-scheme", "value": scheme}
-        self.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [feature]})
+        features = [
+            {"name": "prefers-color-scheme", "value": scheme},
+            {"name": "prefers-reduced-motion", "value": motion},
+        ]
+        self.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": features})
 
-    def open(self, path, fragment=""):
-        """Loads a page written by `slotlab show`, even if only the fragment changes."""
+    def open(self, url):
+        """Loads Slotlab's page, even if only the fragment changes."""
         self.get("about:blank")
-        self.get(path.as_uri() + fragment)
-        self.wait_for_text("#count", "/")
+        self.get(url)
+        self.wait_until_idle()
 
     def evaluate(self, expression):
         return self.execute_script(f"return ({expression})")
@@ -50,23 +53,19 @@ class Browser(webdriver.Chrome):
     def wait_for_text(self, selector, text):
         self.wait(lambda: text in (self.text(selector) or ""), f"no '{text}' in {selector}")
 
-    def wait_for_frame(self):
-        self.execute_async_script("requestAnimationFrame(() => setTimeout(arguments[0]))")
+    def wait_until_idle(self):
+        """Waits until Slotlab's page has handled all input. Other pages are always idle."""
+        self.execute_async_script("""const poll = () =>
+            Number(document.body.dataset.busy) ? setTimeout(poll, 10) : arguments[0]();
+            setTimeout(poll);""")
 
-    def click(self, selector, text=""):
-        """Clicks the centre of the first matching element that contains `text`."""
-        self.wait(lambda: not self.find_all("#events[aria-busy]"))
-        matches = (e for e in self.find_all(selector) if text in e.get_property("textContent"))
-        element = next(matches)
-        # The default alignment would put the element under a sticky bar.
-        self.execute_script("arguments[0].scrollIntoView({block: 'center'})", element)
-        webdriver.ActionChains(self, duration=0).click(element).perform()
-        self.wait_for_frame()
+    def click(self, selector):
+        self.find(selector).click()
+        self.wait_until_idle()
 
     def press(self, *keys):
-        for key in keys:
-            webdriver.ActionChains(self).send_keys(key).perform()
-            self.wait_for_frame()
+        webdriver.ActionChains(self).send_keys(*keys).perform()
+        self.wait_until_idle()
 
 
 @pytest.fixture(scope="session")
@@ -91,15 +90,3 @@ def browser(chromium):
     chromium.emulate()
     yield chromium
     assert chromium.get_log("browser") == []
-
-
-@pytest.fixture(scope="session")
-def make_page(slotlab, tmp_path_factory):
-    """A function that runs `slotlab show --format html` and returns the path of the page."""
-
-    def make(*args):
-        path = tmp_path_factory.mktemp("page") / "page.html"
-        slotlab.output("show", *args, "--format", "html", "-o", path)
-        return path
-
-    return make

@@ -20,7 +20,7 @@ LAYERS = {
     "tools/cluster": ["cluster actor_driver reply_reader",
                       "call_table server_inspection connection", "model process workload",
                       "monitor", "serve"],
-    "tools/analysis": ["context", "check", "explain", "replay crash_points show",
+    "tools/analysis": ["context", "check", "explain", "replay crash_points show session",
                        "fuzz tool_test", "conformance repair slotlab"],
     "tools/analysis/repair": ["evidence", "pasted findings", "plan routing", "execute"],
     "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",

@@ -167,7 +167,7 @@ const std::vector<Argv> kCommandLines = {{"check", "--max-depth", "5"},
                                          {"show", "--max-depth", "4", "--format", "html"},
                                          {"crash-points", "--max-depth", "4"},
                                          {"crash-points", "--max-depth", "4", "--orders"},
-                                         {"step", "--do", "play random 20 3; trace; view; check"}};
+                                         {"step", "--do", "state; events; view; check"}};
 
 // Arms or disarms a timer that kills the process after 10 s of CPU time.
 void set_cpu_limit(bool on) {

@@ -1,11 +1,11 @@
 # The command line. It is built as a library so that tests can link it; the executable adds main().
 add_compile_definitions(SLOTLAB_VERSION="${PROJECT_VERSION}")
 
-# Embed the template for `slotlab show --format html`.
-file(GLOB page_parts CONFIGURE_DEPENDS web/assets/*)
+# Embed the page and its levels.
+file(GLOB page_parts CONFIGURE_DEPENDS web/assets/* web/levels/*)
 add_custom_command(
   OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
-  COMMAND ${CMAKE_COMMAND} -DWEB=${CMAKE_CURRENT_SOURCE_DIR}/web/assets
+  COMMAND ${CMAKE_COMMAND} -DWEB=${CMAKE_CURRENT_SOURCE_DIR}/web
           -DOUTPUT=${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
           -P ${CMAKE_CURRENT_SOURCE_DIR}/web/embed_page.cmake
   DEPENDS web/embed_page.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${page_parts}
@@ -14,9 +14,8 @@ add_custom_command(
 set(portable_sources
   commands/completion.cc
   report/explanation_report.cc
-  web/playground.cc
-  web/page_data.cc
-  web/page_graph.cc
+  web/cluster_json.cc
+  web/page_api.cc
   report/answer_report.cc
   report/assumptions.cc
   report/colour.cc
@@ -42,7 +41,7 @@ if(SLOTLAB_WASM)
   # Build only the WebAssembly modules.
   slotlab_library(slotlab_cli COLD
     SOURCES ${portable_sources} wasm/unsupported.cc
-    LINKS slotlab_check CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
+    LINKS slotlab_session CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
   add_executable(engine wasm/engine.cc wasm/memory.cc)
   add_executable(command_line wasm/command_line.cc wasm/engine.cc wasm/memory.cc)
   foreach(module engine command_line)
@@ -70,7 +69,8 @@ slotlab_library(slotlab_cli COLD
   SOURCES *.cc EXCLUDE main.cc wasm/*.cc
           SEPARATE mpi_context.cc ${CMAKE_CURRENT_BINARY_DIR}/page_engine.cc
                    ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
-  LINKS slotlab_analysis slotlab_repair CLI11::CLI11)
+  LINKS slotlab_analysis slotlab_repair CLI11::CLI11 ${SLOTLAB_LIBEDIT})
+target_include_directories(slotlab_cli SYSTEM PRIVATE ${SLOTLAB_LIBEDIT_INCLUDE_DIR})
 if(SLOTLAB_MPI)
   set(MPI_CXX_SKIP_MPICXX ON)
   find_package(MPI REQUIRED COMPONENTS CXX)

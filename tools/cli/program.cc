@@ -94,8 +94,9 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   app.get_formatter()->label("SUBCOMMAND", "COMMAND");
   app.footer(kFooter);
   Program program(app);
-  for (const auto add : {add_check, add_fuzz, add_crash_points, add_show, add_step, add_list,
-                         add_compare, add_test, add_serve, add_diagnose, add_repair, add_route}) {
+  for (const auto add :
+       {add_check, add_crash_points, add_fuzz, add_show, add_compare, add_test, add_serve,
+        add_learn, add_step, add_list, add_route, add_diagnose, add_repair}) {
     add(program);
   }
   if (!args.empty() && args.front() == "--complete") {

@@ -7,7 +7,7 @@ import subprocess
 from harness import THREE_NODES, Connection, make_workspace
 
 # Extra options that keep an example short.
-OPTIONS = {"fuzz": "--max-time 200ms", "test": "--faults 0"}
+OPTIONS = {"fuzz": "--max-time 200ms", "test": "--faults 0", "learn": "--list"}
 # Smaller inputs, and no fixed port.
 SUBSTITUTIONS = {
     "--walks 20": "--walks 1 --dialect redis-7.0",

@@ -143,10 +143,10 @@ def test_html_embeds_the_counterexample_and_escapes_text(slotlab, write_file, op
     scenario = write_file(re.sub("title: .*", f"title: {title}", (ROOT / WRONG_ORDER).read_text()))
     page = slotlab.output("show", scenario, "--format", "html", *options)
     data = json.loads(re.search('id="data">(.*?)</script>', page)[1])
-    assert data["title"] == title
-    assert len(data["run"]) == 5
-    assert data["explanation"]["violation"] == "slot 7 has no owner"
-    assert ("playground" in data) == ('id="engine"></script>' not in page)
+    assert data["opened"]["info"]["title"] == title
+    assert len(data["run"]["lines"]) == len(data["opened"]["entries"]) - 1 == 5
+    assert data["run"]["violation"] == "slot 7 has no owner"
+    assert bool(data["levels"]) == ('id="engine"></script>' not in page)
 
 
 def test_no_engine_requires_html(slotlab):

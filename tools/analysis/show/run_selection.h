@@ -44,7 +44,6 @@ struct SelectedRun {
 SelectedRun select_run(const CheckTarget& target, const std::optional<std::string>& property,
                        const SearchOptions& search, const AnalysisContext& context = {});
 // Like select_run(), but runs a single search: exhaustive, or delay-bounded without shrinking.
-// The run starts after target.prefix; see make_continuation().
 SelectedRun select_continuation(const CheckTarget& target,
                                 const std::optional<std::string>& property,
                                 const SearchOptions& search, const AnalysisContext& context = {});

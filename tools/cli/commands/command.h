@@ -53,6 +53,7 @@ void add_diagnose(Program& program);
 void add_repair(Program& program);
 void add_route(Program& program);
 void add_fuzz(Program& program);
+void add_learn(Program& program);
 void add_list(Program& program);
 void add_serve(Program& program);
 void add_show(Program& program);

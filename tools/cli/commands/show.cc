@@ -1,6 +1,8 @@
 // `slotlab show`: prints a trace as text, or exports it as HTML, a diagram or a state graph.
 #include <fmt/format.h>
 
+#include <filesystem>
+
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
@@ -21,7 +23,8 @@
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/server_fuzz_report.h"
 #include "tools/cli/report/verdicts.h"
-#include "tools/cli/web/page_data.h"
+#include "tools/cli/web/browser.h"
+#include "tools/cli/web/render_page.h"
 #include "tools/cluster/serve/session.h"
 
 namespace slotlab::cli {
@@ -40,6 +43,7 @@ struct ShowOptions {
   SearchOptions search;
   bool json = false;
   bool no_engine = false;
+  bool open = false;
 };
 
 // Formats a timed trace. Consecutive events without an effect are collapsed into a count.
@@ -195,7 +199,7 @@ ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) 
   return ExitStatus::success;
 }
 
-ExitStatus run_show(const ShowOptions& options) {
+ExitStatus show_file(const ShowOptions& options) {
   if (options.no_engine && options.format != "html") {
     throw InputError("show: --no-engine requires --format html");
   }
@@ -246,6 +250,21 @@ ExitStatus run_show(const ShowOptions& options) {
   return replayed.verdict == sim::Verdict::violated ? ExitStatus::failure : status;
 }
 
+ExitStatus run_show(const ShowOptions& options) {
+  if (!options.open) return show_file(options);
+  if (options.format != "text" && options.format != "html") {
+    throw InputError("show: --open shows the HTML page; omit --format");
+  }
+  ShowOptions page = options;
+  page.format = "html";
+  if (!page.out) page.out = choose_page_path();
+  const ExitStatus status = show_file(page);
+  if (!open_in_browser(std::filesystem::absolute(*page.out).string())) {
+    write_err(fmt::format("slotlab: cannot start a browser; open {} in one\n", *page.out));
+  }
+  return status;
+}
+
 void declare(CLI::App& command, ShowOptions& options) {
   command
       .add_option("FILE", options.file,
@@ -256,6 +275,8 @@ void declare(CLI::App& command, ShowOptions& options) {
           ->type_name("FORMAT")
           ->check(CLI::IsMember({"text", "html", "mermaid", "itf", "dot", "scenario"}));
   add_out(command, options.out);
+  CLI::Option* const open =
+      command.add_flag("--open", options.open, "Open the HTML page in a browser");
   command.add_flag("--no-engine", options.no_engine,
                    "Omit the WebAssembly engine from the HTML page to make it smaller");
   CLI::Option* const seed =
@@ -273,7 +294,7 @@ void declare(CLI::App& command, ShowOptions& options) {
   add_server(command, options.servers, "Server binary on which to replay a serve session");
   add_trace(command, options.trace);
   add_json(command, options.json);
-  command.get_option("--json")->excludes(format_option);
+  command.get_option("--json")->excludes(format_option)->excludes(open);
   add_threads(command, options.search.threads);
   add_limits(command, options.search);
 }

@@ -1,115 +1,119 @@
-// `slotlab step`: an interactive debugger for choosing events, undoing them and inspecting local
-// views. Commands from a pipe or from --do are echoed before their output.
+// `slotlab step`: a session in the terminal. Commands from a pipe or from --do are echoed before
+// their output.
+#include <editline/readline.h>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <cstdio>
+#include <cstring>
 #include <iostream>
 
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
-#include "sim/drive/replay.h"
 #include "tools/analysis/check/trace_replay.h"
+#include "tools/analysis/session/level.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
-#include "tools/cli/commands/step/repl.h"
-#include "tools/cli/commands/step/session.h"
+#include "tools/cli/commands/repl.h"
 #include "tools/cli/report/output.h"
+#include "tools/cli/web/page_template.h"
 
 namespace slotlab::cli {
 namespace {
 
 struct StepOptions {
-  std::string file;                     // scenario or trace file
+  std::string file;                     // scenario or trace file; empty: the sandbox
   std::optional<std::string> commands;  // separated by ';'; default: standard input
   std::optional<std::string> dialect;
 };
 
-// Splits the argument of --do at semicolons and normalizes whitespace.
-std::vector<std::string> split_step_commands(const std::string& text) {
-  std::vector<std::string> lines;
-  for (const std::string_view line : split(text, ';')) {
-    const auto tokens = split_whitespace(line);
-    if (!tokens.empty()) lines.push_back(fmt::format("{}", fmt::join(tokens, " ")));
-  }
-  return lines;
-}
-
-// Runs commands non-interactively. Continues after a failed command, but then returns bad_input.
-// `location` precedes the command number in errors, e.g. "standard input: line".
+// Continues after a failed command, but then returns bad_input. `location` precedes the command
+// number in errors, e.g. "standard input: line".
 ExitStatus run_step_script(Repl& repl, const char* location,
                            const std::function<bool(std::string&)>& next_line) {
-  bool ok = true;
+  ExitStatus status = ExitStatus::success;
   std::string line;
-  for (std::size_t number = 1; next_line(line); ++number) {
-    const ReplResult result = repl.execute(line);
-    write_out(fmt::format("\n> {}\n", line));
-    if (result.failed) {
-      write_err(fmt::format("slotlab: error: {} {}: {}", location, number, result.text));
-      ok = false;
-    } else {
-      write_out(result.text);
+  for (std::size_t number = 1; !repl.has_quit() && next_line(line); ++number) {
+    if (split_whitespace(line).empty()) continue;
+    write_out(fmt::format("\n> {}\n", line.substr(line.find_first_not_of(' '))));
+    std::string output;
+    try {
+      output = repl.execute(line);
+    } catch (const InputError& error) {
+      write_err(fmt::format("slotlab: error: {} {}: {}\n", location, number, error.what()));
+      status = ExitStatus::bad_input;
     }
-    if (result.quit) break;
+    write_out(output);
   }
-  return ok ? ExitStatus::success : ExitStatus::bad_input;
+  return status;
+}
+
+// The callbacks of libedit have no context argument.
+const Repl* completing_repl = nullptr;
+std::vector<std::string> repl_completions;
+
+char** complete_repl_word(const char* prefix, int start, int) {
+  rl_attempted_completion_over = 1;  // no file names
+  repl_completions = completing_repl->complete(
+      std::string(rl_line_buffer, static_cast<std::size_t>(start)), prefix);
+  return rl_completion_matches(prefix, [](const char*, int i) {
+    const auto position = static_cast<std::size_t>(i);
+    return position < repl_completions.size() ? ::strdup(repl_completions[position].c_str())
+                                              : nullptr;
+  });
 }
 
 ExitStatus run_interactive(Repl& repl) {
-  std::string line;
-  for (;;) {
-    write_out("> ");
-    if (!std::getline(std::cin, line)) {
+  completing_repl = &repl;
+  rl_attempted_completion_function = complete_repl_word;
+  while (!repl.has_quit()) {
+    const std::unique_ptr<char, void (*)(void*)> line(::readline(repl.prompt().c_str()), std::free);
+    if (!line) {
       write_out("\n");
-      return ExitStatus::success;
+      break;
     }
-    const ReplResult result = repl.execute(line);
-    write_out((result.failed ? "error: " : "") + result.text);
-    if (result.quit) return ExitStatus::success;
+    if (*line != '\0') ::add_history(line.get());
+    std::string output;
+    try {
+      output = repl.execute(line.get());
+    } catch (const InputError& error) {
+      output = fmt::format("error: {}\n", error.what());
+    }
+    write_out(output);
   }
+  return ExitStatus::success;
 }
 
-CheckTarget load_step_target(const StepOptions& options, std::optional<sim::Trace>& trace) {
+Repl open_repl(const StepOptions& options) {
+  if (options.dialect) require_dialect(*options.dialect);
+  if (options.file.empty()) {
+    const std::string text = session::parse_level(level_files().front(), "sandbox").scenario;
+    return {{"sandbox", text, options.dialect.value_or("")}, {}};
+  }
+  std::optional<sim::Trace> trace;
   if (is_trace_file(options.file)) {
     if (options.dialect) {
       throw InputError("--dialect: a trace has its own dialect; expected a scenario file");
     }
     trace = read_trace_file(options.file);
-    if (is_textbook(trace->scenario_path)) {
-      throw InputError(
-          fmt::format("step: {} is a trace of a textbook model, expected a trace of a "
-                      "scenario",
-                      options.file));
-    }
-    return load_trace_target(*trace, SearchKind::full);
   }
-  if (is_textbook(options.file)) {
+  const CheckTarget target = trace ? load_trace_target(*trace, SearchKind::full)
+                                   : load_target(options.file, options.dialect, SearchKind::full);
+  if (!target.scenario) {
     throw InputError(
-        fmt::format("step: '{}' is a textbook model, expected a scenario file", options.file));
+        fmt::format("step: '{}' is a textbook model, expected a scenario file", target.name));
   }
-  return load_target(options.file, options.dialect, SearchKind::full);
+  if (trace)
+    resolve_trace_actions(*target.space, *trace, options.file);  // throws unless it replays
+  return {{target.name, target.scenario_text, target.dialect},
+          trace ? session::list_trace_lines(*trace) : std::vector<std::string>()};
 }
 
-ExitStatus step(const StepOptions& options) {
-  std::optional<sim::Trace> trace;
-  const CheckTarget target = load_step_target(options, trace);
-  StepSession session(target);
-  if (trace) {
-    if (const auto error = session.replay(trace->events)) {
-      throw InputError(fmt::format(
-          "{}: {}", locate_trace_event(options.file, trace->events[error->step]), error->text()));
-    }
-    session.go_to(0);
-  }
-  Repl repl(session);
+ExitStatus run_step(const StepOptions& options) {
+  Repl repl = open_repl(options);
   write_out(repl.format_banner());
-  if (trace) {
-    write_out(fmt::format("      (trace loaded: use goto N, with N from 1 to {})\n",
-                          session.history_size()));
-  }
   if (options.commands) {
-    const std::vector<std::string> commands = split_step_commands(*options.commands);
+    const std::vector<std::string_view> commands = split(*options.commands, ';');
     std::size_t next = 0;
     return run_step_script(repl, "--do: command", [&](std::string& line) {
       if (next == commands.size()) return false;
@@ -126,7 +130,7 @@ ExitStatus step(const StepOptions& options) {
 }
 
 void declare(CLI::App& command, StepOptions& options) {
-  command.add_option("FILE", options.file, "Scenario or trace file")->required();
+  command.add_option("FILE", options.file, "Scenario or trace file (default: six nodes)");
   command
       .add_option("--do", options.commands,
                   "Run these commands, separated by ';', and exit (see --do help)")
@@ -139,10 +143,11 @@ void declare(CLI::App& command, StepOptions& options) {
 void add_step(Program& program) {
   program.add({.name = "step",
                .group = kInspectionGroup,
-               .description = "Step through events interactively and inspect local views",
-               .examples = "  slotlab step manual/wrong-order\n"
+               .description = "Type commands and inject faults into a simulated cluster",
+               .examples = "  slotlab step\n"
+                           "  slotlab step demo/right-order --do 'step until 4; crash B; settle'\n"
                            "  slotlab step run.trace --do 'goto 3; view'"},
-              declare, step);
+              declare, run_step);
 }
 
 }  // namespace slotlab::cli

@@ -1,9 +1,9 @@
 // Exports of the WebAssembly engine. The caller writes a JSON request into linear memory and reads
-// the response from it. Each instance holds one playground.
+// the response from it. See tools/cli/web/page_api.h.
 #include <cstddef>
 
 #include "tools/cli/wasm/request.h"
-#include "tools/cli/web/playground.h"
+#include "tools/cli/web/page_api.h"
 
 // Implemented by the host. Receives the number of states that a running search has found.
 extern "C" [[clang::import_module("slotlab"), clang::import_name("progress")]] void
@@ -22,8 +22,8 @@ std::string& response_buffer() {
   static std::string text;
   return text;
 }
-PlaygroundApi& playground_api() {
-  static PlaygroundApi api(AnalysisContext{.on_search_progress = [](const sim::Progress& progress) {
+PageApi& page_api() {
+  static PageApi api(AnalysisContext{.on_search_progress = [](const sim::Progress& progress) {
     slotlab_progress(static_cast<double>(progress.states));
   }});
   return api;
@@ -42,8 +42,7 @@ extern "C" {
 
 // Handles the request and returns the size of the response in bytes.
 [[clang::export_name("handle")]] std::size_t slotlab_handle() {
-  slotlab::cli::response_buffer() =
-      slotlab::cli::playground_api().handle(slotlab::cli::request_buffer());
+  slotlab::cli::response_buffer() = slotlab::cli::page_api().handle(slotlab::cli::request_buffer());
   return slotlab::cli::response_buffer().size();
 }
 [[clang::export_name("response")]] const char* slotlab_response() {

@@ -22,6 +22,7 @@ void add_compare(Program& /*program*/) {}
 void add_repair(Program& /*program*/) {}
 void add_diagnose(Program& /*program*/) {}
 void add_fuzz(Program& /*program*/) {}
+void add_learn(Program& /*program*/) {}
 void add_list(Program& /*program*/) {}
 void add_route(Program& /*program*/) {}
 void add_serve(Program& /*program*/) {}

@@ -1,6 +1,7 @@
-// The parts of the HTML page that are embedded in the program at build time.
+// The parts of the page that are embedded in the program at build time.
 #pragma once
 
+#include <span>
 #include <string_view>
 
 namespace slotlab::cli {
@@ -12,5 +13,8 @@ std::string_view page_template();
 // Returns the gzip-compressed WebAssembly engine in base64, or an empty string if the CMake
 // variable SLOTLAB_ENGINE was not set.
 std::string_view page_engine();
+
+// Returns the text of the files in levels/, in order. The first is the sandbox.
+std::span<const std::string_view> level_files();
 
 }  // namespace slotlab::cli

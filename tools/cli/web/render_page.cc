@@ -1,14 +1,18 @@
-// Substitutes the data and the engine into the HTML template.
+#include "tools/cli/web/render_page.h"
+
+#include <algorithm>
+
+#include "models/protocol/dialect.h"
+#include "models/scenario/builtin.h"
+#include "models/scenario/load.h"
 #include "sim/base/assert.h"
-#include "tools/cli/web/page_data.h"
+#include "tools/analysis/session/level.h"
+#include "tools/cli/report/assumptions.h"
+#include "tools/cli/web/page_api.h"
 #include "tools/cli/web/page_template.h"
-#include "tools/cli/web/playground.h"
 
 namespace slotlab::cli {
 namespace {
-
-// Number of states, in addition to the trace, in a page without the engine.
-constexpr std::size_t kMaxBranchStates = 700;
 
 // Escapes `<` so that untrusted text cannot close the script element.
 std::string escape_for_script(const std::string& json) {
@@ -41,19 +45,70 @@ std::string fill_template(const Json& data, std::string_view engine) {
   return text.append(rest);
 }
 
+// The other scenarios of the group are the controls of these.
+Json list_page_findings() {
+  Json findings = Json::array();
+  for (const std::string& name : scenario::list_builtins("findings")) {
+    const std::string_view text = scenario::find_builtin(name)->text;
+    const scenario::Scenario finding = scenario::load_text(text, name);
+    const auto is_violated = [&](const scenario::CheckSpec& check) {
+      return finding.expected(check.name(), finding.dialects.front().value) ==
+             scenario::Expectation::violated;
+    };
+    if (std::ranges::none_of(finding.checks, is_violated)) continue;
+    findings.push_back({{"name", name},
+                        {"title", finding.title},
+                        {"description", finding.description},
+                        {"text", text}});
+  }
+  return findings;
+}
+
+Json make_page_catalog(bool has_engine) {
+  Json data;
+  data["digest"] = kRulesDigest;
+  data["dialects"] = protocol::dialect_names();
+  data["commands"] = session::list_redis_commands();
+  for (const session::ControlHelp& control : session::list_controls()) {
+    data["controls"].push_back(Json::array({control.name, control.arguments, control.description}));
+  }
+  data["levels"] = data["findings"] = Json::array();
+  if (!has_engine) return data;
+  for (const std::string_view text : level_files()) {
+    data["levels"].push_back(
+        {{"title", session::parse_level(text, "level").title}, {"text", text}});
+  }
+  data["findings"] = list_page_findings();
+  return data;
+}
+
 }  // namespace
 
-std::string render_page(const CheckTarget& target, const show::SelectedRun& run, bool with_engine) {
-  if (with_engine && !page_engine().empty()) {
-    // Load the scenario exactly as the engine will.
-    Playground playground(
-        parse_target(target.name, target.scenario_text, target.dialect, SearchKind::exact));
-    return fill_template(playground.make_initial_data(run), page_engine());
+std::string render_learn_page(bool is_served) {
+  if (!is_served && page_engine().empty()) {
+    throw InputError("this program was built without the WebAssembly engine; run ./dev wasm");
   }
-  PageGraph graph(target);
-  const std::vector<std::size_t> path = graph.add_trace(run.trace.events);
-  graph.grow(kMaxBranchStates);
-  return fill_template(make_page_data(target, graph, path, run), "");
+  Json data = make_page_catalog(true);
+  data["served"] = is_served;
+  return fill_template(data, is_served ? "" : page_engine());
+}
+
+std::string render_page(const CheckTarget& target, const show::SelectedRun& run, bool with_engine) {
+  const std::string_view engine = with_engine ? page_engine() : "";
+  Json data = make_page_catalog(!engine.empty());
+  data["run"] = selected_run_to_page_json(run);
+  data["run"]["assumptions"] = format_assumptions(target.assumptions);
+  Json request{{"op", "open"},
+               {"name", target.name},
+               {"scenario", target.scenario_text},
+               {"dialect", target.dialect},
+               {"lines", data["run"]["lines"]}};
+  data["opened"] = PageApi().dispatch(request);
+  if (data["opened"].contains("stopped")) {
+    throw InputError("the page cannot replay " + data["opened"].value("stopped", ""));
+  }
+  data["name"] = target.name;
+  return fill_template(data, engine);
 }
 
 }  // namespace slotlab::cli

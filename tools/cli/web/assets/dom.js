@@ -1,62 +1,65 @@
-// DOM, SVG and text helpers.
+// Helpers that build elements. Text is never parsed as HTML.
 
 export const byId = (id) => document.getElementById(id);
 
-export function makeElement(tag, text, className) {
-  const element = document.createElement(tag);
-  if (text !== undefined) element.textContent = text;
-  if (className) element.className = className;
+function fill(element, attributes, children) {
+  for (const [name, value] of Object.entries(attributes)) {
+    if (name.startsWith("on")) element[name] = value;
+    else if (value !== false && value != null) element.setAttribute(name, value);
+  }
+  setChildren(element, children);
   return element;
 }
+export const el = (tag, attributes = {}, ...children) =>
+  fill(document.createElement(tag), attributes, children);
+export const svg = (tag, attributes = {}, ...children) =>
+  fill(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
 
-export function makeSvg(tag, attributes, text) {
-  const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
-  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
-  if (text !== undefined) element.textContent = text;
-  return element;
-}
-
-export function screenReaderText(text) {
-  return makeElement("span", text, "hidden");
+// Accepts nested lists, and skips null, false and "".
+export function setChildren(element, ...children) {
+  element.replaceChildren(...children.flat(Infinity).filter((child) => child || child === 0));
 }
 
-export function formatNumber(n) {
-  return String(n).replace(/\B(?=(\d{3})+$)/g, ",");
-}
-export function pluralize(n, word) {
-  return `${formatNumber(n)} ${word}${n === 1 ? "" : "s"}`;
-}
-
-export function capitalize(text) {
-  return text.charAt(0).toUpperCase() + text.slice(1);
+// Rebuilding a part of the page must not lose the keyboard focus.
+export function keepFocus(rebuild) {
+  const key = document.activeElement?.dataset.key;
+  rebuild();
+  if (!key || document.activeElement !== document.body) return;
+  document.querySelector(`[data-key="${CSS.escape(key)}"]`)?.focus({ preventScroll: true });
 }
 
-// Client sizes by element id. Reading a size forces a layout, so they are cached until a resize.
-const sizes = new Map();
-export function getSize(id) {
-  if (!sizes.has(id)) sizes.set(id, { width: byId(id).clientWidth, height: byId(id).clientHeight });
-  return sizes.get(id);
-}
-export function clearSizeCache() {
-  sizes.clear();
-}
+export const hues = new Map(); // node name -> CSS class of its shard
+export const nodeName = (name) => el("b", { class: `name ${hues.get(name) ?? ""}` }, name);
 
-// Returns the head of an arrow that ends at (x2, y2).
-export function drawArrowHead(x1, y1, x2, y2, className) {
-  const length = Math.hypot(x2 - x1, y2 - y1) || 1;
-  const ux = (x2 - x1) / length,
-    uy = (y2 - y1) / length;
-  const px = x2 - ux * 9,
-    py = y2 - uy * 9;
-  return makeSvg("path", {
-    class: `${className} tip`,
-    d: `M${x2} ${y2}L${px - uy * 4.5} ${py + ux * 4.5}` + `L${px + uy * 4.5} ${py - ux * 4.5}Z`,
+// Formats **bold**, *italic* and `code`. A bold node name gets the node's colour.
+export function rich(text) {
+  return text.split(/(`[^`]+`|\*\*[^*]+\*\*|\*[^*\s]+(?: [^*\s]+)*\*)/).map((part, i) => {
+    if (i % 2 === 0) return part;
+    if (part[0] === "`") return el("code", {}, part.slice(1, -1));
+    if (part[1] !== "*") return el("i", {}, part.slice(1, -1));
+    const inner = part.slice(2, -2);
+    return hues.has(inner) ? nodeName(inner) : el("b", {}, inner);
   });
 }
+export const paragraphs = (text) =>
+  text.trim().split(/\n\n+/).map((each) => el("p", {}, rich(each.replaceAll("\n", " "))));
 
-export function drawCross(x, y, r) {
-  return makeSvg("path", {
-    class: "cross",
-    d: `M${x - r} ${y - r}L${x + r} ${y + r}` + `M${x - r} ${y + r}L${x + r} ${y - r}`,
-  });
+export const listNames = (names) =>
+  new Intl.ListFormat("en-GB").format(names.map((name) => `**${name}**`));
+
+export const isAnimated = () => !matchMedia("(prefers-reduced-motion)").matches;
+export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
+// Storage can be disabled, and the page must work without it.
+export function loadStored(key, fallback) {
+  try {
+    return JSON.parse(localStorage.getItem(`slotlab-${key}`)) ?? fallback;
+  } catch {
+    return fallback;
+  }
+}
+export function store(key, value) {
+  try {
+    localStorage.setItem(`slotlab-${key}`, JSON.stringify(value));
+  } catch {}
 }

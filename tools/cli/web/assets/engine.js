@@ -1,49 +1,49 @@
-// Asynchronous client for the WebAssembly engine. PlaygroundApi in tools/cli/web/playground.h
-// documents the requests.
+// Sends requests to the native program or to the WebAssembly engine. tools/cli/web/page_api.h
+// documents them.
 
 import { byId } from "./dom.js";
 
-let compiled = null; // promise of the module, shared by all workers
-function compileEngine() {
-  if (compiled) return compiled;
-  const compressed = Uint8Array.from(atob(byId("engine").textContent), (c) => c.charCodeAt(0));
-  byId("engine").remove();
-  const decompressed = new Blob([compressed]).stream().pipeThrough(new DecompressionStream("gzip"));
-  compiled = WebAssembly.compileStreaming(
-    new Response(decompressed, { headers: { "Content-Type": "application/wasm" } }),
-  );
-  return compiled;
+export const catalog = JSON.parse(byId("data").textContent);
+export const hasEngine = Boolean(catalog.served) || byId("engine").textContent !== "";
+
+async function postToServer(request) {
+  try {
+    const response = await fetch("api", { method: "POST", body: JSON.stringify(request) });
+    if (response.ok) return await response.json();
+  } catch {}
+  return { error: { text: "no answer from `slotlab learn`; start it again", line: 0 } };
 }
 
-export class Engine {
-  constructor() {
-    const code = new Blob([byId("worker").textContent], { type: "text/javascript" });
-    this.worker = new Worker(URL.createObjectURL(code));
-    this.pending = new Map();
-    this.progress = () => {};
-    this.worker.onmessage = ({ data }) => {
-      if (data.progress !== undefined) {
-        this.progress(data.progress);
-        return;
-      }
-      const { resolve, reject } = this.pending.get(data.id);
-      this.pending.delete(data.id);
-      if (data.response.error) reject(data.response.error);
-      else resolve(data.response);
-    };
-    this.ready = compileEngine().then((module) => this.worker.postMessage({ module }));
-    this.lastRequestId = 0;
-  }
-  // Resolves to the response, or rejects with {text, line, column}.
-  async send(request) {
-    await this.ready;
-    const id = ++this.lastRequestId;
-    return new Promise((resolve, reject) => {
-      this.pending.set(id, { resolve, reject });
-      this.worker.postMessage({ id, request });
-    });
-  }
-  terminate() {
-    this.worker.terminate();
-  }
+const waiting = new Map(); // request id -> its resolve function
+let lastRequestId = 0;
+let workerStarted = null;
+
+async function startWorker() {
+  const compressed = Uint8Array.from(atob(byId("engine").textContent), (c) => c.charCodeAt(0));
+  const bytes = new Blob([compressed]).stream().pipeThrough(new DecompressionStream("gzip"));
+  const module = await WebAssembly.compile(await new Response(bytes).arrayBuffer());
+  const code = new Blob([byId("worker").textContent], { type: "text/javascript" });
+  const worker = new Worker(URL.createObjectURL(code));
+  worker.onmessage = ({ data }) => {
+    waiting.get(data.id)?.(data.response);
+    waiting.delete(data.id);
+  };
+  worker.postMessage({ module });
+  return worker;
+}
+
+async function postToWorker(request) {
+  const worker = await (workerStarted ??= startWorker());
+  return new Promise((resolve) => {
+    waiting.set(++lastRequestId, resolve);
+    worker.postMessage({ id: lastRequestId, request });
+  });
+}
+
+// Resolves to the response, or rejects with {text, line, column}.
+export async function callEngine(request) {
+  const post = catalog.served ? postToServer : postToWorker;
+  const response = await post({ digest: catalog.digest, ...request });
+  if (response.error) throw response.error;
+  return response;
 }

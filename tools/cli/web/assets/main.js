@@ -1,84 +1,119 @@
-// Entry point: initializes the components and navigates to the position in the URL.
+// Opens what the URL names, and keeps the URL up to date. Its fragment has these parameters:
+//
+//   level=8, level=sandbox, finding=NAME or scenario=YAML; none of them for the embedded run
+//   dialect=NAME
+//   do=LINES, or at=N for the first N lines of the checker's run
 
-import { notifyParent } from "./embedding.js";
-import { showComparison } from "./comparison.js";
-import { showCluster, initCluster } from "./cluster.js";
-import { showDiagram, initDiagram } from "./diagram.js";
-import { byId, clearSizeCache, pluralize } from "./dom.js";
-import { showLocalViews, initLocalViews } from "./local_views.js";
-import { extractParams } from "./playground.js";
-import { showProperties } from "./properties.js";
-import { page, onMove, navigateToHash, redraw } from "./navigation.js";
-import { selectDefaultSlot } from "./state_view.js";
-import { showEnabledEvents, showExplanation } from "./enabled_events.js";
-import { initToolbar, showStatus } from "./toolbar.js";
-import { handleKey, showLastEvent, showTimeline, showVerdict, initTimeline } from "./timeline.js";
+import { byId, el, loadStored, setChildren, store } from "./dom.js";
+import { drawLog, resetConsole } from "./console.js";
+import { drawCurrent, drawTimeControls } from "./controls.js";
+import { callEngine, catalog, hasEngine } from "./engine.js";
+import { drawRoutes } from "./stage.js";
+import { adopt, app, enqueue, listLines, listPath, listSolved } from "./state.js";
+import { saveProgress, select, shows } from "./state.js";
+import { drawTask, giveFeedback, scheduleReachabilityCheck } from "./task.js";
 
-byId("title").textContent = page.title;
-document.title = `${page.title}: trace`;
-const isEmbedded = parent !== window; // The parent page describes the trace.
-byId("no-engine").hidden = Boolean(page.playground) || isEmbedded;
-byId("assumptions").textContent = `Assumptions: ${Object.values(page.assumptions).join("; ")}.`;
-
-function showOrigin() {
-  const trace = `, ${pluralize(page.run.length, "event")}: ${page.origin}`;
-  byId("origin").textContent = page.dialect + (page.origin && !isEmbedded ? trace : "");
-}
-
-onMove(() => {
-  showOrigin();
-  showVerdict();
-  showCluster();
-  showComparison();
-  showEnabledEvents();
-  showLastEvent();
-  showTimeline();
-  showDiagram(true);
-  showExplanation();
-  showLocalViews();
-  showProperties();
-  notifyParent();
-});
-initCluster();
-initTimeline();
-initDiagram();
-initLocalViews();
-initToolbar();
-
-byId("help").addEventListener("click", () => byId("help-dialog").showModal());
-byId("share").addEventListener("click", async () => {
-  try {
-    await navigator.clipboard.writeText(location.href);
-    byId("share").textContent = "Copied";
-  } catch {
-    // Clipboard access was denied.
-    prompt("Link to this state:", location.href);
+function updateLink() {
+  const place = { ...app.place };
+  const lines = app.level?.procedure ? [] : listLines();
+  if (app.run && !place.scenario && lines.every((line, i) => line === app.run.lines[i])) {
+    if (lines.length < app.run.lines.length) place.at = lines.length;
+  } else if (lines.length > 0) {
+    place.do = lines.join("\n");
   }
-  setTimeout(() => {
-    byId("share").textContent = "Copy link";
-  }, 2000);
-});
-let width = 0;
-new ResizeObserver(([{ contentRect }]) => {
-  if (contentRect.width === width) return;
-  width = contentRect.width;
-  clearSizeCache();
-  showCluster();
-  showComparison();
-  showDiagram(false);
-}).observe(document.querySelector("main"));
-addEventListener("hashchange", () => {
-  if (page.playground && extractParams(location.hash) !== page.params) location.reload();
-  else navigateToHash();
-});
-addEventListener("keydown", (event) => {
-  const handledElsewhere =
-    document.querySelector("dialog[open]") || event.target.tagName === "SELECT";
-  if (event.ctrlKey || event.altKey || event.metaKey || handledElsewhere) return;
-  if (handleKey(event)) event.preventDefault();
-});
-if (!(await navigateToHash())) {
-  showStatus("Only part of this link could be replayed. It may be from another version.", true);
+  history.replaceState(null, "", `#${new URLSearchParams(place)}`);
 }
-selectDefaultSlot();
-redraw();
+
+app.onChange = ({ keepsStage } = {}) => {
+  if (!app.current) return drawTask();
+  if (app.level) saveProgress();
+  const classes = document.body.classList;
+  classes.toggle("no-time", !shows("time"));
+  classes.toggle("spacious", !app.root.cluster.nodes.some((node) => node.master));
+  classes.toggle("has-procedure", Boolean(app.level?.procedure));
+  byId("procedure").hidden = !app.level?.procedure;
+  byId("console").hidden = Boolean(app.level?.procedure);
+  byId("solved-count").textContent = `${listSolved().length}/${catalog.levels.length - 1}`;
+  byId("dialect").hidden = byId("open-editor").hidden = app.level?.goals.length > 0;
+  drawTask();
+  drawLog();
+  drawTimeControls();
+  if (!keepsStage) drawCurrent();
+  updateLink();
+  scheduleReachabilityCheck();
+};
+
+// Returns the source of a session. Completes `place` if it names nothing that exists.
+function findSource(place) {
+  if (hasEngine) {
+    const finding = catalog.findings.find(({ name }) => name === `findings/${place.finding}`);
+    if (finding) return { name: finding.name, scenario: finding.text };
+    if (place.scenario) return { name: "scenario", scenario: place.scenario };
+  }
+  delete place.finding;
+  const numbers = catalog.levels.map((_, i) => (i === 0 ? "sandbox" : `${i}`));
+  if (!numbers.includes(place.level)) {
+    delete place.level;
+    if (catalog.opened) {
+      const { scenario, dialect } = catalog.opened.info;
+      return { name: catalog.name, scenario, dialect };
+    }
+    place.level = numbers.find((_, i) => i > 0 && !listSolved().includes(i)) ?? "sandbox";
+  }
+  return { level: catalog.levels[numbers.indexOf(place.level)].text };
+}
+
+async function load({ do: typedLines, at, ...place }, searches) {
+  app.isPlaying = false;
+  const source = findSource(place);
+  const isEmbedded = !source.level && !place.finding && !place.scenario;
+  if (place.dialect && hasEngine) source.dialect = place.dialect;
+  let run = isEmbedded && (!place.dialect || !hasEngine) ? catalog.run : null;
+  if (searches || (place.finding && !typedLines)) {
+    giveFeedback("", "The checker is searching for a counterexample…");
+    run = await callEngine({ op: "search", ...source });
+  }
+  const lines = (hasEngine && typedLines?.split("\n")) || (run?.lines ?? []);
+  const response = lines === catalog.run?.lines ? catalog.opened
+    : await callEngine({ op: "open", ...source, lines });
+  Object.assign(app, { place, run, level: response.info.level, isProven: false, verdict: null });
+  adopt(source, response);
+  if (at) select(listPath().findLast((entry) => listLines(entry).length <= at) ?? app.root);
+  const dialects = new Set([...catalog.dialects, app.info.dialect]);
+  setChildren(byId("dialect"), [...dialects].map((name) =>
+    el("option", { selected: name === app.info.dialect }, name)));
+  if (app.level?.procedure) {
+    byId("procedure-text").value = loadStored("procedure", app.level.procedure);
+  }
+  document.title = `${app.info.title} · Slotlab`;
+  resetConsole();
+  app.onChange();
+  if (matchMedia("(min-width: 861px)").matches && app.level) byId("input").focus();
+}
+
+export const openPlace = (place) => enqueue(() => load(place, false));
+export const findCounterexample = () => enqueue(() => load(app.place, true));
+const openLink = () => openPlace(Object.fromEntries(new URLSearchParams(location.hash.slice(1))));
+
+// The same commands under another version. The run stops at the first that is not possible there.
+byId("dialect").onchange = ({ target }) =>
+  openPlace({ ...app.place, dialect: target.value, do: listLines().join("\n") || undefined });
+
+byId("copy-link").onclick = async ({ target }) => {
+  const copy = async () => navigator.clipboard.writeText(location.href);
+  target.textContent = await copy().then(() => "Copied", () => "Copy the address bar");
+  setTimeout(() => (target.textContent = "Copy link"), 1500);
+};
+
+const { dataset: rootData } = document.documentElement;
+rootData.theme = loadStored("theme", "");
+byId("theme").onclick = () => {
+  const prefersDark = matchMedia("(prefers-color-scheme: dark)").matches;
+  const isDark = rootData.theme ? rootData.theme === "dark" : prefersDark;
+  store("theme", (rootData.theme = isDark ? "light" : "dark"));
+};
+
+document.body.classList.toggle("replay-only", !hasEngine);
+new ResizeObserver(drawRoutes).observe(byId("cluster"));
+addEventListener("hashchange", openLink);
+openLink();

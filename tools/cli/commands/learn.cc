@@ -1,0 +1,83 @@
+// `slotlab learn`: serves the page with the levels and the sandbox.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <csignal>
+
+#include "tools/analysis/session/level.h"
+#include "tools/cli/commands/command.h"
+#include "tools/cli/commands/options.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/web/browser.h"
+#include "tools/cli/web/page_server.h"
+#include "tools/cli/web/page_template.h"
+#include "tools/cli/web/render_page.h"
+
+namespace slotlab::cli {
+namespace {
+
+struct LearnOptions {
+  std::string level;  // empty: the first that is not solved
+  std::optional<std::uint16_t> port;
+  std::optional<std::string> out;
+  bool list = false;
+  bool no_open = false;
+};
+
+ExitStatus run_learn(const LearnOptions& options) {
+  std::string list;
+  bool is_known = options.level.empty() || options.level == "sandbox";
+  for (std::size_t i = 1; i < level_files().size(); ++i) {
+    list += fmt::format("{:>7}  {}\n", i, session::parse_level(level_files()[i], "level").title);
+    is_known = is_known || options.level == std::to_string(i);
+  }
+  if (!is_known) {
+    throw InputError(fmt::format("learn: unknown level {}; expected 1 to {} or 'sandbox'",
+                                 quote_input(options.level), level_files().size() - 1));
+  }
+  if (options.list) {
+    write_out(list + "sandbox  Six nodes, any command and any fault\n");
+    return ExitStatus::success;
+  }
+  if (options.out) {
+    write_file("--out", *options.out, render_learn_page(false));
+    return ExitStatus::success;
+  }
+  // The browser has all the state, so the server can end in the middle of a search.
+  for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { ::_exit(0); });
+  serve_page(options.port, [&](const std::string& root) {
+    const std::string url = options.level.empty() ? root : root + "#level=" + options.level;
+    write_out(fmt::format("Slotlab is running at {}\n", url));
+    const bool is_opening = !options.no_open && open_in_browser(url);
+    write_out(fmt::format("{} Press Ctrl-C to stop.\n",
+                          is_opening ? "If no browser opens, paste this address into one."
+                                     : "Open this address in a browser."));
+  });
+  return ExitStatus::success;
+}
+
+void declare(CLI::App& command, LearnOptions& options) {
+  command.add_option("LEVEL", options.level,
+                     "Level number, or 'sandbox' (default: the first unsolved level)");
+  command.add_flag("--list", options.list, "List the levels");
+  command.add_option("--port", options.port, "Port on 127.0.0.1 (default: 16384, if it is free)")
+      ->type_name("N");
+  command.add_flag("--no-open", options.no_open, "Only print the address of the page");
+  command.add_option("-o,--out", options.out, "Write the page to a file that needs no server")
+      ->type_name("FILE")
+      ->excludes("--list", "--port", "LEVEL");
+}
+
+}  // namespace
+
+void add_learn(Program& program) {
+  program.add({.name = "learn",
+               .group = kInspectionGroup,
+               .description = "Learn in a browser how a slot moves, and how that can fail",
+               .examples = "  slotlab learn\n"
+                           "  slotlab learn sandbox\n"
+                           "  slotlab learn --list"},
+              declare, run_learn);
+}
+
+}  // namespace slotlab::cli

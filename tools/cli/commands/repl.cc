@@ -1,0 +1,305 @@
+#include "tools/cli/commands/repl.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+#include "tools/analysis/check/timeline.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/report/table.h"
+#include "tools/cluster/cluster.h"
+
+namespace slotlab::cli {
+namespace {
+
+constexpr session::ControlHelp kReplCommands[] = {
+    {"state", "", "Show the nodes and the messages in flight"},
+    {"view", "[NODE]", "Show all that a node knows"},
+    {"check", "", "Evaluate the scenario's properties in this state"},
+    {"events", "", "List the enabled events, for 'take'"},
+    {"log", "", "List the commands so far"},
+    {"undo", "[N]", "Undo the last N commands"},
+    {"redo", "[N]", "Execute them again"},
+    {"goto", "N", "Go to the state after command N"},
+    {"reset", "", "Go to the initial state"},
+    {"save", "FILE", "Save the run as a trace, or as a scenario if FILE ends in .yaml"},
+    {"help", "", "List the commands"},
+    {"quit", "", "End the session"}};
+
+std::string format_repl_help() {
+  std::vector<TableRow> rows = {
+      {"[NODE>] COMMAND", "Send a Redis command; a node's name stands for its ID or address"},
+      {"NODE", "Send the following commands to this node"}};
+  const auto add = [&](const session::ControlHelp& help) {
+    rows.push_back(
+        {fmt::format("{} {}", help.name, help.arguments), std::string(help.description)});
+  };
+  std::ranges::for_each(session::list_controls(), add);
+  std::ranges::for_each(kReplCommands, add);
+  return format_table(rows, 2);
+}
+
+// Removes the nodes' bookkeeping from the changes of an event.
+void keep_main_changes(TimelineEvent& event) {
+  const auto is_detail = [](const sim::Fact& fact) {
+    for (const char* prefix : {"owner of ", "migrating ", "importing ", "keys of ", "import of ",
+                               "export of ", "cluster state", "voted in", "progress"}) {
+      if (fact.subject.starts_with(prefix)) return false;
+    }
+    return !fact.authoritative && fact.subject != "role" && fact.subject != sim::kStatus &&
+           !fact.value.starts_with("fail");
+  };
+  std::erase_if(event.gained, is_detail);
+  std::erase_if(event.lost, is_detail);
+}
+
+// Has a column for each slot that the scenario or a command names on its own.
+std::string format_node_table(const session::Driver& driver) {
+  const properties::ActorRoles& roles = *driver.model().roles;
+  const auto name = [&](protocol::NodeId id) {
+    return id == protocol::kNoNode ? "none" : roles.directory[id].name;
+  };
+  std::vector<TableRow> rows = {{"node", "role", "epoch"}};
+  for (const sim::ActorId id : roles.nodes) {
+    const node::DurableState& config = driver.get_node(id).state().config;
+    const node::NodeRecord& mine = config.nodes.at(config.me);
+    const sim::Status status = driver.world().environment().status[index(id)];
+    std::string role = mine.replica ? "replica of " + name(mine.master) : "master";
+    if (status != sim::Status::up) role += ", " + red(cluster::format_status(status));
+    rows.push_back({name(config.me), role, mine.replica ? "" : std::to_string(mine.config_epoch)});
+  }
+  for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
+    if (roles.slots.size(slot) > 1 || roles.anchor_owner[slot] != sim::kNoActor) continue;
+    rows[0].push_back(fmt::format("owner of {}", roles.slots.range(slot).first));
+    for (const sim::ActorId id : roles.nodes) {
+      const node::NodeState& state = driver.get_node(id).state();
+      std::string cell = name(state.config.owner[slot]);
+      if (state.config.migrating_to[slot] != protocol::kNoNode) {
+        cell += ", migrating to " + name(state.config.migrating_to[slot]);
+      }
+      if (state.config.importing_from[slot] != protocol::kNoNode) {
+        cell += ", importing from " + name(state.config.importing_from[slot]);
+      }
+      if (!state.keys[slot].empty()) cell += ", " + format_count(state.keys[slot].size(), "key");
+      rows[index(id) + 1].push_back(cell);
+    }
+  }
+  return format_table(rows, 2);
+}
+
+}  // namespace
+
+Repl::Repl(session::Setup setup, std::vector<std::string> future)
+    : session_(std::move(setup)),
+      history_(std::move(future)),
+      node_(session_.scenario().nodes.front().name.value) {}
+
+std::string Repl::format_banner() {
+  std::string text =
+      fmt::format("{}, {}. 'help' lists the commands.\n{}", session_.scenario().title,
+                  session_.driver().model().dialect, format_state());
+  if (history_.empty()) return text;
+  return text + fmt::format("Use 'redo', or 'goto N' with N up to {}.\n", history_.size());
+}
+
+std::string Repl::format_state() {
+  session::Driver& driver = session_.driver();
+  const sim::World& world = driver.world();
+  std::string text = format_node_table(driver);
+  for (const session::PendingMessage& pending : driver.list_messages()) {
+    const sim::LinkSpec& link = world.system().spec().links[pending.link];
+    text += fmt::format("  {}: {}\n",
+                        driver.held().contains({link.from, link.to}) ? "held"
+                        : pending.heartbeat                          ? "due"
+                                                                     : "in flight",
+                        world.system()
+                            .describe_delivery(pending.link, world.actor(link.to), *pending.message)
+                            .text());
+  }
+  for (const sim::Action action : world.enabled_actions()) {
+    if (action.kind() != sim::ActionKind::step) continue;
+    if (action.a() < driver.model().roles->nodes.size()) continue;
+    text += fmt::format("  next step: {}\n", session::format_event(world.describe(action)));
+  }
+  return text;
+}
+
+std::string Repl::format_views(const std::string& actor) const {
+  if (!actor.empty() && session_.driver().find_actor(actor) == sim::kNoActor) {
+    throw InputError("unknown node " + quote_input(actor));
+  }
+  std::string text, current;
+  for (const sim::Fact& fact : sim::collect_local_views(session_.driver().world())) {
+    if (!actor.empty() && fact.actor != actor) continue;
+    if (std::exchange(current, fact.actor) != fact.actor) text += fact.actor + "\n";
+    text += fmt::format("    {}\n", fact.text);
+  }
+  return text;
+}
+
+std::string Repl::format_properties() const {
+  std::vector<TableRow> rows;
+  const sim::World& world = session_.driver().world();
+  for (const sim::Property& property : session_.driver().model().properties) {
+    const bool holds = property.holds(world);
+    const bool explains =
+        !holds && property.explain && property.modality != sim::Modality::sometimes;
+    rows.push_back({property.name, holds      ? "true"
+                                   : explains ? "false: " + property.explain(world)
+                                              : "false"});
+  }
+  return format_table(rows, 2);
+}
+
+std::string Repl::run_session_line(const std::string& text) {
+  const session::Line line = session_.parse(text, node_);
+  const bool is_command = std::holds_alternative<session::RedisCommand>(line.request);
+  const bool shows_all = std::holds_alternative<session::TakeEvent>(line.request);
+  std::vector<bool> held_before;
+  for (const sim::Property& property : session_.driver().model().properties) {
+    held_before.push_back(property.holds(session_.driver().world()));
+  }
+  std::string events, replies;
+  const auto on_event = [&](session::Driver& driver, const session::EventRecord& record) {
+    if (!record.is_visible && !shows_all) return;
+    TimelineEvent event = make_timeline_event(driver.world().system(), record.event);
+    if (!shows_all) keep_main_changes(event);
+    if (!is_command) {
+      events += fmt::format("{:8.3f} s  {}\n", static_cast<double>(driver.now().us) / 1e6,
+                            session::format_event(event.label));
+    }
+    const std::size_t indent = is_command ? 2 : 14;
+    for (const std::string& change : format_event_changes(event)) {
+      events += fmt::format("{:{}}{}\n", "", indent, change);
+    }
+    for (const auto& reply : select_notable_replies(event)) {
+      events += fmt::format("{:{}}{}\n", "", indent, format_timeline_reply(reply));
+    }
+  };
+  for (const auto& answer : session_.execute(line, {sim::TraceLevel::local_views, on_event})) {
+    if (answer.line != line.text) events += fmt::format("{}\n{}\n", answer.line, answer.reply);
+    if (answer.line == line.text) replies += answer.reply + "\n";
+  }
+  if (is_command && replies.empty())
+    replies = "(no reply yet; 'next' or 'settle' lets time pass)\n";
+  history_.resize(session_.lines().size() - 1);
+  history_.push_back(line.text);
+  const sim::World& world = session_.driver().world();
+  const std::vector<sim::Property>& properties = session_.driver().model().properties;
+  for (std::size_t i = 0; i < properties.size(); ++i) {
+    const sim::Property& property = properties[i];
+    const bool holds = property.holds(world);
+    if (property.modality != sim::Modality::always || holds == held_before[i]) continue;
+    events += holds ? green(property.name + " is true again")
+                    : red(property.name + " is now false: " + property.explain(world));
+    events += '\n';
+  }
+  const bool settles = std::holds_alternative<serve::Settle>(line.request);
+  if (settles && session_.driver().find_next_change()) events += "The cluster is still changing.\n";
+  return replies + events + (settles ? format_state() : "");
+}
+
+std::string Repl::go_to(std::size_t position) {
+  if (position > history_.size()) {
+    throw InputError(fmt::format("the session has {}", format_count(history_.size(), "command")));
+  }
+  session::Session moved = session_;
+  if (position < moved.lines().size()) moved.undo_to(position);
+  while (moved.lines().size() < position) {
+    moved.execute(moved.parse(history_[moved.lines().size()]));
+  }
+  session_ = std::move(moved);
+  return (position == 0 ? "initial state\n"
+                        : fmt::format("after {}: {}\n", position, history_[position - 1])) +
+         format_state();
+}
+
+std::string Repl::save(const std::string& path) const {
+  const sim::Trace trace = session_.export_trace();
+  if (path.ends_with(".yaml")) {
+    write_file("save", path, trace.scenario_text);
+    return fmt::format("saved the scenario to {}\n", path);
+  }
+  sim::write_trace(trace, path);
+  return fmt::format("saved {} to {}\n", format_count(trace.events.size(), "event"), path);
+}
+
+std::string Repl::execute(const std::string& line) {
+  const std::vector<std::string_view> words = split_whitespace(line);
+  if (words.empty()) return "";
+  std::string name(words[0]);
+  if (words.size() == 1 && name.ends_with('>')) name.pop_back();
+  if (words.size() == 1 && session_.scenario().node(name) != nullptr) {
+    node_ = name;
+    return "";
+  }
+  const auto* command = std::ranges::find(kReplCommands, name, &session::ControlHelp::name);
+  if (command == std::end(kReplCommands)) return run_session_line(line);
+  const std::string argument(words.size() > 1 ? words[1] : "");
+  const std::optional<std::size_t> count =
+      argument.empty() ? 1 : read_number<std::size_t>(argument);
+  const std::string_view usage = command->arguments;
+  if (words.size() > (usage.empty() ? 1 : 2) ||
+      (argument.empty() && !usage.empty() && !usage.starts_with('[')) ||
+      ((usage == "N" || usage == "[N]") && !count)) {
+    throw InputError(fmt::format("expected '{}{}{}'", name, usage.empty() ? "" : " ", usage));
+  }
+  const std::size_t position = session_.lines().size();
+  if (name == "undo" && *count > position) {
+    throw InputError(fmt::format("only {} can be undone", format_count(position, "command")));
+  }
+  if (name == "undo") return go_to(position - *count);
+  if (name == "redo") return go_to(position + std::min(*count, history_.size() + 1));
+  if (name == "goto" || name == "reset") return go_to(name == "goto" ? *count : 0);
+  if (name == "state") return format_state();
+  if (name == "view") return format_views(argument);
+  if (name == "check") return format_properties();
+  if (name == "save") return save(argument);
+  if (name == "help") return format_repl_help();
+  std::string text;
+  for (std::size_t i = 0; name == "log" && i < history_.size(); ++i) {
+    text += fmt::format("{:4}  {}{}\n", i + 1, history_[i], i < position ? "" : "  (undone)");
+  }
+  if (name == "events") {
+    const sim::World& world = session_.driver().world();
+    for (const sim::Action action : world.enabled_actions()) {
+      text += fmt::format("  {}\n", session::format_event(world.describe(action)));
+    }
+  }
+  has_quit_ = name == "quit";
+  return text;
+}
+
+std::vector<std::string> Repl::complete(const std::string& before,
+                                        const std::string& prefix) const {
+  const std::vector<std::string> nodes = session_.scenario().node_names();
+  std::string typed;
+  for (std::string_view word : split_whitespace(before)) {
+    if (typed.empty() && (word.ends_with('>') || std::ranges::count(nodes, word) > 0)) continue;
+    typed += to_upper(word) + " ";
+  }
+  std::set<std::string> words;
+  for (const std::string& command : session::list_redis_commands()) {
+    if (!command.starts_with(typed)) continue;
+    words.insert(command.substr(typed.size(), command.find(' ', typed.size()) - typed.size()));
+  }
+  if (typed.starts_with("CLUSTER SETSLOT ")) words = {"IMPORTING", "MIGRATING", "NODE", "STABLE"};
+  if (words.empty() || split_whitespace(typed).size() > 3) words = {nodes.begin(), nodes.end()};
+  if (split_whitespace(before).empty()) {
+    for (const auto& each : session::list_controls()) words.emplace(each.name);
+    for (const auto& each : kReplCommands) words.emplace(each.name);
+  }
+  std::vector<std::string> matches, exact;
+  for (const std::string& word : words) {
+    if (to_upper(word).starts_with(to_upper(prefix))) matches.push_back(word);
+    if (word.starts_with(prefix)) exact.push_back(word);
+  }
+  return exact.empty() ? matches : exact;
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,38 @@
+// The interpreter of `slotlab step`: a session, and commands to inspect, undo and save it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/analysis/session/session.h"
+
+namespace slotlab::cli {
+
+class Repl {
+ public:
+  // The lines of `future` count as undone, so that `goto` and `redo` execute them.
+  Repl(session::Setup setup, std::vector<std::string> future);
+
+  std::string format_banner();
+  std::string prompt() const { return node_ + "> "; }
+  // Returns the output. ERRORS: throws InputError, and the session is then unchanged.
+  std::string execute(const std::string& line);
+  bool has_quit() const { return has_quit_; }
+  // Returns the words that start with `prefix`, ignoring case. `before` is the text to its left.
+  std::vector<std::string> complete(const std::string& before, const std::string& prefix) const;
+
+ private:
+  std::string run_session_line(const std::string& text);
+  std::string go_to(std::size_t position);
+  std::string format_state();
+  std::string format_views(const std::string& actor) const;
+  std::string format_properties() const;
+  std::string save(const std::string& path) const;
+
+  session::Session session_;
+  std::vector<std::string> history_;  // the session's lines, then the undone ones
+  std::string node_;                  // receives the commands that name no node
+  bool has_quit_ = false;
+};
+
+}  // namespace slotlab::cli

@@ -1,0 +1,164 @@
+// The console: its log, history and completion.
+
+import { byId, el, hues, nodeName, setChildren } from "./dom.js";
+import { goTo, runLine } from "./controls.js";
+import { catalog, hasEngine } from "./engine.js";
+import { formatOperatorReply, narrateFrames, splitLine } from "./narration.js";
+import { findNode } from "./slots.js";
+import { app, listPath, shows } from "./state.js";
+
+const input = byId("input");
+const typed = []; // the history of the input line
+let historyIndex = 0;
+
+const drawReply = (reply) =>
+  el("div", { class: reply.startsWith("(error)") ? "error" : "reply" }, reply);
+
+function drawLine(line, kind = "") {
+  const { node, command } = splitLine(line);
+  if (!node) return el("div", { class: "control" }, line);
+  return el("div", { class: kind }, nodeName(node), `> ${command}`);
+}
+
+function drawEntry(entry) {
+  const isTaken = entry.line.startsWith("take ");
+  const isCommand = Boolean(splitLine(entry.line).node);
+  const rows = isTaken ? [] : [drawLine(entry.line)];
+  const sentences = narrateFrames(entry);
+  entry.frames.forEach((frame, i) => {
+    if (!isCommand && !findNode(frame.cluster, frame.from) && findNode(frame.cluster, frame.to)) {
+      rows.push(drawLine(`${frame.to}> ${frame.description}`));
+      rows.push(frame.replies.map((reply) => drawReply(formatOperatorReply(reply).slice(0, 600))));
+    } else if (!isCommand && frame.answers.length === 0 &&
+               sentences[i].rank >= (entry.frames.length > 3 ? 3 : 1) &&
+               (isTaken || sentences[i].rank < 9)) {
+      rows.push(el("div", { class: "note" }, sentences[i].text.replace(/[*`]/g, "")));
+    }
+    for (const [line, reply] of frame.answers) {
+      rows.push(line !== entry.line && drawLine(line, "earlier"), drawReply(reply));
+    }
+  });
+  if (isCommand && entry.unanswered.includes(entry.line)) {
+    rows.push(el("div", { class: "reply" }, "(no reply yet; let time pass)"));
+  }
+  return rows;
+}
+
+export function appendToLog(...rows) {
+  byId("log").append(...rows);
+  byId("log").scrollTop = byId("log").scrollHeight;
+}
+export const logError = (line, text) =>
+  appendToLog(drawLine(line), el("div", { class: "error" }, text));
+
+export function drawLog() {
+  const earlier = app.info.setup.map(([line]) => drawLine(line, "earlier"));
+  const note = (text) => el("div", { class: "earlier" }, `# ${text}`);
+  setChildren(byId("log"),
+    earlier.length > 0 && [note("Already sent:"), earlier],
+    hasEngine && earlier.length === 0 && note("Type below and press Enter. Up repeats a command."),
+    !hasEngine && note("This file only replays the run. To type commands, run: slotlab learn"),
+    listPath().slice(1).map(drawEntry));
+  appendToLog();
+}
+
+export function selectNode(name) {
+  if (name) byId("node").value = name;
+  byId("node").className = hues.get(byId("node").value) ?? "";
+}
+
+export function resetConsole() {
+  const names = app.root.cluster.nodes.map(({ name }) => name);
+  setChildren(byId("node"), names.map((name) => el("option", { value: name }, `${name}>`)));
+  selectNode(app.level?.node);
+  input.value = byId("completions").textContent = "";
+}
+
+export function fillConsole(line) {
+  const { node, command } = splitLine(line);
+  selectNode(node);
+  input.value = command;
+  input.focus();
+}
+
+function listControls() {
+  const isFault = (name) => /crash|restart|pause|resume|partition|heal/.test(name);
+  return catalog.controls.filter(([name]) => {
+    if (["step", "take"].includes(name)) return !app.level;
+    const isAllowed = app.current.faults.some((id) => id.startsWith(name));
+    return isFault(name) ? app.info.all_faults || isAllowed : shows("time");
+  });
+}
+
+function showHelp() {
+  const rows = [
+    ["SET KEY VALUE, GET KEY", "Any Redis command goes to the node at the left"],
+    ["B> GET KEY", "Send a command to another node"],
+    ["CLUSTER KEYSLOT KEY", "Show the slot of a key"],
+    ...listControls().map(([name, args, text]) => [`${name} ${args}`, text]),
+    ["undo, redo, reset", "Go back, forward, or to the start"],
+    ["Tab, Up, Down", "Complete a word; repeat a command"],
+  ];
+  const text = rows.map(([usage, what]) => `${usage.padEnd(24)} ${what}`).join("\n");
+  appendToLog(drawLine("help"), el("div", { class: "reply" }, text));
+}
+
+// Returns the candidates for the last word of the input.
+function listCompletions() {
+  const words = input.value.replace(/^\S+>\s*/, "").split(/\s+/);
+  const prefix = words.pop().toUpperCase();
+  const before = words.map((word) => `${word.toUpperCase()} `).join("");
+  const { nodes, slot } = app.current.cluster;
+  const names = nodes.map(({ name }) => name);
+  let candidates = catalog.commands.filter((command) => command.startsWith(before))
+    .map((command) => command.slice(before.length).split(" ")[0]);
+  if (words.length === 0) {
+    candidates.unshift("GET", "SET", "CLUSTER", ...listControls().map(([name]) => name), "help");
+  } else if (before.startsWith("CLUSTER SETSLOT ")) {
+    const slots = shows("state") && slot != null ? [`${slot}`] : [];
+    candidates = [slots, ["IMPORTING", "MIGRATING", "NODE", "STABLE"], names][words.length - 2];
+  } else if (candidates.length === 0) {
+    const isControl = catalog.controls.some(([name]) => name === words[0]);
+    candidates = isControl || before === "MIGRATE " ? names
+      : shows("state") ? nodes.flatMap((node) => node.keys.map(([key]) => key)) : [];
+  }
+  return [...new Set(candidates)].filter((word) => word.toUpperCase().startsWith(prefix));
+}
+
+function showCompletions() {
+  const words = input.value === "" ? [] : listCompletions();
+  byId("completions").textContent = words.length > 0 ? `Tab: ${words.slice(0, 4).join(" ")}` : "";
+}
+
+input.oninput = showCompletions;
+input.onkeydown = (event) => {
+  if (event.key === "Tab" && !event.shiftKey && byId("completions").textContent !== "") {
+    input.value = input.value.replace(/[^\s>]*$/, () => `${listCompletions()[0]} `);
+    showCompletions();
+  } else if (event.key === "ArrowUp" || event.key === "ArrowDown") {
+    historyIndex += event.key === "ArrowUp" ? -1 : 1;
+    historyIndex = Math.max(0, Math.min(typed.length, historyIndex));
+    input.value = typed[historyIndex] ?? "";
+  } else {
+    if (event.key === "Escape") byId("completions").textContent = "";
+    return;
+  }
+  event.preventDefault();
+};
+byId("node").onchange = () => selectNode();
+byId("prompt").onsubmit = (event) => {
+  event.preventDefault();
+  const line = input.value.trim();
+  if (line === "") return;
+  historyIndex = typed.push(line);
+  input.value = byId("completions").textContent = "";
+  const moves = {
+    undo: () => app.current.parent,
+    redo: () => app.current.next,
+    reset: () => app.root,
+  };
+  if (line.toLowerCase() === "help") showHelp();
+  else if (Object.hasOwn(moves, line)) goTo(moves[line]);
+  else if (hues.has(line.replace(/>$/, ""))) selectNode(line.replace(/>$/, ""));
+  else runLine(line);
+};

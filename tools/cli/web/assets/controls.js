@@ -1,0 +1,130 @@
+// Executes lines, moves through the run, and animates both.
+
+import { byId, el, isAnimated, setChildren, sleep } from "./dom.js";
+import { logError, selectNode } from "./console.js";
+import { hasEngine } from "./engine.js";
+import { narrateEntry, narrateFrames, splitLine } from "./narration.js";
+import { animateArrival, drawStage } from "./stage.js";
+import { addEntry, app, askAboutSession, enqueue, findLast, listLeaves } from "./state.js";
+import { listPath, select, shows } from "./state.js";
+
+let animation = 0; // identifies the running animation; any other change ends it
+
+export function drawCurrent() {
+  ++animation;
+  const entry = app.current;
+  drawStage(entry.cluster, (entry.parent ?? entry).cluster, narrateEntry(entry));
+}
+
+// Shows the events of the current entry one by one, in at most about six seconds.
+async function animateEntry() {
+  const entry = app.current;
+  const id = ++animation;
+  const duration = Math.min(700, 6000 / entry.frames.length);
+  const sentences = narrateFrames(entry);
+  for (const [i, frame] of entry.frames.entries()) {
+    await animateArrival(frame, Math.min(320, duration / 2));
+    if (id !== animation) return;
+    if (i + 1 === entry.frames.length) break;
+    drawStage(frame.cluster, (entry.frames[i - 1] ?? entry.parent).cluster, sentences[i].text);
+    await sleep(duration / 2);
+    if (id !== animation) return;
+  }
+  drawCurrent();
+}
+
+// The result appears at once in the panels, and after its animation on the stage.
+function advanceTo(entry) {
+  if (isAnimated()) drawCurrent();
+  select(entry);
+  app.onChange({ keepsStage: isAnimated() });
+  return isAnimated() ? animateEntry() : null;
+}
+
+async function execute(line) {
+  const node = byId("node").value;
+  const entry = await askAboutSession({ op: "run", input: line, node });
+  selectNode(splitLine(entry.line).node);
+  return addEntry(app.current, entry);
+}
+
+export function runLine(line) {
+  app.isPlaying = false;
+  return enqueue(() => execute(line).then((entry) => void advanceTo(entry), (error) => {
+    if (error.text === undefined) throw error;
+    logError(line, error.text);
+  }));
+}
+
+// `findEntry` is called once the earlier actions have finished, and may return nothing.
+export function goTo(findEntry) {
+  app.isPlaying = false;
+  return enqueue(() => {
+    select(findEntry() ?? app.current);
+    app.onChange();
+  });
+}
+
+const canPassTime = () => hasEngine && shows("time") && app.current.next_ms != null;
+
+// Follows the undone entries if there are any, and otherwise lets time pass.
+export async function play() {
+  const token = (app.isPlaying = {});
+  const isReplay = Boolean(app.current.next);
+  while (app.isPlaying === token && (isReplay ? app.current.next : canPassTime())) {
+    let shown = null;
+    await enqueue(async () => {
+      const entry = isReplay ? app.current.next : await execute("next");
+      if (app.isPlaying === token) shown = advanceTo(entry) ?? true;
+    });
+    if (!shown) break;
+    await shown;
+    await sleep(isAnimated() ? 1100 : 500);
+  }
+  if (app.isPlaying === token) app.isPlaying = false;
+  drawTimeControls();
+}
+
+export function drawTimeControls() {
+  const { current } = app;
+  byId("undo").disabled = !current.parent;
+  byId("redo").disabled = !current.next;
+  byId("next").disabled = byId("settle").disabled = !canPassTime();
+  byId("play").disabled = !app.isPlaying && !current.next && !canPassTime();
+  byId("play").textContent = app.isPlaying ? "Pause" : "Play";
+  byId("position").max = listPath(findLast()).length - 1;
+  byId("position").value = listPath().length - 1;
+  const leaves = listLeaves();
+  byId("branches").hidden = leaves.length < 2;
+  setChildren(byId("branches"), leaves.map((leaf, i) =>
+    el("option", { selected: leaf === findLast() }, `Branch ${i + 1}: ${leaf.line ?? ""}`)));
+}
+
+function togglePlay() {
+  if (!app.isPlaying) return play();
+  app.isPlaying = false;
+  drawTimeControls();
+}
+
+const timeKeys = {
+  ArrowLeft: () => goTo(() => app.current.parent),
+  ArrowRight: () => goTo(() => app.current.next),
+  Home: () => goTo(() => app.root),
+  End: () => goTo(findLast),
+  " ": togglePlay,
+};
+byId("undo").onclick = timeKeys.ArrowLeft;
+byId("redo").onclick = timeKeys.ArrowRight;
+byId("play").onclick = togglePlay;
+byId("next").onclick = () => runLine("next");
+byId("settle").onclick = () => runLine("settle");
+byId("position").oninput = ({ target: { value } }) => goTo(() => listPath(findLast())[value]);
+byId("branches").onchange = ({ target: { selectedIndex } }) =>
+  goTo(() => listLeaves()[selectedIndex]);
+addEventListener("keydown", (event) => {
+  const controls = event.key === " " ? "button, a, summary, " : "";
+  if (event.target.closest(`${controls}input, select, textarea, dialog`)) return;
+  if (!timeKeys[event.key] || event.altKey || event.ctrlKey || event.metaKey) return;
+  event.preventDefault();
+  timeKeys[event.key]();
+});

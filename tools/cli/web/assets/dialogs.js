@@ -1,0 +1,110 @@
+// The dialogs: levels, findings, a node's menu, its messages, the editor and the export.
+
+import { byId, el, rich, setChildren } from "./dom.js";
+import { runLine } from "./controls.js";
+import { callEngine, catalog, hasEngine } from "./engine.js";
+import { openPlace } from "./main.js";
+import { drawSequence } from "./sequence.js";
+import { findNode, formatRange } from "./slots.js";
+import { drawMessage, listFaults } from "./stage.js";
+import { app, askAboutSession, enqueue, listSolved } from "./state.js";
+
+function openDialog(title, kind, ...content) {
+  byId("dialog-title").textContent = title;
+  byId("dialog").className = kind;
+  setChildren(byId("dialog-body"), content);
+  if (!byId("dialog").open) byId("dialog").showModal();
+}
+
+// A link, a command or the backdrop closes the dialog.
+byId("dialog").onclick = ({ target, currentTarget, clientX, clientY }) => {
+  const box = currentTarget.getBoundingClientRect();
+  const isOutside = target === currentTarget &&
+    (clientX < box.left || clientX > box.right || clientY < box.top || clientY > box.bottom);
+  if (isOutside || target.closest(".tiles a, [data-line]")) currentTarget.close();
+};
+
+export function openNodeMenu(name) {
+  const { cluster } = app.current;
+  const node = findNode(cluster, name);
+  const rows = [
+    ...node.owners.map(([first, last, owner]) => `slots ${formatRange(first, last)}: ${owner}`),
+    ...Object.entries(node.epochs).map(([peer, epoch]) => `config epoch of ${peer}: ${epoch}`),
+    ...node.suspects.map((peer) => `${peer} is suspected (PFAIL)`),
+    ...node.failed.map((peer) => `${peer} has failed (FAIL)`),
+    ...node.jobs.map((job) => `atomic migration with ${job.peer}: ${job.state}`),
+    ...node.keys.map(([key, value, slot]) => `key ${key} = ${value} (slot ${slot})`),
+  ];
+  openDialog(`Node ${name}`, "small",
+    hasEngine && el("div", { class: "row" }, listFaults(node, cluster).map(([label, line]) =>
+      el("button", { "data-line": line, onclick: () => runLine(line) }, label))),
+    el("p", { class: "soft" }, node.status === "down" ? "Saved on its disk:" : "Its view:"),
+    el("pre", {}, rows.join("\n")));
+}
+
+export const openMessages = (name, messages, cluster) =>
+  openDialog(`Messages to ${name}`, "small", messages.map((each) => drawMessage(each, cluster)));
+
+byId("open-levels").onclick = () => {
+  const solved = listSolved();
+  openDialog("Levels", "", el("div", { class: "tiles" }, catalog.levels.map(({ title }, i) =>
+    i > 0 && el("a", {
+      class: `button ${solved.includes(i) ? "done" : ""}`,
+      href: `#level=${i}`,
+      "aria-current": app.place.level === `${i}` && "page",
+    }, el("span", { class: "mark" }, i),
+    el("span", {}, title, solved.includes(i) && el("small", {}, "solved"))))));
+};
+
+byId("open-findings").onclick = () => openDialog("Findings", "",
+  el("p", {}, "Failures of real servers and tools. The checker finds each again and replays it."),
+  el("div", { class: "tiles" }, catalog.findings.map(({ name, title, description }) =>
+    el("a", { class: "button", href: `#finding=${name.split("/")[1]}` },
+      el("span", {}, title, el("small", {}, description))))));
+
+byId("open-sequence").onclick = () => openDialog("Sequence diagram", "drawer", drawSequence());
+
+byId("open-editor").onclick = () => {
+  const problem = el("p", { class: "error", role: "status" });
+  const showError = ({ text, line }) =>
+    (problem.textContent = line ? `Line ${line}: ${text}` : text);
+  const editor = el("textarea", { id: "editor", "aria-label": "Scenario", spellcheck: "false" });
+  editor.value = app.info.scenario;
+  const validate = () => callEngine({ op: "open", scenario: editor.value })
+    .then(() => !(problem.textContent = ""), (error) => !showError(error));
+  let timer = 0;
+  editor.oninput = () => {
+    clearTimeout(timer);
+    timer = setTimeout(validate, 300);
+  };
+  const open = (place) => {
+    byId("dialog").close();
+    openPlace(place);
+  };
+  const run = async () => (await validate()) && open({ scenario: editor.value });
+  const load = async ({ target }) => {
+    const text = await target.files[0].text();
+    if (!text.startsWith("slotlab-trace ")) return void ((editor.value = text), validate());
+    callEngine({ op: "trace", text }).then(
+      ({ scenario, dialect, lines }) => open({ scenario, dialect, do: lines.join("\n") }),
+      showError);
+  };
+  openDialog("Edit the scenario", "", editor, problem, el("div", { class: "row" },
+    el("button", { id: "run-scenario", class: "primary", onclick: run }, "Run it"),
+    el("label", { class: "push" }, "Open a scenario or trace: ",
+      el("input", { type: "file", onchange: load }))));
+};
+
+byId("open-export").onclick = () => enqueue(async () => {
+  const { trace, scenario } = await askAboutSession({ op: "export" });
+  const link = (download, text) => el("a", {
+    class: "button", download, href: URL.createObjectURL(new Blob([text], { type: "text/plain" })),
+  }, `Save ${download}`);
+  openDialog("Export this run", "small",
+    el("p", {}, "The trace has every event. Replay it on real servers:"),
+    el("pre", {}, "slotlab check run.trace --server redis-server"),
+    el("div", { class: "row" }, link("run.trace", trace)),
+    el("p", {}, rich("The scenario has your commands and faults. Check *other* timings of them:")),
+    el("pre", {}, "slotlab check run.yaml"),
+    el("div", { class: "row" }, link("run.yaml", scenario)));
+});

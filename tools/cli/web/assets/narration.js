@@ -1,0 +1,291 @@
+// Says in one sentence what an event did, and why. A greater rank marks a more important event.
+
+import { listNames } from "./dom.js";
+import { findNode, formatRange, listSegments, lookUp, summarizeSlot } from "./slots.js";
+import { app, shows } from "./state.js";
+
+const say = (rank, text) => ({ rank, text });
+const listKeys = (keys) =>
+  keys.length > 3 ? `${keys.length} keys` : keys.map(([key]) => `\`${key}\``).join(" and ");
+
+// Splits "A> GET k" into the node and the words.
+export function splitLine(line) {
+  const [, node, command] = line.match(/^(\S+)> (.*)$/) ?? [null, null, line];
+  return { node, command, words: command.split(/\s+/) };
+}
+
+function explainError(node, reply, cluster) {
+  const [code, slot, target] = reply.split(/\s+/);
+  const peer = findNode(cluster, target) ? `**${target}**` : "another node";
+  switch (code) {
+    case "MOVED":
+      return lookUp(findNode(cluster, node).importing, Number(slot)) && shows("state")
+        ? `**${node}** is only importing slot ${slot}. Without \`ASKING\` right before the ` +
+            `command, it replies **MOVED** and names the owner, ${peer}.`
+        : `**${node}** replies **MOVED**: the key is in slot ${slot}, which in its view belongs ` +
+            `to ${peer}. Send the command to ${peer} instead.`;
+    case "ASK":
+      return `**${node}** replies **ASK**: it is migrating slot ${slot} and does not have the ` +
+        `key, so the client must try ${peer}, after \`ASKING\`.`;
+    case "TRYAGAIN":
+      return `**${node}** replies **TRYAGAIN**: the slot is open, and it lacks some of the keys.`;
+    case "CROSSSLOT":
+      return `**${node}** replies **CROSSSLOT**: the keys of one command must be in one slot.`;
+    case "CLUSTERDOWN":
+      return `**${node}** replies **CLUSTERDOWN**: in its view, some slot has no working owner.`;
+    default:
+      return `**${node}** refuses the command: ${reply}`;
+  }
+}
+
+function explainSetslot(node, [, , slot, action, peer], before, after) {
+  const [was, now] = [findNode(before, node), findNode(after, node)];
+  switch (action.toUpperCase()) {
+    case "IMPORTING":
+      return `**${node}** is now **importing** slot ${slot}: it will accept the slot's keys from ` +
+        `**${peer}**. The owner does not change.`;
+    case "MIGRATING":
+      return `**${node}** is now **migrating** slot ${slot}: it serves the keys that it still ` +
+        `has, and sends clients to **${peer}** for all others.`;
+    case "STABLE":
+      return `**${node}** closes slot ${slot}. The owner does not change, and no key moves.`;
+  }
+  if (peer === node) {
+    const epoch = now.epoch > was.epoch ? ` and raises its epoch to ${now.epoch}`
+      : ` and keeps epoch ${now.epoch}`;
+    return `**${node}** takes slot ${slot}${shows("epochs") ? epoch : ""}. This changes only ` +
+      "its own view; the other nodes do not know yet.";
+  }
+  if (lookUp(was.owners, Number(slot)) !== node) {
+    return `**${node}** now sees **${peer}** as the owner of slot ${slot} and sends clients there.`;
+  }
+  const isLost = summarizeSlot(after, Number(slot)).kind === "unowned";
+  return `**${node}** gives up slot ${slot} and sends clients to **${peer}**` +
+    (isLost ? ". It does not check that any node serves the slot, and none does." : ".");
+}
+
+function explainCommand(node, words, reply, before, after) {
+  if (reply.startsWith("(error) ")) return explainError(node, reply.slice(8), after);
+  const name = words.slice(0, /^cluster$/i.test(words[0]) ? 2 : 1).join(" ").toUpperCase();
+  const stored = findNode(after, node).keys.find(([key]) => key === words[1]);
+  if (name === "CLUSTER SETSLOT") return explainSetslot(node, words, before, after);
+  if (name === "SET" && stored && reply === "OK") {
+    const isOwner = lookUp(findNode(after, node).owners, stored[2]) === node;
+    const isCopied = after.nodes.some((each) => each.master === node);
+    return `**${node}** stores \`${words[1]}\`: the key is in slot ${stored[2]}, which it ` +
+      (isOwner ? "owns." : "is importing.") + (isCopied ? " Its replica has no copy yet." : "");
+  }
+  if (name === "MIGRATE" && reply === "OK") {
+    return `**${node}** has moved data to **${words[1]}**: it sent each key, waited for OK, and ` +
+      "then deleted its own copy.";
+  }
+  if (name === "MIGRATE") return `**${node}** has none of these keys, so nothing moves.`;
+  if (name === "ASKING") {
+    return `**${node}** will serve the next command, and only that one, even in a slot that it ` +
+      "is still importing.";
+  }
+  if (name === "GET" && reply === "(nil)") return `**${node}** has no key \`${words[1]}\`.`;
+  if (name === "MGET") return `**${node}** serves the command: all the keys are in one slot.`;
+  if (name === "CLUSTER KEYSLOT") return `\`${words[2]}\` is in slot ${reply.split(" ")[1]}.`;
+  if (name === "CLUSTER NODES") return `**${node}** lists the cluster as it sees it.`;
+  if (reply.includes("\n") || reply.length > 40) return `**${node}** executes \`${name}\`.`;
+  return `**${node}** replies \`${reply}\` to \`${words.join(" ")}\`.`;
+}
+
+function explainFault({ kind, from, to, args, text }) {
+  const ending = args.includes("permanent") ? " and will not return" : "";
+  return {
+    crash: `**${from}** crashes${ending}. Its messages in flight are lost, and the others notice ` +
+      "only when time passes.",
+    restart: `**${from}** restarts with the view and the keys that it had saved to disk.`,
+    pause: `**${from}** is paused. It does nothing, and messages to it wait.`,
+    resume: `**${from}** resumes, unaware of what happened meanwhile.`,
+    partition: `**${from}** and **${to}** can no longer reach each other.`,
+    heal: `**${from}** and **${to}** can reach each other again.`,
+    abort: `The ${from} stops in the middle of its procedure.`,
+    "drop-reply": `${text}.`,
+  }[kind];
+}
+
+function explainOwnerChange(event, was, now, after, lostKeys) {
+  const segment = listSegments(after, after.slot).find(
+    ({ first }) => lookUp(was.owners, first) !== lookUp(now.owners, first),
+  );
+  if (!segment) return null;
+  const [old, owner] = [was, now].map((node) => lookUp(node.owners, segment.first));
+  const range = formatRange(segment.first, segment.last);
+  const slots = `slot${segment.first === segment.last ? "" : "s"} ${range}`;
+  if (!owner) return say(3, `**${now.name}** no longer knows an owner of ${slots}.`);
+  if (owner === now.name) {
+    return say(5, `**${owner}** takes over ${slots}. The other nodes do not know yet.`);
+  }
+  const [winner, loser] = [now.epochs[owner], now.epochs[old] ?? was.epochs[old]];
+  const why = shows("epochs") && winner > loser ? `, because epoch ${winner} beats ${loser}` : "";
+  if (old === now.name) {
+    return say(6, `**${old}** loses ${slots} to **${owner}**${why}.` +
+      (lostKeys.length > 0 ? ` It deletes ${listKeys(lostKeys)}.` : ""));
+  }
+  if (!(was.epochs[owner] >= 0)) {
+    return say(1, `**${now.name}** learns that **${owner}** has replaced **${old}**.`);
+  }
+  const source = event.from === owner || event.kind !== "deliver" ? "" : ` from **${event.from}**`;
+  return say(2, `**${now.name}** learns${source} that **${owner}** owns ${slots}${why}.`);
+}
+
+function explainMigrationJob(was, now) {
+  const [job] = now.jobs;
+  if (JSON.stringify(was.jobs) === JSON.stringify(now.jobs)) return null;
+  const name = `**${now.name}**`;
+  if (!job) {
+    const after = was.writes_paused ? " It accepts writes for the slot again." : "";
+    return say(4, `${name} gives up the migration.${after}`);
+  }
+  if (now.writes_paused) return say(2, `${name} pauses writes and hands the slot over.`);
+  if (!job.import) return say(2, `${name} sends **${job.peer}** a copy of the slot's keys.`);
+  return say(2, now.key_count > was.key_count
+    ? `${name} has a copy of the keys, but does not serve them yet.`
+    : `${name} requests the slot from **${job.peer}**.`);
+}
+
+function explainFailover(event, was, now, after) {
+  const name = `**${now.name}**`;
+  const [failed] = now.failed.filter((each) => !was.failed.includes(each));
+  const [suspect] = now.suspects.filter((each) => !was.suspects.includes(each));
+  const [back] = [...was.failed, ...was.suspects].filter(
+    (each) => !now.failed.includes(each) && !now.suspects.includes(each),
+  );
+  if (failed && event.args[0] === "FAIL") {
+    return say(1, `${name} learns from **${event.from}** that **${failed}** has failed.`);
+  }
+  if (failed) return say(3, `${name} declares **${failed}** failed: most masters suspect it.`);
+  if (suspect) return say(2, `${name} suspects **${suspect}**, which has been silent too long.`);
+  if (now.voted > was.voted) return say(2, `${name} votes for **${event.from}**.`);
+  if (now.votes === 0 && was.votes !== 0) {
+    return say(3, `${name} asks the masters to let it replace **${now.master}**.`);
+  }
+  if (now.votes > was.votes) return say(1, `${name} has a vote, and needs a majority.`);
+  if (back) return say(1, `${name} sees that **${back}** is back.`);
+  const peer = findNode(after, event.from);
+  if (event.kind === "deliver" && peer && was.epochs[peer.name] !== now.epochs[peer.name]) {
+    return say(1, shows("epochs") && !peer.master
+      ? `${name} learns that **${peer.name}** has epoch ${now.epochs[peer.name]}. No owner changes.`
+      : `${name} receives the latest claim of **${peer.name}**.`);
+  }
+  if (was.ok !== now.ok) return say(1, `${name} ${now.ok ? "serves" : "stops serving"} clients.`);
+  return null;
+}
+
+function explainChange(event, before, after) {
+  const name = event.kind === "deliver" ? event.to : event.from;
+  const [was, now] = [findNode(before, name), findNode(after, name)];
+  if (!now) return null;
+  const missing = (a, b) => a.keys.filter(([key]) => !b.keys.some(([other]) => other === key));
+  const lostKeys = missing(was, now);
+  if (was.master && !now.master) {
+    const epoch = shows("epochs") ? ` with epoch ${now.epoch}` : "";
+    const { kind, owners, text } = summarizeSlot(after, after.slot);
+    let ending = ".";
+    if (owners.includes(name)) ending = `, including slot ${after.slot}.`;
+    else if (after.slot != null && ["unowned", "open"].includes(kind)) {
+      ending = `. Slot ${after.slot} is not among them: it ${text}.`;
+    }
+    return say(8, `**${name}** replaces **${was.master}**${epoch} and inherits the slots that ` +
+      `**${was.master}** owned in its view${ending}`);
+  }
+  if (now.master !== was.master) {
+    return say(7, `**${name}** becomes a replica of **${now.master}**, which has won the slots.`);
+  }
+  const owners = explainOwnerChange(event, was, now, after, lostKeys);
+  if (event.notes.includes("epoch collision: moved to a new epoch") && !(owners?.rank > 2)) {
+    return say(5, `**${name}** finds that **${event.from}** has the same epoch, ${was.epoch}, ` +
+      `and moves to epoch ${now.epoch}.`);
+  }
+  const other = owners ?? explainMigrationJob(was, now);
+  if (other) return other;
+  if (lostKeys.length > 0) {
+    const why = now.master ? `, to match its master **${now.master}**` : "";
+    return say(now.master && event.args[0] !== "replicate" ? 7 : 1,
+      `**${name}** deletes ${listKeys(lostKeys)}${why}.`);
+  }
+  const written = now.keys.filter((key) => !was.keys.some((old) => `${old}` === `${key}`));
+  if (written.length > 0) {
+    const how = now.master ? "copies" : "receives";
+    return say(1, `**${name}** ${how} ${listKeys(written)} from **${event.from}**.`);
+  }
+  return explainFailover(event, was, now, after);
+}
+
+// Converts a reply to a scenario's operator, such as "-ASK 7 ...", to the console's format.
+export const formatOperatorReply = (reply) => reply.replace(/^-/, "(error) ").replace(/^\+/, "");
+
+export function narrateFrame(frame, before) {
+  const after = frame.cluster;
+  const fault = explainFault(frame);
+  if (fault) return say(9, fault);
+  const isCommand = frame.kind === "step" && !findNode(after, frame.from);
+  const change = isCommand ? null : explainChange(frame, before, after);
+  if (frame.answers.length > 0 && !(change?.rank > 4)) {
+    const [line, reply] = frame.answers.at(-1);
+    const { node, words } = splitLine(line);
+    return say(4, explainCommand(node, words, reply, before, after));
+  }
+  if (isCommand && findNode(after, frame.to)) {
+    if (frame.replies.length === 0) {
+      return say(0, `**${frame.to}** receives \`${frame.description}\` and has not replied yet.`);
+    }
+    const words = frame.description.split(/\s+/);
+    const reply = formatOperatorReply(frame.replies[0]);
+    return say(4, explainCommand(frame.to, words, reply, before, after));
+  }
+  return change ?? say(0, `${frame.text}.`);
+}
+
+export const narrateFrames = (entry) =>
+  (entry.sentences ??= entry.frames.map((frame, i) =>
+    narrateFrame(frame, (entry.frames[i - 1] ?? entry.parent).cluster)));
+
+// Returns the sentence for the most important event of an entry.
+export function narrateEntry(entry) {
+  if (!entry.parent) {
+    const names = entry.cluster.nodes.filter((node) => !node.master).map((node) => node.name);
+    if (!shows("state")) return "Each node knows something different. Ask them in the console.";
+    const slot = entry.cluster.slot;
+    if (slot == null) return `${listNames(names)} share the slots. Each stores only its own keys.`;
+    const time = shows("time") && app.level ? " No time passes until you let it." : "";
+    return `Slot ${slot} ${summarizeSlot(entry.cluster, slot).text}.${time}`;
+  }
+  const sentences = narrateFrames(entry);
+  const [command, from, to] = entry.line.split(" ");
+  if (command === "hold") return `Messages from **${from}** to **${to}** now wait for you.`;
+  if (command === "release") return `Messages from **${from}** to **${to}** flow again.`;
+  if (command === "take" && sentences.length === 0) return "An event without a visible effect.";
+  if (sentences.length === 0) return "Time passes, and nothing changes.";
+  return sentences.reduce((best, each) => (each.rank >= best.rank ? each : best)).text;
+}
+
+// Returns [a short label, details] for a message with the given identity.
+export function labelMessage({ args, text }) {
+  const [type, , epoch] = args;
+  const suspicion = args.find((arg) => /^p?fail=/.test(arg))?.split("=")[1];
+  const claim = shows("epochs") ? `, epoch ${epoch}` : "";
+  if (["HEARTBEAT", "PING", "PONG"].includes(type)) {
+    const isReport = suspicion && args.some((arg) => arg.startsWith("pfail="));
+    return isReport ? [`${suspicion} is silent`, ""] : ["claim", claim];
+  }
+  const about = args.find((arg) => arg.startsWith("about="))?.slice(6);
+  const labels = {
+    FAIL: [`${about} failed`, ""],
+    UPDATE: ["update", ` about ${about}`],
+    AUTH_REQUEST: ["vote for me", ""],
+    AUTH_ACK: ["vote", ""],
+    replicate: [args[2], ` ${args[3] ?? ""}`],
+    "RESTORE-ASKING": ["key", ` ${args[1]}`],
+    status: [args[1], ""],
+    "job-start": ["request", " for the slot"],
+    "job-snapshot": ["keys", ""],
+    "job-ready": ["ready", ""],
+    "job-grant": ["handover", ""],
+    "job-close": ["closed", ""],
+  };
+  return labels[type] ?? [text.split(" ").slice(0, 2).join(" "), ""];
+}

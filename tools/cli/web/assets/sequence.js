@@ -1,0 +1,46 @@
+// The sequence diagram of the run so far.
+
+import { el, hues, svg } from "./dom.js";
+import { labelMessage } from "./narration.js";
+import { app, listPath } from "./state.js";
+
+const ROW_HEIGHT = 30;
+const DIAGRAM_WIDTH = 800;
+
+export function drawSequence() {
+  const frames = listPath().flatMap((entry) => entry.frames);
+  if (frames.length === 0) return el("p", {}, "Nothing has happened yet.");
+  const nodes = app.root.cluster.nodes.map(({ name }) => name);
+  const findActor = (name) => (name.startsWith("console") ? "you" : name.split("+")[0]);
+  const callers = frames.map(({ from }) => findActor(from)).filter((name) => !hues.has(name));
+  const actors = [...new Set([...callers, ...nodes])];
+  const column = Math.max(90, DIAGRAM_WIDTH / actors.length);
+  const findX = (name) => (actors.indexOf(findActor(name)) + 0.4) * column;
+  const [width, height] = [column * actors.length, (frames.length + 2) * ROW_HEIGHT];
+  const lifelines = actors.map((name) => svg("g", { class: hues.get(name) },
+    svg("line", { class: "lifeline", x1: findX(name), x2: findX(name), y1: 26, y2: height }),
+    svg("text", { class: "actor", x: findX(name), y: 17, "text-anchor": "middle" }, name)));
+  const rows = frames.map((frame, i) => {
+    const [x, y] = [findX(frame.from), (i + 2) * ROW_HEIGHT];
+    const isFault = !["deliver", "step"].includes(frame.kind);
+    const label = frame.kind === "deliver"
+      ? labelMessage({ ...frame, text: frame.description }).join("")
+      : frame.description.slice(0, 60);
+    const group = (...parts) =>
+      svg("g", { class: hues.get(frame.from) }, svg("title", {}, frame.text), parts);
+    if (isFault || !frame.to) {
+      const side = x > width / 2 ? -1 : 1;
+      const place = { x: x + 9 * side, y, "text-anchor": side < 0 ? "end" : "start" };
+      return group(svg("circle", { cx: x, cy: y - 4, r: 4 }),
+        svg("text", { ...place, class: isFault ? "fault" : "" }, label));
+    }
+    const end = findX(frame.to);
+    const base = end - 8 * Math.sign(end - x);
+    return group(svg("line", { x1: x, x2: base, y1: y, y2: y }),
+      svg("polygon", { points: `${end},${y} ${base},${y - 4} ${base},${y + 4}` }),
+      svg("text", { x: Math.min(x, end) + 10, y: y - 6 }, label));
+  });
+  const description = frames.map(({ text }) => text).join("; ");
+  return el("div", { class: "sequence", tabindex: 0, role: "group", "aria-label": "Diagram" },
+    svg("svg", { width, height, role: "img", "aria-label": description }, lifelines, rows));
+}

@@ -1,0 +1,62 @@
+// Summarizes the nodes' views of the slots.
+
+import { listNames } from "./dom.js";
+import { app } from "./state.js";
+
+export const lookUp = (ranges, slot) =>
+  ranges.find(([first, last]) => first <= slot && slot <= last)?.[2];
+export const findNode = (cluster, name) => cluster.nodes.find((node) => node.name === name);
+export const formatRange = (first, last) => (first === last ? `${first}` : `${first}–${last}`);
+
+// Returns {kind, owners, text}. The owners are the masters that claim the slot.
+export function summarizeSlot(cluster, slot) {
+  const live = cluster.nodes.filter((node) => node.status !== "down");
+  const claiming = (nodes) =>
+    nodes.filter((node) => lookUp(node.owners, slot) === node.name).map((node) => node.name);
+  const owners = claiming(live);
+  const result = (kind, text, names = owners) => ({ kind, owners: names, text });
+  if (owners.length > 1) return result("contested", `is claimed by ${listNames(owners)}`);
+  if (owners.length === 0) {
+    const [down] = claiming(cluster.nodes);
+    const isKnown = live.some((node) => lookUp(node.owners, slot) === down);
+    const isReplaced = live.some(
+      (node) => !node.master && findNode(app.root.cluster, node.name).master === down,
+    );
+    if (down && isKnown && !isReplaced) {
+      return result("unserved", `belongs to **${down}**, which is down`, [down]);
+    }
+    return result("unowned", down ? "has no owner among the running nodes" : "has no owner");
+  }
+  const text = `belongs to **${owners[0]}**`;
+  const target = lookUp(findNode(cluster, owners[0]).migrating, slot);
+  if (findNode(cluster, target)?.status === "down") {
+    return result("open", `${text}, which still migrates it to the crashed **${target}**`);
+  }
+  if (live.some((node) => lookUp(node.migrating, slot) || lookUp(node.importing, slot))) {
+    return result("open", `${text} and is open`);
+  }
+  const stale = live.filter((node) => lookUp(node.owners, slot) !== owners[0]);
+  if (stale.length === 0) return result("owned", text);
+  const who = stale.length > 2 ? `${stale.length} nodes` : listNames(stale.map((n) => n.name));
+  return result("stale", `${text}, unknown to ${who}`);
+}
+
+// Splits the slots wherever a view differs. `apart` is a slot that gets a segment of its own.
+export function listSegments(cluster, apart) {
+  const nodes = [...app.root.cluster.nodes, ...cluster.nodes];
+  const ranges = nodes.flatMap((node) => [...node.owners, ...node.migrating, ...node.importing]);
+  const cuts = new Set(ranges.flatMap(([first, last]) => [first, last + 1]));
+  if (apart != null) cuts.add(apart).add(apart + 1);
+  const sorted = [...cuts].sort((a, b) => a - b);
+  return sorted
+    .slice(0, -1)
+    .map((first, i) => ({ first, last: sorted[i + 1] - 1, ...summarizeSlot(cluster, first) }))
+    .filter(({ first }) => lookUp(ranges, first));
+}
+
+// Returns the slots that the cards show: the one last named, and other single ones.
+export function listShownSlots(cluster) {
+  const singles = listSegments(cluster, cluster.slot).filter(({ first, last }) => first === last);
+  const slots = new Set([cluster.slot, ...singles.map(({ first }) => first)]);
+  return [...slots].filter((slot) => slot != null).slice(0, 3);
+}

@@ -1,0 +1,106 @@
+// The state of the page: what is open, and the tree of entries that the user has visited. An entry
+// is the engine's result for one line. Undoing a line and typing another starts a branch.
+
+import { hues, loadStored, store } from "./dom.js";
+import { callEngine } from "./engine.js";
+
+export const app = {
+  place: {}, // the parameters of the link that opens this session
+  source: null, // the members of a request that define the session
+  info: null,
+  level: null, // also set while a counterexample to the learner's procedure is shown
+  run: null, // the checker's result, if its run is shown
+  root: null,
+  current: null,
+  feedback: null, // {kind, text, lines} about the current entry
+  verdict: null, // likewise, about the learner's procedure
+  isProven: false, // the learner's procedure has passed
+  isPlaying: false,
+  onChange: () => {},
+};
+
+export const shows = (part) =>
+  !app.level?.hide.includes(part) || (part === "state" && isSolved());
+export const isSolved = () => app.isProven || Boolean(app.current.progress?.solved);
+export const listSolved = () => [loadStored("solved", [])].flat();
+
+export function saveProgress() {
+  if (isSolved()) store("solved", [...new Set([...listSolved(), Number(app.place.level)])]);
+}
+
+export function listPath(entry = app.current) {
+  const path = [];
+  for (; entry; entry = entry.parent) path.unshift(entry);
+  return path;
+}
+export const listLines = (entry) => listPath(entry).flatMap((each) => each.lines);
+export function findLast(entry = app.current) {
+  while (entry.next) entry = entry.next;
+  return entry;
+}
+export function listLeaves() {
+  const leaves = [];
+  for (const pending = [app.root]; pending.length > 0; ) {
+    const entry = pending.shift();
+    if (entry.children.length === 0) leaves.push(entry);
+    pending.unshift(...entry.children);
+  }
+  return leaves;
+}
+
+export function select(entry) {
+  for (const each of listPath(entry)) if (each.parent) each.parent.next = each;
+  app.current = entry;
+  app.feedback = null;
+}
+
+export function addEntry(parent, entry, lines = [entry.line]) {
+  const known = parent.children.find((each) => each.lines.join("\n") === lines.join("\n"));
+  if (known) return known;
+  // An event without a visible effect leaves the state as it was.
+  const added = { ...parent, ...entry, lines, parent, children: [], next: null };
+  added.sentences = null;
+  parent.children.push(added);
+  return (parent.next = added);
+}
+
+// Starts a session from the response to "open". Events without a visible effect join an entry.
+export function adopt(source, response) {
+  const [first, ...entries] = response.entries;
+  Object.assign(app, { source, info: response.info });
+  let last = (app.root = { ...first, lines: [], frames: [], children: [] });
+  let lines = [];
+  for (const entry of entries) {
+    lines.push(entry.line);
+    if (!entry.cluster && entry !== entries.at(-1)) continue;
+    last = addEntry(last, entry, lines);
+    lines = [];
+  }
+  hues.clear();
+  const masters = first.cluster.nodes.filter((node) => !node.master).map((node) => node.name);
+  for (const node of first.cluster.nodes) {
+    hues.set(node.name, `hue${Math.max(0, masters.indexOf(node.master ?? node.name)) % 6}`);
+  }
+  select(last);
+  if (response.stopped) app.feedback = { kind: "bad", text: `Stopped at ${response.stopped}.` };
+}
+
+export const askAboutSession = (request) =>
+  callEngine({ ...app.source, lines: listLines(), ...request });
+
+let queue = Promise.resolve();
+let queued = 0;
+
+// Runs actions one at a time, so that fast typing cannot overtake the engine.
+export function enqueue(action) {
+  document.body.dataset.busy = ++queued;
+  queue = queue
+    .then(action)
+    .catch((error) => {
+      if (error.text === undefined) return reportError(error);
+      app.feedback = { kind: "bad", text: `Error: ${error.text}.` };
+      app.onChange();
+    })
+    .finally(() => (document.body.dataset.busy = --queued));
+  return queue;
+}

@@ -1,0 +1,208 @@
+#include "tools/cli/web/cluster_json.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/node/migration/jobs.h"
+#include "models/protocol/key_slot.h"
+#include "sim/base/text.h"
+#include "sim/trace/event_text.h"
+#include "tools/cluster/cluster.h"
+
+namespace slotlab::cli {
+namespace {
+
+constexpr std::size_t kMaxPageKeys = 50;  // per node
+constexpr std::size_t kMaxProbedKeys = 2;
+constexpr std::uint32_t kProbeConnection = 1;  // consoles use 0
+
+Json node_name_to_json(const properties::ActorRoles& roles, protocol::NodeId id) {
+  return id == protocol::kNoNode ? Json() : Json(roles.directory[id].name);
+}
+
+// Returns [first, last, node] for each maximal range of assigned slots, without anchor slots.
+Json slot_map_to_json(const properties::ActorRoles& roles, const protocol::SlotMap& map) {
+  std::vector<std::pair<protocol::SlotRange, protocol::NodeId>> runs;
+  for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
+    if (map[slot] == protocol::kNoNode || roles.anchor_owner[slot] != sim::kNoActor) continue;
+    const protocol::SlotRange range = roles.slots.range(slot);
+    if (runs.empty() || runs.back().second != map[slot] ||
+        runs.back().first.last + 1 != range.first) {
+      runs.emplace_back(range, map[slot]);
+    }
+    runs.back().first.last = range.last;
+  }
+  Json json = Json::array();
+  for (const auto& [range, id] : runs) {
+    json.push_back(Json::array({range.first, range.last, roles.directory[id].name}));
+  }
+  return json;
+}
+
+Json node_card_to_json(const session::Driver& driver, sim::ActorId id) {
+  const properties::ActorRoles& roles = *driver.model().roles;
+  const node::Node& actor = driver.get_node(id);
+  const node::NodeState& state = actor.state();
+  const node::NodeRecord& mine = state.config.nodes.at(state.config.me);
+  Json json;
+  json["name"] = driver.world().system().name(id);
+  json["status"] = cluster::format_status(driver.world().environment().status[index(id)]);
+  json["master"] = node_name_to_json(roles, mine.replica ? mine.master : protocol::kNoNode);
+  json["epoch"] = mine.config_epoch;
+  json["ok"] = state.memory.state_ok;
+  json["owners"] = slot_map_to_json(roles, state.config.owner);
+  json["migrating"] = slot_map_to_json(roles, state.config.migrating_to);
+  json["importing"] = slot_map_to_json(roles, state.config.importing_from);
+  json["votes"] = mine.replica && state.memory.election.sent ? state.memory.election.votes : -1;
+  json["voted"] = state.config.last_vote_epoch;
+  json["epochs"] = Json::object();
+  for (const char* key : {"suspects", "failed", "keys", "jobs"}) json[key] = Json::array();
+  for (const auto& [peer, record] : state.config.nodes) {
+    const std::string& name = roles.directory[peer].name;
+    if (!record.replica) json["epochs"][name] = record.config_epoch;
+    if (record.fail || record.pfail) json[record.fail ? "failed" : "suspects"].push_back(name);
+  }
+  std::size_t key_count = 0;
+  for (const node::Keys& keys : state.keys) {
+    for (const auto& [key, value] : keys) {
+      if (++key_count > kMaxPageKeys) continue;
+      json["keys"].push_back(Json::array({key, value, protocol::key_slot(key)}));
+    }
+  }
+  json["key_count"] = key_count;
+  for (const node::Job& job : state.jobs.list) {
+    if (node::is_finished(job.phase)) continue;
+    Json& entry = json["jobs"].emplace_back();
+    entry["import"] = job.is_import;
+    entry["peer"] = node_name_to_json(roles, job.peer());
+    entry["state"] = node::state_name(actor.settings().migrations, job);
+  }
+  json["writes_paused"] = node::pauses_writes(state.jobs);
+  return json;
+}
+
+// Sends GET to copies of the nodes, and follows redirections as a cluster client does.
+Json probe_to_json(const session::Driver& driver, sim::ActorId first, const std::string& key) {
+  const session::Model& model = driver.model();
+  Json json{{"key", key}, {"hops", Json::array()}, {"loops", false}};
+  std::set<std::pair<sim::ActorId, bool>> visited;
+  bool is_asking = false;
+  for (sim::ActorId id = first; id != sim::kNoActor;) {
+    if (!visited.emplace(id, is_asking).second) {
+      json["loops"] = true;
+      break;
+    }
+    std::string reply = "no reply";
+    if (model.system->is_up(driver.world().environment(), id)) {
+      node::Node copy = driver.get_node(id);
+      protocol::Command command;
+      command.connection = kProbeConnection;
+      command.args = {"ASKING"};
+      sim::Effects ignored(false), effects(false);
+      if (is_asking) copy.receive(model.consoles.front(), 0, command, ignored);
+      command.args = {"GET", key};
+      copy.receive(model.consoles.front(), 0, command, effects);
+      for (const sim::Output& output : effects.outputs) {
+        const auto* answer = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
+        if (answer != nullptr) reply = session::format_reply(answer->reply, model.roles->directory);
+      }
+    }
+    json["hops"].push_back(Json::array({model.system->name(id), reply}));
+    is_asking = reply.starts_with("(error) ASK ");
+    if (!is_asking && !reply.starts_with("(error) MOVED ")) break;
+    id = driver.find_actor(std::string(split_whitespace(reply).back()));
+  }
+  return json;
+}
+
+// The client starts at the slot's first owner, or at another running node if that one is down.
+Json probes_to_json(const session::Driver& driver, protocol::Slot slot) {
+  const properties::ActorRoles& roles = *driver.model().roles;
+  const std::optional<protocol::SlotClass> slot_class = roles.slots.find_class(slot);
+  Json json = Json::array();
+  if (!slot_class) return json;
+  std::vector<sim::ActorId> entries = roles.nodes;
+  if (const protocol::NodeId owner = roles.initial_owner[*slot_class]; owner != protocol::kNoNode) {
+    entries.insert(entries.begin(), roles.directory[owner].actor);
+  }
+  const auto first = std::ranges::find_if(entries, [&](sim::ActorId id) {
+    return driver.world().system().is_up(driver.world().environment(), id);
+  });
+  std::set<std::string> keys;
+  for (const auto& [each, key] : roles.initial_keys) {
+    if (each == *slot_class) keys.insert(key);
+  }
+  for (const sim::ActorId id : roles.nodes) {
+    for (const auto& [key, value] : driver.get_node(id).state().keys[*slot_class]) keys.insert(key);
+  }
+  for (const std::string& key : keys) {
+    if (first == entries.end() || json.size() == kMaxProbedKeys) break;
+    json.push_back(probe_to_json(driver, *first, key));
+  }
+  return json;
+}
+
+}  // namespace
+
+Json cluster_to_json(session::Driver& driver, std::optional<protocol::Slot> slot) {
+  const sim::System& system = driver.world().system();
+  const std::vector<sim::ActorId>& nodes = driver.model().roles->nodes;
+  Json json;
+  json["ms"] = driver.now().us / 1000;
+  json["slot"] = slot ? Json(*slot) : Json();
+  json["probes"] = slot ? probes_to_json(driver, *slot) : Json::array();
+  for (const char* key : {"nodes", "messages", "partitions", "held", "violations"}) {
+    json[key] = Json::array();
+  }
+  for (const sim::ActorId id : nodes) {
+    json["nodes"].push_back(node_card_to_json(driver, id));
+    for (const sim::ActorId peer : nodes) {
+      const Json pair = Json::array({system.name(id), system.name(peer)});
+      if (!system.is_open(driver.world().environment(), id, peer)) {
+        json["partitions"].push_back(pair);
+      }
+      if (driver.held().contains({id, peer})) json["held"].push_back(pair);
+    }
+  }
+  for (const session::PendingMessage& pending : driver.list_messages()) {
+    const sim::LinkSpec& link = system.spec().links[pending.link];
+    const node::Node& receiver = driver.get_node(link.to);
+    Json& message = json["messages"].emplace_back();
+    message["from"] = system.name(link.from);
+    message["to"] = system.name(link.to);
+    message["connection"] = session::connection_name(link.stream);
+    message["args"] = receiver.identify_message(*pending.message);
+    message["text"] = receiver.describe_message(*pending.message);
+    message["sent"] = !pending.heartbeat;
+  }
+  for (const sim::Property& property : driver.model().properties) {
+    if (property.modality != sim::Modality::always || property.holds(driver.world())) continue;
+    const std::string text = property.explain ? property.explain(driver.world()) : "";
+    json["violations"].push_back(Json::array({property.name, text}));
+  }
+  return json;
+}
+
+Json session_event_to_json(const session::EventRecord& record) {
+  const sim::EventLabel& label = record.event.label;
+  Json json;
+  const std::string id = sim::format_event_id(label.id);
+  json["kind"] = id.substr(0, id.find_first_of(" /:"));
+  json["from"] = label.id.actor;
+  json["to"] = label.id.peer;
+  json["args"] = label.id.args;
+  json["text"] = label.text();
+  json["description"] = label.description;
+  for (const char* key : {"notes", "replies", "answers"}) json[key] = Json::array();
+  for (const sim::Note& note : record.event.notes) json["notes"].push_back(note.text);
+  for (const sim::World::Event::Reply& reply : record.event.replies) {
+    json["replies"].push_back(reply.text);
+  }
+  for (const session::Answer& answer : record.answers) {
+    json["answers"].push_back(Json::array({answer.line, answer.reply}));
+  }
+  return json;
+}
+
+}  // namespace slotlab::cli

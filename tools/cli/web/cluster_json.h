@@ -1,0 +1,17 @@
+// Describes the state and the events of a session to the page, which contains no protocol rules.
+#pragma once
+
+#include <optional>
+
+#include "tools/analysis/session/driver.h"
+#include "tools/cli/report/json_report.h"
+
+namespace slotlab::cli {
+
+// Returns the clock, each node's local view and keys, the messages, the partitions, and what a
+// client gets for a key in `slot`.
+Json cluster_to_json(session::Driver& driver, std::optional<protocol::Slot> slot);
+
+Json session_event_to_json(const session::EventRecord& record);
+
+}  // namespace slotlab::cli

@@ -1,0 +1,49 @@
+title: Move a slot
+intro: |
+  To balance a cluster, you move slots while clients keep working. Move slot 749 from A, the
+  **source**, to B, the **destination**.
+
+  Each node has its own **view** of who owns the slot. During the move, the slot is **open**: A
+  sends clients to B for the keys that have left, with the reply **ASK**.
+
+  Run the six steps of the Redis documentation, and watch the nodes.
+lesson: |
+  Steps 1 and 2 open the slot: B is **importing** it and A is **migrating** it. Step 3 moves the
+  keys. Steps 4 to 6 change the owner in each view, and close the slot.
+
+  A client could read both keys at every moment. The next levels show how.
+hide: [epochs, time]
+commands: steps-in-order
+slot: 749
+scenario: |
+  cluster:
+    A: {slots: [0-748, 749, 750-5460]}
+    B: {slots: [5461-10922]}
+    C: {slots: [10923-16383]}
+setup:
+  - A> SET alice Alice
+  - A> SET {alice}:cart apples
+steps:
+  - text: B prepares to receive the slot
+    line: B> CLUSTER SETSLOT 749 IMPORTING A
+  - text: A prepares to give it away
+    line: A> CLUSTER SETSLOT 749 MIGRATING B
+  - text: A moves the keys to B
+    line: A> MIGRATE B "" 0 5000 KEYS alice {alice}:cart
+    done: B.key(alice) and B.key({alice}:cart) and not A.key(alice)
+  - text: B takes the slot
+    line: B> CLUSTER SETSLOT 749 NODE B
+  - text: A gives it up
+    line: A> CLUSTER SETSLOT 749 NODE B
+  - text: C learns the new owner
+    line: C> CLUSTER SETSLOT 749 NODE B
+goals:
+  - {text: B has both keys, state: "B.key(alice) and B.key({alice}:cart)"}
+  - {text: All nodes see B as the owner, state: owner(749) = B and no-open-slots}
+solution:
+  - B> CLUSTER SETSLOT 749 IMPORTING A
+  - A> CLUSTER SETSLOT 749 MIGRATING B
+  - A> MIGRATE B "" 0 5000 KEYS alice {alice}:cart
+  - B> CLUSTER SETSLOT 749 NODE B
+  - A> CLUSTER SETSLOT 749 NODE B
+  - C> CLUSTER SETSLOT 749 NODE B

@@ -1,0 +1,44 @@
+title: TRYAGAIN
+intro: |
+  The slot is open, and both keys are still on A. `MGET alice {alice}:cart` works now. What if the
+  two keys are on different nodes?
+
+  `MIGRATE B alice 0 5000`, sent to A, moves a single key to B. (0 is the database, and 5000 is a
+  timeout in milliseconds.)
+
+  Split the keys and repeat the `MGET`. Then bring them together on B. Remember `ASKING`.
+lesson: |
+  A command runs on one node. While its keys are split, neither node can run it, and the client
+  gets **TRYAGAIN**. It waits and retries, so a migration that stops halfway blocks such commands.
+hide: [epochs, time]
+commands: steps
+slot: 749
+scenario: |
+  cluster:
+    A: {slots: [0-748, 749, 750-5460]}
+    B: {slots: [5461-10922]}
+    C: {slots: [10923-16383]}
+setup:
+  - A> SET alice Alice
+  - A> SET {alice}:cart apples
+  - B> CLUSTER SETSLOT 749 IMPORTING A
+  - A> CLUSTER SETSLOT 749 MIGRATING B
+goals:
+  - {text: Get a TRYAGAIN reply, reply: "(error) TRYAGAIN"}
+  - {text: Then read both keys with one `MGET`, sent: MGET, reply: ['1) "', '2) "']}
+mistakes:
+  - text: Both keys reached B before any command found them split.
+    state: B.key(alice) and B.key({alice}:cart)
+    before: 1
+moves:
+  - A> MIGRATE B alice 0 5000
+  - A> MGET alice {alice}:cart
+  - A> MIGRATE B {alice}:cart 0 5000
+  - B> ASKING
+  - B> MGET alice {alice}:cart
+solution:
+  - A> MIGRATE B alice 0 5000
+  - A> MGET alice {alice}:cart
+  - A> MIGRATE B {alice}:cart 0 5000
+  - B> ASKING
+  - B> MGET alice {alice}:cart

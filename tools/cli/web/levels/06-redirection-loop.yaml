@@ -1,0 +1,42 @@
+title: Swap steps 1 and 2
+intro: |
+  Why does B prepare first? Find out by breaking the rule: click step 2 and send it before step 1.
+
+  Then be a client that creates a key in the slot: `SET {alice}:new 1`. Start at A, and follow
+  each redirection as a good client would.
+lesson: |
+  A sends new keys to B, but B is not importing the slot and sends them back. The client is in a
+  **redirection loop** until step 1 arrives. That is why the destination prepares first.
+hide: [epochs, time]
+commands: steps
+slot: 749
+scenario: |
+  cluster:
+    A: {slots: [0-748, 749, 750-5460]}
+    B: {slots: [5461-10922]}
+    C: {slots: [10923-16383]}
+setup:
+  - A> SET alice Alice
+  - A> SET {alice}:cart apples
+steps:
+  - text: B prepares to receive the slot
+    line: B> CLUSTER SETSLOT 749 IMPORTING A
+  - text: A prepares to give it away
+    line: A> CLUSTER SETSLOT 749 MIGRATING B
+goals:
+  - {text: Open the slot on A only, state: A.migrating(749) = B and B.importing(749) = none}
+  - {text: Get ASK from A, sent: "A> ", reply: "(error) ASK"}
+  - {text: Send `ASKING` to B, sent: "B> ASKING", reply: OK}
+  - {text: Get sent back to A, sent: "B> ", reply: "(error) MOVED 749 A"}
+mistakes:
+  - text: B is importing the slot, so it will serve the clients that A sends. There is no loop.
+    state: B.importing(749) = A
+moves:
+  - A> SET {alice}:new 1
+  - B> ASKING
+  - B> SET {alice}:new 1
+solution:
+  - A> CLUSTER SETSLOT 749 MIGRATING B
+  - A> SET {alice}:new 1
+  - B> ASKING
+  - B> SET {alice}:new 1

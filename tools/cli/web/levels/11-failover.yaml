@@ -1,0 +1,48 @@
+title: Failover
+intro: |
+  No slot moves in this level. A master replies to a write at once, and sends it to its replica
+  afterwards: replication is **asynchronous**.
+
+  Give `alice` a new value and get OK. Then make the cluster forget that write. Use **Next change**
+  to follow the failover: the masters suspect A, agree that it has failed, and vote for A1.
+lesson: |
+  A1 won the vote of a majority of the masters and took a new config epoch, so all nodes accept its
+  claim. But it has only the writes that reached it.
+
+  `WAIT` lets a client wait for the replicas. `MIGRATE` does not, so a failover of the destination
+  can lose keys that were written long ago.
+commands: steps
+slot: 749
+scenario: |
+  cluster:
+    A: {slots: [0-748, 749, 750-5460]}
+    B: {slots: [5461-10922]}
+    C: {slots: [10923-16383]}
+    A1: {replica-of: A}
+    B1: {replica-of: B}
+    C1: {replica-of: C}
+  faults:
+    - {crash: A, restart: never}
+setup:
+  - A> SET alice Alice
+  - settle
+goals:
+  - {text: Change `alice` on A, sent: "A> SET alice", reply: OK, state: not A.key(alice) = Alice}
+  - {text: Let A1 replace A, state: A1.role = master}
+  - {text: Read the old value, sent: GET alice, reply: '"Alice"'}
+mistakes:
+  - text: The write has reached A1, so it will survive the failover.
+    state: not A1.key(alice) = Alice
+  - text: A crashed before it had accepted a write.
+    state: A.state = permanently-down
+    before: 1
+moves:
+  - A> SET alice Alicia
+  - crash A
+  - settle
+  - A1> GET alice
+solution:
+  - A> SET alice Alicia
+  - crash A
+  - settle
+  - A1> GET alice

@@ -1,0 +1,43 @@
+title: Repair
+intro: |
+  A script died while it moved a slot. As in production, you cannot see inside the nodes.
+
+  Send `CLUSTER NODES` to each. In the line marked `myself`, `[7->-B]` means "migrating slot 7 to
+  B", and `[7-<-A]` means "importing it from A". `CLUSTER GETKEYSINSLOT 7 10` lists up to 10 keys
+  that a node has in slot 7.
+
+  Finish the move with `MIGRATE` *node key* `0 5000` and `CLUSTER SETSLOT` *slot* `NODE` *node*.
+lesson: |
+  A slot is open only in the views of its source and its destination, so you must ask every master.
+  Move the remaining keys first: a source that loses the slot deletes the keys that it still has.
+
+  On a real cluster, `slotlab diagnose` does this and prints a checked plan.
+hide: [state]
+slot: 11879
+scenario: |
+  cluster:
+    A: {slots: [0-5460], keys: {11879: [eve]}}
+    B: {slots: [5461-10922]}
+    C: {slots: [10923-11878, 11879, 11880-16383], keys: {11879: ["{eve}:cart"]}}
+  views:
+    A: {importing: {11879: C}}
+    C: {migrating: {11879: A}}
+goals:
+  - {text: Bring the slot's keys together on one node, state: "A.key({eve}:cart) or C.key(eve)"}
+  - text: Close the slot, with all nodes agreed and all keys served
+    state: no-open-slots and views-agree and no-orphaned-keys and no-key-loss
+mistakes:
+  - text: A key is lost. A master deletes the keys of a slot that another master wins.
+    state: not no-key-loss
+moves:
+  - C> MIGRATE A {eve}:cart 0 5000
+  - A> CLUSTER SETSLOT 11879 NODE A
+  - C> CLUSTER SETSLOT 11879 NODE A
+  - settle
+solution:
+  - A> CLUSTER NODES
+  - C> CLUSTER GETKEYSINSLOT 11879 10
+  - C> MIGRATE A {eve}:cart 0 5000
+  - A> CLUSTER SETSLOT 11879 NODE A
+  - C> CLUSTER SETSLOT 11879 NODE A
+  - settle

@@ -1,0 +1,51 @@
+// The JSON interface between the page and a session. The HTTP server and the WebAssembly module
+// both expose it. It reads no files.
+//
+// A request has "op", and describes its whole session: either "level" (a level file) or "scenario"
+// and "name", optionally "dialect", and "lines". The last session is cached.
+//
+//   open       {"info", "entries"}: one entry for the start and one per line. "stopped" has the
+//              error of the first line that fails.
+//   run        executes "input", by default on "node", and returns its entry
+//   hint       {"result", "lines"}; "quick" selects a small budget
+//   export     {"trace", "scenario"}
+//   search     model-checks the scenario; {"lines", "verdict", "origin", "violation", "cause"}
+//   trace      converts the trace file "text" to {"name", "scenario", "dialect", "lines"}
+//   procedure  model-checks "text" for the level; {"status", "reason", "states", "scenario",
+//   "lines"}
+//
+// An entry has the "line", its visible events as "frames", the resulting "cluster" and the level's
+// "progress". A request that fails returns {"error": {"text", "line", "column"}}.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "tools/analysis/context.h"
+#include "tools/analysis/show/run_selection.h"
+#include "tools/cli/report/json_report.h"
+
+namespace slotlab::cli {
+
+class PageApi {
+ public:
+  explicit PageApi(AnalysisContext context = {});
+  ~PageApi();
+
+  // Never throws for a bad request.
+  std::string handle(const std::string& request);
+  // ERRORS: throws InputError, or a JSON exception for a malformed request.
+  Json dispatch(const Json& request);
+
+ private:
+  class Attempt;
+  Attempt& restore(const Json& request);
+
+  AnalysisContext context_;
+  std::unique_ptr<Attempt> attempt_;
+};
+
+// Returns the response of the operation `search` for a run.
+Json selected_run_to_page_json(const show::SelectedRun& run);
+
+}  // namespace slotlab::cli

@@ -1,0 +1,20 @@
+// Generates the page as one self-contained HTML file.
+#pragma once
+
+#include <string>
+
+#include "tools/analysis/show/run_selection.h"
+
+namespace slotlab::cli {
+
+// Returns the page of `slotlab learn`. With `is_served`, it posts its requests to the relative URL
+// "api". Otherwise it contains the WebAssembly engine.
+// ERRORS: throws InputError if that engine is needed and the program was built without it.
+std::string render_learn_page(bool is_served);
+
+// Returns a page that replays `run`. The user can continue the run only if `with_engine` is set and
+// the program has the WebAssembly engine.
+// REQUIRES: `target` is a scenario, and `run` replays on it.
+std::string render_page(const CheckTarget& target, const show::SelectedRun& run, bool with_engine);
+
+}  // namespace slotlab::cli

@@ -29,12 +29,11 @@ nav:
   - Fuzzing campaign: campaign.md
 
 plugins: [search]
-hooks: [docs/mkdocs/pages.py, docs/mkdocs/exercises.py]
+hooks: [docs/mkdocs/pages.py, docs/mkdocs/learn.py]
 markdown_extensions:
   - md_in_html
   - pymdownx.superfences
   - toc: {permalink: true}
 extra_css: [mkdocs/site.css]
-extra_javascript: [mkdocs/exercises.js]
 extra:
-  slotlab: !ENV [SLOTLAB, build/release/slotlab]  # generates the interactive examples
+  slotlab: !ENV [SLOTLAB, build/release/slotlab]  # writes the page with the levels

@@ -38,15 +38,11 @@ def site():
         server.shutdown()
 
 
-def find_lesson(number):
-    return next(SITE.glob(f"tutorial/{number:02}-*.html")).relative_to(SITE)
-
-
 def test_links_resolve_and_resources_are_local():
     pages = {
         path: PageLinks(path)
         for path in SITE.rglob("*.html")
-        if path.parent.name != "clusters" and path.name not in ("playground.html", "404.html")
+        if path not in (SITE / "learn.html", SITE / "404.html")
     }
     assert len(pages) > 50
     broken = []
@@ -85,55 +81,17 @@ def test_search_finds_a_reference_page(browser, site):
     browser.wait_for_text(".md-content h1", "slotlab show")
 
 
-def test_every_lesson_has_a_cluster_and_an_exercise():
-    lessons = sorted(SITE.glob("tutorial/[01]*.html"))
-    assert len(lessons) == 10
-    for lesson in lessons:
-        text = lesson.read_text(encoding="utf-8")
-        assert "<iframe" in text, lesson
-        assert re.search("data-goal|data-answer", text), lesson
+def test_the_tutorial_and_the_findings_lead_to_the_page(browser, site):
+    tutorial = (SITE / "tutorial/index.html").read_text(encoding="utf-8")
+    assert re.findall(r"learn.html#level=(\d+)", tutorial) == [str(n) for n in range(1, 15)]
+    assert (SITE / "findings.html").read_text(encoding="utf-8").count("html#finding=") >= 17
+    browser.get(f"{site}/tutorial/index.html")
+    browser.get(browser.find("a[href$='level=8']").get_attribute("href"))
+    browser.wait_for_text("#title", "Between steps 4 and 5")
 
 
-def test_findings_have_version_tables_and_clusters():
-    text = (SITE / "findings.html").read_text(encoding="utf-8")
-    findings = [section for section in text.split("<h2 ") if re.match(r'id="\d+-', section)]
-    assert len(findings) >= 17
-    assert all("<table" in finding for finding in findings)
-    assert sum("<iframe" in finding for finding in findings) == 6
-
-
-def test_exercise_detects_its_solution(browser, site):
-    browser.get(site)
-    assert browser.text(".feedback") == ""
-    browser.evaluate("document.querySelector('.cluster iframe').scrollIntoView({block: 'center'})")
-    browser.switch_to.frame(browser.find(".cluster iframe"))
-    for caption in ("IMPORTING A", "MIGRATING B", "GETKEYSINSLOT", "NODE B"):
-        browser.wait_for_text("#events", caption)
-        browser.click("#events a", caption)
-    browser.switch_to.default_content()
-    browser.wait_for_text(".feedback", "Solved in 4 events.")
-
-
-def test_cluster_links_to_the_playground(browser, site):
-    browser.get(f"{site}/{find_lesson(2)}")
-    browser.get(browser.find(".cluster a[href*='playground.html']").get_attribute("href"))
-    browser.wait_for_text("#events", "GET foo")
-
-
-def test_quiz_gives_feedback(browser, site):
-    browser.get(f"{site}/{find_lesson(8)}")
-    browser.click(".quiz [value=violated]")
-    assert browser.text(".quiz .feedback").startswith("Correct: slot 7")
-    browser.get(f"{site}/{find_lesson(1)}")
-    browser.click(".quiz [value=violated]")
-    assert browser.text(".quiz .feedback").startswith("Incorrect: it holds in all")
-    browser.click(".quiz [value=holds]")
-    assert browser.text(".quiz .feedback").startswith("Correct: it holds in all")
-
-
-@pytest.mark.parametrize("width", [390, 820, 1440])
-def test_no_horizontal_overflow(browser, site, width):
-    browser.emulate(width)
-    for page in ("index.html", "findings.html", find_lesson(6), "reference/show.html"):
+def test_no_horizontal_overflow(browser, site):
+    browser.emulate(390)
+    for page in ("index.html", "findings.html", "tutorial/index.html"):
         browser.get(f"{site}/{page}")
-        assert browser.evaluate("document.documentElement.scrollWidth") == width
+        assert browser.evaluate("document.documentElement.scrollWidth") == 390

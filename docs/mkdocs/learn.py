@@ -1,0 +1,28 @@
+"""MkDocs hook that publishes the page of `slotlab learn`, and links to its levels and findings."""
+
+import re
+import subprocess
+
+from mkdocs.utils import get_relative_url
+
+PAGE = "learn.html"
+LEVEL = re.compile(r"(?<!\[)`slotlab learn (\d+|sandbox)`")
+FINDING = re.compile(r"\[model\]\([^)]*scenarios/findings/([\w-]+)\.yaml[^)]*\)")
+
+
+def on_page_markdown(markdown, page, **_):
+    def link(fragment, text):
+        return f'<a href="{get_relative_url(PAGE, page.url)}#{fragment}">{text}</a>'
+
+    def link_level(match):
+        text = f"level {match[1]}" if match[1].isdigit() else "The sandbox"
+        return link(f"level={match[1]}", text)
+
+    markdown = FINDING.sub(lambda m: f"{m[0]} ({link(f'finding={m[1]}', 'replay')})", markdown)
+    markdown = markdown.replace("<!-- start learning -->", link("", "<b>Start the levels</b>"))
+    return LEVEL.sub(link_level, markdown)
+
+
+def on_post_build(config):
+    command = [config["extra"]["slotlab"], "learn", "--out", f"{config['site_dir']}/{PAGE}"]
+    subprocess.run(command, check=True)

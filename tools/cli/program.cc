@@ -32,10 +32,10 @@ constexpr const char* kAbout =
 constexpr const char* kFooter =
     "Run slotlab COMMAND --help for the options of a command.\n\n"
     "Examples:\n"
-    "  slotlab list scenarios\n"
-    "  slotlab check manual/wrong-order\n\n"
+    "  slotlab check --crash B --between 4,5\n"
+    "  slotlab learn --list\n\n"
     "Exit status:\n"
-    "  0   all properties hold, or match the scenario's expectations\n"
+    "  0   no failure, or the result that the scenario expects\n"
     "  1   a violation, a cluster problem or an unexpected verdict\n"
     "  2   invalid file, trace, option or value\n"
     "  3   inconclusive: a limit, a failed query or Ctrl-C prevented a verdict\n"

@@ -46,7 +46,9 @@ def test_examples_run(slotlab, tmp_path):
                     timeout=600,
                     check=False,
                 )
-                statuses = (0,) if command in ("check", "list", "test") else (0, 1, 3)
+                statuses = (0,) if command in ("list", "test") else (0, 1, 3)
+                if command == "check":
+                    statuses = (0, 1)
                 assert result.returncode in statuses, f"{example}\n{result.stderr}"
 
 

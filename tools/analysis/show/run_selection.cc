@@ -116,7 +116,7 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
   return {.timeline = std::move(timeline), .properties = std::move(verdicts)};
 }
 
-// Adds the severity and the delays of `run`, and its cause unless the state graph has provided one.
+// Adds the severity, the delays and the cause of `run`.
 // Positions count from the end of the first `offset` events.
 void add_run_summary(const CheckTarget& target, const std::string& property, const sim::Run& run,
                      std::size_t offset, std::optional<TraceExplanation>& explanation) {
@@ -128,6 +128,7 @@ void add_run_summary(const CheckTarget& target, const std::string& property, con
       explanation->deciding = {summary.decisive_event - offset};
     }
   }
+  explanation->cause = summary.cause;
   explanation->summary = summary;
 }
 

@@ -21,8 +21,7 @@ inline constexpr std::uint64_t kDefaultTimedEvents = 200;
 // The explanation of a violation. Position n is the state after n events of the trace.
 struct TraceExplanation {
   std::string violation;                      // e.g. "slot 7 has no owner"
-  std::string cause;                          // a clause that can follow "because"
-  std::string suggestion = {};                // a safe order of steps; empty if none was found
+  std::string cause;                          // may be empty
   std::optional<std::size_t> no_return = {};  // from here on, the violation is inevitable
   std::vector<std::size_t> deciding = {};     // positions after the events whose order decides it
   RunSummary summary = {};

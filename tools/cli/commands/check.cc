@@ -461,7 +461,7 @@ void declare(CLI::App& command, CheckOptions& options) {
 
 void add_check(Program& program) {
   program.add({.name = "check",
-               .group = kAnalysisGroup,
+               .group = kExploreGroup,
                .description = "Find out whether a migration can lose a slot or a key",
                .examples = "  slotlab check --crash B --between 4,5\n"
                            "  slotlab check --order 1,2,3,5,4,6 --out mine.yaml\n"

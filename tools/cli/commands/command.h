@@ -12,10 +12,10 @@
 namespace slotlab::cli {
 
 // Section headings of `slotlab --help`.
-inline constexpr const char* kAnalysisGroup = "Model checking";
-inline constexpr const char* kInspectionGroup = "Traces and scenarios";
-inline constexpr const char* kToolTestingGroup = "Testing servers, tools and clients";
-inline constexpr const char* kLiveClusterGroup = "Live clusters";
+inline constexpr const char* kExploreGroup = "Explore failure orderings";
+inline constexpr const char* kLearnGroup = "Learn the protocol";
+inline constexpr const char* kRegressionGroup = "Regression-test servers, tools and clients";
+inline constexpr const char* kLiveClusterGroup = "A live cluster";
 
 struct CommandHelp {
   std::string name;

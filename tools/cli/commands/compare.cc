@@ -199,7 +199,7 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
 
 void add_compare(Program& program) {
   program.add({.name = "compare",
-               .group = kToolTestingGroup,
+               .group = kRegressionGroup,
                .description = "Find what a server patch has changed in the cluster protocol",
                .examples = "  slotlab compare src/valkey-server --against old/valkey-server\n"
                            "  slotlab compare redis-7.2.11 --against redis-7.2.4\n"

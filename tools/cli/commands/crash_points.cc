@@ -161,7 +161,7 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
 
 void add_crash_points(Program& program) {
   program.add({.name = "crash-points",
-               .group = kAnalysisGroup,
+               .group = kExploreGroup,
                .description = "Show what each failure does at each step",
                .examples = "  slotlab crash-points\n"
                            "  slotlab crash-points reshard --process operator --verbose\n"

@@ -367,7 +367,7 @@ void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
 
 void add_fuzz(Program& program) {
   program.add({.name = "fuzz",
-               .group = kAnalysisGroup,
+               .group = kExploreGroup,
                .description = "Search random schedules and concurrent operations for violations",
                .examples = "  slotlab fuzz manual/wrong-order\n"
                            "  slotlab fuzz manual/wrong-order --goal 'A.owner(7) = B'\n"

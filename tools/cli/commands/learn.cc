@@ -72,7 +72,7 @@ void declare(CLI::App& command, LearnOptions& options) {
 
 void add_learn(Program& program) {
   program.add({.name = "learn",
-               .group = kInspectionGroup,
+               .group = kLearnGroup,
                .description = "Learn in a browser how a slot moves, and how that can fail",
                .examples = "  slotlab learn\n"
                            "  slotlab learn sandbox\n"

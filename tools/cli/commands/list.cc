@@ -198,7 +198,7 @@ void declare(CLI::App& command, ListOptions& options) {
 
 void add_list(Program& program) {
   program.add({.name = "list",
-               .group = kInspectionGroup,
+               .group = kLearnGroup,
                .description = "List scenarios, properties, faults and server versions",
                .examples = "  slotlab list\n  slotlab list properties"},
               declare, list);

@@ -84,7 +84,7 @@ void declare(CLI::App& command, RouteOptions& options) {
 
 void add_route(Program& program) {
   program.add({.name = "route",
-               .group = kLiveClusterGroup,
+               .group = kLearnGroup,
                .description = "Show which node serves a key and how the other nodes reply",
                .examples = "  slotlab route user:1 user:2 '{user:1}:cart' --by slot\n"
                            "  slotlab route user:1 user:2 --from 10.0.0.1:6379\n"

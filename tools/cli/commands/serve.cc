@@ -151,7 +151,7 @@ void declare(CLI::App& command, ServeOptions& options) {
 
 void add_serve(Program& program) {
   program.add({.name = "serve",
-               .group = kToolTestingGroup,
+               .group = kRegressionGroup,
                .description = "Serve a simulated cluster to real clients and tools",
                .examples = "  slotlab serve serve/six-nodes\n"
                            "  slotlab serve serve/six-nodes --server redis-server\n"

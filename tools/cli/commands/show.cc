@@ -303,7 +303,7 @@ void declare(CLI::App& command, ShowOptions& options) {
 
 void add_show(Program& program) {
   program.add({.name = "show",
-               .group = kInspectionGroup,
+               .group = kExploreGroup,
                .description = "Show a trace as text, an interactive HTML page or a diagram",
                .examples = "  slotlab show run.trace\n"
                            "  slotlab show manual/wrong-order --format html -o "

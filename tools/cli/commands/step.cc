@@ -142,7 +142,7 @@ void declare(CLI::App& command, StepOptions& options) {
 
 void add_step(Program& program) {
   program.add({.name = "step",
-               .group = kInspectionGroup,
+               .group = kLearnGroup,
                .description = "Type commands and inject faults into a simulated cluster",
                .examples = "  slotlab step\n"
                            "  slotlab step demo/right-order --do 'step until 4; crash B; settle'\n"

@@ -184,7 +184,7 @@ void declare(CLI::App& command, TestOptions& options) {
 void add_test(Program& program) {
   program.add(
       {.name = "test",
-       .group = kToolTestingGroup,
+       .group = kRegressionGroup,
        .description = "Test a resharding tool against a simulated cluster with injected faults",
        .examples = "  slotlab test serve/three-nodes --goal 'owner(0) = B' -- \\\n"
                    "    redis-cli --cluster reshard {A} \\\n"

@@ -286,7 +286,6 @@ Json selected_run_to_page_json(const show::SelectedRun& run) {
   json["violation"] = run.explanation ? run.explanation->violation : "";
   json["cause"] = run.explanation ? run.explanation->cause : "";
   json["outcome"] = run.explanation ? run.explanation->summary.outcome : "";
-  json["suggestion"] = run.explanation ? run.explanation->suggestion : "";
   json["severity"] = run.explanation && run.explanation->summary.is_violation
                          ? severity_name(run.explanation->summary.severity)
                          : "";

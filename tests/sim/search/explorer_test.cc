@@ -151,7 +151,8 @@ TEST(Explorer, CompletesIfNoLimitIsReached) {
   GraphSpace space = diamond();
   EXPECT_TRUE(explore(space, {.max_depth = 4}).complete);
   EXPECT_TRUE(explore(space, {.max_states = 6}).complete);
-  EXPECT_TRUE(explore(space, {.budget = {.max_memory_bytes = std::uint64_t{1} << 30}}).complete);
+  // The limit applies to the whole process, including what earlier tests have left resident.
+  EXPECT_TRUE(explore(space, {.budget = {.max_memory_bytes = std::uint64_t{1} << 40}}).complete);
   EXPECT_TRUE(explore(space, {.budget = {.max_seconds = 600}}).complete);
 }
 

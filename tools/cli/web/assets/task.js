@@ -139,7 +139,6 @@ function drawScenario() {
       section("Result", run.violation ? `${run.violation} (${run.severity || "violated"})`
         : run.origin),
       section("Cause", run.cause),
-      section("Suggestion", run.suggestion.replace(/\.$/, "")),
       run.assumptions && el("details", {}, el("summary", {}, "Assumptions"), run.assumptions),
     ]);
   setChildren(byId("goals"));

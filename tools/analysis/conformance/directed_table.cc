@@ -174,7 +174,9 @@ std::vector<SuiteEntry> list_elections() {
       {"vote-for-stale-claim", kTrio + kA1 + "views: {B: {owners: {7365: C}}}",
        force("A1") + "settle"},
       {"vote-for-master",
-       kTrio + kA1 + "views: {B: {masters: [A1], epochs: {A1: 1}}, C: {replicas: {A1: none}}}",
+       kTrio + kA1 +
+           "views: {B: {masters: [A1], epochs: {A1: 1}}, C: {replicas: {A1: none}, epochs: {A1: "
+           "1}}}",
        force("A1") + "deliver A1 -> B:; deliver A1 -> C:"},
       {"manual-failover", kPair + kA1,
        "A: SET {b}1 x; " + pause + "A/2: SET {b}2 y; deliver A -> A1:; " + request_votes("A1") +

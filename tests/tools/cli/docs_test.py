@@ -243,6 +243,9 @@ def test_scenario_snippets_load(slotlab, tmp_path):
         path.write_text("".join(f"{key}:{text}" for key, text in sections.items()))
         # A snippet may change the verdicts.
         result = slotlab.run("check", str(path), "--quiet", "--max-states", "100000")
+        if "script" in sections:  # The model refuses a script once it has loaded.
+            assert "runs only on server binaries" in result.stderr
+            continue
         assert result.returncode in ((0,) if snippet is complete else (0, 1, 3)), result.stderr
 
 

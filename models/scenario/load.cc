@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "models/scenario/load_parts.h"
+#include "models/scenario/repetitions.h"
 #include "models/scenario/script.h"
 #include "models/scenario/short_forms.h"
 #include "models/scenario/tree.h"
@@ -36,6 +37,9 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   scenario.dialects = read_dialects(top);
   scenario.rules = read_rules(top);
   scenario.nodes = read_cluster(top);
+  if (!top.find("dialect") && expand_sized_cluster(top, top.require("cluster"))) {
+    scenario.dialects.front().value = "redis-8";  // as in a check without a file
+  }
   if (top.find("script") && !top.find("views")) assign_replica_epochs(scenario.nodes);
   if (const auto epoch = top.find("current-epoch")) {
     scenario.current_epoch = {.value = epoch->number(0, UINT32_MAX), .at = epoch->at()};
@@ -48,6 +52,7 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   scenario.clients = read_clients(top, scenario);
   if (needs_checks) remove_represented_slots(top, scenario);
   scenario.faults = read_faults(top, scenario);
+  if (has_slot_ranges(top)) repeat_fault_windows(scenario);
   if (const auto delays = top.find("max-delays")) {
     scenario.max_delays = static_cast<std::uint32_t>(delays->number(0, sim::kMaxDelays));
   }

@@ -22,7 +22,6 @@ using SlotMask = std::bitset<protocol::kSlots>;
 constexpr std::size_t kMaxSizedMasters = 25, kMaxSizedReplicas = 3;
 // A tool that selects slots can pick any of them, so the model needs a class for each.
 constexpr std::size_t kMaxSelectableSlots = 64;
-constexpr std::size_t kRebalancedSlotsPerMaster = 4;
 
 Tree make_scalar(std::string text, Position at) {
   Tree tree;
@@ -57,22 +56,42 @@ std::optional<SlotRange> find_slot_argument(const std::string& key, const Tree& 
   return is_setslot ? protocol::parse_slot_range(words[2]) : std::nullopt;
 }
 
-// Returns the slot arguments of all operators, in file order.
-std::vector<SlotRange> list_slot_arguments(const MapReader& top) {
-  std::vector<SlotRange> ranges;
-  const std::function<void(const Tree&)> visit = [&](const Tree& tree) {
+// Calls `visit` for each entry of each map in 'operator' and 'operators', in file order.
+void visit_operator_entries(const MapReader& top,
+                            const std::function<void(const std::string&, const Tree&)>& visit) {
+  const std::function<void(const Tree&)> descend = [&](const Tree& tree) {
     for (std::size_t i = 0; i < tree.items.size(); ++i) {
-      if (tree.kind == Tree::Kind::map) {
-        const auto range = find_slot_argument(tree.keys[i].text, tree.items[i]);
-        if (range && std::ranges::count(ranges, *range) == 0) ranges.push_back(*range);
-      }
-      visit(tree.items[i]);
+      if (tree.kind == Tree::Kind::map) visit(tree.keys[i].text, tree.items[i]);
+      descend(tree.items[i]);
     }
   };
   for (const char* key : {"operator", "operators"}) {
-    if (const auto value = top.find(key)) visit(value->tree());
+    if (const auto value = top.find(key)) descend(value->tree());
   }
+}
+
+std::vector<SlotRange> list_slot_arguments(const MapReader& top) {
+  std::vector<SlotRange> ranges;
+  visit_operator_entries(top, [&](const std::string& key, const Tree& value) {
+    const auto range = find_slot_argument(key, value);
+    if (range && std::ranges::count(ranges, *range) == 0) ranges.push_back(*range);
+  });
   return ranges;
+}
+
+bool has_several_slots(SlotRange range) { return range.first != range.last; }
+
+// Returns the first slot of each run of slots that the same ranges contain.
+NamedSlots find_class_starts(const std::vector<SlotRange>& ranges) {
+  NamedSlots starts;
+  for (const SlotRange& range : ranges) {
+    starts.insert(range.first);
+    const auto continues = [&](SlotRange other) {
+      return other.first <= range.last && range.last < other.last;
+    };
+    if (std::ranges::any_of(ranges, continues)) starts.insert(static_cast<Slot>(range.last + 1));
+  }
+  return starts;
 }
 
 // SOURCE: Redis 7.0.15, clusterManagerCommandCreate in src/redis-cli.c.
@@ -83,8 +102,8 @@ SlotRange compute_share(std::size_t master, std::size_t masters) {
   return {static_cast<Slot>(boundary(master)), static_cast<Slot>(boundary(master + 1) - 1)};
 }
 
-// Without 'keys', the first slot that an operator names has one key.
-Tree read_sized_keys(const MapReader& top, const MapReader& cluster) {
+// Without 'keys', there is one key in each run of slots that the operators treat alike.
+Tree read_sized_keys(const MapReader& top, const MapReader& cluster, std::size_t masters) {
   if (const auto keys = cluster.find("keys")) {
     const MapReader map = keys->open_map();
     for (std::size_t i = 0; i < map.size(); ++i) {
@@ -98,8 +117,15 @@ Tree read_sized_keys(const MapReader& top, const MapReader& cluster) {
     return keys->tree();
   }
   Tree keys = make_container(Tree::Kind::map, cluster.at());
-  if (const auto ranges = list_slot_arguments(top); !ranges.empty()) {
-    add_entry(keys, std::to_string(ranges.front().first), make_scalar("1", cluster.at()));
+  NamedSlots slots = find_class_starts(list_slot_arguments(top));
+  visit_operator_entries(top, [&](const std::string& key, const Tree&) {
+    // The reshard tool moves the lowest slots of its sources.
+    for (std::size_t i = 0; key == "slots" && i < masters; ++i) {
+      slots.insert(compute_share(i, masters).first);
+    }
+  });
+  for (const Slot slot : slots) {
+    add_entry(keys, std::to_string(slot), make_scalar("1", cluster.at()));
   }
   return keys;
 }
@@ -201,34 +227,29 @@ void reduce_reshard(const Scenario& scenario, const SlotMask& used, ToolSpec& to
 
 // Shrinks a cluster that is too large for a tool that selects slots. Returns a note, or "".
 std::string reduce_for_tools(Scenario& scenario) {
-  std::size_t total = 0, most = 0;
-  for (const NodeSpec& node : scenario.nodes) {
-    const std::size_t count = list_owned_slots(node).size();
-    total += count;
-    most = std::max(most, count);
-  }
+  std::size_t total = 0;
+  for (const NodeSpec& node : scenario.nodes) total += list_owned_slots(node).size();
   const auto selects = [](const OperatorSpec& op) { return op.tool && op.tool->selects_slots(); };
   if (total <= kMaxSelectableSlots || std::ranges::none_of(scenario.operators, selects)) return {};
   const SlotMask used = find_used_slots(scenario);
   SlotMask kept = used;
   std::vector<std::string> notes;
-  bool rebalances = false;
   for (OperatorSpec& op : scenario.operators) {
     if (!selects(op)) continue;
     const std::uint16_t count = op.tool->count;
-    rebalances = rebalances || count == 0;
-    if (count > 0) reduce_reshard(scenario, used, *op.tool, kept);
+    if (count == 0) {  // Its plan depends on the exact shares.
+      throw InputError(scenario.file, op.name.at,
+                       fmt::format("rebalance would select from {} slots; expected at most {}",
+                                   total, kMaxSelectableSlots));
+    }
+    reduce_reshard(scenario, used, *op.tool, kept);
     if (count != op.tool->count) {
       notes.push_back(fmt::format("{} slots represent the {} that move", op.tool->count, count));
     }
   }
   for (const NodeSpec& node : scenario.nodes) {
     const std::vector<Slot> slots = list_owned_slots(node);
-    const std::size_t count =
-        rebalances ? (kRebalancedSlotsPerMaster * slots.size() + most - 1) / most : 1;
-    for (std::size_t i = 0; i < std::min(count, slots.size()); ++i) {
-      kept.set(slots[slots.size() - 1 - i]);
-    }
+    if (!slots.empty()) kept.set(slots.back());
   }
   keep_slots(kept, scenario);
   if (notes.empty()) notes.push_back(fmt::format("{} slots represent all {}", kept.count(), total));
@@ -248,7 +269,7 @@ std::optional<Tree> expand_sized_cluster(const MapReader& top, const Value& clus
   const MapReader map = cluster.map({"masters", "replicas", "keys"});
   const auto masters = static_cast<std::size_t>(map.require("masters").number(1, kMaxSizedMasters));
   const auto replicas = map.find("replicas");
-  const Tree keys = read_sized_keys(top, map);
+  const Tree keys = read_sized_keys(top, map, masters);
   const Position at = cluster.at();
   const auto name = [](std::size_t master) {
     return std::string(1, static_cast<char>('A' + master));
@@ -281,12 +302,17 @@ std::optional<Tree> expand_sized_cluster(const MapReader& top, const Value& clus
 
 NamedSlots find_named_slots(const MapReader& top, const Scenario& scenario) {
   std::vector<SlotRange> ranges = list_slot_arguments(top);
-  if (std::ranges::any_of(ranges, [](SlotRange range) { return range.first != range.last; })) {
-    Scenario with_clients = scenario;
-    with_clients.clients = read_clients(top, scenario);
-    std::ranges::copy(named_slots(with_clients), std::back_inserter(ranges));
-  }
-  NamedSlots named;
+  if (std::ranges::none_of(ranges, has_several_slots)) return find_class_starts(ranges);
+  visit_operator_entries(top, [&](const std::string& key, const Tree& value) {
+    if (key != "send" || find_slot_argument(key, value)) return;
+    const Value send(value, value.at, scenario.file, "'send'");
+    std::ranges::copy(parse_command(send, scenario.node_names()).slots, std::back_inserter(ranges));
+  });
+  NamedSlots named = find_class_starts(ranges);
+  Scenario with_clients = scenario;
+  with_clients.operators.clear();
+  with_clients.clients = read_clients(top, scenario);
+  std::ranges::copy(named_slots(with_clients), std::back_inserter(ranges));
   for (const SlotRange& range : ranges) named.insert({range.first, range.last});
   return named;
 }
@@ -353,10 +379,15 @@ std::uint16_t read_slot_count(const Value& value, const Scenario& scenario,
   return count;
 }
 
+bool has_slot_ranges(const MapReader& top) {
+  return std::ranges::any_of(list_slot_arguments(top), has_several_slots);
+}
+
 void remove_represented_slots(const MapReader& top, Scenario& scenario) {
   std::vector<std::string> notes;
   std::vector<SlotRange> ranges = list_slot_arguments(top);
-  std::erase_if(ranges, [](SlotRange range) { return range.first == range.last; });
+  std::erase_if(ranges, std::not_fn(has_several_slots));
+  const NamedSlots named = find_named_slots(top, scenario);
   for (const SlotRange& range : ranges) {
     const SlotMask used = find_used_slots(scenario);
     SlotMask kept;
@@ -364,7 +395,13 @@ void remove_represented_slots(const MapReader& top, Scenario& scenario) {
     for (std::size_t slot = 0; slot < kept.size(); ++slot) {
       const bool is_inside = range.first <= slot && slot <= range.last;
       kept[slot] = !is_inside || used[slot];
-      if (is_inside && used[slot]) representatives.push_back(slot);
+      if (!is_inside || !used[slot]) continue;
+      representatives.push_back(slot);
+      if (named.contains(static_cast<Slot>(slot))) continue;
+      throw InputError(scenario.file, scenario.operators.front().name.at,
+                       fmt::format("the range {}-{} overlaps a range in 'views' or in another kind "
+                                   "of command, at slot {}",
+                                   range.first, range.last, slot));
     }
     if (kept.all()) continue;
     keep_slots(kept, scenario);

@@ -36,6 +36,8 @@ oper::Plan read_migration(const MapReader& map, const Scenario& scenario, const 
 std::uint16_t read_slot_count(const Value& value, const Scenario& scenario,
                               const std::vector<Sourced<std::string>>& sources);
 
+bool has_slot_ranges(const MapReader& top);  // in a step or in 'migrate'
+
 // Removes the slots that others represent from the cluster, and says so in the title, which every
 // report and trace carries. REQUIRES: `scenario` has its operators and clients.
 void remove_represented_slots(const MapReader& top, Scenario& scenario);

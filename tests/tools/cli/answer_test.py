@@ -144,6 +144,57 @@ def test_range_includes_the_slots_with_keys(slotlab):
     slotlab.expect(0, "slots 0 and 7 and 99 represent", "check", path, "--delays", 0)
 
 
+def format_ranged_steps(keys, taken):
+    steps = [
+        "{step: 1, to: B, send: CLUSTER SETSLOT 0-99 IMPORTING A}",
+        "{step: 2, to: A, send: CLUSTER SETSLOT 0-99 MIGRATING B}",
+        f"{{step: 3, migrate-keys: {keys}, from: A, to: B}}",
+        *(f"{{step: t{r}, to: B, send: CLUSTER SETSLOT {r} NODE B}}" for r in taken),
+        "{step: 5, to: A, send: CLUSTER SETSLOT 0-99 NODE B}",
+    ]
+    return f"operator: {{steps: [{', '.join(steps)}]}}"
+
+
+@pytest.mark.parametrize(
+    "text, message",
+    [
+        (format_ranged_steps("0-99", ["0-49", "51-99"]), "Slot 50 is left without"),
+        (format_ranged_steps("0-9", ["0-99"]), "is lost"),
+        (
+            "operators:\n  one: {migrate: 0-99, to: B}\n"
+            "  two: {wait-for: one, steps: [{step: x, to: B, send: CLUSTER DELSLOTS 50}]}",
+            "Slot 50 is left without",
+        ),
+    ],
+)
+def test_representatives_cover_slots_that_are_treated_differently(
+    slotlab, write_file, text, message
+):
+    path = write_file(f"title: t\ncluster: {{masters: 2}}\nmax-delays: 0\n{text}\n")
+    slotlab.expect(1, message, "check", path)
+
+
+def test_window_opens_for_every_slot(slotlab):
+    # Only the steps of B's own slots are hurt by its crash.
+    args = ("--slots", "5000-6000", "--order", "1,2,3,5,4,6", *BETWEEN, "--delays", 0)
+    slotlab.output("check", *args, status=1)
+
+
+def test_varied_scenario_is_validated(slotlab, write_file):
+    path = write_file("""title: t
+cluster: {masters: 2}
+operator:
+  steps: [{step: 1, to: A, send: PING}, {step: 2, to: A, send: PING, if: 1 succeeded}]
+""")
+    for order in ("2", "2,1"):
+        slotlab.expect_error("an earlier step", "check", path, "--order", order)
+
+
+def test_added_master_takes_no_slot_in_use(slotlab, write_file):
+    path = write_file(SHORT.replace("7, to", "10922, to").replace("to: B", "to: A"))
+    slotlab.output("check", path, "--masters", 4, "--delays", 0)
+
+
 # SOURCE: the comment at the top of each file.
 @pytest.mark.parametrize(
     "name, cause",

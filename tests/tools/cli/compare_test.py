@@ -88,3 +88,8 @@ def test_rule_explains_its_runs_and_can_be_accepted(slotlab, tmp_path):
     assert len(xml.parse(junit).findall(".//failure")) == 1
     slotlab.expect(0, "Accepted: bump-on-import", *args, "--accept", "bump-on-import")
     slotlab.expect(1, "Unused: --accept routing", *args, "--accept", "routing")
+
+
+def test_rule_that_only_a_later_run_shows_gets_an_example(slotlab):
+    changes = slotlab.json("compare", "valkey-9", "--against", "redis-8", status=1)["changes"]
+    assert all(change["run"] for change in changes if change["runs"] > 0)

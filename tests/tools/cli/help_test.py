@@ -10,7 +10,9 @@ from harness import THREE_NODES, Connection, make_workspace
 OPTIONS = {"fuzz": "--max-time 200ms", "test": "--faults 0", "learn": "--list"}
 # Smaller inputs, and no fixed port.
 SUBSTITUTIONS = {
-    "--walks 20": "--walks 1 --dialect redis-7.0",
+    "src/valkey-server --against old/valkey-server": "redis-8 --against redis-8 --only probe",
+    "--against redis-7.2.4": "--against redis-7.2.4 --only probe",
+    "--against model": "--against model --only walk --walks 1",
     " --port 7000": "",
     "tests/data/transcripts": "tests/data/transcripts/bumpepoch-alone.json",
 }

@@ -34,7 +34,8 @@ def test_version_is_that_of_the_cmake_project(slotlab):
 def test_help_lists_the_commands(slotlab):
     user = slotlab.output("--help")
     pattern = re.compile(r"^  ([a-z][a-z-]+)  ", re.MULTILINE)
-    expected = "check fuzz crash-points show step list compare test serve diagnose repair route"
+    expected = "check crash-points fuzz show compare test serve learn step list route"
+    expected += " diagnose repair"
     assert pattern.findall(user) == expected.split()
 
 

@@ -59,8 +59,8 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
   scenario::Scenario upgraded = *target.scenario;
   upgraded.dialects = {{kNewestValkey, {}}};
   if (check_change(upgraded, violated, options) == Status::passed) {
-    fixes.push_back(fmt::format(
-        "Use Valkey 9. With --dialect {}, the same check finds no such failure.", kNewestValkey));
+    fixes.push_back(
+        fmt::format("Valkey 9 passes this particular check; see --dialect {}.", kNewestValkey));
   }
   return fixes;
 }

@@ -224,11 +224,15 @@ class MechanismFinder {
       if (has_key(end) && state.is_master()) holders.push_back(history_.name(node));
       if (state.is_live() && state.claims(slot_)) owners.push_back(history_.name(node));
       const std::size_t p =
-          find_last(end_, [&](std::size_t q) { return has_key(q - 1) && !has_key(q); });
+          find_last(end, [&](std::size_t q) { return has_key(q - 1) && !has_key(q); });
       const bool was_master = find_last(p, [&](std::size_t q) {
                                 return has_key(q - 1) && at(q - 1, node).is_master();
                               }) > 0;
       if (was_master) endings[p] = describe_deletion(p, node);
+    }
+    if (owners.size() > 1 && holders == owners) {
+      return {fmt::format("{} both claim {} and serve the key", join_with_and(owners),
+                          history_.slot_name())};
     }
     if (holders.empty() || owners.empty() || holders == owners) return take_last(endings);
     return {fmt::format("{} is on {} while {} {} {}", key, join_with_and(holders),

@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <map>
 
+#include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
+#include "models/scenario/repetitions.h"
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 #include "sim/base/suggestion.h"
@@ -84,7 +86,15 @@ std::string find_unused_name(const scenario::Scenario& scenario, const std::stri
 void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
   const auto is_master = [](const scenario::NodeSpec& node) { return !node.replica_of; };
   auto count = static_cast<std::uint32_t>(std::ranges::count_if(scenario.nodes, is_master));
-  if (wanted < count) reject_option("--masters", fmt::format("the scenario has {} already", count));
+  if (wanted < count)
+    reject_option("--masters",
+                  fmt::format("the scenario has {}; edit the file to remove one", count));
+  scenario::Scenario without_slots = scenario;
+  for (scenario::NodeSpec& node : without_slots.nodes) node.slots.clear();
+  const auto is_used = [used = scenario::named_slots(without_slots)](protocol::Slot slot) {
+    return std::ranges::any_of(
+        used, [&](auto range) { return range.first <= slot && slot <= range.last; });
+  };
   for (; count < wanted; ++count) {
     scenario::NodeSpec added;
     added.name.value = find_unused_name(scenario, "");
@@ -93,7 +103,7 @@ void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
     for (scenario::NodeSpec& node : scenario.nodes) {
       if (node.epoch) epoch = std::max(epoch, node.epoch->value);
       for (auto& range : node.slots) {
-        const int size = range.value.last - range.value.first;
+        const int size = is_used(range.value.last) ? 0 : range.value.last - range.value.first;
         if (size > (longest != nullptr ? longest->last - longest->first : 1))
           longest = &range.value;
       }
@@ -114,7 +124,8 @@ void add_replicas(std::uint32_t wanted, scenario::Scenario& scenario) {
     auto count = static_cast<std::uint32_t>(std::ranges::count_if(
         scenario.nodes, [&](const auto& node) { return node.replica_of == master.name; }));
     if (wanted < count) {
-      reject_option("--replicas", fmt::format("{} has {} already", master.name.value, count));
+      reject_option("--replicas", fmt::format("{} has {}; edit the file to remove one",
+                                              master.name.value, count));
     }
     for (; count < wanted; ++count) {
       scenario::NodeSpec replica;
@@ -132,32 +143,22 @@ scenario::OperatorSpec& require_steps(const char* option, scenario::Scenario& sc
   return scenario.operators.front();
 }
 
-// Returns the label without its slot or node: "4" for "4 (slot 99)".
-std::string strip_label(const oper::Step& step) {
-  return step.label.value.substr(0, step.label.value.find(" ("));
-}
-
 // If the steps repeat for several slots, reorders each repetition.
 void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
   oper::Plan& steps = require_steps("--order", scenario).steps;
-  std::vector<std::string> labels, seen;
-  std::vector<oper::Plan> repetitions(1);
+  const std::vector<oper::Plan> repetitions = scenario::split_repetitions(steps);
+  std::vector<std::string> labels;
   for (const oper::Step& step : steps) {
-    const std::string label = strip_label(step);
+    const std::string label = scenario::strip_label(step);
     if (std::ranges::count(labels, label) == 0) labels.push_back(label);
-    if (std::ranges::count(seen, label) > 0 && seen.back() != label) {
-      repetitions.emplace_back();
-      seen.clear();
-    }
-    seen.push_back(label);
-    repetitions.back().push_back(step);
   }
   const std::vector<std::string> order = split_option("--order", list, labels, "step");
   steps.clear();
   for (const oper::Plan& repetition : repetitions) {
     for (const std::string& label : order) {
-      std::ranges::copy_if(repetition, std::back_inserter(steps),
-                           [&](const oper::Step& step) { return strip_label(step) == label; });
+      std::ranges::copy_if(repetition, std::back_inserter(steps), [&](const oper::Step& step) {
+        return scenario::strip_label(step) == label;
+      });
     }
   }
   scenario.title += ", in the order " + list;
@@ -194,7 +195,7 @@ void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
     if (scenario.operators.empty()) reject_option("--abort", "the scenario has no operator");
     scenario::FaultSpec& fault = faults.emplace_back();
     fault.kind = sim::FaultKind::abort;
-    fault.actors = {scenario.operators.front().name};
+    for (const scenario::OperatorSpec& op : scenario.operators) fault.actors.push_back(op.name);
   }
   if (faults.empty()) return;
   scenario.faults = std::move(faults);
@@ -212,17 +213,16 @@ void restrict_faults(const std::string& list, scenario::Scenario& scenario) {
   if (std::ranges::find(labels, ends[0]) > std::ranges::find(labels, ends[1])) {
     std::swap(ends[0], ends[1]);
   }
-  if (std::ranges::any_of(labels, [](const std::string& label) {
-        return label.ends_with(")") && label.find("slot ") != label.npos;
-      })) {
-    scenario.title += "; faults occur between the steps of one slot";
-  }
   scenario::WindowSpec window{.operator_name = op.name.value, .after = {}, .before = {}};
   if (ends[0] != "start") window.after = Sourced<std::string>{ends[0], {}};
   if (ends[1] != "end") window.before = Sourced<std::string>{ends[1], {}};
   for (scenario::FaultSpec& fault : scenario.faults) {
     fault.window = window.after || window.before ? std::optional(window) : std::nullopt;
   }
+  // A file with a range lists a fault once for each slot.
+  scenario.faults.erase(std::unique(scenario.faults.begin(), scenario.faults.end()),
+                        scenario.faults.end());
+  scenario::repeat_fault_windows(scenario);
 }
 
 // A new order may remove or swap the ends of a window in the file.
@@ -282,6 +282,8 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
   // The bound in a file was chosen for other faults. One delay lets a fault overtake a message.
   if (needs_delay_bound(scenario))
     scenario.max_delays = std::max(scenario.max_delays.value_or(1), 1u);
+  // The loader rejects what an option may have broken, such as an 'if' on a step that is gone.
+  scenario::load_text(scenario::to_yaml(scenario), "the varied scenario");
   return make_target(scenario, std::nullopt, search);
 }
 

@@ -58,9 +58,12 @@ std::string reword_key_problem(const std::string& text) {
   }
   const std::string key = "the key " + text.substr(0, expected);
   if (text.ends_with("found no copy")) return key + " is lost";
-  return fmt::format("{} is not served with its value {} ({})", key,
-                     text.substr(expected + 11, found - expected - 11),
-                     text.substr(text.rfind("found ")));
+  const std::string value = text.substr(expected + 11, found - expected - 11);
+  const std::string copies = text.substr(text.rfind("found ") + 6);
+  if (copies.starts_with(value + " on ") && copies.find(',') == copies.npos) {
+    return key + " is stranded" + copies.substr(value.size()) + ", where clients cannot read it";
+  }
+  return fmt::format("{} has lost its value {} (found {})", key, value, copies);
 }
 
 std::string make_headline(Classifier& classifier, const sim::Property& property,

@@ -61,8 +61,8 @@ class SideComparer {
       throw InputError(options_.only.empty()
                            ? "there is nothing to compare"
                            : "--only: " + quote_input(options_.only) +
-                                 " selects no run; expected probe, directed, timed, transcript, "
-                                 "walk, or a name from a report");
+                                 " selects no run; expected probe, directed, transcript, walk, "
+                                 "timed (with two binaries), or a name from a report");
     }
     if (has_failed()) {
       result_.status = Status::failed;
@@ -303,7 +303,13 @@ class SideComparer {
         }
         add_change(name, rule, run, mismatch);
       }
-      ++find_change(name)->runs;
+      Change& change = *find_change(name);
+      // A rule that only the probes have shown so far gets its first example.
+      if (examples_.emplace(name, run).second) {
+        change.run = run->name;
+        change.mismatch = mismatch;
+      }
+      ++change.runs;
       if (mismatch.event == 0) initial_subjects.insert(subject);
       is_explained = mismatch.event > 0;
     }
@@ -467,6 +473,9 @@ std::size_t Comparison::count_runs() const {
 }
 
 Comparison compare_sides(const CompareOptions& options, const AnalysisContext& context) {
+  if (options.walks.value_or(0) > 0 && !options.only.empty() && !options.only.starts_with("walk")) {
+    throw InputError("--walks has no effect with --only " + quote_input(options.only));
+  }
   return SideComparer(options, context).run();
 }
 

@@ -133,10 +133,10 @@ class AnswerWriter {
                                                                 : "");
     }
     if (!reported_) return text;
-    return text + format_answer_line(
-                      "Watch:", parts_.trace.empty()
-                                    ? "add --trace run.trace, then: slotlab show run.trace --open"
-                                    : "slotlab show " + shell_quote(parts_.trace) + " --open");
+    if (parts_.trace.empty()) {
+      return text + "Watch:    add --trace run.trace, then: slotlab show run.trace --open\n";
+    }
+    return text + "Watch:    slotlab show " + shell_quote(parts_.trace) + " --open\n";
   }
 
  private:
@@ -331,7 +331,7 @@ std::string format_dialect(const std::string& dialect) {
 const char* explain_delay_bound(std::uint32_t max_delays) {
   return max_delays == 0
              ? "Without delays, every message arrives before the next command, fault or timeout."
-             : "A delay holds back a link, timer or node, or lets a command or fault come first.";
+             : "A delay suspends a link, timer or node, or lets a command or fault come first.";
 }
 
 }  // namespace slotlab::cli

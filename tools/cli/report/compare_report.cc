@@ -101,7 +101,7 @@ std::string format_compare_command(const CompareInvocation& invocation, const Ch
 std::string format_change(const Change& change, const CompareInvocation& invocation, bool shows_run,
                           bool has_new_binary) {
   std::string text = wrap_text("   ", printable(summarize_change(change)));
-  if (change.runs == 0) return text + "   No run of the suite shows it.\n";
+  if (change.runs == 0) return text + "   None of the executed runs shows it.\n";
   const auto add = [&](const char* label, const std::string& value) {
     text += wrap_text(fmt::format("   {:<10}", label), printable(value));
   };

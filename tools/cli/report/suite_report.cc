@@ -131,7 +131,7 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   report.details = passed && !explain_in_full
                        ? format_assumptions(check.assumptions)
                        : format_verdicts(target, check) +
-                             (cause.empty() ? "" : wrap_text("Cause:      ", cause)) +
+                             (cause.empty() ? "" : wrap_text("Cause:      ", cause) + "\n") +
                              format_evidence(target, check, explanation, explain_in_full);
   if (passed) return report;
   // The explained violation may be an expected one, and thus not the reason for the failure.

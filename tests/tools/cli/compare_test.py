@@ -91,5 +91,5 @@ def test_rule_explains_its_runs_and_can_be_accepted(slotlab, tmp_path):
 
 
 def test_rule_that_only_a_later_run_shows_gets_an_example(slotlab):
-    changes = slotlab.json("compare", "valkey-9", "--against", "redis-8", status=1)["changes"]
-    assert all(change["run"] for change in changes if change["runs"] > 0)
+    changes = slotlab.json("compare", "valkey-9", "--against", "redis-8", status=1)["differences"]
+    assert all(change["example"] for change in changes if change["runs"] > 0)

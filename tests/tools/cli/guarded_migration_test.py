@@ -47,6 +47,12 @@ def test_one_fault_without_delays(find_violations, name, dialect, fault):
     assert not find_violations(load(name, fault), dialect)
 
 
+def test_power_loss(find_violations):
+    text = load("guarded", "crash: any, power-loss: true")
+    assert not find_violations(text, "redis-8")
+    assert "no-key-loss" in find_violations(remove_steps(text, "save"), "redis-8")
+
+
 @pytest.mark.parametrize("name, dialect", PROCEDURES)
 def test_one_delay(find_violations, name, dialect):
     assert not find_violations(load_after_disabling(name), dialect, "--delays", 1)

@@ -1,3 +1,4 @@
+# See "Config epoch collision resolution algorithm" in the Redis Cluster specification.
 title: Two masters resolve a config epoch collision
 description: >-
   A and B start with the same config epoch, so neither claim would beat the other. When they hear of

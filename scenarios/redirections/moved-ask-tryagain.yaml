@@ -1,3 +1,4 @@
+# See "Redirection and resharding" in the Redis Cluster specification.
 title: MOVED, ASK and TRYAGAIN while slot 12182 moves from A to B
 description: >-
   MOVED names the owner of the slot. ASK sends one command to the destination, which serves it only

@@ -69,7 +69,7 @@ TEST_F(Properties, AnchorSlotIsExemptOnlyIfNodeIsPermanentlyDown) {
   set(kB, Status::up);
   set_owner_in_all_views(kAnchorB, kA);
   config(kA).owner[kAnchorB] = kB;
-  EXPECT_EQ(evaluate("slot-has-owner"), "slot 16382 has no owner");
+  EXPECT_EQ(evaluate("slot-has-owner"), "B's other slot has no owner");
 }
 
 TEST_F(Properties, OneOwnerAllowsTwoClaimsWithDifferentEpochsOnly) {

@@ -303,7 +303,7 @@ const BadFile kBadFiles[] = {
      {6, 18},
      "this tool selects slots and could move an anchor slot; remove 'anchor' from the cluster"},
     {"tool-rebalance-too-many-slots",
-     {6, 1},
+     {6, 11},
      "rebalance would select from 102 slots; expected at most 64"},
     {"tool-key-without-tool", {6, 18}, "'slot': requires 'tool'"},
     {"if-of-unknown-step",

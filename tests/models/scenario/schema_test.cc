@@ -44,6 +44,7 @@ void merge(SchemaNode& to, const SchemaNode& from) {
   to.text |= from.text;
   to.flag |= from.flag;
   to.allow_others |= from.allow_others;
+  to.required.insert(from.required.begin(), from.required.end());
   to.choices.insert(from.choices.begin(), from.choices.end());
   if (from.number) to.add_number(from.number->first, from.number->second);
   for (const auto& [key, value] : from.keys) merge(to.keys[key], value);
@@ -103,7 +104,9 @@ TEST(ScenarioSchema, MatchesLoader) {
   for (const char* directory : {"scenarios", "tests/data/format"}) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(kRoot / directory)) {
       if (entry.path().extension() != ".yaml") continue;
-      load_text(read_file(entry.path().string()), entry.path().string(), &schema_node);
+      SchemaNode of_file;  // one form of a section replaces another that is already recorded
+      load_text(read_file(entry.path().string()), entry.path().string(), &of_file);
+      merge(schema_node, of_file);
     }
   }
   // 'operator' and the entries of 'operators' share one schema.

@@ -97,7 +97,8 @@ def test_restart_of_a_replica_excuses_nothing(on_server, file):
 def test_key_deleted_at_startup_is_not_excused_by_the_crash(slotlab, write_file):
     text = (ROOT / "scenarios/failover/guarded.yaml").read_text()
     faults = text[text.index("faults:") : text.index("max-delays:")]
-    path = write_file(text.replace(faults, "faults: [{crash: B, power-loss: true}]\n"))
+    text = text.replace(faults, "faults: [{crash: B, power-loss: true}]\n")
+    path = write_file("".join(line for line in text.splitlines(True) if "SAVECONFIG" not in line))
     assert rate_by_check(slotlab, path, "no-key-loss", "--delays", 0) == "permanent"
 
 

@@ -85,7 +85,8 @@ def format_table(program, directory):
 
 
 def test_documented_bounds(slotlab, tmp_path, pytestconfig):
-    listed = {path.stem for path in DIRECTORY.glob("*.yaml")}
+    # That scenario has no client; it shows the three replies.
+    listed = {path.stem for path in DIRECTORY.glob("*.yaml")} - {"moved-ask-tryagain"}
     assert listed == set(SCENARIOS), listed ^ set(SCENARIOS)
     assert "bounded-redirects" in slotlab.output("list", "properties")
     generated = format_table(slotlab.path, tmp_path)

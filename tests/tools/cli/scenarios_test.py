@@ -10,7 +10,7 @@ import re
 def test_scenarios_meet_their_expectations_and_have_causes(slotlab):
     result = slotlab.run("check", "--all-nodes", "scenarios", "--json", timeout=3000)
     cases = json.loads(result.stdout)["cases"]
-    assert [(case["file"], case["dialect"]) for case in cases if case["status"] != "passed"] == []
+    assert [(case["file"], case["dialect"]) for case in cases if case["status"] != "ok"] == []
     assert result.returncode == 0
     violations = [
         (case["file"], item)

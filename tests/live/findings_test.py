@@ -169,14 +169,18 @@ ONLY_ON = {
     "new-id-blocks-failover": catalog.REDIS,
     "replica-reset": catalog.VALKEY,
 }
+# The script of late-votes waits for log lines that only Redis writes.
+CAMPAIGN_CASES = [
+    (name, release)
+    for name in CAMPAIGN
+    for release in CURRENT
+    if name != "late-votes" or release in catalog.REDIS
+]
 
 
-@pytest.mark.parametrize("release", CURRENT)
-@pytest.mark.parametrize("name", CAMPAIGN)
+@pytest.mark.parametrize("name, release", CAMPAIGN_CASES)
 def test_campaign(slotlab, write_file, name, release):
     symptom, *replacement = CAMPAIGN[name]
-    if name == "late-votes" and release in catalog.VALKEY:
-        pytest.skip("the script waits for the log lines of Redis")
     text = (ROOT / catalog.DIRECTORY / "campaign" / f"{name}.yaml").read_text(encoding="utf-8")
     if release in catalog.REDIS:
         text = text.replace("CANCELSLOTMIGRATIONS", "MIGRATION CANCEL ALL")

@@ -33,7 +33,7 @@ def load_after_disabling(name):
 @pytest.fixture
 def find_violations(slotlab, write_file):
     def run(text, dialect, *options):
-        args = ("--dialect", dialect, "--max-states", "50M", "--json", *options)
+        args = ("--dialect", dialect, "--max-states", "100M", "--json", *options)
         properties = json.loads(slotlab.run("check", write_file(text), *args).stdout)["properties"]
         assert all(item["verdict"] != "inconclusive" for item in properties)
         return {item["name"] for item in properties if item["verdict"] == "violated"}
@@ -51,6 +51,10 @@ def test_power_loss(find_violations):
     text = load("guarded", "crash: any, power-loss: true")
     assert not find_violations(text, "redis-8")
     assert "no-key-loss" in find_violations(remove_steps(text, "save"), "redis-8")
+
+
+def test_whole_procedure_with_one_delay(find_violations):
+    assert not find_violations(load("guarded"), "redis-8", "--delays", 1)
 
 
 @pytest.mark.parametrize("name, dialect", PROCEDURES)

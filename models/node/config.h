@@ -58,6 +58,9 @@ struct NodeSettings {
   // The step budget charged when a MIGRATE to a reachable target times out. sim::kNoBudget disables
   // such timeouts.
   std::uint8_t migrate_timeout_budget = sim::kNoBudget;
+  // The step budget charged when an import that has failed twice starts again on a master with a
+  // replica. Each attempt extends the replication stream, so the states would never repeat.
+  std::uint8_t import_retry_budget = sim::kNoBudget;
 
   std::shared_ptr<const ServedSettings> served = {};  // set only if real programs connect
 

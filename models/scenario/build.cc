@@ -279,6 +279,13 @@ std::vector<sim::StepBudget> make_budgets(const Scenario& scenario, node::NodeSe
     settings.migrate_timeout_budget = static_cast<std::uint8_t>(budgets.size());
     budgets.push_back({.name = "MIGRATE timeout", .max_count = servers.max_migrate_timeouts});
   }
+  const bool has_replicas = std::ranges::any_of(
+      scenario.nodes, [](const NodeSpec& node) { return node.replica_of.has_value(); });
+  if (has_replicas && !settings.timed_guards &&
+      sends_command(scenario, {"CLUSTER", "MIGRATION", "IMPORT"})) {
+    settings.import_retry_budget = static_cast<std::uint8_t>(budgets.size());
+    budgets.push_back({.name = "further import attempt", .max_count = 1});
+  }
   return budgets;
 }
 

@@ -370,6 +370,8 @@ void enable_import_start(const NodeState& state, const NodeSettings& settings, E
         }
         step.delay_min = sim::milliseconds(job.phase == JobPhase::retry_pending ? 900 : 0);
         step.delay_max = sim::milliseconds(1000);
+        if (job.retried && !state.memory.attached.empty())
+          step.budget = settings.import_retry_budget;
         const bool blocked = !state.jobs.pending_trims.empty() || writes_are_paused(state);
         return job.is_import && !blocked &&
                (job.phase == JobPhase::pending || job.phase == JobPhase::retry_pending);

@@ -8,7 +8,6 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "models/node/failover/steps.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/statespace/system_space.h"
@@ -141,10 +140,13 @@ std::optional<CheckResult> validate_reduced_result(const CheckTarget& target, Ch
 }
 
 // System::bounds() lists the step budgets after the faults.
-bool has_hit_election_bound(const CheckTarget& target, const sim::ExploreResult& result) {
+bool has_hit_budget(const CheckTarget& target, const sim::ExploreResult& result,
+                    std::string_view name) {
   const sim::SystemSpec& spec = target.system->spec();
-  const std::size_t bound = spec.faults.size() + node::kElectionBudget;
-  return node::kElectionBudget < spec.step_budgets.size() && bound < result.bounds.size() &&
+  const auto budget = std::ranges::find(spec.step_budgets, name, &sim::StepBudget::name);
+  const std::size_t bound =
+      spec.faults.size() + static_cast<std::size_t>(budget - spec.step_budgets.begin());
+  return budget != spec.step_budgets.end() && bound < result.bounds.size() &&
          result.bounds[bound].hit;
 }
 
@@ -159,7 +161,9 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
   if (target.system->link_count() > 0 && !result.bounds.empty() && result.bounds.back().hit) {
     list.push_back({"link-capacity", "at most " + result.bounds.back().name});
   }
-  if (has_hit_election_bound(target, result)) {
+  if (has_hit_budget(target, result, "further import attempt"))
+    list.push_back({"import-bound", "at most 3 attempts of an atomic import"});
+  if (has_hit_budget(target, result, "election")) {
     list.push_back(
         {"election-bound",
          "at most " + format_count(scenario::compute_max_elections(*target.scenario), "election") +

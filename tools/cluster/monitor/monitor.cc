@@ -68,17 +68,20 @@ bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& me
 }  // namespace
 
 SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed) {
-  for (const protocol::SlotRange gap : removed) {
-    for (const protocol::SlotRange range : std::exchange(slots, {})) {
-      if (range.first < gap.first) {
-        slots.push_back({range.first, std::min(range.last, protocol::Slot(gap.first - 1))});
-      }
-      if (range.last > gap.last) {
-        slots.push_back({std::max(range.first, protocol::Slot(gap.last + 1)), range.last});
-      }
+  std::vector<char> is_removed(protocol::kSlots);
+  const auto begin = is_removed.begin();
+  for (const protocol::SlotRange gap : removed)
+    std::fill(begin + gap.first, begin + gap.last + 1, 1);
+  SlotRanges rest;
+  for (const protocol::SlotRange range : slots) {
+    const auto end = begin + range.last + 1;
+    for (auto first = std::find(begin + range.first, end, 0); first != end;) {
+      const auto next = std::find(first, end, 1);
+      rest.push_back({protocol::Slot(first - begin), protocol::Slot(next - begin - 1)});
+      first = std::find(next, end, 0);
     }
   }
-  return slots;
+  return rest;
 }
 
 std::optional<bool> has_copy(const std::string& key, const ClusterSnapshot& members) {

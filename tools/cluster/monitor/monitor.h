@@ -19,7 +19,8 @@ inline constexpr const char* kStateOk = "state-ok";
 
 using SlotRanges = std::vector<protocol::SlotRange>;
 
-// Returns the slots that are not in `removed`.
+// Returns the slots that are not in `removed`. Takes linear time: after `--cluster fix`, a node can
+// have thousands of ranges.
 SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed);
 
 // Returns the name of the identity that a node had before it got a new ID: "A.old".

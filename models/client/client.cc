@@ -9,6 +9,7 @@
 #include <stdexcept>
 
 #include "models/protocol/key_slot.h"
+#include "models/protocol/node_names.h"
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
 
@@ -336,12 +337,7 @@ sim::EventLabel Clients::describe_step(sim::StepCode code) const {
 }
 
 std::string Clients::replace_addresses(std::string_view text) const {
-  std::string out(text);
-  for (const NodeAddress& node : spec_->nodes) {
-    const std::string address = fmt::format("{}:{}", node.ip, node.port);
-    replace_all(out, address, node.name);
-  }
-  return out;
+  return protocol::replace_addresses(std::string(text), spec_->nodes);
 }
 
 std::string Clients::describe_message(const sim::Message& message) const {

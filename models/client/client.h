@@ -17,6 +17,7 @@
 #include "models/client/history.h"
 #include "models/client/program.h"
 #include "models/protocol/command.h"
+#include "models/protocol/server_text.h"
 #include "sim/system/actor.h"
 
 namespace slotlab::client {
@@ -131,8 +132,8 @@ class Clients final : public sim::Actor {
                         sim::Effects& effects);
   void on_queued_reply(const Request& request, const protocol::Reply& reply, sim::Effects& effects);
   void on_slots(std::size_t session, const protocol::Reply& reply);
-  bool follow_redirect(std::size_t session, PendingCommand& pending, std::uint8_t from,
-                       const std::string& error);
+  bool follow_redirect(std::size_t session, PendingCommand& pending,
+                       const protocol::Redirection& redirection);
   void prepare_retry(std::size_t session, PendingCommand& pending);
   void on_error(const Request& request, PendingCommand& pending, const std::string& error,
                 sim::Effects& effects);

@@ -5,6 +5,7 @@
 
 #include "models/client/client.h"
 #include "models/protocol/key_slot.h"
+#include "models/protocol/server_text.h"
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
 
@@ -28,18 +29,12 @@ std::uint8_t find_node_by_address(const std::vector<NodeAddress>& nodes, std::st
   return kUnknownNode;
 }
 
-// Returns the node named by a redirection such as "MOVED 7 127.0.0.1:7001", or kUnknownNode.
-std::uint8_t find_redirect_target(const std::vector<NodeAddress>& nodes, std::string_view error) {
-  const std::string_view address = split(error, ' ').back();
+// Returns the node at an address such as "127.0.0.1:7001", or kUnknownNode.
+std::uint8_t find_redirect_target(const std::vector<NodeAddress>& nodes, std::string_view address) {
   const std::size_t colon = address.rfind(':');
   if (colon == std::string_view::npos) return kUnknownNode;
   const auto port = read_number<std::int64_t>(address.substr(colon + 1));
   return port ? find_node_by_address(nodes, address.substr(0, colon), *port) : kUnknownNode;
-}
-
-protocol::Slot parse_redirect_slot(const std::string& error) {
-  const auto tokens = split_whitespace(error);
-  return tokens.size() < 2 ? protocol::Slot{0} : protocol::parse_slot(tokens[1]).value_or(0);
 }
 
 RegisterValue to_register_value(const Reply& reply) {
@@ -160,21 +155,20 @@ void Clients::prepare_retry(std::size_t session, PendingCommand& pending) {
 }
 
 // Handles MOVED and ASK. Returns false if no node has the target address.
-bool Clients::follow_redirect(std::size_t session, PendingCommand& pending, std::uint8_t,
-                              const std::string& error) {
+bool Clients::follow_redirect(std::size_t session, PendingCommand& pending,
+                              const protocol::Redirection& redirection) {
   Session& current = state_.sessions[session];
   const Policy& policy = spec_->sessions[session].policy;
-  const bool moved = has_prefix(error, "MOVED");
-  const std::uint8_t node = find_redirect_target(spec_->nodes, error);
+  const bool moved = !redirection.is_ask;
+  const std::uint8_t node = find_redirect_target(spec_->nodes, redirection.address);
   count_redirect(session, pending, moved);
   if (node == kUnknownNode) return false;
   if (!policy.follows_unknown && !current.known_nodes.contains(node)) {
     prepare_retry(session, pending);
     return true;
   }
-  const protocol::Slot slot = parse_redirect_slot(error);
   if ((moved && policy.map_on_moved) || (!moved && policy.map_on_ask)) {
-    current.slot_map.insert_or_assign(slot, node);
+    current.slot_map.insert_or_assign(redirection.slot, node);
   }
   if (moved && policy.refresh_on_moved) current.refresh_due = true;
   prepare_retry(session, pending);
@@ -186,10 +180,9 @@ bool Clients::follow_redirect(std::size_t session, PendingCommand& pending, std:
 void Clients::on_error(const Request& request, PendingCommand& pending, const std::string& error,
                        sim::Effects& effects) {
   const std::size_t session = request.session;
-  const bool redirected = has_prefix(error, "MOVED ") || has_prefix(error, "ASK ");
   bool retry = false;
-  if (redirected) {
-    retry = follow_redirect(session, pending, request.node, error);
+  if (const auto redirection = protocol::parse_redirection(error)) {
+    retry = follow_redirect(session, pending, *redirection);
   } else if (has_prefix(error, "TRYAGAIN") || has_prefix(error, "CLUSTERDOWN") ||
              has_prefix(error, "LOADING") || has_prefix(error, "MASTERDOWN")) {
     prepare_retry(session, pending);
@@ -231,10 +224,9 @@ void Clients::on_reply_lost(const Request& request, sim::Effects& effects) {
 
 void Clients::fail_command(std::size_t session, PendingCommand& pending, const std::string& reason,
                            sim::Effects& effects) {
-  const std::vector<std::string_view> tokens = split(reason, ' ');
-  if (tokens.size() == 3 && (tokens[0] == "MOVED" || tokens[0] == "ASK")) {
-    effects.note("command failed: " + std::string(tokens[0]) + " {} {}", tokens[1],
-                 replace_addresses(tokens[2]));
+  if (const auto redirection = protocol::parse_redirection(reason)) {
+    effects.note(redirection->is_ask ? "command failed: ASK {} {}" : "command failed: MOVED {} {}",
+                 std::to_string(redirection->slot), replace_addresses(redirection->address));
   } else {
     effects.note("command failed: " + replace_addresses(reason));
   }

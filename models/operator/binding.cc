@@ -2,6 +2,7 @@
 
 #include <stdexcept>
 
+#include "models/protocol/node_names.h"
 #include "sim/base/text.h"
 
 namespace slotlab::oper {
@@ -30,11 +31,7 @@ std::vector<std::string> Binding::resolve(const std::vector<CommandArg>& args) c
 }
 
 std::string Binding::replace_ids_with_names(std::string_view reply) const {
-  std::string out(reply);
-  for (const protocol::Identity& node : nodes.identities) {
-    replace_all(out, node.id, node.name);
-  }
-  return out;
+  return protocol::replace_ids(std::string(reply), nodes.identities);
 }
 
 }  // namespace slotlab::oper

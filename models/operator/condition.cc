@@ -1,10 +1,9 @@
 #include "models/operator/condition.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
-#include "models/protocol/slots.h"
+#include "models/protocol/nodes_text.h"
 #include "sim/base/text.h"
 
 namespace slotlab::oper {
@@ -12,6 +11,7 @@ namespace slotlab::oper {
 namespace {
 
 using protocol::Reply;
+using SlotKind = protocol::SlotColumn::Kind;
 using Test = Condition::Test;
 
 // "is not" must precede "is", because the first match wins.
@@ -51,37 +51,16 @@ std::string_view take_field(std::string_view& rest, char separator) {
   return field;
 }
 
-// The columns of a CLUSTER NODES line that conditions test.
-struct ViewLine {
-  std::string_view name, flags;
-  std::uint64_t epoch = 0;
-  std::string_view slots;  // ranges, followed by the open slots in brackets
+// A line of CLUSTER NODES, in which `id` is a name.
+struct ViewLine : protocol::NodeColumns {
+  std::uint64_t config_epoch = 0;
 
-  bool has_flag(std::string_view flag) const {
-    for (std::string_view rest = flags; !rest.empty();) {
-      if (take_field(rest, ',') == flag) return true;
+  std::optional<protocol::SlotColumn> find_slot(std::uint64_t slot, SlotKind kind) const {
+    for (std::string_view rest = slots; !rest.empty();) {
+      const auto column = protocol::parse_slot_column(protocol::take_column(rest));
+      if (column && column->kind == kind && column->contains(slot)) return column;
     }
-    return false;
-  }
-
-  bool owns(std::uint64_t slot) const {
-    for (std::string_view rest = slots; !rest.empty() && rest.front() != '[';) {
-      std::string_view range = take_field(rest, ' ');
-      const auto first = read_digits<std::uint64_t>(take_field(range, '-'));
-      const auto last = range.empty() ? first : read_digits<std::uint64_t>(range);
-      if (first && last && *first <= slot && slot <= *last) return true;
-    }
-    return false;
-  }
-
-  // Returns the peer of an open slot, or "". `arrow` is "->-" or "-<-".
-  std::string_view find_peer(std::uint64_t slot, const char* arrow) const {
-    std::string prefix = "[";
-    append_number(prefix, slot) += arrow;
-    const auto start = slots.find(prefix);
-    if (start == slots.npos) return {};
-    std::string_view rest = slots.substr(start + prefix.size());
-    return take_field(rest, ']');
+    return std::nullopt;
   }
 };
 
@@ -89,12 +68,10 @@ struct ViewLine {
 std::vector<ViewLine> parse_view(std::string_view reply) {
   std::vector<ViewLine> view;
   while (!reply.empty()) {
-    std::string_view line = take_field(reply, '\n');
-    std::array<std::string_view, 8> columns;
-    for (std::string_view& column : columns) column = take_field(line, ' ');
-    const auto epoch = read_digits<std::uint64_t>(columns[6]);
+    const protocol::NodeColumns columns = protocol::split_node_line(take_field(reply, '\n'));
+    const auto epoch = read_digits<std::uint64_t>(columns.epoch);
     if (!epoch) return {};
-    view.push_back({columns[0], columns[2], *epoch, line});
+    view.push_back({columns, *epoch});
     if (view.back().has_flag("myself")) std::swap(view.front(), view.back());
   }
   if (!view.empty() && !view.front().has_flag("myself")) return {};
@@ -104,18 +81,20 @@ std::vector<ViewLine> parse_view(std::string_view reply) {
 bool matches_slot(const std::vector<ViewLine>& view, const Condition& condition,
                   const std::string& node) {
   if (condition.test != Test::owner) {
-    const char* arrow = condition.test == Test::migrating ? "->-" : "-<-";
-    return view.front().find_peer(condition.number, arrow) == node;
+    const SlotKind kind =
+        condition.test == Test::migrating ? SlotKind::migrating : SlotKind::importing;
+    const auto open = view.front().find_slot(condition.number, kind);
+    return open ? open->peer == node : node.empty();
   }
   for (const ViewLine& line : view) {
-    if (line.owns(condition.number)) return line.name == node;
+    if (line.find_slot(condition.number, SlotKind::owned)) return line.id == node;
   }
   return node.empty();
 }
 
 bool matches_node(const std::vector<ViewLine>& view, const Condition& condition,
                   const std::string& node, const ReportedEpochs& epochs) {
-  const auto line = std::ranges::find(view, std::string_view(node), &ViewLine::name);
+  const auto line = std::ranges::find(view, std::string_view(node), &ViewLine::id);
   if (line == view.end()) return false;
   switch (condition.test) {
     case Test::myself:
@@ -129,13 +108,14 @@ bool matches_node(const std::vector<ViewLine>& view, const Condition& condition,
     case Test::failing:
       return line->has_flag("fail") || line->has_flag("fail?");
     case Test::epoch:
-      return line->epoch == condition.number;
+      return line->config_epoch == condition.number;
     case Test::greatest_epoch:
       return std::ranges::none_of(view, [&](const ViewLine& other) {
-        return other.name != node && other.has_flag("master") && other.epoch >= line->epoch;
+        return other.id != node && other.has_flag("master") &&
+               other.config_epoch >= line->config_epoch;
       });
     default:
-      return epochs.contains(node) && line->epoch >= epochs.at(node);
+      return epochs.contains(node) && line->config_epoch >= epochs.at(node);
   }
 }
 
@@ -188,7 +168,7 @@ std::string flatten_reply(const Reply& reply) {
 
 void record_reported_epoch(std::string_view reply, ReportedEpochs& epochs) {
   const std::vector<ViewLine> view = parse_view(reply);
-  if (!view.empty()) epochs[std::string(view.front().name)] = view.front().epoch;
+  if (!view.empty()) epochs[std::string(view.front().id)] = view.front().config_epoch;
 }
 
 bool matches(const StepResult& result, const Condition& condition, const ReportedEpochs& epochs) {

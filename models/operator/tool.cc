@@ -6,13 +6,12 @@
 #include <algorithm>
 
 #include "models/operator/planner.h"
+#include "models/protocol/nodes_text.h"
 #include "sim/base/text.h"
 
 namespace slotlab::oper {
 
 namespace {
-
-constexpr std::size_t kFirstSlotField = 8;  // zero-based, in a CLUSTER NODES line
 
 std::uint8_t find_node_index(const Tool& tool, std::string_view id) {
   for (std::size_t i = 0; i < tool.nodes.size(); ++i) {
@@ -21,22 +20,19 @@ std::uint8_t find_node_index(const Tool& tool, std::string_view id) {
   return kNoNodeIndex;
 }
 
-// Parses one slot field of a node's own line: "0-5460", "7", "[7->-ID]" or "[7-<-ID]".
-void parse_slot_field(const Tool& tool, std::string_view field, NodeSnapshot& snapshot) {
-  if (field.front() == '[') {
-    const std::size_t arrow = field.find_first_of("><");
-    if (arrow == std::string_view::npos || arrow < 2 || field.size() < arrow + 3) return;
+// Records a column of a node's own line.
+void add_slot_column(const Tool& tool, const protocol::SlotColumn& column, NodeSnapshot& snapshot) {
+  using Kind = protocol::SlotColumn::Kind;
+  if (column.kind != Kind::owned) {
     snapshot.open = true;
-    if (protocol::parse_slot(field.substr(1, field.find('-') - 1)) != tool.slot) return;
-    const std::uint8_t other =
-        find_node_index(tool, field.substr(arrow + 2, field.size() - arrow - 3));
-    (field[arrow] == '>' ? snapshot.migrating_to : snapshot.importing_from) = other;
+    if (!column.contains(tool.slot)) return;
+    (column.kind == Kind::migrating ? snapshot.migrating_to : snapshot.importing_from) =
+        find_node_index(tool, column.peer);
     return;
   }
-  const auto range = protocol::parse_slot_range(field);
-  if (!range) return;
-  if (range->first <= tool.slot && tool.slot <= range->last) snapshot.owns = true;
-  for (protocol::Slot slot = range->first; tool.selects_slots() && slot <= range->last; ++slot) {
+  if (column.contains(tool.slot)) snapshot.owns = true;
+  const auto [first, last] = column.range;
+  for (protocol::Slot slot = first; tool.selects_slots() && slot <= last; ++slot) {
     snapshot.slots.push_back(slot);
   }
 }
@@ -48,19 +44,19 @@ void parse_cluster_nodes(const Tool& tool, std::size_t node, const std::string& 
   const bool first = std::none_of(snapshots.begin(), snapshots.end(),
                                   [](const NodeSnapshot& each) { return each.replied; });
   for (const std::string_view line : split(text, '\n')) {
-    const std::vector<std::string_view> fields = split_whitespace(line);
-    if (fields.size() < kFirstSlotField) continue;
-    const std::string_view flags = fields[2];
-    const bool master = flags.find("master") != std::string_view::npos;
-    if (flags.find("myself") == std::string_view::npos) {
-      const std::uint8_t other = first ? find_node_index(tool, fields[0]) : kNoNodeIndex;
+    protocol::NodeColumns columns = protocol::split_node_line(line);
+    if (columns.link_state.empty()) continue;
+    const bool master = columns.has_flag("master");
+    if (!columns.has_flag("myself")) {
+      const std::uint8_t other = first ? find_node_index(tool, columns.id) : kNoNodeIndex;
       if (other != kNoNodeIndex) snapshots[other].listed = master;
       continue;
     }
     snapshots[node].replied = true;
     snapshots[node].master = master;
-    for (std::size_t i = kFirstSlotField; i < fields.size(); ++i) {
-      parse_slot_field(tool, fields[i], snapshots[node]);
+    while (!columns.slots.empty()) {
+      const auto column = protocol::parse_slot_column(protocol::take_column(columns.slots));
+      if (column) add_slot_column(tool, *column, snapshots[node]);
     }
   }
 }

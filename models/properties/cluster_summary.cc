@@ -7,6 +7,7 @@
 #include <set>
 
 #include "models/properties/view.h"
+#include "models/protocol/server_text.h"
 
 namespace slotlab::properties {
 
@@ -21,9 +22,7 @@ std::string format_node(const ActorRoles& roles, NodeId id) {
 }
 
 std::string format_range(const ActorRoles& roles, SlotClass slot) {
-  const protocol::SlotRange range = roles.slots.range(slot);
-  return range.first == range.last ? fmt::format("{}", range.first)
-                                   : fmt::format("{}-{}", range.first, range.last);
+  return protocol::format_slot_range(roles.slots.range(slot));
 }
 
 ClusterSummary::Ownership summarize_ownership(const ActorRoles& roles, const sim::SystemView& view,

@@ -13,6 +13,7 @@
 #include "models/properties/projection.h"
 #include "models/properties/reachability.h"
 #include "models/properties/view.h"
+#include "models/protocol/server_text.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::properties {
@@ -187,9 +188,7 @@ std::string format_slot_class(const ActorRoles& roles, protocol::SlotClass slot)
     return owner->name + "'s other slot";
   }
   const protocol::SlotRange range = roles.slots.range(slot);
-  return range.first == range.last
-             ? "slot " + std::to_string(range.first)
-             : "slots " + std::to_string(range.first) + "-" + std::to_string(range.last);
+  return (range.first == range.last ? "slot " : "slots ") + protocol::format_slot_range(range);
 }
 
 }  // namespace slotlab::properties

@@ -29,11 +29,11 @@ NodesById index_nodes(const ClusterSnapshot& snapshot) {
   for (const NodeSnapshot& node : snapshot.nodes) {
     if (is_unknown(node)) nodes.try_emplace("");  // its ID may be missing from all other views
     if (is_unknown(node) || !node.view) continue;
-    const node::NodeLine& myself = node.view->myself();
+    const protocol::NodeLine& myself = node.view->myself();
     nodes[myself.id] = &node;
-    for (const node::NodeLine& line : node.view->nodes) nodes.try_emplace(line.id);
-    for (const node::OpenSlot& open : myself.migrating) nodes.try_emplace(open.id);
-    for (const node::OpenSlot& open : myself.importing) nodes.try_emplace(open.id);
+    for (const protocol::NodeLine& line : node.view->nodes) nodes.try_emplace(line.id);
+    for (const protocol::OpenSlot& open : myself.migrating) nodes.try_emplace(open.id);
+    for (const protocol::OpenSlot& open : myself.importing) nodes.try_emplace(open.id);
   }
   return nodes;
 }
@@ -43,10 +43,12 @@ protocol::SlotClasses partition_slots(const NodesById& nodes,
   std::vector<protocol::SlotRange> ranges;
   for (const auto& [id, node] : nodes) {
     if (node == nullptr) continue;
-    for (const node::NodeLine& line : node->view->nodes) {
+    for (const protocol::NodeLine& line : node->view->nodes) {
       ranges.insert(ranges.end(), line.slots.begin(), line.slots.end());
-      for (const node::OpenSlot& open : line.migrating) ranges.push_back({open.slot, open.slot});
-      for (const node::OpenSlot& open : line.importing) ranges.push_back({open.slot, open.slot});
+      for (const protocol::OpenSlot& open : line.migrating)
+        ranges.push_back({open.slot, open.slot});
+      for (const protocol::OpenSlot& open : line.importing)
+        ranges.push_back({open.slot, open.slot});
     }
   }
   return protocol::SlotClasses::partition(ranges, slots);
@@ -116,7 +118,7 @@ class SnapshotState final : public sim::SystemView {
         slot = roles_.slots.range(*slot_class).last;
       }
     };
-    for (const node::NodeLine& line : view.nodes) {
+    for (const protocol::NodeLine& line : view.nodes) {
       node::NodeRecord& record = config.nodes[roles_.directory.by_id(line.id)];
       record = {.replica = line.replica, .config_epoch = line.epoch};
       record.fail = line.fail;
@@ -125,10 +127,10 @@ class SnapshotState final : public sim::SystemView {
       for (const protocol::SlotRange range : line.slots) assign(config.owner, range, line.id);
     }
     config.current_epoch = view.current_epoch;
-    for (const node::OpenSlot& open : view.myself().migrating) {
+    for (const protocol::OpenSlot& open : view.myself().migrating) {
       assign(config.migrating_to, {open.slot, open.slot}, open.id);
     }
-    for (const node::OpenSlot& open : view.myself().importing) {
+    for (const protocol::OpenSlot& open : view.myself().importing) {
       assign(config.importing_from, {open.slot, open.slot}, open.id);
     }
   }
@@ -163,19 +165,19 @@ bool lists_peer(const NodeSnapshot& node, const NodeSnapshot& peer) {
 
 }  // namespace
 
-const node::NodeLine& LocalView::myself() const {
-  const auto it = std::ranges::find(nodes, true, &node::NodeLine::myself);
+const protocol::NodeLine& LocalView::myself() const {
+  const auto it = std::ranges::find(nodes, true, &protocol::NodeLine::myself);
   SIM_ASSERT(it != nodes.end());
   return *it;
 }
 
-const node::NodeLine* LocalView::find_node(std::string_view id) const {
-  const auto it = std::ranges::find(nodes, id, &node::NodeLine::id);
+const protocol::NodeLine* LocalView::find_node(std::string_view id) const {
+  const auto it = std::ranges::find(nodes, id, &protocol::NodeLine::id);
   return it == nodes.end() ? nullptr : &*it;
 }
 
-const node::NodeLine* LocalView::find_owner(protocol::Slot slot) const {
-  for (const node::NodeLine& line : nodes) {
+const protocol::NodeLine* LocalView::find_owner(protocol::Slot slot) const {
+  for (const protocol::NodeLine& line : nodes) {
     for (const protocol::SlotRange range : line.slots) {
       if (range.first <= slot && slot <= range.last) return &line;
     }
@@ -184,7 +186,7 @@ const node::NodeLine* LocalView::find_owner(protocol::Slot slot) const {
 }
 
 protocol::Epoch LocalView::compute_config_epoch() const {
-  const node::NodeLine* master = myself().replica ? find_node(myself().master_id) : nullptr;
+  const protocol::NodeLine* master = myself().replica ? find_node(myself().master_id) : nullptr;
   return master != nullptr ? master->epoch : myself().epoch;
 }
 

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "models/node/persistence/nodes_text.h"
 #include "models/protocol/directory.h"
+#include "models/protocol/nodes_text.h"
 #include "sim/explorer.h"
 #include "sim/system/environment.h"
 
@@ -18,14 +18,14 @@ namespace slotlab::properties {
 
 // A node's view of the cluster, as in CLUSTER NODES and CLUSTER INFO.
 struct LocalView {
-  std::vector<node::NodeLine> nodes = {};  // exactly one entry has the `myself` flag
+  std::vector<protocol::NodeLine> nodes = {};  // exactly one entry has the `myself` flag
   protocol::Epoch current_epoch = 0;
   protocol::Epoch config_epoch = 0;  // cluster_my_epoch: a replica reports that of its master
   bool state_ok = false;             // false for a node that is down
 
-  const node::NodeLine& myself() const;
-  const node::NodeLine* find_node(std::string_view id) const;   // null if not in the table
-  const node::NodeLine* find_owner(protocol::Slot slot) const;  // null if unassigned
+  const protocol::NodeLine& myself() const;
+  const protocol::NodeLine* find_node(std::string_view id) const;   // null if not in the table
+  const protocol::NodeLine* find_owner(protocol::Slot slot) const;  // null if unassigned
   // Derives `config_epoch` from the node table, for sources that do not report it.
   protocol::Epoch compute_config_epoch() const;
 };

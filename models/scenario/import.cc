@@ -9,22 +9,22 @@
 #include <map>
 #include <set>
 
-#include "models/node/persistence/nodes_text.h"
+#include "models/protocol/nodes_text.h"
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 
 namespace slotlab::scenario {
 namespace {
 
-using node::NodeLine;
 using protocol::Epoch;
 using protocol::kSlots;
+using protocol::NodeLine;
 using protocol::SlotRange;
 
 // A parsed dump, indexed by node id.
 struct Dump {
   std::string file;
-  node::NodesText text;
+  protocol::NodesText text;
   std::map<std::string, const NodeLine*> lines = {};  // by id
   const NodeLine* me = nullptr;
   std::vector<int> owner = std::vector<int>(kSlots, -1);  // node index by slot; -1: unassigned
@@ -283,8 +283,8 @@ class DumpImporter {
   // in every view. A master's remaining slots are represented by its anchor slot.
   std::vector<SlotRange> compute_modelled_ranges() {
     for (const Dump& dump : dumps_) {
-      for (const node::OpenSlot& each : dump.me->migrating) open_.insert(each.slot);
-      for (const node::OpenSlot& each : dump.me->importing) open_.insert(each.slot);
+      for (const protocol::OpenSlot& each : dump.me->migrating) open_.insert(each.slot);
+      for (const protocol::OpenSlot& each : dump.me->importing) open_.insert(each.slot);
     }
     std::vector<SlotRange> ranges;
     std::size_t undisputed = 0, unassigned = 0;
@@ -409,9 +409,9 @@ class DumpImporter {
 
   const std::string& name_at(int index) { return names_[ids_[static_cast<std::size_t>(index)]]; }
 
-  void add_open_slots(const Dump& dump, const std::vector<node::OpenSlot>& open_slots,
+  void add_open_slots(const Dump& dump, const std::vector<protocol::OpenSlot>& open_slots,
                       std::vector<ViewSpec::SlotEntry>& out) {
-    for (const node::OpenSlot& each : open_slots) {
+    for (const protocol::OpenSlot& each : open_slots) {
       if (dump.line(each.id) == nullptr) {
         fail(dump.file, dump.me->line,
              fmt::format("open slot {} refers to '{}', which is not listed in this dump", each.slot,

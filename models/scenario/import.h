@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "models/node/persistence/nodes_text.h"
+#include "models/protocol/nodes_text.h"
 #include "models/protocol/slots.h"
 #include "models/scenario/scenario.h"
 
@@ -22,7 +22,7 @@ struct NodesDump {
 // A parsed dump.
 struct NodesTable {
   std::string file;
-  node::NodesText text;
+  protocol::NodesText text;
 };
 
 struct ImportOptions {

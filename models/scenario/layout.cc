@@ -10,6 +10,7 @@
 #include "models/protocol/id_comparisons.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/rules.h"
+#include "models/protocol/server_text.h"
 #include "models/scenario/build.h"
 #include "models/scenario/build_parts.h"
 #include "sim/base/quantities.h"
@@ -216,8 +217,7 @@ std::string format_modelled_slots(const SystemLayout& layout) {
   for (std::size_t i = 0; i < layout.slots.count(); ++i) {
     const SlotRange range = layout.slots.range(static_cast<protocol::SlotClass>(i));
     if (anchors.contains(range.first)) continue;
-    out.push_back(range.first == range.last ? fmt::format("{}", range.first)
-                                            : fmt::format("{}-{}", range.first, range.last));
+    out.push_back(protocol::format_slot_range(range));
   }
   const std::string numbered = fmt::format("{}", fmt::join(out, ", "));
   if (anchors.empty()) return out.empty() ? "none" : numbered;

@@ -5,8 +5,8 @@
 #include <map>
 #include <set>
 
-#include "models/node/persistence/nodes_text.h"
 #include "models/protocol/key_slot.h"
+#include "models/protocol/nodes_text.h"
 #include "models/protocol/rules.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load.h"
@@ -275,7 +275,7 @@ Sourced<std::string> read_name(const Key& key, const MapReader& map, std::size_t
   }
   // Scenarios from `diagnose` name their nodes HOST:PORT.
   if (const auto colon = key.text.rfind(':'); colon != std::string::npos) {
-    valid = node::is_host(key.text) && read_number<std::uint16_t>(key.text.substr(colon + 1));
+    valid = protocol::is_host(key.text) && read_number<std::uint16_t>(key.text.substr(colon + 1));
   }
   if (!valid || key.text == "any" || key.text == "none") {
     map.fail_at_key(

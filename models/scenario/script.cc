@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "models/protocol/server_text.h"
 #include "models/scenario/write.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
@@ -59,8 +60,7 @@ struct StepWriter {
     if (!edit.new_text.empty()) add("with", edit.new_text);
   }
   void operator()(const MigrateAction& migrate) {
-    const auto [first, last] = migrate.slots;
-    add("migrate", first == last ? std::to_string(first) : fmt::format("{}-{}", first, last));
+    add("migrate", protocol::format_slot_range(migrate.slots));
     add("to", migrate.to);
     if (migrate.atomic) add("atomic", "true");
     if (migrate.last_step != MigrateAction().last_step) {

@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 
+#include "models/protocol/server_text.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/script.h"
@@ -47,11 +48,6 @@ std::string format_name_list(std::span<const Sourced<std::string>> list) {
 
 const char* format_bool(bool on) { return on ? "true" : "false"; }
 
-std::string format_yaml_range(const protocol::SlotRange& range) {
-  return range.first == range.last ? fmt::format("{}", range.first)
-                                   : fmt::format("{}-{}", range.first, range.last);
-}
-
 std::string format_flow_map(const std::vector<std::string>& pairs) {
   return fmt::format("{{{}}}", fmt::join(pairs, ", "));
 }
@@ -73,7 +69,7 @@ std::string format_node(const NodeSpec& node) {
   if (!node.hostname.empty()) pairs.push_back("hostname: " + format_scalar(node.hostname));
   if (node.epoch) pairs.push_back(fmt::format("epoch: {}", node.epoch->value));
   std::vector<std::string> slots;
-  for (const auto& range : node.slots) slots.push_back(format_yaml_range(range.value));
+  for (const auto& range : node.slots) slots.push_back(protocol::format_slot_range(range.value));
   if (node.anchor) slots.emplace_back("anchor");
   if (!slots.empty()) pairs.push_back(fmt::format("slots: [{}]", fmt::join(slots, ", ")));
   std::vector<std::string> keys;
@@ -91,7 +87,7 @@ std::string format_node(const NodeSpec& node) {
 std::string format_slot_entries(const std::vector<ViewSpec::SlotEntry>& entries) {
   std::vector<std::string> pairs;
   for (const ViewSpec::SlotEntry& entry : entries) {
-    pairs.push_back(fmt::format("{}: {}", format_yaml_range(entry.slots.value),
+    pairs.push_back(fmt::format("{}: {}", protocol::format_slot_range(entry.slots.value),
                                 entry.node.empty() ? "none" : format_scalar(entry.node)));
   }
   return format_flow_map(pairs);

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "models/protocol/reply_reader.h"
 #include "models/protocol/resp.h"
 #include "models/scenario/import.h"
 #include "models/scenario/load.h"
@@ -29,7 +30,6 @@
 #include "tools/analysis/conformance/transcript.h"
 #include "tools/analysis/repair/findings/diagnosis.h"
 #include "tools/analysis/repair/pasted/parse_evidence.h"
-#include "tools/cluster/reply_reader.h"
 
 namespace slotlab {
 namespace {
@@ -70,7 +70,7 @@ void fuzz_dumps(std::string_view text) {
   const auto read = try_parse(text, [&] {
     std::vector<scenario::NodesTable> tables;
     for (const auto& [file, dump] : files)
-      tables.push_back({file, node::parse_nodes_text(dump, file)});
+      tables.push_back({file, protocol::parse_nodes_text(dump, file)});
     return scenario::import_tables(std::move(tables), {.dialect = "redis-7.0"});
   });
   if (read) {
@@ -210,7 +210,7 @@ void fuzz_requests(std::string_view text) {
 // round trip.
 void fuzz_replies(std::string_view text) {
   const auto read = [](std::string_view bytes, std::size_t chunk_size) {
-    cluster::ReplyReader reader;
+    protocol::ReplyReader reader;
     std::string encoded, failure;
     try {
       for (std::size_t at = 0; at < bytes.size(); at += chunk_size) {

@@ -81,12 +81,12 @@ def check_source(root, name, lines, code):
             yield number, error
         if is_header and is_library and "<fmt/" in line:
             yield number, "fmt is not allowed in a library header; include it in the .cc file"
-    text = "\n".join(code)
-    for ban in rules.BANS:
-        if name.startswith(PRODUCT) and not name.startswith(ban.allowed):
-            for match in re.finditer(ban.pattern, text):
-                number = text.count("\n", 0, match.start()) + 1
-                yield number, f"{ban.name} is not allowed here; {ban.advice}"
+    for bans, text in ((rules.BANS, "\n".join(code)), (rules.LITERAL_BANS, "\n".join(lines))):
+        for ban in bans:
+            if name.startswith(PRODUCT) and not name.startswith(ban.allowed):
+                for match in re.finditer(ban.pattern, text):
+                    number = text.count("\n", 0, match.start()) + 1
+                    yield number, f"{ban.name} is not allowed here; {ban.advice}"
     has_header = not is_header and (root / name).with_suffix(".h").is_file()
     if not lines[0].startswith("//") and not has_header:
         yield 1, "missing file comment"

@@ -17,7 +17,7 @@ LAYERS = {
         "failover migration",
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
     "tools": ["cluster", "analysis", "cli"],
-    "tools/cluster": ["cluster actor_driver reply_reader",
+    "tools/cluster": ["cluster actor_driver",
                       "call_table server_inspection connection", "model process workload",
                       "monitor", "serve"],
     "tools/analysis": ["context", "check", "explain", "replay crash_points show session",
@@ -80,6 +80,17 @@ BANS = [
     Ban(r"<yaml-cpp/", "yaml-cpp", "use a scenario::Scenario", ("models/scenario/",)),
     Ban(r"<boost/graph/", "Boost.Graph", "use sim/liveness or sim/explain",
         ("sim/liveness/", "sim/explain/", "sim/export/")),
+]
+
+# Like BANS, for the string literals by which a second parser of a format would be recognized.
+LITERAL_BANS = [
+    Ban(r'"(?:->-|-<-)"', "an arrow of CLUSTER NODES", "use protocol::parse_slot_column()",
+        ("models/protocol/nodes_text", "models/node/persistence/nodes_format",
+         "tools/analysis/repair/pasted/")),
+    Ban(r'"(?:MOVED|ASK) "', "the prefix of a redirection", "use protocol::parse_redirection()",
+        ("tools/analysis/conformance/mismatch.cc",)),
+    Ban(r'\bfind\("\\r\\n"', "a search for the end of a RESP line", "use protocol::scan_token()",
+        ("models/protocol/", "tools/cluster/serve/cluster_server.cc")),
 ]
 
 # Nonstandard term -> the term to use. Identifiers and file names are split into words first.

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "models/protocol/command.h"
+#include "models/protocol/reply_reader.h"
 #include "sim/os/clock.h"
-#include "tools/cluster/reply_reader.h"
 
 namespace slotlab::cluster {
 
@@ -56,7 +56,7 @@ class Connection {
   std::optional<protocol::Reply> parse_reply();
 
   std::unique_ptr<Stream> stream_;
-  ReplyReader reader_;
+  protocol::ReplyReader reader_;
   std::size_t bytes_ = 0;        // received in the current call
   std::size_t first_value_ = 0;  // reader_.value_count() at the start of the current call
 };

@@ -5,10 +5,13 @@
 #include <algorithm>
 #include <map>
 
+#include "models/protocol/server_text.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cluster {
 namespace {
+
+using protocol::find_info_field;
 
 // ERRORS: throws InputError if the reply is missing or an error.
 protocol::Reply query_checked(const ServerQuery& query, const std::string& node,
@@ -19,29 +22,18 @@ protocol::Reply query_checked(const ServerQuery& query, const std::string& node,
   return std::move(*reply);
 }
 
-// Returns the value of a "key:value" line in an INFO or CLUSTER INFO reply, or "".
-std::string_view find_info_value(std::string_view info, const std::string& key) {
-  if (!info.starts_with(key + ":")) {
-    const std::size_t line = info.find("\n" + key + ":");
-    if (line == std::string_view::npos) return {};
-    info.remove_prefix(line + 1);
-  }
-  info.remove_prefix(key.size() + 1);
-  return info.substr(0, info.find_first_of("\r\n"));
-}
-
 std::uint64_t parse_info_number(std::string_view info, const std::string& key) {
-  const auto number = read_number<std::uint64_t>(find_info_value(info, key));
+  const auto number = read_number<std::uint64_t>(find_info_field(info, key));
   if (!number) throw InputError("the reply has no numeric field " + key);
   return *number;
 }
 
 properties::LocalView parse_local_view(const std::string& text, const std::string& source) {
-  node::NodesText table = node::parse_nodes_text(text, source);
-  if (std::ranges::count(table.nodes, true, &node::NodeLine::myself) != 1) {
+  protocol::NodesText table = protocol::parse_nodes_text(text, source);
+  if (std::ranges::count(table.nodes, true, &protocol::NodeLine::myself) != 1) {
     throw InputError(source + ": expected exactly one 'myself' entry");
   }
-  std::ranges::sort(table.nodes, {}, &node::NodeLine::id);
+  std::ranges::sort(table.nodes, {}, &protocol::NodeLine::id);
   return {.nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)};
 }
 
@@ -58,14 +50,14 @@ std::vector<std::string> query_keys(const ServerQuery& query, const std::string&
   return keys;
 }
 
-bool has_address(const node::NodeLine& line, const Endpoint& endpoint) {
+bool has_address(const protocol::NodeLine& line, const Endpoint& endpoint) {
   return line.port == endpoint.port && line.ip == endpoint.ip;
 }
 
 std::optional<bool> query_in_sync(const ServerInspector& servers, const std::string& node,
                                   const properties::LocalView& view) {
   if (!view.myself().replica) return false;
-  const node::NodeLine* const line = view.find_node(view.myself().master_id);
+  const protocol::NodeLine* const line = view.find_node(view.myself().master_id);
   if (line == nullptr) return std::nullopt;
   const auto master = std::ranges::find_if(
       servers.endpoints, [&](const Endpoint& each) { return has_address(*line, each); });
@@ -75,9 +67,9 @@ std::optional<bool> query_in_sync(const ServerInspector& servers, const std::str
     const protocol::Args info = {"INFO", "replication"};
     const std::string source = query_checked(servers.query, master->name, info).text;
     const std::string replica = query_checked(servers.query, node, info).text;
-    return find_info_value(source, "role") == "master" &&
-           find_info_value(replica, "master_link_status") == "up" &&
-           find_info_value(replica, "master_sync_in_progress") == "0" &&
+    return find_info_field(source, "role") == "master" &&
+           find_info_field(replica, "master_link_status") == "up" &&
+           find_info_field(replica, "master_sync_in_progress") == "0" &&
            parse_info_number(replica, "slave_repl_offset") >=
                parse_info_number(source, "master_repl_offset");
   } catch (const InputError&) {
@@ -86,7 +78,7 @@ std::optional<bool> query_in_sync(const ServerInspector& servers, const std::str
 }
 
 bool is_unavailable(const Cluster& cluster, const properties::ClusterSnapshot& state,
-                    const node::NodeLine& line) {
+                    const protocol::NodeLine& line) {
   for (std::size_t i = 0; i < state.nodes.size(); ++i) {
     if (has_address(line, cluster.endpoints()[i])) return state.nodes[i].status != sim::Status::up;
   }
@@ -99,7 +91,7 @@ bool is_settled(const Cluster& cluster, const properties::ClusterSnapshot& state
   std::map<std::string, bool> fail_flags;  // of unavailable nodes, in the first view
   for (const properties::NodeSnapshot& observer : state.nodes) {
     if (observer.status != sim::Status::up) continue;
-    for (const node::NodeLine& line : observer.view->nodes) {
+    for (const protocol::NodeLine& line : observer.view->nodes) {
       if (line.myself) continue;
       const bool failing = line.fail || line.pfail;
       if (is_unavailable(cluster, state, line)) {
@@ -123,7 +115,7 @@ std::optional<std::string> encode_views(const Cluster& cluster,
     if (observer.status != sim::Status::up) continue;
     if (!observer.view) return std::nullopt;
     out += fmt::format("\n{} {}", observer.view->state_ok, observer.view->current_epoch);
-    for (const node::NodeLine& line : observer.view->nodes) {
+    for (const protocol::NodeLine& line : observer.view->nodes) {
       // The link to an unavailable node changes with every attempt to reconnect.
       out += fmt::format("\n{} {} {} {}{}{}{}{}{}{}", line.id, line.epoch, line.master_id,
                          line.connected || is_unavailable(cluster, state, line), line.master,
@@ -167,7 +159,7 @@ properties::LocalView parse_server_view(const std::string& nodes, const std::str
   properties::LocalView view = parse_local_view(nodes, "CLUSTER NODES");
   view.current_epoch = parse_info_number(info, "cluster_current_epoch");
   view.config_epoch = parse_info_number(info, "cluster_my_epoch");
-  view.state_ok = find_info_value(info, "cluster_state") == "ok";
+  view.state_ok = find_info_field(info, "cluster_state") == "ok";
   return view;
 }
 

@@ -1,5 +1,5 @@
-// Formats a node's table as in nodes_text.h. The model has no clock, so the ping-sent and pong-recv
-// columns are 0.
+// Formats a node's table as in protocol/nodes_text.h. The model has no clock, so the ping-sent and
+// pong-recv columns are 0.
 #pragma once
 
 #include <string>

@@ -1,6 +1,6 @@
 // Persistence and crash recovery. nodes.conf stores part of the local view. A crash loses the rest,
 // and a power loss also loses unsynced writes. The file is modelled as its parsed value; see
-// nodes_text.h for the text format.
+// protocol/nodes_text.h for the text format.
 #pragma once
 
 #include "models/node/context.h"

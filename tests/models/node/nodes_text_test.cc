@@ -1,6 +1,6 @@
 // Tests formatting and parsing of CLUSTER NODES and nodes.conf, including version differences and
 // parse errors.
-#include "models/node/persistence/nodes_text.h"
+#include "models/protocol/nodes_text.h"
 #include "models/node/persistence/nodes_format.h"
 
 #include <gtest/gtest.h>
@@ -10,6 +10,11 @@
 
 namespace slotlab::node {
 namespace nodes_text_test {
+
+using protocol::NodeLine;
+using protocol::NodesText;
+using protocol::OpenSlot;
+using protocol::parse_nodes_text;
 
 std::string format_test_line(const Harness& harness, NodeId node) {
   return format_node_line(harness.state.config, *harness.settings, node);

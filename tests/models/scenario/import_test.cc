@@ -9,7 +9,7 @@
 #include <algorithm>
 
 #include "models/node/node.h"
-#include "models/node/persistence/nodes_text.h"
+#include "models/protocol/nodes_text.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "tests/models/scenario/node_state.h"
@@ -40,7 +40,7 @@ std::vector<NodesDump> half_migrated_dumps() {
 ImportResult import_dumps(const std::vector<NodesDump>& dumps, const ImportOptions& options) {
   std::vector<NodesTable> tables;
   for (const auto& [file, text] : dumps)
-    tables.push_back({file, node::parse_nodes_text(text, file)});
+    tables.push_back({file, protocol::parse_nodes_text(text, file)});
   return import_tables(std::move(tables), options);
 }
 

@@ -50,7 +50,7 @@ properties::NodeSnapshot make_master_with_replica(const std::string& replica_fla
   const std::string a(40, 'a'), b(40, 'b');
   const std::string text = a + " 127.0.0.1:1@2 myself,master - 0 0 1 connected 0-9\n" + b +
                            " 127.0.0.1:3@4 " + replica_flags + " " + a + " 0 0 1 connected\n";
-  return {"A", sim::Status::up, properties::LocalView{node::parse_nodes_text(text, "").nodes}};
+  return {"A", sim::Status::up, properties::LocalView{protocol::parse_nodes_text(text, "").nodes}};
 }
 
 Reply make_slots_reply(std::int64_t last) {

@@ -147,8 +147,8 @@ std::string describe_views(ProcessCluster& cluster) {
     text += fmt::format("{}: ok {}, in sync {}, current epoch {}, config epoch {}\n", node.name,
                         view.state_ok, node.in_sync.value(), view.current_epoch, view.config_epoch);
     std::set<std::string> lines;
-    for (const node::NodeLine& line : view.nodes) {
-      const node::NodeLine* const master = view.find_node(line.master_id);
+    for (const protocol::NodeLine& line : view.nodes) {
+      const protocol::NodeLine* const master = view.find_node(line.master_id);
       std::string entry =
           fmt::format("  {}@{} master {} of {}, epoch {}, connected {}, fail {}", line.port,
                       line.bus_port, line.master, master ? master->port : 0, line.epoch,

@@ -69,7 +69,7 @@ TEST(Snapshot, GivesTheSameVerdictsAsTheModelState) {
 
 TEST(Snapshot, DetectsMigrationToAReplica) {
   properties::ClusterSnapshot snapshot = SimulatedCluster(make_two_masters(), {}).snapshot();
-  std::vector<node::NodeLine>& table = snapshot.nodes[0].view->nodes;
+  std::vector<protocol::NodeLine>& table = snapshot.nodes[0].view->nodes;
   table[0].migrating = {{7, table[1].id}};
   EXPECT_EQ(evaluate_property("migration-peers-are-masters", snapshot).verdict,
             sim::Verdict::holds);

@@ -7,6 +7,7 @@
 
 #include "models/properties/clients.h"
 #include "models/properties/view.h"
+#include "models/protocol/node_names.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/continuation.h"
 
@@ -24,9 +25,7 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
   for (const sim::Action action : run.actions) {
     TimelineEvent taken = make_timeline_event(world.system(), world.take(action));
     for (TimelineEvent::Reply& reply : taken.replies) {
-      for (const protocol::Identity& node : target.roles->directory.identities) {
-        replace_all(reply.text, fmt::format("{}:{}", node.ip, node.port), node.name);
-      }
+      reply.text = protocol::replace_addresses(reply.text, target.roles->directory.identities);
     }
     record(world, {action, std::move(taken.label), std::move(taken.replies), {}, {}});
   }

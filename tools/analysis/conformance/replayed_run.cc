@@ -64,7 +64,8 @@ void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::siz
     return known == protocol::kNoNode ? node_id : settings.directory[known].name;
   };
   replay::Fields fields = replay::describe_node_table(
-      node::parse_nodes_text(node::format_nodes(state.config, settings), "model").nodes, name_of);
+      protocol::parse_nodes_text(node::format_nodes(state.config, settings), "model").nodes,
+      name_of);
   fields["current epoch"] = std::to_string(state.config.current_epoch);
   fields["cluster state"] = state.memory.state_ok ? "ok" : "fail";
   for (const node::Keys& slot : state.keys) {

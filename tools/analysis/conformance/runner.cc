@@ -163,12 +163,12 @@ class TranscriptRunner {
         return view.myself().replica && view.myself().master_id == names_.find_id(condition.other);
       case Kind::sees_fail:
       case Kind::sees_ok: {
-        const node::NodeLine* other = view.find_node(names_.find_id(condition.other));
+        const protocol::NodeLine* other = view.find_node(names_.find_id(condition.other));
         if (other == nullptr) return false;
         return condition.kind == Kind::sees_fail ? other->fail : !other->fail && !other->pfail;
       }
       case Kind::sees_slot_at: {
-        const node::NodeLine* owner = view.find_owner(condition.slot);
+        const protocol::NodeLine* owner = view.find_owner(condition.slot);
         return owner != nullptr && owner->id == names_.find_id(condition.other);
       }
       case Kind::is_ok:

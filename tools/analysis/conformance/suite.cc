@@ -8,6 +8,7 @@
 #include <numeric>
 #include <utility>
 
+#include "models/protocol/server_text.h"
 #include "models/scenario/build.h"
 #include "sim/base/text.h"
 
@@ -17,16 +18,11 @@ namespace {
 constexpr std::size_t kCandidateWalks = 80;
 constexpr std::size_t kSelectedWalks = 12;
 
-std::string format_slot_range(protocol::SlotRange range) {
-  if (range.first == range.last) return std::to_string(range.first);
-  return fmt::format("{}-{}", range.first, range.last);
-}
-
 void describe_view(const scenario::ViewSpec& view, std::vector<std::string>& parts) {
   const auto add_slots = [&](const auto& entries, const char* relation) {
     for (const scenario::ViewSpec::SlotEntry& entry : entries) {
-      parts.push_back(fmt::format("has {} {} {}", format_slot_range(entry.slots.value), relation,
-                                  entry.node.empty() ? "no node" : entry.node));
+      parts.push_back(fmt::format("has {} {} {}", protocol::format_slot_range(entry.slots.value),
+                                  relation, entry.node.empty() ? "no node" : entry.node));
     }
   };
   const auto add_nodes = [&](const std::vector<std::string>& nodes, const char* text) {
@@ -142,7 +138,7 @@ std::vector<std::string> describe_cluster(const scenario::Scenario& scenario) {
   const auto anchors = scenario::anchor_slots(scenario);
   for (const scenario::NodeSpec& node : scenario.nodes) {
     std::vector<std::string> slots, keys;
-    for (const auto& range : node.slots) slots.push_back(format_slot_range(range.value));
+    for (const auto& range : node.slots) slots.push_back(protocol::format_slot_range(range.value));
     for (const auto& [owner, slot] : anchors) {
       if (owner == node.name.value) slots.push_back(std::to_string(slot));
     }

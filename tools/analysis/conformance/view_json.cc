@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <map>
 
+#include "models/protocol/server_text.h"
+
 namespace slotlab::conformance {
 namespace {
 
@@ -26,9 +28,9 @@ std::vector<SlotRange> complement_ranges(std::vector<SlotRange> assigned) {
   return gaps;
 }
 
-Json open_slots_to_json(const std::vector<node::OpenSlot>& open_slots, const NameMap& names) {
+Json open_slots_to_json(const std::vector<protocol::OpenSlot>& open_slots, const NameMap& names) {
   Json out = Json::object();
-  for (const node::OpenSlot& open_slot : open_slots) {
+  for (const protocol::OpenSlot& open_slot : open_slots) {
     out[std::to_string(open_slot.slot)] = names.find_name(open_slot.id);
   }
   return out;
@@ -39,8 +41,7 @@ Json open_slots_to_json(const std::vector<node::OpenSlot>& open_slots, const Nam
 std::string format_ranges(const std::vector<SlotRange>& slots) {
   std::string out;
   for (const SlotRange& range : slots) {
-    out += fmt::format("{}{}", out.empty() ? "" : ",", range.first);
-    if (range.last != range.first) out += fmt::format("-{}", range.last);
+    out += (out.empty() ? "" : ",") + protocol::format_slot_range(range);
   }
   return out;
 }
@@ -50,9 +51,9 @@ Json make_view_json(const properties::NodeSnapshot& snapshot, const NameMap& nam
   if (snapshot.status >= sim::Status::down) return {{"down", true}};
   if (!snapshot.view) return {{"unreachable", snapshot.error}};
   const properties::LocalView& local = *snapshot.view;
-  const node::NodeLine& me = local.myself();
-  std::map<std::string, node::NodeLine> rows;
-  for (const node::NodeLine& line : local.nodes) rows[names.find_name(line.id)] = line;
+  const protocol::NodeLine& me = local.myself();
+  std::map<std::string, protocol::NodeLine> rows;
+  for (const protocol::NodeLine& line : local.nodes) rows[names.find_name(line.id)] = line;
   const auto name_or = [&](const std::string& id, const char* fallback) {
     return id.empty() ? fallback : names.find_name(id);
   };
@@ -83,7 +84,7 @@ Json make_view_json(const properties::NodeSnapshot& snapshot, const NameMap& nam
   view["migrating"] = open_slots_to_json(me.migrating, names);
   view["importing"] = open_slots_to_json(me.importing, names);
   // CLUSTER NODES reports a slot that is both migrating and importing only as migrating.
-  for (const node::OpenSlot& open : me.migrating)
+  for (const protocol::OpenSlot& open : me.migrating)
     view["importing"].erase(std::to_string(open.slot));
   view["keys"] = Json::object();
   for (const auto& [slot, keys] : snapshot.keys) view["keys"][std::to_string(slot)] = keys;

@@ -4,6 +4,8 @@
 
 #include <stdexcept>
 
+#include "models/protocol/node_names.h"
+#include "models/protocol/server_text.h"
 #include "sim/base/text.h"
 
 namespace slotlab::replay {
@@ -183,8 +185,7 @@ std::string format_bus_packet(const BusPacket& packet, const protocol::Directory
   if (packet.type == PacketType::update) {
     text += fmt::format(" configEpoch {} slots {{{}}}", fields.subject_epoch, fields.subject_slots);
   }
-  for (const protocol::Identity& each : directory.identities) replace_all(text, each.id, each.name);
-  return text;
+  return protocol::replace_ids(std::move(text), directory.identities);
 }
 
 std::string make_probe_packet() {
@@ -248,8 +249,7 @@ std::string format_slot_ranges(const std::vector<protocol::SlotRange>& ranges) {
   for (std::size_t i = 0; i < ranges.size(); ++i) {
     const protocol::Slot first = ranges[i].first;
     while (i + 1 < ranges.size() && ranges[i + 1].first == ranges[i].last + 1) ++i;
-    const protocol::Slot last = ranges[i].last;
-    parts.push_back(first == last ? std::to_string(first) : fmt::format("{}-{}", first, last));
+    parts.push_back(protocol::format_slot_range({first, ranges[i].last}));
   }
   return join_with_spaces(parts);
 }

@@ -5,8 +5,8 @@
 #include <deque>
 #include <map>
 
+#include "models/protocol/reply_reader.h"
 #include "tools/analysis/replay/comparison.h"
-#include "tools/cluster/reply_reader.h"
 
 namespace slotlab::replay {
 
@@ -32,7 +32,7 @@ class ClientProxy {
  private:
   struct Session {
     Socket socket;
-    cluster::ReplyReader reader;
+    protocol::ReplyReader reader;
     std::deque<Args> pending;  // commands without a reply, oldest first
   };
   struct NodeClients {

@@ -8,7 +8,8 @@
 #include <array>
 
 #include "models/node/persistence/nodes_format.h"
-#include "models/node/persistence/nodes_text.h"
+#include "models/protocol/nodes_text.h"
+#include "models/protocol/server_text.h"
 #include "sim/base/text.h"
 #include "tools/analysis/replay/bus_packet.h"
 
@@ -76,7 +77,7 @@ std::optional<Divergence> compare_fields(ActorId node, std::map<std::string, std
 std::optional<Divergence> compare_state_field(ActorId node, const node::NodeState& state,
                                               const Reply& cluster_info) {
   const std::string model = state.memory.state_ok ? "ok" : "fail";
-  const std::string server = find_info_field(cluster_info, "cluster_state");
+  const std::string server = protocol::find_info_field(cluster_info.text, "cluster_state");
   if (model == server) return std::nullopt;
   return Divergence{node, "cluster state", model, server};
 }
@@ -98,20 +99,12 @@ std::string format_command_name(const Args& command) {
   return name;
 }
 
-std::string find_info_field(const Reply& info, const std::string& name) {
-  const std::string prefix = name + ":";
-  for (const std::string_view line : split_whitespace(info.text)) {
-    if (line.starts_with(prefix)) return std::string(line.substr(prefix.size()));
-  }
-  return {};
-}
-
-Fields describe_node_table(const std::vector<node::NodeLine>& lines, const NodeNamer& name_of) {
+Fields describe_node_table(const std::vector<protocol::NodeLine>& lines, const NodeNamer& name_of) {
   Fields fields;
-  for (const node::NodeLine& line : lines) {
+  for (const protocol::NodeLine& line : lines) {
     if (line.handshake) {
       // Its ID is random. The model omits a handshake with an address that it already knows.
-      const bool is_new = std::ranges::count(lines, line.port, &node::NodeLine::port) == 1;
+      const bool is_new = std::ranges::count(lines, line.port, &protocol::NodeLine::port) == 1;
       if (is_new) fields[fmt::format("handshake with port {}", line.port)] = "in progress";
       continue;
     }
@@ -122,10 +115,10 @@ Fields describe_node_table(const std::vector<node::NodeLine>& lines, const NodeN
     if (!line.no_addr) fields["port of " + name] = std::to_string(line.port);
     if (line.pfail || line.fail) fields["failure flag of " + name] = line.fail ? "FAIL" : "PFAIL";
     if (!line.slots.empty()) fields["slots of " + name] = format_slot_ranges(line.slots);
-    for (const node::OpenSlot& open : line.migrating) {
+    for (const protocol::OpenSlot& open : line.migrating) {
       fields[fmt::format("state of slot {}", open.slot)] = "migrating to " + name_of(open.id);
     }
-    for (const node::OpenSlot& open : line.importing) {
+    for (const protocol::OpenSlot& open : line.importing) {
       fields[fmt::format("state of slot {}", open.slot)] = "importing from " + name_of(open.id);
     }
   }
@@ -138,9 +131,9 @@ Comparator::Comparator(const ModelRun& model, ServerGroup& servers)
 }
 
 Fields Comparator::read_node_table(ActorId node, const std::string& text) const {
-  std::vector<node::NodeLine> lines;
+  std::vector<protocol::NodeLine> lines;
   try {
-    lines = node::parse_nodes_text(text, "CLUSTER NODES").nodes;
+    lines = protocol::parse_nodes_text(text, "CLUSTER NODES").nodes;
   } catch (const InputError& error) {
     throw Divergence{node, "node table", "well-formed", error.what()};
   }
@@ -154,7 +147,7 @@ std::optional<Divergence> Comparator::compare_view(ActorId node, const node::Nod
       servers_.query_all(node, {{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}});
   Fields server = read_node_table(node, replies[0].text);
   model["current epoch"] = std::to_string(state.config.current_epoch);
-  server["current epoch"] = find_info_field(replies[1], "cluster_current_epoch");
+  server["current epoch"] = protocol::find_info_field(replies[1].text, "cluster_current_epoch");
   if (auto found = compare_fields(node, std::move(model), std::move(server))) return found;
   if (!includes_state) return std::nullopt;
   return compare_state_field(node, state, replies[1]);
@@ -212,7 +205,7 @@ std::string Comparator::format_comparable(const Args& command, Reply reply) {
   } else if (name == "CLUSTER INFO") {
     Args fields;
     for (const std::string field : kClusterInfoFields) {
-      fields.push_back(field + ":" + find_info_field(reply, field));
+      fields.push_back(field + ":" + protocol::find_info_field(reply.text, field));
     }
     return join_with_spaces(fields);
   } else if (name == "CLUSTER SLOTS") {

@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "models/node/persistence/nodes_text.h"
+#include "models/protocol/nodes_text.h"
 #include "tools/analysis/replay/server_group.h"
 
 namespace slotlab::replay {
@@ -16,7 +16,7 @@ using Fields = std::map<std::string, std::string>;  // values by name, such as "
 using NodeNamer = std::function<std::string(const std::string& id)>;
 
 // Returns the open slots, and the role, config epoch, port, failure flag and slots of each node.
-Fields describe_node_table(const std::vector<node::NodeLine>& lines, const NodeNamer& name_of);
+Fields describe_node_table(const std::vector<protocol::NodeLine>& lines, const NodeNamer& name_of);
 
 class Comparator {
  public:
@@ -50,8 +50,5 @@ class Comparator {
 
 // Returns "GET" or "CLUSTER NODES", in upper case. REQUIRES: `command` is not empty.
 std::string format_command_name(const Args& command);
-
-// Returns the value of a field of INFO or CLUSTER INFO, or an empty string.
-std::string find_info_field(const Reply& info, const std::string& name);
 
 }  // namespace slotlab::replay

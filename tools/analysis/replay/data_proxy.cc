@@ -5,27 +5,13 @@
 
 #include "models/protocol/packet.h"
 #include "models/protocol/replication.h"
+#include "models/protocol/reply_reader.h"
+#include "models/protocol/server_text.h"
 #include "sim/base/text.h"
 #include "tools/analysis/replay/comparison.h"
 
 namespace slotlab::replay {
 namespace {
-
-// Removes up to `size` bytes and the CRLF after them.
-std::string_view take_terminated(std::string_view& bytes, std::size_t size) {
-  const std::string_view taken = bytes.substr(0, size);
-  bytes.remove_prefix(std::min(taken.size() + 2, bytes.size()));
-  return taken;
-}
-
-std::string_view take_line(std::string_view& bytes) {
-  return take_terminated(bytes, bytes.find("\r\n"));
-}
-
-// Parses "*3" or "$5". Returns 0 for any other line.
-std::size_t read_length(std::string_view line, char type) {
-  return line.starts_with(type) ? read_digits<std::size_t>(line.substr(1)).value_or(0) : 0;
-}
 
 // Whether the model has no message for this command. The target of a Valkey migration replicates
 // all commands of its source.
@@ -84,15 +70,19 @@ std::vector<MessageKey> select_messages(const Activation& activation, ActorId to
 std::vector<Frame> split_frames(std::string_view bytes) {
   std::vector<Frame> frames;
   while (!bytes.empty()) {
-    const std::string_view start = bytes;
-    const std::string_view line = take_line(bytes);
+    // Outside an array, a "$" line precedes an RDB file, which is not a string.
+    const protocol::RespToken header =
+        protocol::scan_token(bytes).value_or(protocol::RespToken{.line = bytes});
+    std::size_t size = header.line.size() + 2;
     Args args;
-    while (args.size() < read_length(line, '*') && !bytes.empty()) {
-      const std::size_t size = read_length(take_line(bytes), '$');
-      args.push_back(to_upper(take_terminated(bytes, size)));
+    while (header.line.starts_with('*') && args.size() < header.items && size < bytes.size()) {
+      const auto arg = protocol::scan_token(bytes.substr(size));
+      args.push_back(arg ? to_upper(arg->data) : "");
+      size += arg ? arg->size : bytes.size();
     }
-    if (args.empty()) args.push_back(to_upper(line));
-    frames.push_back({args, std::string(start.substr(0, start.size() - bytes.size()))});
+    if (args.empty()) args.push_back(to_upper(header.line));
+    frames.push_back({args, std::string(bytes.substr(0, size))});
+    bytes.remove_prefix(frames.back().bytes.size());
   }
   return frames;
 }
@@ -331,8 +321,8 @@ void DataProxy::load_snapshot(ActorId replica, ActorId master) {
     // The keys survive a crash only once the replica has rewritten its AOF.
     const Reply info = servers_.execute(replica, {"INFO", "persistence"});
     return servers_.receive(link->initiator).find("ACK") != std::string::npos &&
-           find_info_field(info, "aof_rewrite_in_progress") == "0" &&
-           find_info_field(info, "aof_rewrite_scheduled") == "0";
+           protocol::find_info_field(info.text, "aof_rewrite_in_progress") == "0" &&
+           protocol::find_info_field(info.text, "aof_rewrite_scheduled") == "0";
   };
   if (!servers_.tick_until(replica, has_loaded)) {
     throw Divergence{replica, "snapshot from " + model_.name(master), "loaded", "not loaded"};

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "models/protocol/node_names.h"
+#include "models/protocol/server_text.h"
 #include "sim/base/text.h"
 
 namespace slotlab::replay {
@@ -66,10 +68,9 @@ void describe_shards_reply(const Reply& reply, const Inspection& inspection, Fie
 // Returns the non-empty fields of an INFO reply that have one of the names.
 Fields select_info_fields(const Reply& info, const std::vector<std::string_view>& names) {
   Fields fields;
-  for (const std::string_view line : split_whitespace(info.text)) {
-    const std::size_t colon = line.find(':');
-    if (colon == line.npos || std::ranges::count(names, line.substr(0, colon)) == 0) continue;
-    fields.emplace(line.substr(0, colon), line.substr(colon + 1));
+  for (const std::string_view name : names) {
+    std::string value = protocol::find_info_field(info.text, name);
+    if (!value.empty()) fields.emplace(name, std::move(value));
   }
   return fields;
 }
@@ -154,19 +155,19 @@ void ObservationLog::update(std::size_t event, const std::string& node, const st
 
 Fields describe_nodes_conf(const std::string& text, const std::string& prefix,
                            const NodeNamer& name_of) {
-  node::NodesText table;
+  protocol::NodesText table;
   try {
-    table = node::parse_nodes_text(text, "nodes.conf");
+    table = protocol::parse_nodes_text(text, "nodes.conf");
   } catch (const InputError& error) {
     return {{prefix + "syntax", error.what()}};
   }
   Fields fields = describe_node_table(table.nodes, name_of);
   fields["current epoch"] = std::to_string(table.current_epoch.value_or(0));
   fields["last vote epoch"] = std::to_string(table.last_vote_epoch.value_or(0));
-  for (const node::NodeLine& line : table.nodes) {
+  for (const protocol::NodeLine& line : table.nodes) {
     if (line.no_failover) fields["nofailover flag of " + name_of(line.id)] = "set";
     std::vector<std::string> shard;  // its ID may be random
-    for (const node::NodeLine& other : table.nodes) {
+    for (const protocol::NodeLine& other : table.nodes) {
       if (other.shard_id == line.shard_id) shard.push_back(name_of(other.id));
     }
     std::ranges::sort(shard);
@@ -249,10 +250,8 @@ void ReplayObserver::read_logs(std::size_t event) {
     const std::string& log = servers_.log(node);
     const std::size_t known = std::exchange(output_sizes_[node], log.size());
     if (known >= log.size()) continue;
-    std::string text = servers_.to_model_ids(log.substr(known));
-    for (const protocol::Identity& each : model_.settings().directory.identities) {
-      replace_all(text, each.id, each.name);
-    }
+    std::string text = protocol::replace_ids(servers_.to_model_ids(log.substr(known)),
+                                             model_.settings().directory.identities);
     output_.push_back({event, model_.name(node), "log", std::move(text)});
   }
 }

@@ -7,6 +7,7 @@
 #include "models/node/replication_history.h"
 #include "models/protocol/replication.h"
 #include "models/protocol/rules.h"
+#include "models/protocol/server_text.h"
 #include "sim/os/clock.h"
 #include "tools/analysis/replay/client_proxy.h"
 #include "tools/analysis/replay/observer.h"
@@ -117,7 +118,7 @@ class Replayer {
       return false;
     }
     const Reply info = servers_.execute(master, {"INFO", "replication"});
-    if (find_info_field(info, "master_repl_offset") != "0") return false;
+    if (protocol::find_info_field(info.text, "master_repl_offset") != "0") return false;
     servers_.execute(master, {"FUNCTION", "FLUSH"});
     return true;
   }

@@ -4,10 +4,10 @@
 
 #include <utility>
 
+#include "models/protocol/reply_reader.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/cluster/process/process_cluster.h"
-#include "tools/cluster/reply_reader.h"
 
 namespace slotlab::replay {
 namespace {
@@ -149,7 +149,7 @@ std::vector<Reply> ServerGroup::query_all(ActorId node, const std::vector<Args>&
   std::string request;
   for (const Args& args : commands) protocol::append_request(request, args);
   send(at(node).control, request);
-  cluster::ReplyReader reader;
+  protocol::ReplyReader reader;
   reader.feed(std::exchange(receive(at(node).control), {}));
   std::vector<Reply> replies;
   while (replies.size() < commands.size()) {

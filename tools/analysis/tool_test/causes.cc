@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 
+#include "models/protocol/server_text.h"
 #include "tools/analysis/tool_test/invariant_monitor.h"
 
 namespace slotlab::tool_test {
@@ -94,7 +95,7 @@ std::set<std::string> list_errors(const TestRun& run) {
 
 // Returns whether the program sent this command again after a redirection.
 bool is_redirected(const ToolCommand& command, std::span<const ToolCommand> later) {
-  return (command.error.starts_with("MOVED ") || command.error.starts_with("ASK ")) &&
+  return protocol::parse_redirection(command.error) &&
          std::ranges::find(later, command.args, &ToolCommand::args) != later.end();
 }
 

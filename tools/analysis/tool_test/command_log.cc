@@ -1,11 +1,10 @@
 #include "tools/analysis/tool_test/command_log.h"
 
-#include <fmt/format.h>
-
 #include <set>
 
 #include "models/node/replies.h"
 #include "models/protocol/key_slot.h"
+#include "models/protocol/node_names.h"
 #include "sim/base/printable.h"
 
 namespace slotlab::tool_test {
@@ -72,25 +71,16 @@ std::optional<protocol::Slot> find_command_slot(const protocol::Args& args) {
   return protocol::key_slot(keys.front());
 }
 
-CommandLog::CommandLog(serve::ClusterServer& server) : server_(server) {
-  for (std::size_t i = 0; i < server.node_count(); ++i) {
-    const cluster::Endpoint& node = server.cluster().endpoints()[i];
-    names_.emplace_back(server.initial_id(i), node.name);
-    names_.emplace_back(fmt::format("{}@{}", node.address(), node.port + 10000), node.name);
-    names_.emplace_back(node.address(), node.name);
-    names_.emplace_back(fmt::format("{} {}", node.ip, node.port), node.name);
-  }
-  // An address can be a prefix of another one.
-  std::ranges::stable_sort(names_, std::greater(),
-                           [](const auto& entry) { return entry.first.size(); });
-}
+CommandLog::CommandLog(serve::ClusterServer& server)
+    : server_(server), identities_(server.list_identities()) {}
 
 std::string CommandLog::substitute_names(std::string text) const {
-  for (const auto& [pattern, name] : names_) {
-    if (text.size() < kMinAddressBytes) break;
-    replace_all(text, pattern, name);
+  using Form = protocol::AddressForm;
+  if (text.size() < kMinAddressBytes) return text;
+  for (const auto form : {Form::with_bus, Form::client, Form::arguments}) {
+    text = protocol::replace_addresses(std::move(text), identities_, form);
   }
-  return text;
+  return protocol::replace_ids(std::move(text), identities_);
 }
 
 std::optional<std::size_t> CommandLog::find_node(const std::string& host,

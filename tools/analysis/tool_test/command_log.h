@@ -35,7 +35,7 @@ class CommandLog {
   void copy_replies();
 
   serve::ClusterServer& server_;
-  std::vector<std::pair<std::string, std::string>> names_;  // (ID or address, name)
+  std::vector<protocol::Identity> identities_;
   std::vector<ToolCommand> commands_;
 };
 

@@ -14,7 +14,7 @@ namespace {
 bool is_searchable(const ClusterSnapshot& members) {
   const auto knows_all = [&](const NodeSnapshot& node) {
     return node.view->nodes.size() == members.nodes.size() &&
-           std::ranges::none_of(node.view->nodes, &node::NodeLine::handshake);
+           std::ranges::none_of(node.view->nodes, &protocol::NodeLine::handshake);
   };
   return are_all_running(members) && std::ranges::all_of(members.nodes, knows_all) &&
          properties::evaluate_property(kSlotHasOwner, members).verdict == sim::Verdict::holds;
@@ -24,7 +24,7 @@ std::string encode_epochs_and_flags(const ClusterSnapshot& members) {
   std::string out;
   for (const NodeSnapshot& node : members.nodes) {
     out += fmt::format("\n{}", node.view->current_epoch);
-    for (const node::NodeLine& line : node.view->nodes) {
+    for (const protocol::NodeLine& line : node.view->nodes) {
       out += fmt::format(" {} {:d}{:d}{:d}", line.epoch, line.replica, line.pfail, line.fail);
     }
   }
@@ -35,13 +35,13 @@ std::string encode_epochs_and_flags(const ClusterSnapshot& members) {
 ClusterSnapshot remove_replicas(ClusterSnapshot members) {
   std::set<std::string> kept;
   for (const NodeSnapshot& node : members.nodes) {
-    for (const node::NodeLine& line : node.view->nodes) {
+    for (const protocol::NodeLine& line : node.view->nodes) {
       kept.insert(line.replica ? line.master_id : line.id);
-      for (const node::OpenSlot& open : line.migrating) kept.insert(open.id);
-      for (const node::OpenSlot& open : line.importing) kept.insert(open.id);
+      for (const protocol::OpenSlot& open : line.migrating) kept.insert(open.id);
+      for (const protocol::OpenSlot& open : line.importing) kept.insert(open.id);
     }
   }
-  const auto is_removed = [&](const node::NodeLine& line) { return !kept.contains(line.id); };
+  const auto is_removed = [&](const protocol::NodeLine& line) { return !kept.contains(line.id); };
   std::erase_if(members.nodes,
                 [&](const NodeSnapshot& node) { return is_removed(node.view->myself()); });
   for (NodeSnapshot& node : members.nodes) std::erase_if(node.view->nodes, is_removed);

@@ -7,6 +7,8 @@
 #include <cctype>
 #include <map>
 
+#include "models/protocol/node_names.h"
+
 namespace slotlab::tool_test {
 namespace {
 
@@ -24,14 +26,12 @@ void add_hash_tags(const scenario::NodeSpec& node, PlaceholderValues& values) {
 }
 
 PlaceholderValues list_placeholders(serve::ClusterServer& server, const std::string& directory) {
-  PlaceholderValues values = {{"directory", directory}};
+  PlaceholderValues values = protocol::list_node_placeholders(server.list_identities());
+  values["directory"] = directory;
   std::vector<std::string> seeds;
   for (std::size_t i = 0; i < server.node_count(); ++i) {
     const cluster::Endpoint& node = server.cluster().endpoints()[i];
     values[node.name] = node.address();
-    values[node.name + ".id"] = server.initial_id(i);
-    values[node.name + ".host"] = node.ip;
-    values[node.name + ".port"] = std::to_string(node.port);
     const auto& specs = server.scenario().nodes;
     const bool is_spare =
         !specs[i].joined && std::ranges::any_of(specs, &scenario::NodeSpec::joined);

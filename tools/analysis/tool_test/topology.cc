@@ -46,7 +46,7 @@ std::string encode_topology(const ClusterSnapshot& snapshot) {
   for (const NodeSnapshot& node : snapshot.nodes) {
     out += '\n';
     if (!node.view) continue;
-    for (const node::NodeLine& line : node.view->nodes) {
+    for (const protocol::NodeLine& line : node.view->nodes) {
       if (line.handshake) continue;
       out += ';' + line.id + line.master_id;
       for (const auto& range : line.slots) out += fmt::format(" {}-{}", range.first, range.last);
@@ -61,7 +61,7 @@ std::vector<protocol::SlotRange> add_assigned_slots(std::vector<protocol::SlotRa
                                                     const ClusterSnapshot& snapshot) {
   for (const NodeSnapshot& node : snapshot.nodes) {
     if (!node.view) continue;
-    for (const node::NodeLine& line : node.view->nodes) {
+    for (const protocol::NodeLine& line : node.view->nodes) {
       std::ranges::copy(line.slots, std::back_inserter(slots));
     }
   }
@@ -126,7 +126,7 @@ std::vector<UnservedSlot> find_unserved_slots(const ClusterSnapshot& snapshot) {
     if (!slot) continue;
     const auto successor = std::ranges::find_if(snapshot.nodes, [&](const NodeSnapshot& peer) {
       if (peer.status != sim::Status::up || peer.view->myself().slots.empty()) return false;
-      const node::NodeLine* last_seen = owner.view->find_node(peer.view->myself().id);
+      const protocol::NodeLine* last_seen = owner.view->find_node(peer.view->myself().id);
       return last_seen != nullptr && last_seen->master_id == owner.view->myself().id;
     });
     out.push_back(

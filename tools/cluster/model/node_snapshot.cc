@@ -13,9 +13,9 @@ protocol::SlotRange find_run_range(const protocol::SlotMap& map, std::size_t run
   return {slots.range(map.runs()[run].first).first, slots.range(last).last};
 }
 
-std::vector<node::OpenSlot> list_open_slots(const protocol::SlotMap& peers,
-                                            const node::NodeSettings& settings) {
-  std::vector<node::OpenSlot> open;
+std::vector<protocol::OpenSlot> list_open_slots(const protocol::SlotMap& peers,
+                                                const node::NodeSettings& settings) {
+  std::vector<protocol::OpenSlot> open;
   for (std::size_t run = 0; run < peers.runs().size(); ++run) {
     const protocol::NodeId peer = peers.runs()[run].node;
     if (peer == protocol::kNoNode) continue;
@@ -27,11 +27,11 @@ std::vector<node::OpenSlot> list_open_slots(const protocol::SlotMap& peers,
   return open;
 }
 
-node::NodeLine make_node_line(const node::DurableState& config, protocol::NodeId id,
-                              const node::NodeSettings& settings) {
+protocol::NodeLine make_node_line(const node::DurableState& config, protocol::NodeId id,
+                                  const node::NodeSettings& settings) {
   const node::NodeRecord& record = config.nodes.at(id);
   const protocol::Identity& identity = settings.directory[id];
-  node::NodeLine line;
+  protocol::NodeLine line;
   line.id = identity.id;
   if (!record.no_addr) {
     line.ip = identity.ip;

@@ -20,7 +20,8 @@ void Elections::record(const NodeEvent& event, Cluster& cluster) {
   const std::string& id = view->myself().id;
   const auto [winner, is_first] = winners_.try_emplace(epoch, Winner{event.node, id});
   const auto masters = static_cast<std::size_t>(std::ranges::count_if(
-      view->nodes, [](const node::NodeLine& line) { return line.master && !line.slots.empty(); }));
+      view->nodes,
+      [](const protocol::NodeLine& line) { return line.master && !line.slots.empty(); }));
   const std::size_t votes = voters_[{epoch, id}].size();
   // Separate clusters count their epochs independently.
   if (!is_first && view->find_node(winner->second.id) != nullptr) {

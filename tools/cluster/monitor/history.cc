@@ -17,7 +17,8 @@ bool claims_slot(const properties::LocalView& view, protocol::Slot slot) {
   return view.find_owner(slot) == &view.myself();
 }
 
-std::optional<protocol::Slot> find_common_slot(const node::NodeLine& a, const node::NodeLine& b) {
+std::optional<protocol::Slot> find_common_slot(const protocol::NodeLine& a,
+                                               const protocol::NodeLine& b) {
   for (const protocol::SlotRange x : a.slots) {
     for (const protocol::SlotRange y : b.slots) {
       if (x.first <= y.last && y.first <= x.last) return std::max(x.first, y.first);
@@ -54,7 +55,7 @@ bool History::NodeRecord::owns(const std::string& key) const {
 bool History::NodeRecord::serves(const std::string& key) const {
   return owns(key) || (is_master && view &&
                        std::ranges::count(view->myself().importing, protocol::key_slot(key),
-                                          &node::OpenSlot::slot) > 0);
+                                          &protocol::OpenSlot::slot) > 0);
 }
 
 // The value of a key that the node does not serve was lost before, whatever happens to the node.
@@ -208,8 +209,8 @@ void History::replace(const std::string& name, const std::string& successor, pro
   NodeRecord& master = nodes_.at(name);
   const NodeRecord& promoted = nodes_.at(successor);
   const std::string& id = master.view->myself().id;
-  const node::NodeLine* const flags = promoted.view->find_node(id);
-  const node::NodeLine* const role = master.view->find_node(promoted.view->myself().id);
+  const protocol::NodeLine* const flags = promoted.view->find_node(id);
+  const protocol::NodeLine* const role = master.view->find_node(promoted.view->myself().id);
   properties::LossFacts facts{.holder = name,
                               .successor = successor,
                               .holder_was_master = true,
@@ -250,7 +251,7 @@ void History::on_demotion(const std::string& name) {
   const std::optional<properties::LocalView>& view = nodes_.at(name).view;
   for (auto& [other, record] : nodes_) {
     if (!view || !record.is_stale() || record.replacement->facts.successor != name) continue;
-    const node::NodeLine* const owner = view->find_owner(record.replacement->slot);
+    const protocol::NodeLine* const owner = view->find_owner(record.replacement->slot);
     if (owner == nullptr || owner->id != record.view->myself().id) continue;
     if (record.replacement->was_master_of_successor && undone_failover_.empty()) {
       undone_failover_ = fmt::format(

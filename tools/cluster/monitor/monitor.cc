@@ -29,7 +29,7 @@ SlotRanges list_open_ranges(const ClusterSnapshot& members) {
   for (const NodeSnapshot& node : members.nodes) {
     if (!node.view || node.status >= sim::Status::down) continue;
     for (const auto* list : {&node.view->myself().migrating, &node.view->myself().importing}) {
-      for (const node::OpenSlot& open : *list) slots.push_back({open.slot, open.slot});
+      for (const protocol::OpenSlot& open : *list) slots.push_back({open.slot, open.slot});
     }
   }
   return slots;
@@ -59,7 +59,7 @@ bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& me
   return std::ranges::any_of(members.nodes, [&](const NodeSnapshot& peer) {
     if (peer.status == sim::Status::permanently_down) return false;
     if (!peer.view) return true;
-    const node::NodeLine* last_seen = master.view->find_node(peer.view->myself().id);
+    const protocol::NodeLine* last_seen = master.view->find_node(peer.view->myself().id);
     return peer.view->myself().master_id == id ||
            (last_seen != nullptr && last_seen->master_id == id);
   });
@@ -256,7 +256,7 @@ bool Monitor::should_serve(const ClusterSnapshot& members, const SlotRanges& slo
   const SlotRanges required = needs_all_slots ? SlotRanges{{0, protocol::kSlots - 1}} : slots;
   for (const NodeSnapshot& node : running.nodes) {
     if (!node.view || cluster_.is_partitioned(node.name)) return false;
-    for (const node::NodeLine& line : node.view->nodes) {
+    for (const protocol::NodeLine& line : node.view->nodes) {
       const auto is_owner = [&](const NodeSnapshot& peer) {
         return peer.view && peer.view->myself().id == line.id;
       };

@@ -32,7 +32,7 @@ struct Observation {
   }
 };
 
-bool is_unavailable_peer(const Cluster& cluster, const node::NodeLine& line) {
+bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line) {
   return std::ranges::any_of(cluster.endpoints(), [&](const Endpoint& node) {
     return node.port == line.port && node.ip == line.ip &&
            cluster.status(node.name) != sim::Status::up;
@@ -62,7 +62,7 @@ Observation observe_views(Cluster& cluster, const QuiescenceOptions& options) {
     }
     bool lacks_owner = false;
     auto& view = result.views.emplace_back();
-    for (const node::NodeLine& line : node.view->nodes) {
+    for (const protocol::NodeLine& line : node.view->nodes) {
       result.is_pending = result.is_pending || line.handshake;
       if (line.handshake) continue;
       view[line.id] = {line.master_id, line.slots.empty() ? 0 : line.epoch, line.pfail, line.fail,
@@ -106,7 +106,7 @@ bool forms_other_cluster(const properties::NodeSnapshot& node,
       return false;
     }
   }
-  return std::ranges::all_of(node.view->nodes, [&](const node::NodeLine& line) {
+  return std::ranges::all_of(node.view->nodes, [&](const protocol::NodeLine& line) {
     return line.handshake || ids.contains(line.id);
   });
 }

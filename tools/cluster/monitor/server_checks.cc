@@ -32,7 +32,8 @@ bool has_only_some_keys(ProcessCluster& cluster, const std::string& node,
     const auto reply = cluster.query(node, {"EXISTS", key.text});
     if (!reply) return false;
     has_key = has_key || reply->number == 1;
-    lacks_key = lacks_key || reply->text.starts_with("ASK ");
+    const auto redirection = protocol::parse_redirection(reply->text);
+    lacks_key = lacks_key || (redirection && redirection->is_ask);
   }
   return has_key && lacks_key;
 }
@@ -40,7 +41,7 @@ bool has_only_some_keys(ProcessCluster& cluster, const std::string& node,
 // Inclusive ranges. The bounds come from a reply, so they need not be slots.
 using ReportedRanges = std::set<std::pair<std::int64_t, std::int64_t>>;
 
-ReportedRanges to_reported_ranges(const node::NodeLine& line) {
+ReportedRanges to_reported_ranges(const protocol::NodeLine& line) {
   ReportedRanges ranges;
   for (const protocol::SlotRange range : line.slots) ranges.emplace(range.first, range.last);
   return ranges;
@@ -85,8 +86,8 @@ struct TopologyComparison {
                  fmt::format("on {}, CLUSTER {} lists {} with {}, but CLUSTER NODES with {}",
                              node.name, command, id, actual, expected)};
   }
-  const node::NodeLine* find_node(const std::string& id) {
-    const node::NodeLine* line = node.view->find_node(id);
+  const protocol::NodeLine* find_node(const std::string& id) {
+    const protocol::NodeLine* line = node.view->find_node(id);
     if (line == nullptr) compare("unknown node", id, "an entry", "none");
     return line;
   }
@@ -105,7 +106,7 @@ void compare_shard(TopologyComparison& comparison, const Reply& shard,
   }
   std::vector<std::string> members;
   for (const Reply& member : find_field(shard, "nodes").items) {
-    const node::NodeLine* line = comparison.find_node(find_field(member, "id").text);
+    const protocol::NodeLine* line = comparison.find_node(find_field(member, "id").text);
     if (line == nullptr) return;
     members.push_back(line->id);
     listed.insert(line->id);
@@ -125,7 +126,7 @@ using NodesById = std::map<std::string, const properties::NodeSnapshot*>;
 bool has_failure_quorum(const properties::LocalView& view, const NodesById& nodes,
                         const std::string& failed_id) {
   std::size_t voters = 0, reports = 0;
-  for (const node::NodeLine& line : view.nodes) {
+  for (const protocol::NodeLine& line : view.nodes) {
     if (!line.master || line.slots.empty()) continue;
     ++voters;
     const auto voter = nodes.find(line.id);
@@ -144,7 +145,7 @@ Violation describe_server_failure(const ServerFailure& failure) {
 }
 
 std::optional<Violation> check_redirection(ProcessCluster& cluster, const Exchange& exchange) {
-  const auto redirection = exchange.reply ? parse_redirection(*exchange.reply) : std::nullopt;
+  const auto redirection = exchange.redirection();
   if (!redirection) return std::nullopt;
   const auto make_violation = [&](const char* detail) {
     return Violation{kValidRedirections, detail,
@@ -181,14 +182,14 @@ std::optional<Violation> check_slots_reply(const properties::NodeSnapshot& node,
     comparison.find_node(master);
     slots[master].emplace(entry.items[0].number, entry.items[1].number);
     for (std::size_t i = 3; i < entry.items.size(); ++i) {
-      const node::NodeLine* replica = comparison.find_node(get_id(entry.items[i]));
+      const protocol::NodeLine* replica = comparison.find_node(get_id(entry.items[i]));
       if (replica == nullptr) continue;
       comparison.compare("replicas", replica->id, "master " + master,
                          replica->master_id.empty() ? "none" : "master " + replica->master_id);
       if (replica->fail) comparison.compare("health", replica->id, "no failure", "a failure");
     }
   }
-  for (const node::NodeLine& line : node.view->nodes) {
+  for (const protocol::NodeLine& line : node.view->nodes) {
     comparison.compare_slots(line.id, slots[line.id], to_reported_ranges(line));
   }
   return comparison.violation;
@@ -199,7 +200,7 @@ std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node
   TopologyComparison comparison{node, "SHARDS"};
   std::set<std::string> listed;
   for (const Reply& shard : reply.items) compare_shard(comparison, shard, listed);
-  for (const node::NodeLine& line : node.view->nodes) {
+  for (const protocol::NodeLine& line : node.view->nodes) {
     if (!listed.contains(line.id)) comparison.compare_slots(line.id, {}, to_reported_ranges(line));
   }
   return comparison.violation;
@@ -212,7 +213,7 @@ std::optional<Violation> check_failure_flags(const properties::ClusterSnapshot& 
   }
   for (const auto& [id, observer] : nodes) {
     if (observer->status != sim::Status::up) continue;
-    for (const node::NodeLine& line : observer->view->nodes) {
+    for (const protocol::NodeLine& line : observer->view->nodes) {
       if (line.no_addr || !nodes.contains(line.id)) continue;
       const properties::NodeSnapshot& peer = *nodes.at(line.id);
       const bool is_up = peer.status == sim::Status::up;

@@ -6,16 +6,16 @@
 #include <string>
 #include <vector>
 
+#include "models/protocol/reply_reader.h"
 #include "tools/cluster/call_table.h"
 #include "tools/cluster/process/process_cluster.h"
 #include "tools/cluster/process/server_setup.h"
-#include "tools/cluster/reply_reader.h"
 
 namespace slotlab::cluster {
 
 struct ProcessCluster::ClientConnection {
   sim::process::StreamId stream = 0;  // 0 until it is opened
-  ReplyReader reader = {};
+  protocol::ReplyReader reader = {};
   std::size_t pending_replies = 0;
   bool authenticating = false;  // the next reply is that to AUTH
 };

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "models/protocol/server_text.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/random/random.h"
@@ -49,7 +50,7 @@ sim::process::IpAddress parse_ip_address(const std::string& text) {
 bool has_unsynced_replica(ProcessCluster& cluster) {
   return std::ranges::any_of(cluster.endpoints(), [&](const Endpoint& node) {
     const auto info = cluster.query(node.name, {"INFO", "replication"});
-    return !info || info->text.find("master_link_status:down") != std::string::npos;
+    return !info || protocol::find_info_field(info->text, "master_link_status") == "down";
   });
 }
 

@@ -95,6 +95,17 @@ std::string ClusterServer::name(std::size_t node) const {
   return options_.scenario.nodes[node].name.value;
 }
 
+std::vector<protocol::Identity> ClusterServer::list_identities() const {
+  std::vector<protocol::Identity> identities;
+  for (const cluster::Endpoint& node : cluster_->endpoints()) {
+    identities.push_back({.name = node.name,
+                          .id = nodes_->initial_id(identities.size()),
+                          .ip = node.ip,
+                          .port = node.port});
+  }
+  return identities;
+}
+
 cluster::SimulatedCluster* ClusterServer::model() const {
   return dynamic_cast<cluster::SimulatedCluster*>(cluster_);
 }

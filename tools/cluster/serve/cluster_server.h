@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "models/protocol/directory.h"
 #include "models/protocol/resp.h"
 #include "models/scenario/scenario.h"
 #include "sim/trace/trace.h"
@@ -109,7 +110,7 @@ class ClusterServer {
 
   std::size_t node_count() const { return options_.scenario.nodes.size(); }
   sim::Status status(std::size_t node) const { return nodes_->status(node); }
-  const std::string& initial_id(std::size_t node) const { return nodes_->initial_id(node); }
+  std::vector<protocol::Identity> list_identities() const;  // with the initial IDs
   NodeBackend& nodes() const { return *nodes_; }
   // These are valid until the next reset(). Of model() and processes(), one is null.
   cluster::Cluster& cluster() const { return *cluster_; }

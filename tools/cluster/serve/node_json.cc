@@ -1,6 +1,6 @@
 #include "tools/cluster/serve/node_json.h"
 
-#include <fmt/format.h>
+#include "models/protocol/server_text.h"
 
 namespace slotlab::serve {
 namespace {
@@ -11,27 +11,26 @@ std::string find_node_name(const NamesById& names, const std::string& id) {
   return names.contains(id) ? names.at(id) : id;
 }
 
-Json open_slots_to_json(const std::vector<node::OpenSlot>& slots, const NamesById& names) {
+Json open_slots_to_json(const std::vector<protocol::OpenSlot>& slots, const NamesById& names) {
   Json out = Json::object();
-  for (const node::OpenSlot& open : slots)
+  for (const protocol::OpenSlot& open : slots)
     out[std::to_string(open.slot)] = find_node_name(names, open.id);
   return out;
 }
 
 Json owners_to_json(const properties::LocalView& view, const NamesById& names) {
   std::map<std::string, std::string> owners;
-  for (const node::NodeLine& line : view.nodes) {
+  for (const protocol::NodeLine& line : view.nodes) {
     for (const protocol::SlotRange& range : line.slots) {
       std::string& text = owners[find_node_name(names, line.id)];
-      text += fmt::format("{}{}", text.empty() ? "" : ",", range.first);
-      if (range.last != range.first) text += fmt::format("-{}", range.last);
+      text += (text.empty() ? "" : ",") + protocol::format_slot_range(range);
     }
   }
   return owners;
 }
 
 Json view_to_json(const properties::LocalView& view, const NamesById& names) {
-  const node::NodeLine& myself = view.myself();
+  const protocol::NodeLine& myself = view.myself();
   return {
       {"id", myself.id},
       {"role", myself.replica ? "replica" : "master"},
@@ -62,9 +61,9 @@ Json operator_to_json(const oper::Operator& oper) {
 Json nodes_to_json(const ClusterServer& server) {
   const std::vector<properties::NodeSnapshot> nodes = server.cluster().snapshot().nodes;
   NamesById names;
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    names[server.initial_id(i)] = nodes[i].name;
-    if (nodes[i].view) names[nodes[i].view->myself().id] = nodes[i].name;
+  for (const protocol::Identity& node : server.list_identities()) names[node.id] = node.name;
+  for (const properties::NodeSnapshot& node : nodes) {
+    if (node.view) names[node.view->myself().id] = node.name;
   }
   Json out = Json::object();
   for (std::size_t i = 0; i < nodes.size(); ++i) {

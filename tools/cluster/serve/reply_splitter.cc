@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "models/protocol/reply_reader.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
-#include "tools/cluster/reply_reader.h"
 
 namespace slotlab::serve {
 namespace {
@@ -19,7 +19,7 @@ bool begins_with_args(const protocol::Args& args, std::initializer_list<std::str
 
 // Formats a RESP2 reply as for a model node, and anything else as the start of its encoding.
 std::string summarize_frame(std::string_view frame) {
-  cluster::ReplyReader reader;
+  protocol::ReplyReader reader;
   reader.feed(frame.substr(0, kMaxDecodedFrameBytes));
   try {
     if (const auto reply = reader.next()) return protocol::to_text(*reply);
@@ -57,23 +57,12 @@ void ReplySplitter::feed(std::string_view bytes) {
 
 // Skips a scalar or the header of an aggregate. Returns false if it is incomplete.
 bool ReplySplitter::scan_value() {
-  const std::size_t line_end = buffer_.find("\r\n", scanned_);
-  if (line_end == std::string::npos) return false;
-  const char type = buffer_[scanned_];
-  const auto is_one_of = [&](std::string_view types) { return types.find(type) != types.npos; };
-  std::size_t end = line_end + 2;
-  if (is_one_of("$=!*~>%|")) {
-    const auto digits = std::string_view(buffer_).substr(scanned_ + 1, line_end - scanned_ - 1);
-    const std::optional<std::uint64_t> length = read_digits<std::uint32_t>(digits);  // none for nil
-    if (length && is_one_of("$=!")) {
-      end += *length + 2;
-      if (end > buffer_.size()) return false;
-    } else if (length) {
-      missing_values_ += is_one_of("%|") ? 2 * *length : *length;
-    }
-  }
-  if (type != '|') --missing_values_;  // an attribute precedes the value that it describes
-  scanned_ = end;
+  const auto token = protocol::scan_token(std::string_view(buffer_).substr(scanned_));
+  if (!token || token->size > buffer_.size() - scanned_) return false;
+  missing_values_ += token->items;
+  // An attribute precedes the value that it describes.
+  if (!token->line.starts_with('|')) --missing_values_;
+  scanned_ += token->size;
   return true;
 }
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "models/protocol/key_slot.h"
-#include "sim/base/text.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -14,15 +13,6 @@ constexpr unsigned kMaxClientRedirections = 5;
 constexpr sim::Duration kClientTimeout = sim::seconds(15);
 
 }  // namespace
-
-std::optional<Redirection> parse_redirection(const protocol::Reply& reply) {
-  if (!reply.is_error()) return std::nullopt;
-  const std::vector<std::string_view> tokens = split(reply.text, ' ');
-  if (tokens.size() != 3 || (tokens[0] != "MOVED" && tokens[0] != "ASK")) return std::nullopt;
-  const auto slot = protocol::parse_slot(tokens[1]);
-  if (!slot) return std::nullopt;
-  return Redirection{tokens[0] == "ASK", *slot, std::string(tokens[2])};
-}
 
 RoutingClient::RoutingClient(EventLoop& loop, ExchangeHandler observer)
     : loop_(loop), observer_(std::move(observer)), connection_(loop.allocate_connection()) {}
@@ -47,7 +37,7 @@ void RoutingClient::send_to(const std::string& node) {
              [this, node](const auto& reply) { on_reply({node, args_, reply}); });
 }
 
-bool RoutingClient::follow(const Redirection& redirection) {
+bool RoutingClient::follow(const protocol::Redirection& redirection) {
   const std::vector<Endpoint>& nodes = loop_.cluster().endpoints();
   const auto alias = aliases_.find(redirection.address);
   const auto target = alias != aliases_.end()
@@ -66,7 +56,7 @@ bool RoutingClient::follow(const Redirection& redirection) {
 
 void RoutingClient::on_reply(const Exchange& exchange) {
   if (observer_) observer_(exchange);
-  const auto redirection = exchange.reply ? parse_redirection(*exchange.reply) : std::nullopt;
+  const auto redirection = exchange.redirection();
   if (redirection && follow(*redirection)) return;
   if (!exchange.succeeded()) {
     owners_.erase(protocol::key_slot(args_[1]));

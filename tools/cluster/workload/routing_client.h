@@ -7,17 +7,10 @@
 #include <optional>
 #include <string>
 
+#include "models/protocol/server_text.h"
 #include "tools/cluster/workload/event_loop.h"
 
 namespace slotlab::cluster {
-
-// A MOVED or ASK reply.
-struct Redirection {
-  bool is_ask = false;
-  protocol::Slot slot = 0;
-  std::string address = {};  // "host:port"
-};
-std::optional<Redirection> parse_redirection(const protocol::Reply& reply);
 
 // One command with its outcome.
 struct Exchange {
@@ -26,6 +19,9 @@ struct Exchange {
   std::optional<protocol::Reply> reply = {};  // nullopt: the command may have been executed
 
   bool succeeded() const { return reply && !reply->is_error(); }
+  std::optional<protocol::Redirection> redirection() const {
+    return reply && reply->is_error() ? protocol::parse_redirection(reply->text) : std::nullopt;
+  }
 };
 using ExchangeHandler = std::function<void(const Exchange&)>;
 
@@ -52,7 +48,7 @@ class RoutingClient {
  private:
   void send_to(const std::string& node);
   void on_reply(const Exchange& exchange);
-  bool follow(const Redirection& redirection);
+  bool follow(const protocol::Redirection& redirection);
 
   EventLoop& loop_;
   ExchangeHandler observer_;

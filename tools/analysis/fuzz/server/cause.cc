@@ -151,13 +151,13 @@ class CauseFinder {
   Match explain_final_views(protocol::Slot slot) const {
     const Node* const claimant = find_claimant(slot);
     for (const Node* node : running_) {
-      const node::NodeLine* const listed = node->view->find_owner(slot);
+      const protocol::NodeLine* const listed = node->view->find_owner(slot);
       if (listed != nullptr && listed->replica) return make_replica_owner_cause(*node, *listed);
       if (claimant == nullptr || node->cluster != claimant->cluster ||
           node->view->nodes.size() == 1) {
         continue;
       }
-      const node::NodeLine* const line = node->view->find_node(claimant->view->myself().id);
+      const protocol::NodeLine* const line = node->view->find_node(claimant->view->myself().id);
       if (line == nullptr) {
         return Cause{fmt::format("{} owns slot {}, but {} has forgotten or never met that node.",
                                  claimant->name, slot, node->name),
@@ -174,13 +174,13 @@ class CauseFinder {
     return claimant == nullptr ? explain_missing_failover(slot) : Match();
   }
 
-  Cause make_replica_owner_cause(const Node& node, const node::NodeLine& line) const {
+  Cause make_replica_owner_cause(const Node& node, const protocol::NodeLine& line) const {
     return {fmt::format("{0} has learned that {1} is a replica, but still lists slots under {1}.",
                         node.name, timeline_.find_name(line.id)),
             "A node lists a replica as the owner of slots", kCampaignEntry};
   }
 
-  Match explain_stale_address(const Node& node, const node::NodeLine& line) const {
+  Match explain_stale_address(const Node& node, const protocol::NodeLine& line) const {
     const std::string name = timeline_.find_name(line.id);
     const auto peer = std::ranges::find(cluster_.endpoints(), name, &cluster::Endpoint::name);
     if (line.myself || peer == cluster_.endpoints().end() ||
@@ -194,7 +194,7 @@ class CauseFinder {
 
   Match explain_missing_failover(protocol::Slot slot) const {
     for (const Node* replica : running_) {
-      const node::NodeLine* const owner = replica->view->find_owner(slot);
+      const protocol::NodeLine* const owner = replica->view->find_owner(slot);
       if (owner == nullptr || owner->id != replica->view->myself().master_id) continue;
       const std::string master = timeline_.find_name(owner->id);
       if (std::ranges::count(running_, master, &Node::name) > 0) continue;
@@ -223,7 +223,7 @@ class CauseFinder {
   Match explain_rival_claim(protocol::Slot slot) const {
     const Node* const claimant = find_claimant(slot);
     for (const Node* node : running_) {
-      const node::NodeLine* const listed = node->view->find_owner(slot);
+      const protocol::NodeLine* const listed = node->view->find_owner(slot);
       if (claimant == nullptr || listed == nullptr || node->cluster != claimant->cluster ||
           listed->id == claimant->view->myself().id ||
           listed->epoch < claimant->view->myself().epoch) {
@@ -292,11 +292,11 @@ class CauseFinder {
   Match explain_topology_reply() const {
     for (const Node* node : running_) {
       if (!violation_.explanation.starts_with("on " + node->name + ",")) continue;
-      for (const node::NodeLine& line : node->view->nodes) {
+      for (const protocol::NodeLine& line : node->view->nodes) {
         if (line.replica && !line.slots.empty()) return make_replica_owner_cause(*node, line);
       }
-      for (const node::NodeLine& line : node->view->nodes) {
-        for (const node::NodeLine& other : node->view->nodes) {
+      for (const protocol::NodeLine& line : node->view->nodes) {
+        for (const protocol::NodeLine& other : node->view->nodes) {
           if (&other == &line || !line.master || !other.master || line.slots.empty() ||
               line.shard_id.empty() || line.shard_id != other.shard_id) {
             continue;
@@ -314,7 +314,7 @@ class CauseFinder {
 
   Match explain_failure_flag() const {
     for (const Node* node : running_) {
-      for (const node::NodeLine& line : node->view->nodes) {
+      for (const protocol::NodeLine& line : node->view->nodes) {
         if (const Match match = explain_stale_address(*node, line)) return match;
         const std::string name = timeline_.find_name(line.id);
         if (!line.slots.empty() || line.fail ||

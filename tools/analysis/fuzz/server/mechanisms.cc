@@ -43,7 +43,7 @@ class MechanismMatcher {
     if (!contains_slot(change_.slots, slot_)) return {};
     if (change_.kind == Kind::release) return match_release_risk();
     if (change_.kind == Kind::migration && change_.peer_view && damage_.key.empty()) {
-      for (const node::OpenSlot& open : change_.peer_view->myself().migrating) {
+      for (const protocol::OpenSlot& open : change_.peer_view->myself().migrating) {
         if (open.id != change_.after->myself().id || open.slot == slot_) continue;
         return make("Two masters migrate slots to each other", make_finding_entry(13),
                     "{node} and {peer} migrated slots to each other. MIGRATE blocks a server "
@@ -151,7 +151,7 @@ class MechanismMatcher {
 
   Match match_promotion_risk() const {
     if (!change_.peer_view) return {};
-    const node::NodeLine& master = change_.peer_view->myself();
+    const protocol::NodeLine& master = change_.peer_view->myself();
     if (const Match match = damage_.key.empty() ? Match() : match_missed_import()) return match;
     if (damage_.write && contains_slot(master.migrating, slot_) &&
         !contains_slot(change_.after->myself().migrating, slot_)) {
@@ -303,7 +303,7 @@ class MechanismMatcher {
                   "lowered its config epoch to {other}, and the old claim of {peer} won.",
                   std::to_string(epoch));
     }
-    const node::NodeLine* const source = change_.after->find_owner(slot_);
+    const protocol::NodeLine* const source = change_.after->find_owner(slot_);
     if (source->epoch <= epoch && is_after(find_request(change_.node, "MIGRATESLOTS"), &gain)) {
       return make("A stale heartbeat ends a handoff", make_finding_entry(18),
                   "{node} was migrating slot {slot} back to {peer}, and took an old heartbeat for "

@@ -45,7 +45,7 @@ oper::Plan make_documented_plan(const RunContext& context, const scenario::Migra
     return plan;
   }
   for (const std::string& name : context.scenario.node_names()) {
-    const node::NodeLine* line = view.find_node(context.binding.find_node(name).id);
+    const protocol::NodeLine* line = view.find_node(context.binding.find_node(name).id);
     if (line == nullptr || !line->master || name == from || name == to) continue;
     plan.push_back(oper::make_setslot_step(name, slot, "NODE", to));
     plan.back().error_policy = oper::kContinueOnFailure;
@@ -54,8 +54,8 @@ oper::Plan make_documented_plan(const RunContext& context, const scenario::Migra
 }
 
 bool is_slot_open(const properties::LocalView& view, protocol::Slot slot) {
-  return std::ranges::count(view.myself().migrating, slot, &node::OpenSlot::slot) > 0 ||
-         std::ranges::count(view.myself().importing, slot, &node::OpenSlot::slot) > 0;
+  return std::ranges::count(view.myself().migrating, slot, &protocol::OpenSlot::slot) > 0 ||
+         std::ranges::count(view.myself().importing, slot, &protocol::OpenSlot::slot) > 0;
 }
 
 }  // namespace
@@ -68,7 +68,7 @@ oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction
     view = query_view(context, to);
   }
   if (!view) return {{}, "the destination is unavailable"};
-  const node::NodeLine* owner = view->find_owner(migrate.slots.first);
+  const protocol::NodeLine* owner = view->find_owner(migrate.slots.first);
   const std::string from = owner == nullptr ? "" : find_node_name(context, owner->id);
   if (!context.is_node(from)) return {{}, to + " knows no owner of the slot"};
   if (from == to) return {{}, to + " already owns the slot"};

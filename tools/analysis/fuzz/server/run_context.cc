@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "models/protocol/key_slot.h"
+#include "models/protocol/node_names.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
@@ -315,9 +316,8 @@ void RunContext::report(Violation violation) {
 
 std::string RunContext::summarize(const std::string& text) const {
   std::string line = binding.replace_ids_with_names(text);
-  for (const cluster::Endpoint& node : cluster.endpoints()) {
-    replace_all(line, node.address(), node.name);
-    replace_all(line, fmt::format("{} {}", node.ip, node.port), node.name);
+  for (const auto form : {protocol::AddressForm::client, protocol::AddressForm::arguments}) {
+    line = protocol::replace_addresses(std::move(line), cluster.endpoints(), form);
   }
   replace_all(line, "\r", "");
   replace_all(line, "\n", " ");

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "models/operator/operator.h"
+#include "models/protocol/node_names.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/excerpt.h"
 #include "tools/analysis/fuzz/server/migration_plan.h"
@@ -113,7 +114,7 @@ void ScriptRunner::finish_part(Task& task, const std::string& error) {
 void ScriptRunner::watch_migration(const Task& task, const scenario::MigrateAction& migrate) {
   const auto view =
       context_.is_up(migrate.to) ? context_.cluster.snapshot_node(migrate.to).view : std::nullopt;
-  const node::NodeLine* owner = view ? view->find_owner(migrate.slots.first) : nullptr;
+  const protocol::NodeLine* owner = view ? view->find_owner(migrate.slots.first) : nullptr;
   if (owner != nullptr && (owner->myself || owner->id == view->myself().master_id)) {
     context_.outcome.covered.insert(make_step_goal(task.index));
     context_.outcome.covered.insert(make_operation_goal("atomic-migration"));
@@ -133,10 +134,9 @@ void ScriptRunner::skip(Task& task, const std::string& reason) {
 
 std::string ScriptRunner::expand_placeholders(std::string text) const {
   if (text.find('<') == std::string::npos) return text;
-  for (const protocol::Identity& node : context_.binding.nodes.identities) {
-    replace_all(text, "<" + node.name + ".id>", node.id);
-    replace_all(text, "<" + node.name + ".host>", node.ip);
-    replace_all(text, "<" + node.name + ".port>", std::to_string(node.port));
+  for (const auto& [name, value] :
+       protocol::list_node_placeholders(context_.binding.nodes.identities)) {
+    replace_all(text, "<" + name + ">", value);
   }
   return text;
 }
@@ -268,7 +268,7 @@ std::vector<RunContext::LeftOpenSlot> ScriptRunner::list_open_slots() const {
   for (const properties::NodeSnapshot& node : context_.cluster.snapshot().nodes) {
     if (node.status != sim::Status::up || !node.view || !node.view->myself().master) continue;
     for (const auto* list : {&node.view->myself().migrating, &node.view->myself().importing}) {
-      for (const node::OpenSlot& open : *list) slots.push_back({node.name, open.slot, ""});
+      for (const protocol::OpenSlot& open : *list) slots.push_back({node.name, open.slot, ""});
     }
   }
   return slots;

@@ -18,9 +18,9 @@ SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b) {
   return cluster::subtract_ranges(a, cluster::subtract_ranges(a, b));
 }
 
-SlotRanges to_ranges(const std::vector<node::OpenSlot>& slots) {
+SlotRanges to_ranges(const std::vector<protocol::OpenSlot>& slots) {
   SlotRanges ranges;
-  for (const node::OpenSlot& open : slots) ranges.push_back({open.slot, open.slot});
+  for (const protocol::OpenSlot& open : slots) ranges.push_back({open.slot, open.slot});
   return ranges;
 }
 
@@ -40,7 +40,7 @@ std::string describe_ranges(const SlotRanges& slots) {
 std::map<std::string, SlotRanges> group_by_owner(SlotRanges slots,
                                                  const properties::LocalView& view) {
   std::map<std::string, SlotRanges> groups;
-  for (const node::NodeLine& line : view.nodes) {
+  for (const protocol::NodeLine& line : view.nodes) {
     SlotRanges owned = intersect_ranges(slots, line.slots);
     if (owned.empty()) continue;
     slots = cluster::subtract_ranges(std::move(slots), owned);
@@ -73,8 +73,8 @@ bool contains_slot(const SlotRanges& slots, protocol::Slot slot) {
       slots, [&](protocol::SlotRange range) { return range.first <= slot && slot <= range.last; });
 }
 
-bool contains_slot(const std::vector<node::OpenSlot>& slots, protocol::Slot slot) {
-  return std::ranges::count(slots, slot, &node::OpenSlot::slot) > 0;
+bool contains_slot(const std::vector<protocol::OpenSlot>& slots, protocol::Slot slot) {
+  return std::ranges::count(slots, slot, &protocol::OpenSlot::slot) > 0;
 }
 
 bool is_claimed(const SharedView& view, protocol::Slot slot) {
@@ -252,8 +252,8 @@ SharedView Timeline::read_view(Node& node) {
   if (!config || *config == node.config) return nullptr;
   node.config = std::move(*config);
   try {
-    node::NodesText table = node::parse_nodes_text(node.config, "nodes.conf");
-    if (std::ranges::count(table.nodes, true, &node::NodeLine::myself) != 1) return nullptr;
+    protocol::NodesText table = protocol::parse_nodes_text(node.config, "nodes.conf");
+    if (std::ranges::count(table.nodes, true, &protocol::NodeLine::myself) != 1) return nullptr;
     return std::make_shared<const properties::LocalView>(properties::LocalView{
         .nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)});
   } catch (const InputError&) {
@@ -295,16 +295,16 @@ Change::Reason Timeline::find_reason(const Node& node,
 }
 
 void Timeline::add_merges(Node& node, const SharedView& before) {
-  for (const node::NodeLine& line : node.view->nodes) {
+  for (const protocol::NodeLine& line : node.view->nodes) {
     if (before->find_node(line.id) != nullptr) continue;
     const Node* const peer = find_node(find_name(line.id));
     if (peer == nullptr || peer == &node || !peer->view) continue;
     // Nodes that have never known each other's owners belong to different clusters.
     bool has_conflict = false, shares_owner = false;
-    for (const node::NodeLine& own : before->nodes) {
+    for (const protocol::NodeLine& own : before->nodes) {
       if (own.slots.empty()) continue;
       shares_owner = shares_owner || (!own.myself && peer->view->find_node(own.id) != nullptr);
-      for (const node::NodeLine& other : peer->view->nodes) {
+      for (const protocol::NodeLine& other : peer->view->nodes) {
         has_conflict |= own.id != other.id && !intersect_ranges(own.slots, other.slots).empty();
       }
     }
@@ -321,7 +321,7 @@ void Timeline::add_merges(Node& node, const SharedView& before) {
 }
 
 void Timeline::add_promotion(Node& node, const SharedView& before) {
-  const node::NodeLine& myself = node.view->myself();
+  const protocol::NodeLine& myself = node.view->myself();
   const std::string master = find_name(before->myself().master_id);
   const std::optional<Change::Reason> reason = std::exchange(node.promotion, std::nullopt);
   node.failover = Change::Reason::election;
@@ -357,7 +357,7 @@ Change::Reason Timeline::add_gains(Node& node, const SharedView& before) {
   if (gained.empty()) return reason;
   for (const auto& [id, slots] : group_by_owner(gained, *before)) {
     const auto& importing = before->myself().importing;
-    const auto open = std::ranges::find(importing, slots.front().first, &node::OpenSlot::slot);
+    const auto open = std::ranges::find(importing, slots.front().first, &protocol::OpenSlot::slot);
     const std::string source = find_name(open == importing.end() ? id : open->id);
     reason = find_reason(node, {"SETSLOT", "ADDSLOTS", "ADDSLOTSRANGE"});
     if (open != importing.end() && reason != Change::Reason::fix) reason = Change::Reason::import;
@@ -376,7 +376,7 @@ Change::Reason Timeline::add_gains(Node& node, const SharedView& before) {
 }
 
 void Timeline::add_epoch(Node& node, const SharedView& before, Change::Reason gain) {
-  const node::NodeLine &old = before->myself(), &myself = node.view->myself();
+  const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
   if (!old.master || !myself.master || old.epoch == myself.epoch) return;
   Change::Reason reason = gain != Change::Reason::other ? gain : find_reason(node, {"BUMPEPOCH"});
   if (node.has_collision && gain == Change::Reason::other) reason = Change::Reason::collision;
@@ -406,10 +406,10 @@ void Timeline::add_releases(Node& node, const SharedView& before) {
 }
 
 void Timeline::add_open_slots(Node& node, const SharedView& before) {
-  const node::NodeLine &old = before->myself(), &myself = node.view->myself();
+  const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
   if (!myself.master) return;
   const auto add_new = [&](Change::Kind kind, const auto& was, const auto& is, const char* text) {
-    for (const node::OpenSlot& open : is) {
+    for (const protocol::OpenSlot& open : is) {
       if (std::ranges::count(was, open) > 0) continue;
       const std::string peer = find_name(open.id);
       add(node,
@@ -424,7 +424,7 @@ void Timeline::add_open_slots(Node& node, const SharedView& before) {
   };
   add_new(Change::Kind::import, old.importing, myself.importing, "imports slot {} from {}");
   add_new(Change::Kind::migration, old.migrating, myself.migrating, "migrates slot {} to {}");
-  for (const node::OpenSlot& open : old.importing) {
+  for (const protocol::OpenSlot& open : old.importing) {
     if (contains_slot(myself.importing, open.slot) || is_claimed(node.view, open.slot)) continue;
     const SlotRanges slots = {{open.slot, open.slot}};
     add(node,

@@ -18,7 +18,7 @@ using cluster::SlotRanges;
 using SharedView = std::shared_ptr<const properties::LocalView>;
 
 bool contains_slot(const SlotRanges& slots, protocol::Slot slot);
-bool contains_slot(const std::vector<node::OpenSlot>& slots, protocol::Slot slot);
+bool contains_slot(const std::vector<protocol::OpenSlot>& slots, protocol::Slot slot);
 // Returns true if the view's own node claims the slot. `view` may be null.
 bool is_claimed(const SharedView& view, protocol::Slot slot);
 

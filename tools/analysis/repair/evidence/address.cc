@@ -20,7 +20,7 @@ std::optional<Address> parse_address(std::string_view text) {
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   Address address{std::string(host),
                   read_number<std::uint16_t>(text.substr(colon + 1)).value_or(0)};
-  if (!address.is_known() || !node::is_host(host)) return std::nullopt;
+  if (!address.is_known() || !protocol::is_host(host)) return std::nullopt;
   return address;
 }
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "models/node/persistence/nodes_text.h"
+#include "models/protocol/nodes_text.h"
 
 namespace slotlab::repair {
 
@@ -25,12 +25,12 @@ struct Address {
   std::string text() const { return host + ":" + std::to_string(port); }
 };
 
-inline Address get_address(const node::NodeLine& line) {
+inline Address get_address(const protocol::NodeLine& line) {
   return {line.ip, line.port, line.hostname};
 }
 
-// Parses HOST:PORT or [HOST]:PORT. Returns nullopt unless node::is_host() accepts the host and the
-// port is in 1..65535.
+// Parses HOST:PORT or [HOST]:PORT. Returns nullopt unless protocol::is_host() accepts the host and
+// the port is in 1..65535.
 std::optional<Address> parse_address(std::string_view text);
 
 }  // namespace slotlab::repair

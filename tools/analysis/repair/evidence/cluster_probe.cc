@@ -59,7 +59,7 @@ bool is_table_of(const protocol::Reply& reply, const std::string& id) {
 // Whether the view is that of a replica that flags its own master.
 bool has_failing_master(const View& view) {
   const auto master =
-      std::ranges::find(view.table.nodes, view.self()->master_id, &node::NodeLine::id);
+      std::ranges::find(view.table.nodes, view.self()->master_id, &protocol::NodeLine::id);
   return master != view.table.nodes.end() && (master->fail || master->pfail);
 }
 
@@ -149,7 +149,7 @@ class ClusterProbe {
   void query_node(NodeProbe& probe) const {
     const std::unique_ptr<Session> session = transport_.connect(probe.address);
     View view = query_view(*session, probe.address);
-    const node::NodeLine self = *view.self();
+    const protocol::NodeLine self = *view.self();
     if (!probe.id.empty() && self.id != probe.id) {
       throw cluster::ConnectionError(
           fmt::format("another node ({}) replies at this address; to inspect it, add --from {}",
@@ -189,7 +189,7 @@ class ClusterProbe {
     pending_.erase(probe.id);
     const NodeFacts& facts = out_.nodes[probe.id] = std::move(probe.facts);
     if (!probe.view) return;
-    for (const node::NodeLine& line : probe.view->table.nodes) {
+    for (const protocol::NodeLine& line : probe.view->table.nodes) {
       if (line.fail || line.pfail) flagged_.insert(line.id);
       if (!get_address(line).is_known() || line.handshake || line.no_addr) continue;
       if (!out_.nodes.contains(line.id) && !pending_[line.id].connected) pending_[line.id] = line;
@@ -209,10 +209,10 @@ class ClusterProbe {
   // Returns the address of a slot owner to which the other nodes redirect clients, if the owner was
   // reached at another one.
   std::optional<Address> find_untried_address(const View& own) const {
-    const node::NodeLine& self = *own.self();
+    const protocol::NodeLine& self = *own.self();
     if (self.slots.empty() || flagged_.contains(self.id)) return std::nullopt;
     for (const View& view : out_.views) {
-      const auto line = std::ranges::find(view.table.nodes, self.id, &node::NodeLine::id);
+      const auto line = std::ranges::find(view.table.nodes, self.id, &protocol::NodeLine::id);
       if (line == view.table.nodes.end() || line->myself || !line->connected) continue;
       const Address address = get_address(*line);
       if (address.is_known() && address.text() != own.reached_at.text()) return address;
@@ -315,8 +315,8 @@ class ClusterProbe {
   Transport& transport_;
   const ProbeOptions& options_;
   const sim::Budget& budget_;
-  std::map<std::string, node::NodeLine> pending_;  // listed and not queried yet, by id
-  std::set<std::string> flagged_;                  // ids
+  std::map<std::string, protocol::NodeLine> pending_;  // listed and not queried yet, by id
+  std::set<std::string> flagged_;                      // ids
   Evidence out_{.live = true};
 };
 

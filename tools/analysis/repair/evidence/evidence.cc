@@ -7,14 +7,14 @@
 
 namespace slotlab::repair {
 
-const node::NodeLine* View::self() const {
-  const auto line = std::ranges::find_if(table.nodes, &node::NodeLine::myself);
+const protocol::NodeLine* View::self() const {
+  const auto line = std::ranges::find_if(table.nodes, &protocol::NodeLine::myself);
   return line == table.nodes.end() ? nullptr : &*line;
 }
 
 bool View::reaches_majority() const {
   std::size_t owners = 0, flagged = 0;
-  for (const node::NodeLine& line : table.nodes) {
+  for (const protocol::NodeLine& line : table.nodes) {
     if (line.slots.empty() || line.replica) continue;
     ++owners;
     if (line.fail || line.pfail || line.no_addr) ++flagged;
@@ -65,7 +65,7 @@ std::optional<std::string> find_node_id(const Evidence& evidence, const std::str
   if (!wanted) return std::nullopt;
   for (const View& view : evidence.views) {
     if (view.reached_at.text() == wanted->text() && view.self()) reached.insert(view.self()->id);
-    for (const node::NodeLine& line : view.table.nodes) {
+    for (const protocol::NodeLine& line : view.table.nodes) {
       if (line.handshake || line.port != wanted->port || line.ip != wanted->host) continue;
       (line.myself ? own : line.fail ? failed : healthy).insert(line.id);
     }

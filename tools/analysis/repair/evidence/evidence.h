@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "models/node/persistence/nodes_text.h"
+#include "models/protocol/nodes_text.h"
 #include "tools/analysis/repair/evidence/address.h"
 #include "tools/analysis/repair/evidence/migration_jobs.h"
 
@@ -29,16 +29,16 @@ struct View {
     check,       // redis-cli --cluster check: each reachable node's own line, without its epoch
   };
   Format format = Format::nodes;
-  std::string source = {};     // a file name or an address
-  node::NodesText table = {};  // not empty; distinct ids; no OpenSlot::id in Format::check
-  Address reached_at = {};     // from the connection or the pasted command, if known
-  bool partial = false;        // lines may be missing, so an absent node or slot proves nothing
+  std::string source = {};         // a file name or an address
+  protocol::NodesText table = {};  // not empty; distinct ids; no OpenSlot::id in Format::check
+  Address reached_at = {};         // from the connection or the pasted command, if known
+  bool partial = false;            // lines may be missing, so an absent node or slot proves nothing
 
   bool has_all_columns() const { return format == Format::nodes || format == Format::nodes_conf; }
   bool reaches_majority() const;  // false if it flags at least half of the slot owners
   std::string location() const;   // FILE:LINE of the first line
   // Returns the line flagged myself. Null in an excerpt and in the last three formats.
-  const node::NodeLine* self() const;
+  const protocol::NodeLine* self() const;
 };
 
 // A pasted reply to CLUSTER INFO, or another report of the cluster state.

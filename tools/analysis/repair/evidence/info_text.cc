@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "models/protocol/server_text.h"
 #include "sim/base/text.h"
 
 namespace slotlab::repair {
@@ -70,7 +71,7 @@ void read_replication(std::string_view name, std::string_view value, NodeFacts& 
     facts.reports_master = !facts.reports_replica;
   }
   if (name == "connected_slaves") facts.connected_replicas = number;
-  if (name == "master_host") facts.master_address.host = node::is_host(value) ? value : "?";
+  if (name == "master_host") facts.master_address.host = protocol::is_host(value) ? value : "?";
   if (name == "master_port")
     facts.master_address.port = read_digits<std::uint16_t>(value).value_or(0);
   if (name == "master_link_status") {
@@ -124,9 +125,9 @@ bool read_info_line(std::string_view line, NodeFacts& facts) {
     facts.databases.emplace();
     facts.replication.keys = 0;
   }
-  const std::string_view name = line.substr(0, line.find(':'));
-  if (name == line) return true;
-  const std::string_view value = line.substr(name.size() + 1);
+  const auto field = protocol::split_info_line(line);
+  if (!field) return true;
+  const auto [name, value] = *field;
   if (!is_valid_info_value(name, value)) return false;
   // Redis 8 also has fields such as db0_distrib_strings_sizes.
   if (name.starts_with("db") && read_digits<std::uint64_t>(name.substr(2)))

@@ -33,10 +33,7 @@ bool is_field(std::string_view text) {
 std::vector<protocol::SlotRange> parse_slot_ranges(std::string_view text) {
   std::vector<protocol::SlotRange> ranges;
   for (const std::string_view token : split_whitespace(text)) {
-    // Valkey prints both bounds even if they are equal.
-    const auto dash = token.find('-');
-    const bool single_slot = dash != token.npos && token.substr(0, dash) == token.substr(dash + 1);
-    const auto range = protocol::parse_slot_range(single_slot ? token.substr(0, dash) : token);
+    const auto range = protocol::parse_slot_range(token);
     if (range) ranges.push_back(*range);
   }
   return ranges;

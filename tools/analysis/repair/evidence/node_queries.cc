@@ -180,7 +180,7 @@ std::string query_parameter(Session& session, const std::string& name) {
 }
 
 // CLUSTER SHARDS lists both ports of a node. Returns the one from which the bus port derives, or 0.
-std::uint16_t infer_peer_port(Session& session, const node::NodeLine& self) {
+std::uint16_t infer_peer_port(Session& session, const protocol::NodeLine& self) {
   if (self.bus_port == self.port + kBusPortOffset) return 0;
   std::vector<std::string> values;
   append_scalars(session.call({"CLUSTER", "SHARDS"}), values);
@@ -212,7 +212,7 @@ std::optional<std::set<std::string>> query_shard(Session& session, const std::st
 
 bool lists_unassigned_slot(const View& view) {
   std::size_t assigned = 0;
-  for (const node::NodeLine& line : view.table.nodes) {
+  for (const protocol::NodeLine& line : view.table.nodes) {
     for (const protocol::SlotRange& range : line.slots) assigned += range.last + 1u - range.first;
   }
   return assigned < protocol::kSlots;
@@ -230,14 +230,14 @@ void read_info_reply(Session& session, NodeFacts& facts) {
 View query_view(Session& session, const Address& address) {
   const std::string text = query(session, {"CLUSTER", "NODES"}, Reply::Type::bulk).text;
   View view{.source = address.text(),
-            .table = node::parse_nodes_text(text, address.text()),
+            .table = protocol::parse_nodes_text(text, address.text()),
             .reached_at = address};
-  const std::vector<node::NodeLine>& lines = view.table.nodes;
-  if (std::ranges::count_if(lines, &node::NodeLine::myself) != 1 || view.self()->handshake) {
+  const std::vector<protocol::NodeLine>& lines = view.table.nodes;
+  if (std::ranges::count_if(lines, &protocol::NodeLine::myself) != 1 || view.self()->handshake) {
     throw ConnectionError("CLUSTER NODES: expected one line flagged myself");
   }
   std::set<std::string> ids;
-  for (const node::NodeLine& line : lines) ids.insert(line.id);
+  for (const protocol::NodeLine& line : lines) ids.insert(line.id);
   if (ids.size() != lines.size()) throw ConnectionError("CLUSTER NODES: an id appears twice");
   if (ids.size() > kMaxClusterNodes) throw ConnectionError("CLUSTER NODES: too many nodes");
   return view;
@@ -297,7 +297,7 @@ ReplicationState query_replication(Session& session) {
   return facts.replication;
 }
 
-void query_write_pause(Session& session, const node::NodeLine& self, NodeFacts& facts) {
+void query_write_pause(Session& session, const protocol::NodeLine& self, NodeFacts& facts) {
   const auto [product, release] = parse_release(facts.version);
   if (self.slots.empty() || (product == "valkey" && release >= 900)) return;
   const protocol::SlotRange owned = std::ranges::max(
@@ -319,7 +319,8 @@ bool query_prefers_hostnames(Session& session) {
   return query_parameter(session, "cluster-preferred-endpoint-type") == "hostname";
 }
 
-std::uint16_t query_peer_port(Session& session, const node::NodeLine& self, bool session_uses_tls) {
+std::uint16_t query_peer_port(Session& session, const protocol::NodeLine& self,
+                              bool session_uses_tls) {
   const std::string tls_cluster = query_parameter(session, "tls-cluster");
   if (tls_cluster.empty()) return infer_peer_port(session, self);
   if ((tls_cluster == "yes") == session_uses_tls) return 0;

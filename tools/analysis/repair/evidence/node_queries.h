@@ -31,7 +31,8 @@ ReplicationState query_replication(Session& session);
 // lists the port for the client's kind of connection, but MIGRATE uses TLS exactly if tls-cluster
 // is set. Error replies are ignored.
 // SOURCE: Redis 7.0.15, migrateGetSocket and deriveAnnouncedPorts in src/cluster.c.
-std::uint16_t query_peer_port(Session& session, const node::NodeLine& self, bool session_uses_tls);
+std::uint16_t query_peer_port(Session& session, const protocol::NodeLine& self,
+                              bool session_uses_tls);
 // Whether the node redirects clients to host names. False if CONFIG is denied or renamed.
 bool query_prefers_hostnames(Session& session);
 
@@ -47,7 +48,7 @@ void query_key_names(Session& session, protocol::Slot slot, SlotKeys& keys);
 // Sets NodeFacts::paused if INFO does not report it. PFCOUNT of a missing key changes nothing, but
 // a write pause delays it. The session must not be used afterwards. Error replies are ignored.
 // SOURCE: Redis 7.0.15, processCommand in src/server.c.
-void query_write_pause(Session& session, const node::NodeLine& self, NodeFacts& facts);
+void query_write_pause(Session& session, const protocol::NodeLine& self, NodeFacts& facts);
 
 // Lists the atomic slot migrations, if this server version has them.
 std::vector<MigrationJob> query_jobs(Session& session, const std::string& version);

@@ -43,7 +43,7 @@ SlotSet find_open_slots(const Topology& topology) {
   SlotSet open;
   for (const auto& [name, member] : topology.members) {
     for (const auto* open_slots : {&member.line.migrating, &member.line.importing}) {
-      for (const node::OpenSlot& each : *open_slots) open.set(each.slot);
+      for (const protocol::OpenSlot& each : *open_slots) open.set(each.slot);
     }
   }
   return open;

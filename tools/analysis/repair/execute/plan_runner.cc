@@ -114,8 +114,8 @@ std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment
 // MIGRATING come last: the transaction clears that state, which has an effect only on an owner.
 std::vector<std::vector<Slot>> list_foreign_slots(const Member& node) {
   SlotSet foreign = ~node.slots, migrating;
-  for (const node::OpenSlot& open : node.line.importing) foreign.reset(open.slot);
-  for (const node::OpenSlot& open : node.line.migrating) migrating.set(open.slot);
+  for (const protocol::OpenSlot& open : node.line.importing) foreign.reset(open.slot);
+  for (const protocol::OpenSlot& open : node.line.migrating) migrating.set(open.slot);
   std::vector<std::vector<Slot>> batches;
   for (const Slot slot : list_slots(foreign & ~migrating)) {
     if (batches.empty() || batches.back().size() == kSlotsPerTransaction) batches.emplace_back();

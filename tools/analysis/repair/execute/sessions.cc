@@ -42,7 +42,7 @@ bool is_queried_master(const Member& member) {
 }
 
 // Returns the first property that differs, or null.
-const char* find_change(const node::NodeLine& before, const node::NodeLine& now) {
+const char* find_change(const protocol::NodeLine& before, const protocol::NodeLine& now) {
   if (now.id != before.id) return "node id";
   if (now.replica != before.replica) return "role";
   if (now.replica && now.master_id != before.master_id) return "master";
@@ -121,9 +121,9 @@ NodeFacts Sessions::read_info(const std::string& node, const std::vector<std::st
 }
 
 void Sessions::require_unchanged(const Member& member) try {
-  const node::NodesText table =
-      node::parse_nodes_text(query(member.name, {"CLUSTER", "NODES"}), member.name);
-  const auto self = std::ranges::find_if(table.nodes, &node::NodeLine::myself);
+  const protocol::NodesText table =
+      protocol::parse_nodes_text(query(member.name, {"CLUSTER", "NODES"}), member.name);
+  const auto self = std::ranges::find_if(table.nodes, &protocol::NodeLine::myself);
   const char* change = self == table.nodes.end() ? "node id" : find_change(member.line, *self);
   if (change == nullptr) return;
   throw RepairStop{RepairOutcome::drift, fmt::format("the {} of {} has changed since the diagnosis",

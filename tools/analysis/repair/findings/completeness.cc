@@ -37,7 +37,7 @@ void check_queries(const Evidence& evidence, Diagnosis& out) {
 }
 
 void check_master_lines(const Member& master, Diagnosis& out) {
-  const node::NodeLine& own = master.line;
+  const protocol::NodeLine& own = master.line;
   bool linked = own.master && !own.fail && !own.pfail && !own.no_addr && !own.handshake;
   Names addresses;
   for (const auto& [viewer, line] : master.seen_by) {
@@ -73,7 +73,7 @@ std::string describe_replica_conflict(const Evidence& evidence, const Topology& 
   if (!id.empty() && !stream.id.empty() && id != stream.id) return "it has another master_replid";
   const Address& used = facts.master_address;
   if (evidence.live || used.host.empty()) return "";
-  const auto is_used = [&](const node::NodeLine& line) {
+  const auto is_used = [&](const protocol::NodeLine& line) {
     return (used.host == line.ip || used.host == line.hostname) &&
            (used.port == 0 || used.port == line.port ||
             used.port + kBusPortOffset == line.bus_port);
@@ -132,7 +132,7 @@ void check_slot_maps(Diagnosis& out) {
   SlotSet differing;
   for (const auto& [viewer, view] : out.topology.views) {
     SlotSet assigned, wrong;
-    for (const node::NodeLine& line : view.table.nodes) {
+    for (const protocol::NodeLine& line : view.table.nodes) {
       if (line.slots.empty()) continue;
       const SlotSet slots = make_slot_set(line);
       wrong |= slots & ~out.topology.find_by_id(line.id)->slots;

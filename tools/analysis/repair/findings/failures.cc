@@ -88,7 +88,7 @@ class FailureCheck {
     }
     for (const std::string& name : moved_) {
       const Member& member = topology_.at(name);
-      const node::NodeLine& listed =
+      const protocol::NodeLine& listed =
           member.seen_by.empty() ? member.line : member.seen_by.begin()->second;
       changes.insert(fmt::format("{} (was {})", name, get_address(listed).text()));
       if (member.is_owner()) finding.warning = false;

@@ -41,7 +41,7 @@ class MembershipCheck {
   bool can_forget(const Member& stale) const {
     for (const auto& [name, member] : topology_.members) {
       for (const auto* slots : {&member.line.migrating, &member.line.importing}) {
-        if (std::ranges::count(*slots, stale.line.id, &node::OpenSlot::id) > 0) return false;
+        if (std::ranges::count(*slots, stale.line.id, &protocol::OpenSlot::id) > 0) return false;
       }
     }
     const auto lists_slots = [](const auto& each) { return !each.second.slots.empty(); };
@@ -208,10 +208,10 @@ bool check_one_cluster(Diagnosis& out) {
   if (remaining.empty()) return true;
   const std::string first = remaining.begin()->first;
   Names reached = {remaining.begin()->second->self()->id};
-  const auto is_reached = [&](const node::NodeLine& line) { return reached.contains(line.id); };
+  const auto is_reached = [&](const protocol::NodeLine& line) { return reached.contains(line.id); };
   const auto connect = [&](const auto& each) {
     if (std::ranges::none_of(each.second->table.nodes, is_reached)) return false;
-    for (const node::NodeLine& line : each.second->table.nodes) reached.insert(line.id);
+    for (const protocol::NodeLine& line : each.second->table.nodes) reached.insert(line.id);
     return true;
   };
   while (std::erase_if(remaining, connect) > 0) continue;

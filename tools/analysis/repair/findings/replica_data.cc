@@ -85,7 +85,7 @@ class ReplicaComparison {
   SlotSet list_incoming_slots() const {
     SlotSet slots;
     for (const auto& [name, member] : topology_.members) {
-      for (const node::OpenSlot& open : member.line.migrating) {
+      for (const protocol::OpenSlot& open : member.line.migrating) {
         if (open.id == master_.line.id) slots.set(open.slot);
       }
     }
@@ -138,7 +138,7 @@ class ReplicaComparison {
     // SOURCE: Valkey 9.1.0, verifyClusterConfigWithData; docs/findings.md, finding 11.
     if (replica.facts.version.starts_with("valkey")) {
       SlotSet deleted = ~master_.slots;
-      for (const node::OpenSlot& open : replica.line.importing) deleted.reset(open.slot);
+      for (const protocol::OpenSlot& open : replica.line.importing) deleted.reset(open.slot);
       const NodeKeys& keys = replica.facts.replica_keys;
       if (const std::uint64_t moved = count_keys_in(keys, deleted & list_incoming_slots())) {
         return {.obstacle = fmt::format(

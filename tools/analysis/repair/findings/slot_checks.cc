@@ -77,7 +77,7 @@ class SlotCheck {
                              " involves a node that no view lists");
       return;
     }
-    node::NodeLine migrated;
+    protocol::NodeLine migrated;
     migrated.slots = migration.job.slots;
     Finding finding{.kind = FindingKind::atomic_migration,
                     .slots = list_slots(make_slot_set(migrated)),

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "models/protocol/server_text.h"
+
 namespace slotlab::repair {
 namespace {
 
@@ -58,7 +60,7 @@ class SlotClassifier {
     std::vector<const std::string*> owners;  // by slot; null if unassigned
   };
 
-  std::string find_name(const node::OpenSlot& open) const {
+  std::string find_name(const protocol::OpenSlot& open) const {
     const Member* peer = topology_.find_by_id(open.id);
     return peer == nullptr ? "" : peer->name;
   }
@@ -67,7 +69,7 @@ class SlotClassifier {
     const auto view = topology_.views.find(master.name);
     if (view == topology_.views.end()) return;
     std::vector<const std::string*> owners(protocol::kSlots);
-    for (const node::NodeLine& line : view->second.table.nodes) {
+    for (const protocol::NodeLine& line : view->second.table.nodes) {
       const std::string* owner = &topology_.names.at(line.id);
       for (const protocol::SlotRange& range : line.slots) {
         std::fill(owners.begin() + range.first, owners.begin() + range.last + 1, owner);
@@ -219,8 +221,7 @@ std::string format_slot_list(const std::vector<protocol::Slot>& slots, std::size
     if (parts.size() == max_ranges) {
       more += end - i;
     } else {
-      parts.push_back(end - i == 1 ? fmt::format("{}", slots[i])
-                                   : fmt::format("{}-{}", slots[i], slots[end - 1]));
+      parts.push_back(protocol::format_slot_range({slots[i], slots[end - 1]}));
     }
     i = end;
   }

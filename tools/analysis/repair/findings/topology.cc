@@ -10,7 +10,7 @@
 namespace slotlab::repair {
 namespace {
 
-using node::NodeLine;
+using protocol::NodeLine;
 
 bool has_failure_flag(const NodeLine& line) { return line.fail || line.pfail || line.no_addr; }
 

@@ -20,17 +20,17 @@ using Names = std::set<std::string>;
 
 struct Member {
   std::string name;
-  node::NodeLine line;   // its own line if it `replied`, else the one with the highest epoch
-  bool replied = false;  // `line` comes from the node itself
-  Address address;       // for Transport::connect()
-  Address peer_address;  // for MIGRATE and CLUSTER MEET; the bus port is line.bus_port
+  protocol::NodeLine line;  // its own line if it `replied`, else the one with the highest epoch
+  bool replied = false;     // `line` comes from the node itself
+  Address address;          // for Transport::connect()
+  Address peer_address;     // for MIGRATE and CLUSTER MEET; the bus port is line.bus_port
   NodeFacts facts;
   std::string master;  // the name of its master; empty for a master, or if no view lists that
   SlotSet slots;       // its claims; unless it `replied`, only those that no other node has taken
   std::size_t unserved = 0;  // slots that are unassigned or have a failed owner in its own view
-  std::map<std::string, node::NodeLine> seen_by;  // its lines in other views, by viewer
-  Names flags, flagged_by;                        // "fail", "fail?" and "noaddr"; viewers
-  Names unknown_to;                               // nodes whose view lacks it
+  std::map<std::string, protocol::NodeLine> seen_by;  // its lines in other views, by viewer
+  Names flags, flagged_by;                            // "fail", "fail?" and "noaddr"; viewers
+  Names unknown_to;                                   // nodes whose view lacks it
   bool outside = false;  // it knows no other node, owns no slot, and no other view lists it
   bool moved = false;    // other nodes flag it at an address other than peer_address
   // In pasted views: a node reaches it, and those that flag it lack its address or a majority.
@@ -68,7 +68,7 @@ scenario::ImportResult import_topology(const Topology& topology, const std::stri
                                        std::vector<protocol::SlotRange> slots,
                                        bool letter_names = false);
 
-SlotSet make_slot_set(const node::NodeLine& line);
+SlotSet make_slot_set(const protocol::NodeLine& line);
 std::vector<protocol::Slot> list_slots(const SlotSet& slots);
 // Returns "a, b, c". A long list ends with the number of omitted names.
 std::string format_names(const Names& names);

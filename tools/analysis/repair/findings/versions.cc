@@ -42,7 +42,7 @@ void check_replica_version(const Member& replica, Diagnosis& out) {
 
 void check_target_versions(const Member& source, Diagnosis& out) {
   std::map<std::string, SlotSet> by_target;
-  for (const node::OpenSlot& open : source.line.migrating) by_target[open.id].set(open.slot);
+  for (const protocol::OpenSlot& open : source.line.migrating) by_target[open.id].set(open.slot);
   for (const auto& [id, slots] : by_target) {
     const Member* target = out.topology.find_by_id(id);
     if (target == nullptr || can_load(target->facts.version, source.facts.version)) continue;
@@ -61,8 +61,9 @@ void check_target_versions(const Member& source, Diagnosis& out) {
 
 // Whether most peers accept the node's bus connections, but do not reply to its pings.
 bool is_ignored_by_peers(const View& view) {
-  const auto silent = std::ranges::count_if(
-      view.table.nodes, [](const node::NodeLine& line) { return line.pfail && line.connected; });
+  const auto silent = std::ranges::count_if(view.table.nodes, [](const protocol::NodeLine& line) {
+    return line.pfail && line.connected;
+  });
   return silent >= 2 && 2 * silent > std::ssize(view.table.nodes);
 }
 

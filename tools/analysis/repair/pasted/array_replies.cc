@@ -98,7 +98,7 @@ class ArrayReplyParser {
     if (peek(1 + 2 * slots.size()) != "nodes") return false;
     PastedLine& start = *values_[at_].line;
     at_ += 2 + 2 * slots.size();
-    std::vector<node::NodeLine> nodes;
+    std::vector<protocol::NodeLine> nodes;
     while (is_shard_field(peek())) {
       const PastedLine& line = *values_[at_].line;
       Fields fields = read_fields();
@@ -119,8 +119,8 @@ class ArrayReplyParser {
     return fields;
   }
 
-  node::NodeLine make_shard_node(Fields& fields, const PastedLine& line) {
-    node::NodeLine out;
+  protocol::NodeLine make_shard_node(Fields& fields, const PastedLine& line) {
+    protocol::NodeLine out;
     out.line = line.number;
     out.id = text_.read_id(fields["id"]);
     text_.read_address(fields["ip"] + ":" + fields[fields.contains("port") ? "port" : "tls-port"],
@@ -150,11 +150,11 @@ class ArrayReplyParser {
     if (!range || measure_endpoint(2) == 0) return false;
     PastedLine& start = *values_[at_].line;
     at_ += 2;
-    std::vector<node::NodeLine> nodes;
+    std::vector<protocol::NodeLine> nodes;
     while (const std::size_t size = measure_endpoint(0)) {
       const std::string address =
           consists_of(peek(), kDigits) ? ":0" : std::string(peek()) + ":" + std::string(peek(1));
-      node::NodeLine& out = nodes.emplace_back();
+      protocol::NodeLine& out = nodes.emplace_back();
       out.line = values_[at_].line->number;
       out.id = text_.read_id(is_full_id(peek(size - 1)) ? peek(size - 1) : address);
       out.replica = nodes.size() > 1;
@@ -169,7 +169,7 @@ class ArrayReplyParser {
   // After a failover, a shard also lists its failed former master.
   void add_shard(View::Format format, PastedLine& start,
                  const std::vector<protocol::SlotRange>& slots,
-                 const std::vector<node::NodeLine>& nodes) {
+                 const std::vector<protocol::NodeLine>& nodes) {
     if (nodes.empty()) return;
     const bool repeated = !slots.empty() && first_slots_.contains(slots.front().first);
     if (view_ == nullptr || view_->format != format || repeated) {
@@ -178,12 +178,13 @@ class ArrayReplyParser {
       positions_.clear();
     }
     if (!slots.empty()) first_slots_.insert(slots.front().first);
-    const node::NodeLine& owner = *std::ranges::min_element(
-        nodes, {}, [](const node::NodeLine& line) { return std::pair(line.replica, line.fail); });
-    for (const node::NodeLine& line : nodes) {
+    const protocol::NodeLine& owner = *std::ranges::min_element(
+        nodes, {},
+        [](const protocol::NodeLine& line) { return std::pair(line.replica, line.fail); });
+    for (const protocol::NodeLine& line : nodes) {
       const auto [position, added] = positions_.emplace(line.id, view_->table.nodes.size());
       if (added) view_->table.nodes.push_back(line);
-      node::NodeLine& listed = view_->table.nodes[position->second];
+      protocol::NodeLine& listed = view_->table.nodes[position->second];
       listed.master = !listed.replica;
       listed.connected = !listed.fail;
       if (owner.replica) continue;

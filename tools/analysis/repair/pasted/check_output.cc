@@ -41,14 +41,15 @@ class CheckOutputParser {
   }
 
  private:
-  node::NodeLine& add_node(PastedLine& line, std::string_view id_text, std::string_view address) {
+  protocol::NodeLine& add_node(PastedLine& line, std::string_view id_text,
+                               std::string_view address) {
     const std::string id = text_.read_id(id_text);
     if (view_ == nullptr || view_->table.nodes.size() > kMaxClusterNodes ||
-        std::ranges::count(view_->table.nodes, id, &node::NodeLine::id) > 0) {
+        std::ranges::count(view_->table.nodes, id, &protocol::NodeLine::id) > 0) {
       view_ = &text_.start_view(View::Format::check, line);
       view_->partial = true;
     }
-    node::NodeLine& added = view_->table.nodes.emplace_back();
+    protocol::NodeLine& added = view_->table.nodes.emplace_back();
     added.line = line.number;
     added.id = id;
     added.master = added.connected = true;
@@ -65,7 +66,7 @@ class CheckOutputParser {
     for (std::size_t i = 0; i + 2 < tokens.size(); ++i) {
       if (tokens[i] != "M:" && tokens[i] != "S:") continue;
       if (!is_full_id(tokens[i + 1]) && !has_substring(tokens[i + 2], ":")) continue;
-      node::NodeLine& added = add_node(line, tokens[i + 1], tokens[i + 2]);
+      protocol::NodeLine& added = add_node(line, tokens[i + 1], tokens[i + 2]);
       added.replica = tokens[i] == "S:";
       added.master = !added.replica;
       read_details(line.text);
@@ -76,7 +77,7 @@ class CheckOutputParser {
 
   bool read_details(std::string_view line) {
     if (view_ == nullptr) return false;
-    node::NodeLine& last = view_->table.nodes.back();
+    protocol::NodeLine& last = view_->table.nodes.back();
     const std::string_view master = last.replica ? find_word_after(line, "replicates ") : "";
     if (!master.empty()) last.master_id = text_.read_id(master);
     if (!has_substring(line, "slots:") || !has_substring(line, " slots)")) return !master.empty();
@@ -90,16 +91,16 @@ class CheckOutputParser {
     if (state != "migrating" && state != "importing") return false;
     const auto ranges = parse_listed_slots(find_word_after(line.text, "ing state "));
     if (ranges.empty()) return false;
-    node::NodeLine& listed = find_or_add_node(line, find_word_after(line.text, "Node "));
+    protocol::NodeLine& listed = find_or_add_node(line, find_word_after(line.text, "Node "));
     for (const protocol::SlotRange& range : ranges) {
       (state == "migrating" ? listed.migrating : listed.importing).push_back({range.first, ""});
     }
     return true;
   }
 
-  node::NodeLine& find_or_add_node(PastedLine& line, std::string_view address) {
+  protocol::NodeLine& find_or_add_node(PastedLine& line, std::string_view address) {
     if (view_ != nullptr) {
-      for (node::NodeLine& listed : view_->table.nodes) {
+      for (protocol::NodeLine& listed : view_->table.nodes) {
         if (get_address(listed).text() == address) return listed;
       }
     }

@@ -1,6 +1,6 @@
 // Finds the lines of CLUSTER NODES and nodes.conf by their flags column. They may have a log
 // prefix, be wrapped or joined, or have redacted ids and addresses. Each is restored to the
-// server's syntax and given to node::parse_nodes_text().
+// server's syntax and given to protocol::parse_nodes_text().
 #include <algorithm>
 #include <span>
 #include <utility>
@@ -189,7 +189,7 @@ class NodeLineParser {
   std::string restore_address(std::string_view column) {
     const std::string_view address = column.substr(0, column.find_first_of("@,"));
     const auto colon = address.rfind(':');
-    if (colon != address.npos && node::is_host(address) &&
+    if (colon != address.npos && protocol::is_host(address) &&
         consists_of(address.substr(colon + 1), kDigits)) {
       return std::string(column);
     }
@@ -243,7 +243,7 @@ class NodeLineParser {
     if (columns_.empty()) return;
     std::erase(columns_, "\\");  // marks a wrapped line
     try {
-      add_node(node::parse_nodes_text(restore_line(), text_.file).nodes.front());
+      add_node(protocol::parse_nodes_text(restore_line(), text_.file).nodes.front());
     } catch (const InputError& error) {
       text_.add_error(*first_line_, error.message());
       mark_omission();
@@ -255,22 +255,22 @@ class NodeLineParser {
 
   // Moves the current block to a new view if the lines before it are a view of their own.
   void start_next_view() {
-    std::vector<node::NodeLine> block;
+    std::vector<protocol::NodeLine> block;
     if (view_ != nullptr && block_size_ > 0 && block_follows_self_) {
-      std::vector<node::NodeLine>& lines = view_->table.nodes;
+      std::vector<protocol::NodeLine>& lines = view_->table.nodes;
       block.assign(lines.end() - block_size_, lines.end());
       lines.resize(lines.size() - block.size());
     }
     view_ = &text_.start_view(View::Format::nodes, block.empty() ? *first_line_ : *block_start_);
     ids_.clear();
-    for (const node::NodeLine& line : block) ids_.insert(line.id);
+    for (const protocol::NodeLine& line : block) ids_.insert(line.id);
     view_->table.nodes = std::move(block);
     has_self_ = block_follows_self_ = false;
   }
 
   // Only a repeated id or a second `myself` line shows that a new view has started. Other text
   // between node lines may be a comment or another log record.
-  void add_node(node::NodeLine line) {
+  void add_node(protocol::NodeLine line) {
     while (view_ == nullptr || ids_.contains(line.id) || (has_self_ && line.myself))
       start_next_view();
     if (block_size_++ == 0) {

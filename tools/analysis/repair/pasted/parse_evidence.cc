@@ -16,12 +16,12 @@ namespace {
 bool is_excerpt(const View& view) {
   if (!view.has_all_columns()) return false;
   std::set<std::string> ids = {""};
-  for (const node::NodeLine& line : view.table.nodes) ids.insert(line.id);
+  for (const protocol::NodeLine& line : view.table.nodes) ids.insert(line.id);
   const auto is_listed = [&](const std::string& id) { return ids.contains(id); };
   return view.self() == nullptr ||
-         !std::ranges::all_of(view.table.nodes, is_listed, &node::NodeLine::master_id) ||
-         !std::ranges::all_of(view.self()->migrating, is_listed, &node::OpenSlot::id) ||
-         !std::ranges::all_of(view.self()->importing, is_listed, &node::OpenSlot::id);
+         !std::ranges::all_of(view.table.nodes, is_listed, &protocol::NodeLine::master_id) ||
+         !std::ranges::all_of(view.self()->migrating, is_listed, &protocol::OpenSlot::id) ||
+         !std::ranges::all_of(view.self()->importing, is_listed, &protocol::OpenSlot::id);
 }
 
 // Views with equal keys are taken for outputs of one node at different times.

@@ -134,7 +134,8 @@ std::string PastedText::read_id(std::string_view text) {
   return fmt::format("{:0<40}", fmt::format("{}{:08x}", start, hash.checksum()));
 }
 
-void PastedText::read_address(std::string_view text, const PastedLine& line, node::NodeLine& out) {
+void PastedText::read_address(std::string_view text, const PastedLine& line,
+                              protocol::NodeLine& out) {
   if (const auto address = parse_address(text)) {
     out.ip = address->host;
     out.port = address->port;

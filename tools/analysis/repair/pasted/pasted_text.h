@@ -38,7 +38,7 @@ struct PastedText {
   // Returns `text` if it is a node id. Otherwise derives an id from it and sets Evidence::redacted.
   std::string read_id(std::string_view text);
   // Sets the address of `out` from HOST:PORT, or calls reject_address().
-  void read_address(std::string_view text, const PastedLine& line, node::NodeLine& out);
+  void read_address(std::string_view text, const PastedLine& line, protocol::NodeLine& out);
   // Records an error, and sets Evidence::redacted.
   void reject_address(std::string_view text, const PastedLine& line);
 };

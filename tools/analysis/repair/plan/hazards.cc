@@ -153,7 +153,7 @@ const Member* find_demoted(const SlotContext& context, const Finding& finding,
     const Member& member = context.topology.at(node);
     SlotSet kept = member.slots;
     for (const protocol::Slot slot : finding.slots) kept.reset(slot);
-    for (const node::OpenSlot& open : member.line.migrating) kept.reset(open.slot);
+    for (const protocol::OpenSlot& open : member.line.migrating) kept.reset(open.slot);
     if (node != candidate.owner && kept.none()) return &member;
   }
   return nullptr;

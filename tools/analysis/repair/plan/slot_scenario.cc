@@ -20,7 +20,7 @@ void require(bool condition, const char* reason) {
   if (!condition) throw InputError(reason);
 }
 
-bool lists_slot(const node::NodeLine& line, Slot slot) {
+bool lists_slot(const protocol::NodeLine& line, Slot slot) {
   return std::ranges::any_of(line.slots, [&](const protocol::SlotRange& range) {
     return range.first <= slot && slot <= range.last;
   });
@@ -160,9 +160,9 @@ class SlotScenarioBuilder {
     return other == nodes_.end() ? viewer : *other;
   }
 
-  void add_open_slot(const Member& member, const std::vector<node::OpenSlot>& open_slots,
+  void add_open_slot(const Member& member, const std::vector<protocol::OpenSlot>& open_slots,
                      std::vector<scenario::ViewSpec::SlotEntry>& entries) const {
-    const auto open = std::ranges::find(open_slots, context_.slot, &node::OpenSlot::slot);
+    const auto open = std::ranges::find(open_slots, context_.slot, &protocol::OpenSlot::slot);
     if (open == open_slots.end()) return;
     const Member* listed = topology_.find_by_id(open->id);
     require(listed != nullptr, "an open slot refers to an unknown node");

@@ -13,10 +13,10 @@
 
 #include "models/protocol/slots.h"
 
-namespace slotlab::node {
+namespace slotlab::protocol {
 
 struct OpenSlot {
-  protocol::Slot slot = 0;
+  Slot slot = 0;
   std::string id;  // the target if migrating, the source if importing
   bool operator==(const OpenSlot&) const = default;
 };
@@ -35,7 +35,7 @@ struct NodeLine {
   std::string master_id;  // empty: none
   std::uint64_t epoch = 0;
   bool connected = false;
-  std::vector<protocol::SlotRange> slots;  // in input order
+  std::vector<SlotRange> slots;  // in input order
   std::vector<OpenSlot> migrating, importing;
 };
 
@@ -52,4 +52,29 @@ bool is_host(std::string_view text);
 // ERRORS: throws InputError with the line number in `file` and the expected syntax.
 NodesText parse_nodes_text(std::string_view text, const std::string& file);
 
-}  // namespace slotlab::node
+// The rest is for callers that test a few columns of many replies. It does not allocate, and
+// accepts names in place of IDs. Its results point into its input.
+
+// The columns of one line, which are not validated. Missing ones are empty.
+struct NodeColumns {
+  std::string_view id, address, flags, master_id, ping_sent, pong_received, epoch, link_state;
+  std::string_view slots;  // all remaining columns; see take_column()
+
+  bool has_flag(std::string_view flag) const;
+};
+NodeColumns split_node_line(std::string_view line);
+// Removes the first column and the whitespace around it from `rest`, and returns that column or "".
+std::string_view take_column(std::string_view& rest);
+
+// "0-5460", "7", "[7->-peer]" or "[7-<-peer]".
+struct SlotColumn {
+  enum class Kind : std::uint8_t { owned, migrating, importing };
+  Kind kind = Kind::owned;
+  SlotRange range = {};        // a single slot unless `owned`
+  std::string_view peer = {};  // empty if `owned`
+
+  bool contains(std::uint64_t slot) const { return range.first <= slot && slot <= range.last; }
+};
+std::optional<SlotColumn> parse_slot_column(std::string_view column);
+
+}  // namespace slotlab::protocol

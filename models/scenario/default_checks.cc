@@ -2,6 +2,16 @@
 
 namespace slotlab::scenario {
 
+void add_check(Scenario& scenario, sim::Modality modality, const std::string& property,
+               const std::string& then) {
+  scenario.checks.push_back({.property = {property}, .then = then, .modality = modality});
+  scenario.expects.push_back({.check = {scenario.checks.back().name()},
+                              .dialect = {},
+                              .expectation = modality == sim::Modality::sometimes
+                                                 ? Expectation::reached
+                                                 : Expectation::holds});
+}
+
 std::vector<CheckSpec> make_default_checks(const Scenario& scenario) {
   std::vector<CheckSpec> checks;
   const auto add = [&](const char* name, sim::Modality modality, const char* then = "") {

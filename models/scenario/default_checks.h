@@ -1,11 +1,17 @@
-// The properties of a scenario that names none.
+// The properties of a scenario that names none, or that is built in code.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "models/scenario/scenario.h"
 
 namespace slotlab::scenario {
+
+// Adds a check, and the expectation that it holds or, for `sometimes`, that it is reached. `then`
+// is the second property of `leads_to`.
+void add_check(Scenario& scenario, sim::Modality modality, const std::string& property,
+               const std::string& then = {});
 
 // They cover owners and keys, the replies to clients if there are any, and slots that an operator
 // leaves open although it has finished.

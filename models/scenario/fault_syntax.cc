@@ -11,22 +11,23 @@ using sim::FaultKind;
 using TargetKind = FaultSyntax::TargetKind;
 
 constexpr std::array<FaultSyntax, sim::kFaultKindCount> kFaultSyntax = {{
-    {FaultKind::crash, "crash", "crash", TargetKind::nodes, "restart", "power-loss",
+    {FaultKind::crash, "crash", "restart", "crash", TargetKind::nodes, "restart", "power-loss",
      "A node's process terminates and messages in flight to or from it are lost. It may restart "
      "from its persisted state."},
-    {FaultKind::partition, "partition", "partition", TargetKind::pairs, "heals", "symmetric",
+    {FaultKind::partition, "partition", "heal", "partition", TargetKind::pairs, "heals",
+     "symmetric",
      "The links between two sides fail in one or both directions and bus messages in flight are "
      "lost. The partition may heal."},
-    {FaultKind::pause, "pause", "pause", TargetKind::nodes, "", "",
+    {FaultKind::pause, "pause", "resume", "pause", TargetKind::nodes, "", "",
      "A node is suspended temporarily. Messages to it are queued."},
-    {FaultKind::abort, "abort", "abort", TargetKind::operators, "", "",
+    {FaultKind::abort, "abort", "", "abort", TargetKind::operators, "", "",
      "An operator aborts its procedure between any two commands."},
-    {FaultKind::drop_reply, "drop-reply", "dropped reply", TargetKind::callers, "", "",
+    {FaultKind::drop_reply, "drop-reply", "", "dropped reply", TargetKind::callers, "", "",
      "A command is executed, but its reply is lost."},
-    {FaultKind::delay, "delay", "delay", TargetKind::pairs, "", "symmetric",
+    {FaultKind::delay, "delay", "end-delay", "delay", TargetKind::pairs, "", "symmetric",
      "The links between two sides are temporarily slow in one or both directions. Injected only "
      "into server binaries."},
-    {FaultKind::reset, "reset", "connection reset", TargetKind::pairs, "", "",
+    {FaultKind::reset, "reset", "", "connection reset", TargetKind::pairs, "", "",
      "The TCP connections between two sides are reset and data in flight is lost. Injected only "
      "into server binaries."},
 }};
@@ -44,7 +45,7 @@ std::string format_kind_and_targets(const FaultSpec& fault) {
   const FaultSyntax& syntax = fault_syntax(fault.kind);
   std::vector<std::string> names;
   for (const auto& actor : fault.actors) names.push_back(actor.value);
-  if (syntax.target_kind != TargetKind::pairs) {
+  if (!syntax.targets_pairs()) {
     const std::string any_target = syntax.targets_operators() ? "any operator" : "any node";
     return fmt::format("{} {} {}", fault.power_loss ? "power loss" : syntax.noun,
                        syntax.target_kind == TargetKind::callers ? "to" : "of",
@@ -65,6 +66,21 @@ const std::array<FaultSyntax, sim::kFaultKindCount>& fault_syntax_table() { retu
 
 const FaultSyntax& fault_syntax(FaultKind kind) {
   return kFaultSyntax[static_cast<std::size_t>(kind)];
+}
+
+std::string fault_keyword(const sim::Fault& fault) {
+  const FaultSyntax& syntax = fault_syntax(fault.kind);
+  return std::string(fault.recovery && !syntax.recovery_name.empty() ? syntax.recovery_name
+                                                                     : syntax.key);
+}
+
+std::optional<sim::Fault> parse_fault_keyword(std::string_view keyword) {
+  for (const FaultSyntax& syntax : kFaultSyntax) {
+    const bool is_recovery = !keyword.empty() && keyword == syntax.recovery_name;
+    if (is_recovery || keyword == syntax.key)
+      return sim::Fault{.kind = syntax.kind, .recovery = is_recovery};
+  }
+  return std::nullopt;
 }
 
 std::string format_fault_name(const FaultSpec& fault) {

@@ -1,8 +1,10 @@
-// The scenario syntax of each fault kind: its key, targets and options. The loader, the writer and
-// `slotlab list faults` share this table. sim/system/fault_kinds.h defines the semantics.
+// The names, targets and options of each fault kind. The `faults` and `script` of a scenario, the
+// control language, transcripts and `slotlab list faults` share this table.
+// sim/system/fault_kinds.h defines the semantics.
 #pragma once
 
 #include <array>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,14 +16,16 @@ namespace slotlab::scenario {
 
 struct FaultSyntax {
   sim::FaultKind kind;
-  std::string_view key;   // "drop-reply"
-  std::string_view noun;  // "dropped reply", as in "1 dropped reply to operator"
+  std::string_view key;            // "drop-reply"
+  std::string_view recovery_name;  // "restart"; empty if there is no recovery
+  std::string_view noun;           // "dropped reply", as in "1 dropped reply to operator"
   // `callers` are operators and clients.
   enum class TargetKind : std::uint8_t { nodes, operators, callers, pairs } target_kind;
-  std::string_view recovery_key;  // key that controls recovery; may be empty
+  std::string_view recovery_key;  // the key of `faults` that controls recovery; may be empty
   std::string_view option_key;    // key specific to this fault kind; may be empty
   std::string_view description;
 
+  bool targets_pairs() const { return target_kind == TargetKind::pairs; }
   bool targets_operators() const {
     return target_kind == TargetKind::operators || target_kind == TargetKind::callers;
   }
@@ -30,6 +34,11 @@ struct FaultSyntax {
 // Indexed by FaultKind.
 const std::array<FaultSyntax, sim::kFaultKindCount>& fault_syntax_table();
 const FaultSyntax& fault_syntax(sim::FaultKind kind);
+
+// Returns the name of a fault or recovery, such as "crash" or "restart".
+std::string fault_keyword(const sim::Fault& fault);
+// The inverse of fault_keyword(). The result has no target yet. Returns nullopt for any other text.
+std::optional<sim::Fault> parse_fault_keyword(std::string_view keyword);
 
 // Returns false for the kinds that can be injected only into server binaries.
 inline bool is_modelled(sim::FaultKind kind) {

@@ -10,6 +10,7 @@
 #include <set>
 
 #include "models/protocol/nodes_text.h"
+#include "models/scenario/default_checks.h"
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 
@@ -90,16 +91,9 @@ class DumpImporter {
       const Dump* own = find_dump(id);
       add_view(id, own ? *own : find_substitute_dump(id), ranges);
     }
-    scenario.checks = {{.property = {.value = "slot-has-owner", .at = {}}, .then = {}},
-                       {.property = {.value = "views-agree", .at = {}},
-                        .then = {},
-                        .modality = sim::Modality::eventually_always},
-                       {.property = {.value = "no-open-slots", .at = {}},
-                        .then = {},
-                        .modality = sim::Modality::eventually_always}};
-    for (const CheckSpec& check : scenario.checks) {
-      scenario.expects.push_back({.check = check.property, .dialect = {}});
-    }
+    add_check(scenario, sim::Modality::always, "slot-has-owner");
+    add_check(scenario, sim::Modality::eventually_always, "views-agree");
+    add_check(scenario, sim::Modality::eventually_always, "no-open-slots");
     add_note("The expected verdicts are unverified. Run `slotlab check` to verify them.");
     add_note("The scenario has no operator and no faults. Add them as needed.");
     add_note(

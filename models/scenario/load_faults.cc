@@ -141,7 +141,7 @@ void read_fault_options(const MapReader& map, const FaultSyntax& syntax, const S
       !scenario.clients.sessions.empty()) {
     operators.emplace_back("clients");
   }
-  if (syntax.target_kind == FaultSyntax::TargetKind::pairs) {
+  if (syntax.targets_pairs()) {
     read_partition(value, scenario, fault);
   } else if (syntax.targets_operators() && operators.empty()) {
     value.fail(value.label() + ": the scenario has no operator");

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "models/scenario/command_parser.h"
+#include "models/scenario/fault_syntax.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/script.h"
 #include "sim/base/text.h"
@@ -179,19 +180,12 @@ class ScriptStepReader {
     return workload;
   }
 
-  sim::Fault identify_fault() const {
-    if (keys_.front() == "terminate") return {.kind = sim::FaultKind::crash};
-    for (std::size_t i = 0;; ++i) {
-      const sim::Fault fault{.kind = static_cast<sim::FaultKind>(i / 2), .recovery = i % 2 == 1};
-      if (keys_.front() == script_fault_key(fault)) return fault;
-    }
-  }
-
   FaultAction read_fault(const Value& value) const {
-    FaultAction action{.fault = identify_fault(), .is_graceful = keys_.front() == "terminate"};
+    const bool is_graceful = keys_.front() == "terminate";
+    FaultAction action{.fault = parse_fault_keyword(is_graceful ? "crash" : keys_.front()).value(),
+                       .is_graceful = is_graceful};
     sim::Fault& fault = action.fault;
-    const bool is_local =
-        fault.kind == sim::FaultKind::crash || fault.kind == sim::FaultKind::pause;
+    const bool is_local = !fault_syntax(fault.kind).targets_pairs();
     const std::vector<std::string> targets = read_nodes(value);
     if (targets.size() > (is_local ? 1u : 2u)) {
       value.expected(is_local ? "one node" : "one or two nodes");

@@ -6,6 +6,8 @@
 #include <algorithm>
 
 #include "models/protocol/server_text.h"
+#include "models/scenario/default_checks.h"
+#include "models/scenario/fault_syntax.h"
 #include "models/scenario/write.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
@@ -92,13 +94,9 @@ const std::vector<std::string>& skipped_checks(const Scenario& scenario) {
 }
 
 void add_default_script_checks(Scenario& scenario) {
-  const auto add = [&](const std::string& property, sim::Modality modality) {
-    scenario.checks.push_back({.property = {property}, .then = {}, .modality = modality});
-    scenario.expects.push_back({.check = {property}, .dialect = {}});
-  };
-  add("slot-has-owner", sim::Modality::always);
-  add("no-key-loss", sim::Modality::always);
-  add("views-agree", sim::Modality::eventually_always);
+  add_check(scenario, sim::Modality::always, "slot-has-owner");
+  add_check(scenario, sim::Modality::always, "no-key-loss");
+  add_check(scenario, sim::Modality::eventually_always, "views-agree");
 }
 
 // SOURCE: redis-cli 7.0.15, clusterManagerCommandCreate.
@@ -114,27 +112,7 @@ void assign_replica_epochs(std::vector<NodeSpec>& nodes) {
   }
 }
 
-const char* FaultAction::key() const { return is_graceful ? "terminate" : script_fault_key(fault); }
-
-const char* script_fault_key(const sim::Fault& fault) {
-  switch (fault.kind) {
-    case sim::FaultKind::crash:
-      return fault.recovery ? "restart" : "crash";
-    case sim::FaultKind::pause:
-      return fault.recovery ? "resume" : "pause";
-    case sim::FaultKind::partition:
-      return fault.recovery ? "heal" : "partition";
-    case sim::FaultKind::delay:
-      return fault.recovery ? "end-delay" : "delay";
-    case sim::FaultKind::reset:
-      return "reset";
-    case sim::FaultKind::abort:
-      return "abort";
-    case sim::FaultKind::drop_reply:
-      break;
-  }
-  return "drop-reply";
-}
+std::string FaultAction::key() const { return is_graceful ? "terminate" : fault_keyword(fault); }
 
 std::string format_script_step(const ScriptStep& step) {
   StepWriter writer;

@@ -58,7 +58,7 @@ struct FaultAction {
   std::string address = {};  // kNewAddress, or the node that started at it; empty: unchanged
   DeletedFiles deleted_files = DeletedFiles::none;
 
-  const char* key() const;  // in a script: script_fault_key(), or "terminate"
+  std::string key() const;  // in a script: fault_keyword(), or "terminate"
   bool operator==(const FaultAction&) const = default;
 };
 
@@ -117,9 +117,6 @@ void add_default_script_checks(Scenario& scenario);
 
 // Gives each replica without a config epoch the next unused one, as `--cluster create` does.
 void assign_replica_epochs(std::vector<NodeSpec>& nodes);
-
-// Returns the key of a fault or recovery in a script, such as "crash" or "restart".
-const char* script_fault_key(const sim::Fault& fault);
 
 // Returns a step as a YAML flow map.
 std::string format_script_step(const ScriptStep& step);

@@ -62,6 +62,14 @@ def test_rejects_restricted_interface(check, code):
 
 
 @pytest.mark.parametrize("code", [
+    'line.find("->-");', 'error.starts_with("MOVED ");', r'bytes.find("\r\n");', 'key == "heal";',
+    "scenario.expects.push_back({});"])
+def test_rejects_second_copy(check, code):
+    [error] = check({"tools/analysis/fuzz/a.h": make_header(code)})
+    assert error.startswith("3: ") and "not allowed" in error
+
+
+@pytest.mark.parametrize("code", [
     "#include <CLI/CLI.hpp>", "void f(CLI::App&);", "std::cout << 1;", "fmt::print(x);",
     'std::printf("x");', "isatty(1);", "write(STDERR_FILENO);", "ExitStatus f();", "std::exit(1);"])
 def test_only_cli_sees_arguments_terminal_and_exit_status(check, code):

@@ -63,6 +63,8 @@ BANS = [
         "an assigned severity", "pass the facts to properties::classify()",
         ("sim/", "models/properties/violation.cc", "tools/analysis/slotlab.cc",
          "tools/analysis/fuzz/seed_loop.h", "tools/cli/report/")),
+    Ban(r"\bexpects\.(?:push|emplace)_back\b", "adding an expectation",
+        "call scenario::add_check()", ("models/scenario/default_checks.cc",)),
     # Robustness and portability.
     Ban(r"<regex>|\bstd::regex\b", "std::regex", "it overflows the stack on long input"),
     Ban(r"<(?:linux/\w+|malloc|sys/(?:prctl|syscall|epoll|eventfd|signalfd))\.h>|\bMADV_\w+"
@@ -91,6 +93,8 @@ LITERAL_BANS = [
         ("tools/analysis/conformance/mismatch.cc",)),
     Ban(r'\bfind\("\\r\\n"', "a search for the end of a RESP line", "use protocol::scan_token()",
         ("models/protocol/", "tools/cluster/serve/cluster_server.cc")),
+    Ban(r'[=!]= "(?:restart|resume|heal)"|\? "(?:resume|heal)"', "the name of a recovery",
+        "use the table of models/scenario/fault_syntax.h"),
 ]
 
 # Nonstandard term -> the term to use. Identifiers and file names are split into words first.

@@ -37,10 +37,10 @@ OPEN = (
 
 # (command prefix, fault): the fault is injected at the first matching command.
 RESHARD_FAULTS = [
-    ("CLUSTER SETSLOT 0 importing", "kill after"),
-    ("CLUSTER SETSLOT 0 migrating", "kill after"),
-    ("MIGRATE", "kill after"),
-    ("CLUSTER SETSLOT 0 node", "kill after"),
+    ("CLUSTER SETSLOT 0 importing", "abort after"),
+    ("CLUSTER SETSLOT 0 migrating", "abort after"),
+    ("MIGRATE", "abort after"),
+    ("CLUSTER SETSLOT 0 node", "abort after"),
     ("CLUSTER SETSLOT 0 node", "drop-reply"),
 ]
 
@@ -109,7 +109,7 @@ class Proxy:
                     return restart(port)
                 server.sendall(data)
                 reply = read_reply(replies)
-                if hit and action == "kill after":
+                if hit and action == "abort after":
                     self.process.kill()
                 if hit:
                     return None
@@ -266,7 +266,7 @@ def predict_violations(options, scenario, prefix, action, *args):
     [
         *((*fault, "reshard") for fault in RESHARD_FAULTS),
         # B has closed the slot but keeps an orphaned key, which the next fix does not detect.
-        ("CLUSTER SETSLOT 0 node", "kill after", "fix"),
+        ("CLUSTER SETSLOT 0 node", "abort after", "fix"),
         # B loads a key of an unassigned slot, claims it, and deletes the key when A's claim wins.
         ("CLUSTER SETSLOT 0 node", "restart B", "fix"),
     ],

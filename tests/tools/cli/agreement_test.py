@@ -82,7 +82,7 @@ def test_model_and_binary_agree(slotlab, on_server, file, name, severity):
 def test_tool_gets_the_same_severities(slotlab):
     steal = setslot("B importing {A.id}", "B node {B.id}")
     assert worst(run_tool(slotlab, DATA / "copy-on-replica.yaml", steal), "no-key-loss") == ORDER[3]
-    (violation,) = run_tool(slotlab, DATA / "open-slot.yaml", steal, "--inject", "2 kill")
+    (violation,) = run_tool(slotlab, DATA / "open-slot.yaml", steal, "--inject", "2 abort")
     assert (violation["property"], violation["severity"]) == ("no-open-slots", "documented")
     assert "interrupted" in violation["excuse"]
 

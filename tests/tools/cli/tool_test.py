@@ -54,8 +54,8 @@ def test_correct_controller_tolerates_faults(slotlab, pytestconfig):
         return
     for faults in (
         [],
-        ["7 kill after"],
-        ["10 kill"],
+        ["7 abort after"],
+        ["10 abort"],
         ["10 drop-reply"],
         ["11 crash B"],
         ["5 pace 0ms"],
@@ -96,7 +96,7 @@ def test_source_updated_first(slotlab):
     assert_detected(
         slotlab,
         ["source-first"],
-        "10 kill after",
+        "10 abort after",
         violation="slot 3300 has no owner",
         cause="A: CLUSTER SETSLOT 3300 NODE B was executed before B: CLUSTER SETSLOT 3300 NODE B",
     )
@@ -130,7 +130,7 @@ def test_stale_cache_after_restart(slotlab):
     assert_detected(
         slotlab,
         ["stale-cache", "{directory}"],
-        "10 kill after",
+        "10 abort after",
         violation="still open",
         cause="already the owner",
     )
@@ -475,8 +475,8 @@ def test_severities(slotlab):
     script = " && ".join([OPEN_SLOT, MOVE_KEYS, *reversed(CLOSE_SLOT.split(" && "))])
     expect_script(slotlab, 0, "TRANSIENT slot 0 has no owner", script)
     expect_script(slotlab, 1, "TRANSIENT", script, "--fail-on", "transient")
-    expect_script(slotlab, 0, "DOCUMENTED slot 0 is still open", script, "--inject", "3 kill")
-    expect_script(slotlab, 1, "PERMANENT slot 0 has no owner", script, "--inject", "5 kill")
+    expect_script(slotlab, 0, "DOCUMENTED slot 0 is still open", script, "--inject", "3 abort")
+    expect_script(slotlab, 1, "PERMANENT slot 0 has no owner", script, "--inject", "5 abort")
 
 
 def test_success_after_an_ignored_failure(slotlab):

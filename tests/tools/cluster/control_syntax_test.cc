@@ -16,9 +16,9 @@ TEST(ControlSyntax, ParsesFaultsAndResolvesAddresses) {
 }
 
 TEST(ControlSyntax, TriggersRoundTrip) {
-  for (const char* action : {"kill",
-                             "kill after",
-                             "midway kill",
+  for (const char* action : {"abort",
+                             "abort after",
+                             "midway abort",
                              "close",
                              "hang",
                              "drop-reply",
@@ -52,8 +52,8 @@ TEST(ControlSyntax, TriggersRoundTrip) {
 }
 
 TEST(ControlSyntax, RejectsInvalidTriggers) {
-  for (const char* text : {"", "0 kill", "1", "1 at 2 kill", "1 reset", "1 midway close",
-                           "1 midway kill after", "1 restart A hang", "1 clock"}) {
+  for (const char* text : {"", "0 abort", "1", "1 at 2 abort", "1 reset", "1 midway close",
+                           "1 midway abort after", "1 restart A hang", "1 clock"}) {
     EXPECT_THROW(parse_trigger(text, kNodes), InputError) << text;
   }
 }

@@ -299,19 +299,13 @@ void add_timed_steps(const ScriptEvent& event, Transcript& transcript) {
     return add(
         ViewStep{.nodes = rest.empty() ? transcript.cluster.node_names() : rest, .views = nullptr});
   }
-  using enum sim::FaultKind;
-  if (word == "partition" || word == "heal") {
-    for (const std::string& peer : std::span(rest).subspan(1)) {
-      add(sim::Fault{
-          .kind = partition, .actor = rest[0], .peer = peer, .recovery = word == "heal"});
-    }
-    return;
+  sim::Fault fault = parse_recorded_fault(word);
+  fault.actor = rest.at(0);
+  if (rest.size() == 1) return add(fault);
+  for (const std::string& peer : std::span(rest).subspan(1)) {
+    fault.peer = peer;
+    add(fault);
   }
-  const bool is_crash = word == "kill" || word == "restart";
-  SIM_ASSERT(is_crash || word == "pause" || word == "resume", word);
-  add(sim::Fault{.kind = is_crash ? crash : pause,
-                 .actor = rest[0],
-                 .recovery = word == "restart" || word == "resume"});
 }
 
 }  // namespace

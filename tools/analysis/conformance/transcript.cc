@@ -6,6 +6,7 @@
 #include <limits>
 #include <set>
 
+#include "models/scenario/fault_syntax.h"
 #include "models/scenario/load.h"
 #include "models/scenario/reader.h"
 #include "models/scenario/server_options.h"
@@ -254,10 +255,8 @@ Step::Action parse_fault(const Transcript& transcript, const Value& value) {
     value.expected("exactly one fault per step");
   }
   const std::string& key = map.key(0).text;
-  const sim::Fault fault{
-      .kind = key == "kill" || key == "restart" ? sim::FaultKind::crash : sim::FaultKind::pause,
-      .actor = parse_node_name(transcript, map.item(0)),
-      .recovery = key == "restart" || key == "resume"};
+  sim::Fault fault = parse_recorded_fault(key);
+  fault.actor = parse_node_name(transcript, map.item(0));
   if (!when) return fault;
   const std::string text = when->text();
   const auto tokens = split_whitespace(text);
@@ -443,6 +442,10 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
 
 Transcript load_transcript(const std::string& path) {
   return parse_transcript(scenario::read_file(path), path);
+}
+
+sim::Fault parse_recorded_fault(const std::string& keyword) {
+  return scenario::parse_fault_keyword(keyword == "kill" ? "crash" : keyword).value();
 }
 
 }  // namespace slotlab::conformance

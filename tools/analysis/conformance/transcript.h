@@ -135,4 +135,8 @@ Transcript load_transcript(const std::string& path);
 // The result may be unknown to protocol::find_dialect().
 std::string make_dialect_name(std::string_view server);
 
+// Returns a fault without a target. Transcripts are recordings, and call a crash "kill".
+// REQUIRES: `keyword` is "kill", or valid for scenario::parse_fault_keyword().
+sim::Fault parse_recorded_fault(const std::string& keyword);
+
 }  // namespace slotlab::conformance

@@ -6,6 +6,7 @@
 #include "models/node/node.h"
 #include "models/node/step_codes.h"
 #include "models/protocol/rules.h"
+#include "models/scenario/default_checks.h"
 #include "sim/drive/random.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/fuzz/scenario_generator.h"
@@ -119,11 +120,9 @@ scenario::Scenario make_walk_scenario(std::uint64_t seed, const std::string& dia
   oper::number_steps(admin.steps);
   if (!admin.steps.empty()) scenario.operators.push_back(std::move(admin));
   // A scenario needs a check. With this one, no saved walk is taken for a counterexample.
-  scenario.checks = {
-      {.property = {"procedure-done", {}}, .then = {}, .modality = sim::Modality::sometimes}};
-  scenario.expects = {{.check = {"procedure-done", {}},
-                       .dialect = {},
-                       .expectation = scenario::Expectation::reached}};
+  scenario.checks.clear();
+  scenario.expects.clear();
+  add_check(scenario, sim::Modality::sometimes, "procedure-done");
   return scenario;
 }
 

@@ -7,6 +7,7 @@
 
 #include "models/operator/operator.h"
 #include "models/scenario/build.h"
+#include "models/scenario/default_checks.h"
 #include "sim/system/world.h"
 
 namespace slotlab::crash_points {
@@ -118,8 +119,7 @@ std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
   scenario.title = fmt::format("{} {}", kPrograms[static_cast<std::size_t>(tool.version)], name);
   scenario.dialects.push_back({dialect, {}});
   for (const char* invariant : {"slot-has-owner", "no-key-loss"}) {
-    scenario.checks.push_back({.property = {invariant, {}}, .then = {}});
-    scenario.expects.push_back({.check = {invariant, {}}, .dialect = {}});
+    add_check(scenario, sim::Modality::always, invariant);
   }
   return scenario;
 }

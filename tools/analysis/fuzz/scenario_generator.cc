@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "models/scenario/default_checks.h"
 #include "sim/random/random.h"
 #include "tools/analysis/crash_points/tools.h"
 
@@ -327,15 +328,12 @@ scenario::Scenario make_scenario(const GeneratedScenario& generated) {
 void set_default_checks(scenario::Scenario& scenario) {
   scenario.checks.clear();
   scenario.expects.clear();
-  const auto add_check = [&](const char* property, sim::Modality modality) {
-    scenario.checks.push_back({.property = {property, {}}, .then = {}, .modality = modality});
-    scenario.expects.push_back({.check = {property, {}}, .dialect = {}});
-  };
-  add_check("no-key-loss", sim::Modality::always);
-  add_check("slot-has-owner", sim::Modality::always);
-  if (!scenario.clients.sessions.empty()) add_check("no-lost-writes", sim::Modality::always);
-  add_check("views-agree", sim::Modality::eventually_always);
-  add_check("procedure-terminates", sim::Modality::eventually_always);
+  add_check(scenario, sim::Modality::always, "no-key-loss");
+  add_check(scenario, sim::Modality::always, "slot-has-owner");
+  if (!scenario.clients.sessions.empty())
+    add_check(scenario, sim::Modality::always, "no-lost-writes");
+  add_check(scenario, sim::Modality::eventually_always, "views-agree");
+  add_check(scenario, sim::Modality::eventually_always, "procedure-terminates");
 }
 
 std::string describe_procedure_kinds(const GeneratedScenario& generated) {

@@ -32,28 +32,13 @@ void all_gather_runs(sim::Communicator& communicator, RunResults& runs) {
     sim::take_object(readers[i % communicator.size()], runs[i]);
 }
 
-std::vector<scenario::Assumption> list_model_assumptions(const ToolTestOptions& options) {
-  // A SimulatedCluster always has failure detection, all heartbeats and a timed network.
-  scenario::Scenario scenario = serve::prepare_for_serving(options.scenario);
-  scenario.operators.clear();
-  scenario.servers.failure_detection = true;
-  scenario.servers.password.clear();  // served nodes honour these two
-  scenario.servers.prefer_hostnames = false;
-  scenario.network.suppressed_heartbeats.clear();
-  scenario::FaultSpec& crash = scenario.faults.emplace_back();
-  crash.kind = sim::FaultKind::crash;
-  crash.any = true;
-  auto list = scenario::assumptions(scenario, options.dialect.value_or(""));
-  std::erase_if(list, [](const auto& each) {
-    return each.name == "links" || each.name == "no-migrate-timeout" ||
-           each.name == "permanent-forget";
-  });
-  return list;
-}
-
 std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& options) {
   std::vector<scenario::Assumption> list;
-  if (options.binaries.empty()) list = list_model_assumptions(options);
+  if (options.binaries.empty()) {
+    scenario::Scenario served = serve::prepare_for_serving(options.scenario);
+    served.operators.clear();
+    list = cluster::list_served_assumptions(std::move(served), options.dialect.value_or(""));
+  }
   for (const auto& [name, binary] : options.binaries) {
     list.push_back({"server-binary", binary.description() + " in simulated time"});
   }

@@ -9,6 +9,7 @@
 
 #include "models/node/modules.h"
 #include "models/protocol/key_slot.h"
+#include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
 #include "sim/base/input_error.h"
@@ -94,19 +95,10 @@ std::string export_scenario(const ToolTestOptions& options, const TestRun& test_
   program.steps = make_steps(test_run);
   if (program.steps.empty())
     throw InputError("cannot record a scenario: the program changed nothing");
-  const auto add_check = [&](const char* property, sim::Modality modality,
-                             scenario::Expectation expectation) {
-    scenario::CheckSpec& check = scenario.checks.emplace_back();
-    check.property.value = property;
-    check.modality = modality;
-    scenario::ExpectSpec& expect = scenario.expects.emplace_back();
-    expect.check.value = check.name();
-    expect.expectation = expectation;
-  };
   for (const char* property : {"slot-has-owner", "one-owner", "no-key-loss"}) {
-    add_check(property, sim::Modality::always, scenario::Expectation::holds);
+    add_check(scenario, sim::Modality::always, property);
   }
-  add_check("procedure-done", sim::Modality::sometimes, scenario::Expectation::reached);
+  add_check(scenario, sim::Modality::sometimes, "procedure-done");
   const std::string text = scenario::to_yaml(scenario);
   scenario::load_text(text, "recorded scenario");  // throws if the result does not load
   return text;

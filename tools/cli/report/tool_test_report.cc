@@ -124,7 +124,7 @@ std::string format_replay_command(const ToolTestOptions& options, const TestRun&
       text += " --inject " + shell_quote(serve::format_trigger(trigger));
   }
   if (run.outcome.stopped_at != 0)
-    text += fmt::format(" --inject '{} kill'", run.outcome.stopped_at);
+    text += fmt::format(" --inject '{} abort'", run.outcome.stopped_at);
   text += " --";
   for (const std::string& arg : options.program) text += " " + shell_quote(arg);
   return text;

@@ -62,10 +62,8 @@ scenario::FaultSpec make_any_node_fault(sim::FaultKind kind) {
   return fault;
 }
 
-scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
-                                           const ClusterOptions& options,
-                                           std::shared_ptr<const sim::Actor> external_client,
-                                           std::function<sim::Instant()> clock) {
+// Removes the abstractions of a search, and permits the faults of inject().
+void prepare_for_timed_runs(scenario::Scenario& scenario) {
   scenario.network = {.merged_heartbeats = false,
                       .streams = 2,
                       .max_messages_in_flight = kMaxMessagesInFlight,
@@ -75,9 +73,16 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
   scenario.servers.max_false_suspicions = 0;
   scenario.faults = {make_any_node_fault(sim::FaultKind::crash),
                      make_any_node_fault(sim::FaultKind::pause)};
-  for (std::size_t i = 0; i < options.ports.size(); ++i) scenario.nodes[i].port = options.ports[i];
   if (scenario.nodes.size() > 1)
     scenario.faults.push_back(make_any_node_fault(sim::FaultKind::partition));
+}
+
+scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
+                                           const ClusterOptions& options,
+                                           std::shared_ptr<const sim::Actor> external_client,
+                                           std::function<sim::Instant()> clock) {
+  prepare_for_timed_runs(scenario);
+  for (std::size_t i = 0; i < options.ports.size(); ++i) scenario.nodes[i].port = options.ports[i];
   scenario::LiveOptions live{.slots = options.slots,
                              .extra_actors = {{"client", std::move(external_client)}}};
   if (options.unix_time_ms) {
@@ -94,6 +99,20 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
 }
 
 }  // namespace
+
+std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario scenario,
+                                                          const std::string& dialect) {
+  prepare_for_timed_runs(scenario);
+  scenario.servers.password.clear();  // served nodes honour these two
+  scenario.servers.prefer_hostnames = false;
+  auto list = scenario::assumptions(scenario, dialect);
+  // These concern only untimed runs.
+  std::erase_if(list, [](const auto& each) {
+    return each.name == "links" || each.name == "no-migrate-timeout" ||
+           each.name == "permanent-forget";
+  });
+  return list;
+}
 
 SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
                                    const ClusterOptions& options)

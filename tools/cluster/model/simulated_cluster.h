@@ -13,6 +13,7 @@
 
 #include "models/properties/registry.h"
 #include "models/protocol/command.h"
+#include "models/scenario/assumptions.h"
 #include "models/scenario/scenario.h"
 #include "tools/cluster/call_table.h"
 #include "tools/cluster/cluster.h"
@@ -39,6 +40,11 @@ struct ClientEvent {
   bool solicited = true;                      // false for a Pub/Sub message
   bool node_exited = false;                   // the node exited, closing all its connections
 };
+
+// Returns the assumptions of a SimulatedCluster that serves real programs.
+// ERRORS: throws InputError for an unknown dialect.
+std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario scenario,
+                                                          const std::string& dialect);
 
 class SimulatedCluster final : public Cluster {
  public:

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "models/scenario/fault_syntax.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
 
@@ -24,6 +25,8 @@ class ArgReader {
     if (!has_next()) throw InputError(fmt::format("missing argument: expected {}", expected));
     return args_[pos_++];
   }
+  // REQUIRES: next() has been called.
+  const std::string& previous() const { return args_[pos_ - 1]; }
   bool consume(std::string_view arg) {
     if (!has_next() || !equals_ignore_case(args_[pos_], arg)) return false;
     ++pos_;
@@ -90,11 +93,12 @@ ControlRequest parse_clock(ArgReader& args) {
   return SetClock{manual};
 }
 
-template <FaultKind kKind, bool kRecovery>
 ControlRequest parse_fault(ArgReader& args) {
-  InjectFault action{.fault = {.kind = kKind, .actor = args.read_node(), .recovery = kRecovery}};
-  if (kKind == FaultKind::partition) action.fault.peer = args.read_node();
-  if (kKind != FaultKind::crash || kRecovery || args.consume("refuse")) return action;
+  InjectFault action{scenario::parse_fault_keyword(args.previous()).value()};
+  sim::Fault& fault = action.fault;
+  fault.actor = args.read_node();
+  if (scenario::fault_syntax(fault.kind).targets_pairs()) fault.peer = args.read_node();
+  if (fault.kind != FaultKind::crash || fault.recovery || args.consume("refuse")) return action;
   if (args.consume("hang")) {
     action.port_state = PortState::open;
   } else if (args.consume("reset")) {
@@ -147,7 +151,7 @@ ControlRequest parse_at(ArgReader& args) {
   const bool midway = args.consume("midway");
   if (midway) trigger.timing = FaultTrigger::Timing::midway;
   const std::string name = args.next("a fault, such as 'crash B'");
-  if (name == "kill") {
+  if (name == "abort") {
     trigger.action = InjectFault{{.kind = FaultKind::abort}};
     if (!midway && args.consume("after")) trigger.timing = FaultTrigger::Timing::after;
   } else if (const std::optional<Action> fault = parse_connection_fault(name)) {
@@ -188,20 +192,16 @@ constexpr ControlCommand kControlCommands[] = {
     {"settle", "", "Advance virtual time until the cluster is stable", parse_without_args<Settle>},
     {"pace", "TIME", "Set the time that elapses per command with the manual clock",
      parse_with_duration<SetPace>},
-    {"crash", "NODE [refuse | reset | hang]", "Crash a node", parse_fault<FaultKind::crash, false>},
-    {"restart", "NODE", "Restart a crashed node from its persisted state",
-     parse_fault<FaultKind::crash, true>},
-    {"pause", "NODE", "Pause a node without closing its connections",
-     parse_fault<FaultKind::pause, false>},
-    {"resume", "NODE", "Resume a paused node", parse_fault<FaultKind::pause, true>},
-    {"partition", "NODE NODE", "Partition two nodes from each other",
-     parse_fault<FaultKind::partition, false>},
-    {"heal", "NODE NODE", "Heal the partition between two nodes",
-     parse_fault<FaultKind::partition, true>},
+    {"crash", "NODE [refuse | reset | hang]", "Crash a node", parse_fault},
+    {"restart", "NODE", "Restart a crashed node from its persisted state", parse_fault},
+    {"pause", "NODE", "Pause a node without closing its connections", parse_fault},
+    {"resume", "NODE", "Resume a paused node", parse_fault},
+    {"partition", "NODE NODE", "Partition two nodes from each other", parse_fault},
+    {"heal", "NODE NODE", "Heal the partition between two nodes", parse_fault},
     {"next",
      "NODE COMMAND (reply BYTES | delay TIME | hang | drop-reply | truncate-reply N) [times N]",
      "Inject a fault into the next matching command", parse_next},
-    {"at", "N (close | drop-reply | hang | kill [after] | [midway] CONTROL-COMMAND)",
+    {"at", "N (close | drop-reply | hang | abort [after] | [midway] CONTROL-COMMAND)",
      "Inject a fault when the Nth client command arrives", parse_at},
     {"block", "NODE COMMAND [N]", "Wait for N matching commands and block them", parse_block},
     {"unblock", "", "Execute the blocked commands", parse_without_args<Unblock>},
@@ -237,25 +237,12 @@ struct ActionFormatter {
   }
 
   Args operator()(const InjectFault& action) {
-    const sim::Fault& fault = action.fault;
-    switch (fault.kind) {
-      case FaultKind::abort:
-        return {"kill"};
-      case FaultKind::drop_reply:
-        return {"drop-reply"};
-      case FaultKind::partition:
-        return {fault.recovery ? "heal" : "partition", fault.actor, fault.peer};
-      case FaultKind::pause:
-        return {fault.recovery ? "resume" : "pause", fault.actor};
-      case FaultKind::delay:
-      case FaultKind::reset:
-        throw InputError("the control protocol has no command for this kind of fault");
-      case FaultKind::crash:
-        break;
+    Args args = {scenario::fault_keyword(action.fault), action.fault.actor, action.fault.peer};
+    std::erase(args, "");
+    if (action.port_state != PortState::refusing) {
+      args.emplace_back(action.port_state == PortState::open ? "hang" : "reset");
     }
-    if (fault.recovery) return {"restart", fault.actor};
-    if (action.port_state == PortState::refusing) return {"crash", fault.actor};
-    return {"crash", fault.actor, action.port_state == PortState::open ? "hang" : "reset"};
+    return args;
   }
 
   Args operator()(const CommandFault& fault) {

@@ -167,7 +167,7 @@ void RandomFaults::inject(Injection& injection) {
   for (const sim::Fault& fault : choose_faults(injection)) {
     if (!(targets_actor ? inject_into_actor(fault) : context_.inject(fault))) continue;
     context_.outcome.covered.insert(make_fault_goal(rule));
-    ++context_.outcome.operations[scenario::script_fault_key(fault)];
+    ++context_.outcome.operations[scenario::fault_keyword(fault)];
     if (targets_actor) continue;
     if (rule.recovers) {
       schedule(duration, [this, fault] { context_.recover(fault); });

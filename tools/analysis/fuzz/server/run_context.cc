@@ -4,6 +4,7 @@
 
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
+#include "models/scenario/fault_syntax.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
@@ -28,7 +29,7 @@ bool ends_fault(const sim::Fault& fault, const sim::Fault& active) {
 }
 
 std::string describe_injection(const sim::Fault& fault) {
-  std::string text = fmt::format("{} {}", scenario::script_fault_key(fault), fault.actor);
+  std::string text = fmt::format("{} {}", scenario::fault_keyword(fault), fault.actor);
   if (is_network_fault(fault)) {
     text += (fault.one_way ? " -> " : " <-> ") + (fault.peer.empty() ? "all nodes" : fault.peer);
   }
@@ -269,7 +270,7 @@ bool RunContext::inject(const sim::Fault& fault) {
   if (!applied) return false;
   last_fault = cluster.now();
   record({.kind = sim::EventKind::control,
-          .args = {scenario::script_fault_key(fault), fault.actor, fault.peer}},
+          .args = {scenario::fault_keyword(fault), fault.actor, fault.peer}},
          describe_injection(fault));
   if (fault.power_loss && !fault.recovery) timeline.record_file_change(fault.actor, true);
   on_fault();

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "models/scenario/default_checks.h"
 #include "sim/base/input_error.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/search.h"
@@ -45,16 +46,6 @@ void add_client(Scenario& setup, std::string name, const std::vector<client::Arg
   scenario::SessionSpec& session = setup.clients.sessions.emplace_back();
   session.name.value = std::move(name);
   for (const client::Args& command : commands) session.program.push_back({.commands = {command}});
-}
-
-void add_check(Scenario& setup, Modality modality, const std::string& property,
-               const std::string& then = {}) {
-  using scenario::Expectation;
-  setup.checks.push_back({.property = {property}, .then = then, .modality = modality});
-  setup.expects.push_back(
-      {.check = {setup.checks.back().name()},
-       .dialect = {},
-       .expectation = modality == Modality::sometimes ? Expectation::reached : Expectation::holds});
 }
 
 // An owned slot keeps an owner, and no key is lost.

@@ -12,6 +12,11 @@ properties::ClusterSnapshot Cluster::snapshot(const std::vector<protocol::Slot>&
   return result;
 }
 
+const std::vector<ServerFailure>& Cluster::failures() {
+  static const std::vector<ServerFailure> kNoFailures;
+  return kNoFailures;
+}
+
 std::size_t Cluster::find_fault_target(const std::string& node) const {
   const auto it = std::ranges::find(endpoints(), node, &Endpoint::name);
   if (it == endpoints().end()) throw FaultError("unknown node '" + node + "'");

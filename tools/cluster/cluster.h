@@ -66,6 +66,22 @@ struct NodeEvent {
   std::string candidate_id = {};
 };
 
+// A server ended without an injected fault.
+struct ServerFailure {
+  enum class Kind : std::uint8_t {
+    assertion,  // a failed assertion or a panic
+    crash,      // any other fatal signal
+    hang,       // see SimulationOptions::hang_cpu_time
+    exit,       // a nonzero exit status, such as a refusal to restart from its files
+  };
+  Kind kind = Kind::crash;
+  std::string node = {};
+  sim::Instant time = {};
+  // One printable, deterministic line, such as "assertion failed: cluster.c:12 'n' is not true".
+  std::string summary = {};
+  std::vector<std::string> stack = {};  // see Termination::stack
+};
+
 // Its functions may take snapshots and send queries, but must not change the cluster.
 class ClusterListener {
  public:
@@ -90,6 +106,12 @@ class Cluster {
   virtual const std::vector<Endpoint>& endpoints() const = 0;
   // Returns the time since the cluster was created.
   virtual sim::Instant now() const = 0;
+  // Returns the time of the next event, or nullopt if none is scheduled.
+  virtual std::optional<sim::Instant> next_due() const = 0;
+  // Returns the 40 hexadecimal digits with which a node started. REQUIRES: `node` exists.
+  virtual const std::string& initial_id(const std::string& node) const = 0;
+  // Returns the failures so far, oldest first. Model nodes have none. The call is cheap.
+  virtual const std::vector<ServerFailure>& failures();
 
   // Sends a command and waits for its reply. Commands with the same node and `connection` share
   // connection state such as ASKING and MULTI. Returns nullopt if the node is unreachable, exits or

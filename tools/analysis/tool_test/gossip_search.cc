@@ -81,7 +81,7 @@ sim::PropertyResult GossipSearch::search(const ClusterSnapshot& members, const s
 
 void GossipSearch::check(serve::ClusterServer& server, protocol::Slot slot, TestOutcome& outcome) {
   const ClusterSnapshot members = cluster::select_members(server.cluster().snapshot());
-  if (server.model() == nullptr || !is_searchable(members)) {
+  if (!server.has_model_nodes() || !is_searchable(members)) {
     outcome.search_skipped = true;
     return;
   }

@@ -71,7 +71,7 @@ void RunChecks::record_command(std::uint64_t number, const ToolCommand& command,
       last_slot_ && !std::ranges::binary_search(traffic_.key_slots(), *last_slot_);
   remaining_samples_ = is_empty_slot ? 1 : kSamplesPerMutation;
   // The SHUTDOWN of a model node is an injected crash.
-  if (server_.model() == nullptr || !equals_ignore_case(args[0], "SHUTDOWN")) {
+  if (!server_.has_model_nodes() || !equals_ignore_case(args[0], "SHUTDOWN")) {
     monitor_.record_command(command.node, args);
   }
 }

@@ -150,8 +150,7 @@ void TestRunner::run_controller() {
 }
 
 void TestRunner::check_servers() {
-  if (server().processes() == nullptr) return;
-  for (const cluster::ServerFailure& failure : server().processes()->failures()) {
+  for (const cluster::ServerFailure& failure : server().cluster().failures()) {
     run_.outcome.add({describe_server_failure(failure).check,
                       fmt::format("the server {} failed: {}", failure.node, failure.summary)});
   }

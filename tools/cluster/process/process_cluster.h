@@ -30,22 +30,6 @@ struct ProcessClusterOptions {
   bool starts_without_files = false;
 };
 
-// A server ended without an injected fault.
-struct ServerFailure {
-  enum class Kind : std::uint8_t {
-    assertion,  // a failed assertion or a panic
-    crash,      // any other fatal signal
-    hang,       // see SimulationOptions::hang_cpu_time
-    exit,       // a nonzero exit status, such as a refusal to restart from its files
-  };
-  Kind kind = Kind::crash;
-  std::string node = {};
-  sim::Instant time = {};
-  // One printable, deterministic line, such as "assertion failed: cluster.c:12 'n' is not true".
-  std::string summary = {};
-  std::vector<std::string> stack = {};  // see Termination::stack
-};
-
 // The state of a redis-cli or valkey-cli process.
 struct ToolStatus {
   std::optional<int> exit_status = {};  // nullopt while it runs; 128 + the signal if it was killed
@@ -66,6 +50,7 @@ class ProcessCluster final : public Cluster {
 
   const std::vector<Endpoint>& endpoints() const override;
   sim::Instant now() const override { return simulation_.now(); }
+  std::optional<sim::Instant> next_due() const override { return simulation_.next_due(); }
   // The timeout is 70 s. In directed mode, use send_async() and Simulation::settle() instead.
   std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
                                       std::uint32_t connection = 0) override;
@@ -115,10 +100,10 @@ class ProcessCluster final : public Cluster {
   ToolStatus tool_status(const std::string& name) const;
 
   sim::Status status(const std::string& node_or_tool) const override;
-  const std::string& initial_id(const std::string& node) const;  // 40 hexadecimal digits
-  const ServerBinary& binary(const std::string& node) const;     // of the latest start
-  const std::string& log(const std::string& node) const;         // across restarts; untrusted
-  const std::vector<ServerFailure>& failures();                  // oldest first; cheap
+  const std::string& initial_id(const std::string& node) const override;
+  const ServerBinary& binary(const std::string& node) const;  // of the latest start
+  const std::string& log(const std::string& node) const;      // across restarts; untrusted
+  const std::vector<ServerFailure>& failures() override;
 
   // Gives access to raw client connections, directed mode, clocks, files, process IDs, reseeding
   // and the digest. Faults and snapshots must go through the cluster.

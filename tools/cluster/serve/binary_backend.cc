@@ -63,11 +63,6 @@ class BinaryBackend final : public NodeBackend {
   }
 
   cluster::Cluster& cluster() override { return *cluster_; }
-  std::optional<sim::Instant> next_due() const override { return simulation().next_due(); }
-  sim::Status status(std::size_t node) const override { return cluster_->status(name(node)); }
-  const std::string& initial_id(std::size_t node) const override {
-    return cluster_->initial_id(name(node));
-  }
 
   std::size_t count_keys(std::size_t node) override {
     // Let the server read what has already arrived, which DBSIZE could otherwise overtake.
@@ -83,7 +78,8 @@ class BinaryBackend final : public NodeBackend {
     if (fault.kind == sim::FaultKind::crash && fault.recovery) {
       // Valkey 9.1 sleeps before it listens.
       cluster_->advance(kUsualSetupTime, [&] {
-        return status(node) != sim::Status::up || cluster_->query(fault.actor, {"PING"});
+        return cluster_->status(fault.actor) != sim::Status::up ||
+               cluster_->query(fault.actor, {"PING"});
       });
     } else if (fault.kind == sim::FaultKind::crash) {
       for (const auto& [id, stream] : std::map(session_.streams)) {
@@ -94,7 +90,7 @@ class BinaryBackend final : public NodeBackend {
   }
 
   void connect(ConnectionId id, std::size_t node) override {
-    if (status(node) == sim::Status::down) return;
+    if (cluster_->status(name(node)) == sim::Status::down) return;
     const StreamId stream = cluster_->connect(name(node), /*immediate=*/true);
     session_.streams[id] = stream;
     session_.clients[stream] = {.id = id, .node = node};

@@ -77,7 +77,7 @@ scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
 ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport)
     : options_(std::move(options)), transport_(transport) {
   redactor_.redact_password(options_.scenario.servers.password);  // see make_session_trace()
-  nodes_ = options_.binaries.empty() ? make_model_backend(options_) : make_binary_backend(options_);
+  nodes_ = has_model_nodes() ? make_model_backend(options_) : make_binary_backend(options_);
   start();
 }
 
@@ -91,27 +91,15 @@ void ClusterServer::start() {
   cluster_origin_ = cluster_->now();
 }
 
-std::string ClusterServer::name(std::size_t node) const {
-  return options_.scenario.nodes[node].name.value;
-}
-
 std::vector<protocol::Identity> ClusterServer::list_identities() const {
   std::vector<protocol::Identity> identities;
   for (const cluster::Endpoint& node : cluster_->endpoints()) {
     identities.push_back({.name = node.name,
-                          .id = nodes_->initial_id(identities.size()),
+                          .id = cluster_->initial_id(node.name),
                           .ip = node.ip,
                           .port = node.port});
   }
   return identities;
-}
-
-cluster::SimulatedCluster* ClusterServer::model() const {
-  return dynamic_cast<cluster::SimulatedCluster*>(cluster_);
-}
-
-cluster::ProcessCluster* ClusterServer::processes() const {
-  return dynamic_cast<cluster::ProcessCluster*>(cluster_);
 }
 
 bool ClusterServer::session_truncated() const { return session_bytes_ > kMaxSessionBytes; }
@@ -124,7 +112,7 @@ void ClusterServer::record_event(sim::EventId event) {
 }
 
 std::optional<sim::Instant> ClusterServer::next_due() const {
-  std::optional<sim::Instant> due = manual_clock_ ? std::nullopt : nodes_->next_due();
+  std::optional<sim::Instant> due = manual_clock_ ? std::nullopt : cluster_->next_due();
   if (due) due = time_offset_ + (*due - cluster_origin_);
   if (!delayed_.empty() && (!due || delayed_.begin()->first < *due)) due = delayed_.begin()->first;
   return due;
@@ -260,7 +248,7 @@ void ClusterServer::apply_pace(const Client& client, const Args& args) {
 }
 
 void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
-  if (equals_ignore_case(args[0], "SHUTDOWN") && model() != nullptr) return shut_down(id, client);
+  if (equals_ignore_case(args[0], "SHUTDOWN") && has_model_nodes()) return shut_down(id, client);
   std::vector<ScheduledTrigger*> midway;
   for (ScheduledTrigger& entry : triggers_) {
     if (entry.trigger.timing == FaultTrigger::Timing::midway &&

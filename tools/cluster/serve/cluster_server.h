@@ -109,13 +109,11 @@ class ClusterServer {
   void reset();  // restores the initial state and disconnects all clients
 
   std::size_t node_count() const { return options_.scenario.nodes.size(); }
-  sim::Status status(std::size_t node) const { return nodes_->status(node); }
+  sim::Status status(std::size_t node) const { return cluster_->status(name(node)); }
   std::vector<protocol::Identity> list_identities() const;  // with the initial IDs
   NodeBackend& nodes() const { return *nodes_; }
-  // These are valid until the next reset(). Of model() and processes(), one is null.
-  cluster::Cluster& cluster() const { return *cluster_; }
-  cluster::SimulatedCluster* model() const;
-  cluster::ProcessCluster* processes() const;
+  cluster::Cluster& cluster() const { return *cluster_; }  // valid until the next reset()
+  bool has_model_nodes() const { return options_.binaries.empty(); }
   const std::deque<LogEntry>& log() const { return log_; }
   // Commands received since the last reset. log() keeps only the last 10,000.
   std::uint64_t command_count() const { return command_count_; }
@@ -173,7 +171,7 @@ class ClusterServer {
   void close_connections(std::size_t node);
   void log_reply(ConnectionId id, const Client& client, std::string reply, bool injected);
   void record_reply(ConnectionId id, const Client& client, const std::string& reply);
-  std::string name(std::size_t node) const;
+  const std::string& name(std::size_t node) const { return scenario().nodes[node].name.value; }
 
   ClusterServerOptions options_;
   Transport& transport_;

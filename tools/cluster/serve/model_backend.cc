@@ -28,18 +28,9 @@ class ModelBackend final : public NodeBackend {
         .unix_time_ms = unix_time_ms.value_or(sim::process::kStartUnixSeconds * 1000)};
     cluster_ = std::make_unique<cluster::SimulatedCluster>(options_.scenario, options);
     output_.clear();
-    initial_ids_.clear();
-    for (std::size_t i = 0; i < cluster_->nodes().size(); ++i) {
-      initial_ids_.push_back(cluster_->roles()->directory[get_node(i).me()].id);
-    }
   }
 
   cluster::Cluster& cluster() override { return *cluster_; }
-  std::optional<sim::Instant> next_due() const override { return cluster_->next_due(); }
-  sim::Status status(std::size_t node) const override {
-    return cluster_->world().environment().status[node];
-  }
-  const std::string& initial_id(std::size_t node) const override { return initial_ids_[node]; }
   void inject(const sim::Fault& fault) override { cluster_->inject(fault); }
 
   std::size_t count_keys(std::size_t node) override {
@@ -119,7 +110,6 @@ class ModelBackend final : public NodeBackend {
 
   const ClusterServerOptions& options_;
   std::unique_ptr<cluster::SimulatedCluster> cluster_;
-  std::vector<std::string> initial_ids_;
   std::deque<NodeOutput> output_;
 };
 

@@ -1,6 +1,6 @@
-// The nodes behind a ClusterServer: model nodes or server binaries. A backend executes the commands
-// of numbered client connections and reports the resulting bytes. Nodes and operators are
-// identified by their positions in the scenario.
+// What a ClusterServer needs beyond a cluster::Cluster: a new start, and client connections that
+// carry any bytes. A backend executes the commands of numbered connections and reports the
+// resulting bytes. Nodes and operators are identified by their positions in the scenario.
 #pragma once
 
 #include <memory>
@@ -46,10 +46,7 @@ class NodeBackend {
   // Enters the scenario's initial state, without connections. Must precede all other calls.
   // `unix_time_ms` is the real time, or nullopt for a fixed date.
   virtual void reset(std::optional<std::uint64_t> unix_time_ms) = 0;
-  virtual cluster::Cluster& cluster() = 0;                   // valid until the next reset()
-  virtual std::optional<sim::Instant> next_due() const = 0;  // in the cluster's time
-  virtual sim::Status status(std::size_t node) const = 0;
-  virtual const std::string& initial_id(std::size_t node) const = 0;
+  virtual cluster::Cluster& cluster() = 0;  // valid until the next reset()
   // Returns the last known count for a server that does not respond.
   virtual std::size_t count_keys(std::size_t node) = 0;
   // The caller closes the connections of a crashed node. ERRORS: throws cluster::FaultError.

@@ -71,7 +71,7 @@ Json nodes_to_json(const ClusterServer& server) {
                   {"status", cluster::format_status(server.status(i))}};
     if (nodes[i].view) {
       entry.update(view_to_json(*nodes[i].view, names));
-      const bool is_known = server.model() != nullptr || server.status(i) == sim::Status::up;
+      const bool is_known = server.has_model_nodes() || server.status(i) == sim::Status::up;
       entry["keys"] = is_known ? Json(server.nodes().count_keys(i)) : Json();
     } else {
       entry["error"] = nodes[i].error;

@@ -63,7 +63,8 @@ def test_rejects_restricted_interface(check, code):
 
 @pytest.mark.parametrize("code", [
     'line.find("->-");', 'error.starts_with("MOVED ");', r'bytes.find("\r\n");', 'key == "heal";',
-    "scenario.expects.push_back({});", "dynamic_cast<cluster::ProcessCluster*>(c);"])
+    "scenario.expects.push_back({});", "dynamic_cast<cluster::ProcessCluster*>(c);",
+    "sim::WorkerPool pool(2);"])
 def test_rejects_second_copy(check, code):
     [error] = check({"tools/analysis/fuzz/a.h": make_header(code)})
     assert error.startswith("3: ") and "not allowed" in error

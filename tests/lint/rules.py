@@ -67,6 +67,8 @@ BANS = [
         "call scenario::add_check()", ("models/scenario/default_checks.cc",)),
     Ban(r"\bdynamic_cast<[\w: ]*Cluster[*&]>", "a downcast of a cluster",
         "add the operation to cluster::Cluster", ("tools/analysis/conformance/runner.cc",)),
+    Ban(r"\bWorkerPool\b|\brun_pinned_workers\((?!1,)|\ball_gather\b", "a second batch runner",
+        "use sim/parallel/batch.h", ("sim/", "tools/analysis/repair/evidence/transport.cc")),
     # Robustness and portability.
     Ban(r"<regex>|\bstd::regex\b", "std::regex", "it overflows the stack on long input"),
     Ban(r"<(?:linux/\w+|malloc|sys/(?:prctl|syscall|epoll|eventfd|signalfd))\.h>|\bMADV_\w+"

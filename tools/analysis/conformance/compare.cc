@@ -11,8 +11,8 @@
 #include "models/protocol/rules.h"
 #include "sim/base/printable.h"
 #include "sim/os/clock.h"
+#include "sim/parallel/batch.h"
 #include "tools/analysis/conformance/suite.h"
-#include "tools/analysis/fuzz/batch.h"
 
 namespace slotlab::conformance {
 namespace {
@@ -219,10 +219,10 @@ class SideComparer {
       }
       tasks.push_back(runs.subspan(first, end - first));
     }
-    const fuzz::PinnedPool pool{context_.communicator ? 1 : options_.threads};
-    std::vector<TaskOutput> outputs =
-        fuzz::run_batch<TaskOutput>(tasks.size(), pool, context_.communicator,
-                                    [&](std::size_t i) { return execute_task(tasks[i]); });
+    const sim::Workers workers{
+        .threads = options_.threads, .ranks = context_.communicator, .is_pinned = true};
+    std::vector<TaskOutput> outputs = sim::run_batch(
+        workers, tasks.size(), [&](std::size_t i) { return execute_task(tasks[i]); });
     std::vector<RunComparison> results;
     for (TaskOutput& output : outputs) {
       if (!output.error.empty()) throw InputError(output.error);

@@ -10,7 +10,7 @@
 
 #include "sim/base/text.h"
 #include "sim/os/clock.h"
-#include "sim/os/pinned_workers.h"
+#include "sim/parallel/batch.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/process/process_cluster.h"
 
@@ -159,10 +159,7 @@ ConformReport conform(const ConformOptions& options,
       if (on_outcome) on_outcome(*outcomes[reported]);
     }
   };
-  std::atomic<std::size_t> next = 0;
-  os::run_pinned_workers(options.jobs, [&](unsigned) {
-    for (std::size_t i = next++; i < files.size(); i = next++) run(i);
-  });
+  sim::for_each_task({.threads = options.jobs, .is_pinned = true}, files.size(), run);
   for (std::optional<Outcome>& outcome : outcomes) {
     if (outcome) report.outcomes.push_back(std::move(*outcome));
   }

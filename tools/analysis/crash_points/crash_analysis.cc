@@ -12,7 +12,7 @@
 #include "models/scenario/requests.h"
 #include "sim/base/quantities.h"
 #include "sim/base/suggestion.h"
-#include "sim/parallel/worker_pool.h"
+#include "sim/parallel/batch.h"
 #include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/check/violation.h"
 #include "tools/analysis/crash_points/tools.h"
@@ -350,12 +350,10 @@ CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& opt
   analysis.max_delays = max_delays;
   const sim::ExploreOptions explore = make_worker_options(options.search);
   context.on_progress("checking " + format_count(crashes.size(), "crash case"));
-  analysis.crashes.resize(crashes.size());
-  sim::WorkerPool pool(options.search.threads);
-  pool.run(crashes.size(), [&](std::size_t i) {
+  const sim::Workers workers{.threads = options.search.threads};
+  analysis.crashes = sim::run_local_batch(workers, crashes.size(), [&](std::size_t i) {
     const bool is_prompt = options.restarts_without_delays && crashes[i].kind == CrashKind::restart;
-    analysis.crashes[i] =
-        analyze_crash(procedure, crashes[i], is_prompt ? 0u : max_delays, explore);
+    return analyze_crash(procedure, crashes[i], is_prompt ? 0u : max_delays, explore);
   });
   analysis.unchecked = list_unchecked(*target.scenario, procedure, analysis.crashes);
   const bool complete = analysis.unchecked.empty() &&

@@ -8,7 +8,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/suggestion.h"
 #include "sim/explain/outcome.h"
-#include "sim/parallel/worker_pool.h"
+#include "sim/parallel/batch.h"
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/crash_points/quiescent_states.h"
@@ -176,13 +176,12 @@ std::vector<OrderResult> check_orders(const OrderTarget& target,
                                       const SearchOptions& options,
                                       const AnalysisContext& context) {
   const sim::ExploreOptions explore = make_worker_options(options);
-  sim::WorkerPool pool(options.threads);
   std::vector<OrderResult> results;
   for (std::size_t first = 0; first < orders.size(); first += kOrderBatchSize) {
     if (options.budget.exhausted()) break;
-    std::vector<OrderResult> batch(std::min(kOrderBatchSize, orders.size() - first));
-    pool.run(batch.size(),
-             [&](std::size_t i) { batch[i] = check_order(target, orders[first + i], explore); });
+    std::vector<OrderResult> batch = sim::run_local_batch(
+        {.threads = options.threads}, std::min(kOrderBatchSize, orders.size() - first),
+        [&](std::size_t i) { return check_order(target, orders[first + i], explore); });
     if (options.budget.exhausted()) {
       std::erase_if(batch, [](const OrderResult& result) { return !result.complete; });
     }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "sim/parallel/worker_pool.h"
+#include "sim/parallel/batch.h"
 #include "tools/analysis/fuzz/fuzz.h"
 #include "tools/analysis/fuzz/make_result.h"
 #include "tools/analysis/fuzz/scenario_generator.h"
@@ -182,10 +182,9 @@ FuzzResult fuzz_generated_scenarios(const GeneratorOptions& generator, const Run
 
   const std::vector<FailureGroup> groups = group_failures(seeds.failures);
   FuzzResult result = make_generator_result(generator.dialect);
-  result.findings.resize(groups.size());
-  sim::WorkerPool pool(context.communicator == nullptr ? options.threads : 1);
-  pool.run(groups.size(), [&](std::size_t i) {
-    result.findings[i] = make_group_finding(groups[i], generator.dialect, known, options);
+  const sim::Workers workers{.threads = options.threads, .ranks = context.communicator};
+  result.findings = sim::run_local_batch(workers, groups.size(), [&](std::size_t i) {
+    return make_group_finding(groups[i], generator.dialect, known, options);
   });
   std::ranges::stable_sort(result.findings, [](const Finding& a, const Finding& b) {
     const std::uint64_t faults_a = a.shrunk->after.faults, faults_b = b.shrunk->after.faults;

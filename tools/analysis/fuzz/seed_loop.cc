@@ -7,8 +7,7 @@
 #include <algorithm>
 
 #include "sim/base/quantities.h"
-#include "sim/parallel/worker_pool.h"
-#include "tools/analysis/fuzz/batch.h"
+#include "sim/parallel/batch.h"
 
 namespace slotlab::fuzz {
 namespace {
@@ -55,15 +54,14 @@ void SeedResults::add(const SeedResults& other) {
 SeedResults run_seed_loop(const SeedLoopOptions& options,
                           const std::function<SeedResults(std::uint64_t)>& run_seed,
                           const AnalysisContext& context) {
-  sim::Communicator* const ranks = context.communicator;
-  sim::WorkerPool pool(ranks == nullptr ? options.threads : 1);
-  const std::uint64_t workers = ranks == nullptr ? pool.threads() : ranks->size();
+  const sim::Workers workers{.threads = options.threads, .ranks = context.communicator};
   SeedResults total;
   std::uint64_t done = 0;
   while (done < options.seed_count && !total.stopped_by) {
-    const std::uint64_t batch_size = std::clamp(done, workers, workers * kMaxSeedsPerWorker);
+    const std::uint64_t batch_size =
+        std::clamp<std::uint64_t>(done, workers.count(), workers.count() * kMaxSeedsPerWorker);
     const std::size_t count = std::min(batch_size, options.seed_count - done);
-    const auto batch = run_batch<SeedResults>(count, pool, ranks, [&](std::size_t i) {
+    const auto batch = sim::run_batch(workers, count, [&](std::size_t i) {
       SeedResults cancelled;
       cancelled.stopped_by = options.budget.exhausted();
       return cancelled.stopped_by ? cancelled : run_seed(options.first_seed + done + i);

@@ -1,13 +1,13 @@
 #include "tools/analysis/tool_test/campaign.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "models/scenario/requests.h"
 #include "sim/base/quantities.h"
 #include "sim/os/pinned_workers.h"
-#include "sim/parallel/communicator.h"
-#include "sim/parallel/wire.h"
+#include "sim/parallel/batch.h"
 #include "tools/analysis/tool_test/fault_plan.h"
 #include "tools/analysis/tool_test/test_runner.h"
 
@@ -19,18 +19,6 @@ constexpr double kMaxWorkersPerThread = 16, kMaxWorkers = 64;
 
 // One entry per run. It is empty if the run was interrupted, and otherwise has one element.
 using RunResults = std::vector<std::vector<TestRun>>;
-
-// Distributes all results to all ranks. Rank i % size executed run i.
-void all_gather_runs(sim::Communicator& communicator, RunResults& runs) {
-  sim::SendBuffer outgoing;
-  for (std::size_t i = communicator.rank(); i < runs.size(); i += communicator.size()) {
-    sim::put_object(outgoing, runs[i]);
-  }
-  const auto buffers = communicator.all_gather(outgoing);
-  std::vector<sim::BufferReader> readers(buffers.begin(), buffers.end());
-  for (std::size_t i = 0; i < runs.size(); ++i)
-    sim::take_object(readers[i % communicator.size()], runs[i]);
-}
 
 std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& options) {
   std::vector<scenario::Assumption> list;
@@ -112,12 +100,11 @@ std::vector<TestRun> Campaign::run_one(TestRunner& runner, const RunRequest& req
 // that they derive the same plan even from a nondeterministic program.
 TestRun Campaign::run_baseline(std::uint64_t seed) {
   context_.on_progress("fault-free run with seed " + std::to_string(seed));
-  RunResults results(1);
-  os::run_pinned_workers(1, [&](unsigned) {
+  RunResults results = sim::run_local_batch({.is_pinned = true}, 1, [&](std::size_t) {
     TestRunner runner(options_, search_);
-    results.front() = run_one(runner, {.seed = seed});
+    return run_one(runner, {.seed = seed});
   });
-  if (context_.communicator != nullptr) all_gather_runs(*context_.communicator, results);
+  sim::share_results(context_.communicator, results);
   if (results.front().empty()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
   results.front().front().request.seed = seed;
   return std::move(results.front().front());
@@ -139,18 +126,17 @@ bool Campaign::run_baselines() {
 }
 
 RunResults Campaign::run_batch(std::span<const PlannedRun> batch) {
-  sim::Communicator* const communicator = context_.communicator;
-  RunResults results(batch.size());
-  std::atomic<std::size_t> next = 0;
-  os::run_pinned_workers(workers_, [&](unsigned) {
-    TestRunner runner(options_, search_);
-    for (std::size_t i = next++; i < batch.size() && !options_.is_interrupted(); i = next++) {
-      if (communicator != nullptr && i % communicator->size() != communicator->rank()) continue;
-      results[i] = run_one(runner, batch[i].request);
-    }
-  });
-  if (communicator != nullptr) all_gather_runs(*communicator, results);
-  return results;
+  const sim::Workers workers{.threads = workers_,
+                             .ranks = context_.communicator,
+                             .is_pinned = true,
+                             .threads_per_rank = true};
+  // Each thread creates one runner, whose cluster serves all its runs.
+  return sim::run_batch(workers, batch.size(),
+                        [&, runner = std::shared_ptr<TestRunner>()](std::size_t i) mutable {
+                          if (options_.is_interrupted()) return std::vector<TestRun>();
+                          if (!runner) runner = std::make_shared<TestRunner>(options_, search_);
+                          return run_one(*runner, batch[i].request);
+                        });
 }
 
 // Works in batches, because only the calling thread may report progress. Ranks may have different

@@ -9,8 +9,8 @@
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 #include "sim/os/clock.h"
+#include "sim/parallel/batch.h"
 #include "sim/trace/trace_keywords.h"
-#include "tools/analysis/fuzz/batch.h"
 #include "tools/analysis/fuzz/server/cause.h"
 #include "tools/analysis/fuzz/server/generator.h"
 #include "tools/analysis/fuzz/server/origin.h"
@@ -90,7 +90,9 @@ void require_bound_binaries(const scenario::Scenario& scenario,
 class Campaign {
  public:
   Campaign(const CampaignOptions& options, const AnalysisContext& context)
-      : options_(options), context_(context), pool_{context.communicator ? 1 : options.threads} {}
+      : options_(options),
+        context_(context),
+        workers_{.threads = options.threads, .ranks = context.communicator, .is_pinned = true} {}
 
   CampaignResult run() {
     describe();
@@ -198,7 +200,7 @@ class Campaign {
   template <class Value>
   std::vector<TaskResult<Value>> run_tasks(std::size_t count,
                                            const std::function<void(std::size_t, Value&)>& task) {
-    return run_batch<TaskResult<Value>>(count, pool_, context_.communicator, [&](std::size_t i) {
+    return sim::run_batch(workers_, count, [&](std::size_t i) {
       TaskResult<Value> result;
       try {
         task(i, result.value);
@@ -306,8 +308,7 @@ class Campaign {
     const std::uint64_t last_seed =
         options_.seed + std::min(options_.runs - 1, UINT64_MAX - options_.seed);
     const std::uint64_t groups = last_seed / kSeedsPerGroup - first + 1;
-    const std::uint64_t workers =
-        context_.communicator ? context_.communicator->size() : pool_.threads;
+    const std::uint64_t workers = workers_.count();
     for (std::uint64_t done = 0; done < groups && !result_.stopped_by;) {
       context_.on_progress(fmt::format("{}, {} before shrinking", format_count(result_.runs, "run"),
                                        format_count(failures_.size(), "distinct failure")));
@@ -459,9 +460,8 @@ class Campaign {
   }
 
   void collect_findings() {
-    result_.findings.resize(candidates_.size());
-    pool_.run(candidates_.size(),
-              [&](std::size_t i) { result_.findings[i] = record(candidates_[i]); });
+    result_.findings = sim::run_local_batch(workers_, candidates_.size(),
+                                            [&](std::size_t i) { return record(candidates_[i]); });
     for (const auto& [signature, failure] : failures_) {
       std::size_t position = find_candidate(signature);
       for (std::size_t i = 0; i < candidates_.size(); ++i) {
@@ -473,7 +473,7 @@ class Campaign {
 
   const CampaignOptions& options_;
   const AnalysisContext& context_;
-  PinnedPool pool_;
+  sim::Workers workers_;
   CampaignResult result_;
   std::set<std::string> covered_;
   std::map<std::size_t, std::string> ignored_errors_;  // the first one of each script step

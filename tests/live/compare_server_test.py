@@ -55,7 +55,7 @@ def test_table_agrees_with_the_probes(slotlab, live_options):
 def test_sample_of_walks_agrees(slotlab, live_options):
     args = (live_options.server, "--against", live_options.dialect, "--only", "walk")
     report = slotlab.json("compare", *args, "--walks", 30)
-    assert (report["runs"], report["incomplete"]) == ({"walk": 30}, {})
+    assert (report["runs"], report["unchecked"]) == ({"walk": 30}, [])
     assert report["events"] >= 30 * 80
 
 
@@ -73,9 +73,9 @@ def test_thousand_walks(slotlab, live_options):
     result = slotlab.run("compare", *args, "--seed", 1000000, "--json", timeout=7200)
     assert result.returncode in (0, 1), result.stderr
     report = json.loads(result.stdout)
-    counts = {each["name"]: each["runs"] for each in report["differences"]}
+    counts = {each["name"]: each["runs"] for each in report["findings"]}
     crashes = sum(runs for name, runs in counts.items() if name.endswith("/crash"))
-    differing = sum(counts.values()) - crashes + len(report["incomplete"])
+    differing = sum(counts.values()) - crashes + len(report["unchecked"])
     assert differing <= 10 and differing + crashes <= 20, counts
 
 
@@ -84,7 +84,7 @@ def test_backport_is_found_without_the_version(slotlab, tmp_path):
     old = patch_server(install_server("redis-7.2.4"), "7.2.4", "7.2.9", tmp_path / "old")
     new = patch_server(install_server("redis-7.2.11"), "7.2.11", "7.2.04", tmp_path / "new")
     report = slotlab.json("compare", new, "--against", old, "--only", "probe", status=1)
-    assert {each["name"] for each in report["differences"] if each["is_rule"]} == set(BACKPORTED)
+    assert {each["name"] for each in report["findings"] if each["is_rule"]} == set(BACKPORTED)
     for server, has_rules in ((report["old"], False), (report["new"], True)):
         assert list_corrections(server["rules"]) == dict.fromkeys(BACKPORTED, has_rules)
 
@@ -105,7 +105,7 @@ def test_command_check_uses_the_measured_dialect(slotlab, tmp_path):
 
 def test_command_shrinks_and_repeats_a_divergence_from_the_model(slotlab, write_file):
     args = ("compare", "redis-server", "--against", WRONG_DIALECT, "--only", "walk", "--seed", 2)
-    (found,) = slotlab.json(*args, "--walks", 1, status=1)["differences"]
+    (found,) = slotlab.json(*args, "--walks", 1, status=1)["findings"]
     example = found["example"]
     assert found["name"] == "epoch-change-broadcast" and example["field"].startswith("packet to")
     trace = write_file(example["trace"], "walk.trace")
@@ -118,7 +118,7 @@ def test_command_finds_a_change_that_the_model_cannot_see(slotlab, tmp_path):
     quiet = patch_server("redis-server", "Node configuration", "NODE configuration", tmp_path / "1")
     new = patch_server(quiet, "\0health\0", "\0heaLth\0", tmp_path / "2")
     args = ("compare", new, "--against", "redis-server", "--only", "directed/migration")
-    (found,) = slotlab.json(*args, status=1)["differences"]
+    (found,) = slotlab.json(*args, status=1)["findings"]
     assert found["name"] == "cluster-shards" and found["example"]["events"] == []
 
 

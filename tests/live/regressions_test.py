@@ -43,7 +43,7 @@ def test_pair(slotlab, number, old, new, checks, symptom):
     assert symptom in finding["outcome"]
     unchecked = slotlab.json(*args, "--server", install(new))["unchecked"]
     # The correct reply to a step can be an error.
-    assert [each for each in unchecked if symptom not in each["reason"]] == []
+    assert [each for each in unchecked if symptom not in each] == []
 
 
 @pytest.mark.parametrize("name", HARMLESS)

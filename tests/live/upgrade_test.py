@@ -140,4 +140,4 @@ script:
   - {migrate: %s, atomic: true}
 """ % ("9000, to: A" if "valkey" in servers[1] else "7, to: B"))
     report = slotlab.json("fuzz", path, *servers, "--runs", 1, status=3)
-    assert report["coverage_gap"] == "no run completed step 1"
+    assert report["unchecked"][0] == "no run completed step 1"

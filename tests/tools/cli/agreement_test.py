@@ -219,7 +219,7 @@ def test_faults_are_injected_under_each_order_of_nodes(slotlab):
     program = [sys.executable, "-S", "-E", "-c", ORDER_DEPENDENT_TOOL]
     args = [THREE_NODES, "--json", "--goal", "unchanged", "--seeds", 2, "--", *program]
     report = json.loads(slotlab.output("test", *args, status=1))
-    assert {run["seed"] for run in report["runs"] if run["verdict"] == "failed"} == {2}
+    assert {run["seed"] for run in report["runs"] if run["status"] == "failed"} == {2}
     assert (report["coverage"]["points_run"], report["coverage"]["points"]) == (42, 56)
 
 

@@ -27,6 +27,7 @@ CHECK_KEYS = [
     "target",
     "title",
     "dialect",
+    "status",
     "verdict",
     "as_expected",
     "properties",

@@ -67,7 +67,7 @@ def test_bad_input(slotlab, tmp_path):
 
 def test_dialect_equals_itself(slotlab):
     report = slotlab.json("compare", "redis-7.0", "--against", "redis-7.0", "--walks", 1)
-    assert report["verdict"] == "same" and report["incomplete"] == {}
+    assert report["status"] == "passed" and report["unchecked"] == []
     assert set(report["runs"]) == {"probe", "directed", "transcript", "walk"}
 
 
@@ -76,14 +76,14 @@ def test_rule_explains_its_runs_and_can_be_accepted(slotlab, tmp_path):
     junit = tmp_path / "junit.xml"
     report = slotlab.json(*args, "--junit", junit, "--threads", 1, status=1)
     assert slotlab.json(*args, "--threads", 2, status=1) == report
-    (difference,) = report["differences"]
+    (difference,) = report["findings"]
     assert difference["name"] == "bump-on-import" and difference["runs"] > 1
     example = difference["example"]
     # An import needs two commands. Nothing else may remain.
     commands = [event["text"].split(" ", 3)[-1].split()[-2] for event in example["events"]]
     assert commands == ["IMPORTING", "NODE"]
     assert int(example["old"]) > int(example["new"]) and "epoch" in example["field"]
-    (again,) = slotlab.json(*shlex.split(example["command"])[1:], status=1)["differences"]
+    (again,) = slotlab.json(*shlex.split(example["command"])[1:], status=1)["findings"]
     assert again["example"] == example
     assert len(xml.parse(junit).findall(".//failure")) == 1
     slotlab.expect(0, "Accepted: bump-on-import", *args, "--accept", "bump-on-import")
@@ -91,5 +91,5 @@ def test_rule_explains_its_runs_and_can_be_accepted(slotlab, tmp_path):
 
 
 def test_rule_that_only_a_later_run_shows_gets_an_example(slotlab):
-    changes = slotlab.json("compare", "valkey-9", "--against", "redis-8", status=1)["differences"]
+    changes = slotlab.json("compare", "valkey-9", "--against", "redis-8", status=1)["findings"]
     assert all(change["example"] for change in changes if change["runs"] > 0)

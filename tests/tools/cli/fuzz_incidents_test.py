@@ -67,7 +67,7 @@ def test_two_nodes_swap_addresses(run):
 
 def test_address_of_a_running_node_is_refused(run):
     report = run("{crash: A1}", "{restart: A1, address: B}", status=3)
-    assert "a running node has the address of B" in report["unchecked"][0]["reason"]
+    assert "a running node has the address of B" in report["unchecked"][-1]
 
 
 @pytest.mark.parametrize("files", ["all", "nodes.conf"])
@@ -94,7 +94,7 @@ def test_cluster_formed_by_commands_is_checked(run):
     steps = ["{cli: create A B C}", "{to: X, send: CLUSTER ADDSLOTS 7}"]
     started = "{to: A, send: CLUSTER MYID, assert: lacks 01010101}"  # the ID of a prepared node
     (unchecked,) = run(*steps, started, cluster=EMPTY)["unchecked"]
-    assert unchecked["reason"] == "X, which belongs to another cluster"
+    assert unchecked.startswith("X, which belongs to another cluster, in 1 run")
     lose_slot = "{to: A, send: CLUSTER SETSLOT 7 NODE B}"
     (finding,) = run(*steps, lose_slot, cluster=EMPTY, status=1)["findings"]
     assert finding["cause"] == "A gave slot 7 to B, and B did not take it."
@@ -104,8 +104,8 @@ def test_edit(run):
     edit = "{edit: C, replace: 'currentEpoch %d', with: currentEpoch 77}"
     check = "{to: A, send: CLUSTER INFO, assert: 'contains current_epoch:77', within: 5s}"
     run("{crash: C}", edit % 4, "{restart: C}", check)
-    assert "lacks" in run("{crash: C}", edit % 9, status=3)["unchecked"][0]["reason"]
-    assert "is running" in run(edit % 4, status=3)["unchecked"][0]["reason"]
+    assert "lacks" in run("{crash: C}", edit % 9, status=3)["unchecked"][-1]
+    assert "is running" in run(edit % 4, status=3)["unchecked"][-1]
 
 
 FAILOVER = ["{to: A1, send: CLUSTER FAILOVER}", "{log: A1, assert: contains won, within: 5s}"]

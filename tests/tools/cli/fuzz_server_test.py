@@ -40,7 +40,7 @@ def test_every_kind_of_step(fuzz, live_options):
     path = "tests/data/format/script.yaml"
     report = fuzz(path, "--server", f"next={live_options.server}", "--runs", 2)
     (unchecked,) = report["unchecked"]
-    assert unchecked["reason"].startswith("step 6 never succeeded")  # on purpose
+    assert unchecked.startswith("step 6 never succeeded")  # on purpose
     assert report["tolerated"] == []
 
 
@@ -156,10 +156,10 @@ def test_random_faults_are_injected(fuzz):
 
 def test_unknown_is_not_success(fuzz, script):
     report = fuzz(script("{to: A, send: GTE b}"), "--runs", 1, status=3)
-    assert "step 1: A replied ERR unknown command" in report["unchecked"][0]["reason"]
+    assert "step 1: A replied ERR unknown command" in report["unchecked"][-1]
     check = "check: {always: [failover-possible]}\nexpect: {failover-possible: holds}\n"
     report = fuzz(script("{sleep: 1ms}", extra=check), "--runs", 1, status=3)
-    assert "cannot be evaluated" in report["unchecked"][0]["reason"]
+    assert "cannot be evaluated" in report["unchecked"][-1]
 
 
 @pytest.mark.parametrize(
@@ -173,12 +173,12 @@ def test_unknown_is_not_success(fuzz, script):
     ],
 )
 def test_step_or_check_that_never_works(fuzz, script, steps, gap):
-    assert fuzz(script(*steps), "--runs", 1, status=3)["coverage_gap"] == "no run " + gap
+    assert fuzz(script(*steps), "--runs", 1, status=3)["unchecked"][0] == "no run " + gap
 
 
 def test_script_that_stops_in_some_runs(fuzz, script):
     path = script("""{to: A, send: "EVAL assert(redis.call('time')[2]%2==0) 0"}""")
-    assert "did not reach the final state" in fuzz(path, "--runs", 12, status=3)["coverage_gap"]
+    assert "did not reach the final state" in fuzz(path, "--runs", 12, status=3)["unchecked"][0]
 
 
 @pytest.mark.parametrize(
@@ -211,7 +211,7 @@ expect: {no-lost-writes: holds}
 def test_step_that_may_fail_is_listed_if_it_always_does(fuzz, script):
     path = script("{to: B, send: GET b, on-error: continue}", "{to: A, send: PING}")
     (unchecked,) = fuzz(path, "--runs", 2)["unchecked"]
-    assert "step 1 never succeeded (B replied MOVED" in unchecked["reason"]
+    assert "step 1 never succeeded (B replied MOVED" in unchecked
 
 
 @pytest.mark.parametrize(
@@ -219,7 +219,7 @@ def test_step_that_may_fail_is_listed_if_it_always_does(fuzz, script):
 )
 def test_misspelt_step_that_may_fail_does_not_pass(fuzz, script, step):
     path = script(f"{{{step}, on-error: continue}}", "{to: A, send: PING}")
-    gap = fuzz(path, "--runs", 1, status=3)["coverage_gap"]
+    gap = fuzz(path, "--runs", 1, status=3)["unchecked"][0]
     assert gap == "no run sent a valid command in step 1"
 
 

@@ -5,6 +5,7 @@ import pty
 import re
 import signal
 import subprocess
+import xml.etree.ElementTree as xml
 
 import pytest
 
@@ -27,7 +28,7 @@ def test_result_is_reproducible_at_any_thread_count(slotlab):
     assert one == slotlab.json("fuzz", WRONG_ORDER, "--threads", "3", status=1)
     [finding] = one["findings"]
     again = slotlab.json(*finding["reproduce"].split()[1:], status=1)
-    assert (again["verdict"], again["findings"]) == ("violated", [finding])
+    assert (again["status"], again["findings"]) == ("failed", [finding])
     assert [fault["name"] for fault in one["statistics"]["faults"]] == [
         "abort of operator",
         "permanent crash of B between steps 5 and 4",
@@ -48,7 +49,7 @@ def test_reports_faults_that_were_never_injected(slotlab):
 def test_used_run_budget_passes_without_claiming_a_proof(slotlab, args, runs):
     text = slotlab.expect(0, f"no violation in {runs} runs", *args)
     report = slotlab.json(*args)
-    assert (report["verdict"], report["stopped_by"]) == ("no-violation", None)
+    assert (report["status"], report["stopped_by"]) == ("passed", None)
     assert {"sampled", "links"} <= set(report["assumptions"])
     assert "Assumes:" in text and "holds" not in text + str(report)
 
@@ -56,7 +57,7 @@ def test_used_run_budget_passes_without_claiming_a_proof(slotlab, args, runs):
 @pytest.mark.no_sanitize
 def test_used_time_budget_passes(slotlab):
     report = slotlab.json("fuzz", RIGHT_ORDER, "--runs", "1G", "--max-time", "2s", "--threads", "1")
-    assert (report["verdict"], report["stopped_by"]) == ("no-violation", "time")
+    assert (report["status"], report["stopped_by"]) == ("passed", "time")
 
 
 @pytest.mark.parametrize("file", ([RIGHT_ORDER], []))
@@ -192,11 +193,11 @@ def test_goal_is_reached_or_proved_unreachable(slotlab, tmp_path):
     goal = "A.owner(7) = B and B.state = permanently-down"
     saved = tmp_path / "goal.trace"
     report = slotlab.json("fuzz", WRONG_ORDER, "--goal", goal, "--trace", saved)
-    assert (report["verdict"], len(report["findings"][0]["events"])) == ("reached", 5)
+    assert (report["status"], len(report["findings"][0]["events"])) == ("passed", 5)
     assert slotlab.json("fuzz", saved)["goal"] == goal
     report = slotlab.json("fuzz", WRONG_ORDER, "--goal", goal, "--runs", "1000")
-    assert (report["verdict"], len(report["findings"][0]["events"])) == ("reached", 5)
-    assert slotlab.json("fuzz", RIGHT_ORDER, "--goal", "unowned")["verdict"] == "unreachable"
+    assert (report["status"], len(report["findings"][0]["events"])) == ("passed", 5)
+    assert slotlab.json("fuzz", RIGHT_ORDER, "--goal", "unowned")["findings"] == []
     slotlab.output("fuzz", RIGHT_ORDER, "--goal", "unowned", "--max-depth", "2", status=3)
     slotlab.output("fuzz", RIGHT_ORDER, "--goal", "unowned", "--runs", "10", status=3)
     slotlab.expect_error("--goal:1:3", "fuzz", RIGHT_ORDER, "--goal", "A.ower(7) = B")
@@ -207,6 +208,23 @@ def test_goal_is_reached_or_proved_unreachable(slotlab, tmp_path):
         "longer than 4096 bytes", "fuzz", RIGHT_ORDER, "--goal", "not " * 22000 + "crashed"
     )
     slotlab.expect_error("control character 0x0a", "fuzz", RIGHT_ORDER, "--goal", "A.owner(7)\n= B")
+
+
+@pytest.mark.parametrize(
+    "args, status, element",
+    [
+        ((WRONG_ORDER, "--runs", 200), 1, "failure"),
+        ((RIGHT_ORDER, "--runs", 2), 0, "system-out"),
+        ((WRONG_ORDER, "--goal", "A.owner(7) = B"), 0, "system-out"),
+        ((RIGHT_ORDER, "--goal", "unowned", "--runs", 2), 3, "error"),
+    ],
+)
+def test_json_and_junit_agree_with_exit_status(slotlab, tmp_path, args, status, element):
+    junit = tmp_path / "junit.xml"
+    report = slotlab.json("fuzz", *args, "--junit", junit, status=status)
+    assert list(report)[:5] == ["format", "status", "findings", "unchecked", "assumptions"]
+    assert report["status"] == {0: "passed", 1: "failed", 3: "inconclusive"}[status]
+    assert [each.tag for each in xml.parse(junit).find(".//testcase")] == [element]
 
 
 def test_unreachable_fault(slotlab, write_file):
@@ -223,8 +241,8 @@ def test_uninjected_fault_is_inconclusive(slotlab, write_file):
     text = UNREACHABLE_FAULT.replace("MIGRATING", "IMPORTING")
     path = write_file(text.replace("operator:", "operator:\n  fair: true"))
     report = slotlab.json("fuzz", path, "--events", 1, "--runs", 30, status=3)
-    assert report["coverage_gap"].startswith("no run injects the fault")
-    assert slotlab.json("fuzz", path, "--runs", 30)["coverage_gap"] is None
+    assert report["unchecked"][0].startswith("no run injects the fault")
+    assert slotlab.json("fuzz", path, "--runs", 30)["unchecked"] == []
 
 
 @pytest.mark.parametrize("args", (("--runs", 20), ("--goal", "not (linearizable)")))

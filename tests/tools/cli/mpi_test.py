@@ -97,6 +97,6 @@ def test_ranks_share_runs_on_servers(slotlab, pytestconfig):
 def test_ranks_share_a_comparison(slotlab, pytestconfig):
     args = ["compare", "redis-7.2", "--against", "redis-7.0", "--json", "--only", "probe"]
     status, report = run_ranks(slotlab, args)
-    assert report["differences"]
+    assert report["findings"]
     for ranks in pytestconfig.getoption("ranks").split(","):
         assert run_ranks(slotlab, args, ranks) == (status, report)

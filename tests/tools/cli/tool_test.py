@@ -235,7 +235,8 @@ def assert_verdict(slotlab, tmp_path, status, message, script, *options, scenari
     text = slotlab.expect(status, message, "test", "--junit", junit, *args)
     name = {0: "passed", 1: "failed", 3: "inconclusive"}[status]
     assert text.startswith(name.upper()), text
-    assert json.loads(slotlab.run("test", "--json", *args).stdout)["verdict"] == name
+    report = json.loads(slotlab.run("test", "--json", *args).stdout)
+    assert (report["status"], bool(report["findings"])) == (name, status == 1)
     tags = {element.tag for element in xml.parse(junit).iter()}
     assert (1 if "failure" in tags else 3 if "error" in tags else 0) == status
     return text

@@ -203,6 +203,7 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
   if (options.json) {
     Json json = check_result_to_json(target, result);
     if (options.server) json["server"] = server.json;
+    if (!server.problem.empty()) json["status"] = result_status_name(Status::inconclusive);
     if (options.explain) json["explanation"] = explanation_to_json(target, explanation);
     write_out(format_json(json));
   } else if (options.quiet) {

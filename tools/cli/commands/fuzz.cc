@@ -37,12 +37,11 @@ struct FuzzOptions {
   std::vector<std::string> known;      // Scenario files and directories.
   std::optional<std::string> trace;    // Output file.
   std::optional<std::string> out;      // Output directory.
-  std::optional<std::string> junit;    // Output file.
   std::vector<std::string> servers;    // If not empty, binaries run instead of the model.
   std::optional<std::string> against;  // A binary whose violations are only counted.
   std::optional<std::size_t> stop_at;  // 1-based number of an event.
   SearchOptions search;
-  bool json = false;
+  ReportOptions report;
 
   bool has_random_options() const { return runs || seed || events || fail_on; }
 };
@@ -221,8 +220,7 @@ FindingCommands save_server_finding(const FuzzOptions& options,
   return {reproduce, "slotlab show " + shell_quote(stem + ".trace")};
 }
 
-ExitStatus run_server_fuzz(const FuzzOptions& options) {
-  if (options.junit) require_writable("--junit", *options.junit);
+Report run_server_fuzz(const FuzzOptions& options) {
   const fuzz::server::CampaignOptions campaign = make_campaign_options(options);
   if (options.out) create_output_directory(*options.out);
   const fuzz::server::CampaignResult result = [&] {
@@ -238,14 +236,10 @@ ExitStatus run_server_fuzz(const FuzzOptions& options) {
   for (const fuzz::server::Finding& finding : result.findings) {
     commands.push_back(save_server_finding(options, finding));
   }
-  if (options.junit) write_file("--junit", *options.junit, format_campaign_junit(result, commands));
-  write_out(options.json ? format_json(campaign_to_json(options.file, result, commands))
-                         : format_campaign_report(result, commands));
-  return to_exit_status(result.status);
+  return make_server_fuzz_report(options.file, result, commands);
 }
 
-ExitStatus run_fuzz(const FuzzOptions& options) {
-  if (!options.servers.empty()) return run_server_fuzz(options);
+Report run_model_fuzz(const FuzzOptions& options) {
   if (options.file && (options.out || !options.known.empty())) {
     throw InputError(options.out ? "fuzz: FILE excludes --out unless --server is given"
                                  : "fuzz: FILE excludes --known");
@@ -263,9 +257,13 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
   if (options.trace && result.findings.empty()) {
     write_err(fmt::format("slotlab: nothing was found, so '{}' was not written\n", *options.trace));
   }
-  write_out(options.json ? format_json(fuzz_result_to_json(options.file, result, commands))
-                         : format_fuzz_report(result, commands));
-  return to_exit_status(result.status);
+  return make_fuzz_report(options.file, result, commands);
+}
+
+ExitStatus run_fuzz(const FuzzOptions& options) {
+  options.report.check_files();
+  return write_report(options.servers.empty() ? run_model_fuzz(options) : run_server_fuzz(options),
+                      options.report);
 }
 
 std::vector<CLI::Option*> declare_random_search_options(CLI::App& command, FuzzOptions& options) {
@@ -326,10 +324,6 @@ void declare_server_options(CLI::App& command, FuzzOptions& options) {
       ->type_name("PATH")
       ->group("Server binaries")
       ->needs(server);
-  command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
-      ->type_name("FILE")
-      ->group("Server binaries")
-      ->needs(server);
   add_stop_at(command, options.stop_at)->group("Server binaries")->needs(server);
 }
 
@@ -348,7 +342,9 @@ void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
   command.get_option("--dialect")
       ->description("Server version to model (default: from the scenario, or redis-7.0)");
   add_trace(command, options.trace);
-  add_json(command, options.json);
+  add_json(command, options.report.json);
+  command.add_option("--junit", options.report.junit, "Write the results to FILE as JUnit XML")
+      ->type_name("FILE");
   for (const char* const flag : {"--goal", "--property", "--trace"}) {
     command.get_option(flag)->needs("FILE");
   }

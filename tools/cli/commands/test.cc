@@ -24,10 +24,10 @@ struct TestOptions {
   std::string file;
   tool_test::ToolTestOptions campaign;
   std::vector<std::string> injected;  // --inject arguments
-  std::optional<std::string> record, junit, sarif;
+  std::optional<std::string> record;
   std::vector<std::string> servers;
   std::string fail_on = "permanent";
-  bool json = false;
+  ReportOptions report;
 };
 
 // Parses an --inject argument such as "5 crash B".
@@ -51,8 +51,7 @@ tool_test::CampaignResult run_with_progress(tool_test::ToolTestOptions options) 
 
 ExitStatus test(const TestOptions& options) {
   if (options.record) require_writable("--record", *options.record);
-  if (options.junit) require_writable("--junit", *options.junit);
-  if (options.sarif) require_writable("--sarif", *options.sarif);
+  options.report.check_files();
   tool_test::ToolTestOptions campaign = options.campaign;
   campaign.scenario = scenario::load_for_serving(scenario::read_file(options.file), options.file);
   campaign.binaries = load_servers(options.servers);
@@ -60,11 +59,7 @@ ExitStatus test(const TestOptions& options) {
   for (const std::string& arg : options.injected)
     campaign.requested.push_back(parse_injected_fault(arg, campaign.scenario));
   const tool_test::CampaignResult result = run_with_progress(campaign);
-  const std::vector<TestReportCase> cases = make_test_cases(campaign, result);
-  if (options.junit) write_file("--junit", *options.junit, format_junit_xml(cases));
-  if (options.sarif) write_file("--sarif", *options.sarif, format_json(make_sarif_report(cases)));
-  write_out(options.json ? format_json(campaign_to_json(campaign, result))
-                         : format_campaign(campaign, result));
+  const ExitStatus status = write_report(make_tool_test_report(campaign, result), options.report);
   const bool has_requested_run = !campaign.requested.empty() && !result.runs.empty();
   const tool_test::TestRun& recorded = (has_requested_run ? result.runs : result.baselines).front();
   if (options.record && recorded.commands.empty()) {
@@ -72,7 +67,7 @@ ExitStatus test(const TestOptions& options) {
   } else if (options.record) {
     write_file("--record", *options.record, tool_test::export_scenario(campaign, recorded));
   }
-  return to_exit_status(result.status);
+  return status;
 }
 
 void declare_requirements(CLI::App& command, TestOptions& options) {
@@ -169,14 +164,14 @@ void declare(CLI::App& command, TestOptions& options) {
           "Number of parallel runs, 1 to 64 (default: one per CPU, or more for a program that "
           "mostly waits)")
       ->each([&options](const std::string&) { options.campaign.adds_threads = false; });
-  command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
+  command.add_option("--junit", options.report.junit, "Write the results to FILE as JUnit XML")
       ->type_name("FILE");
-  command.add_option("--sarif", options.sarif, "Write the violations to FILE as SARIF")
+  command.add_option("--sarif", options.report.sarif, "Write the violations to FILE as SARIF")
       ->type_name("FILE");
   add_dialect(command, options.campaign.dialect);
   add_server(command, options.servers, "Run this server binary instead of model nodes")
       ->excludes("--dialect");
-  add_json(command, options.json);
+  add_json(command, options.report.json);
 }
 
 }  // namespace

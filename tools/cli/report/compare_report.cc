@@ -10,6 +10,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/report.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/test_reports.h"
 #include "tools/cli/report/wrap.h"
@@ -246,20 +247,19 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
 }
 
 Json comparison_to_json(const Comparison& result, const CompareInvocation& invocation) {
-  Json json = {{"format", "slotlab-compare/1"},
-               {"verdict", result.status == Status::failed   ? "different"
-                           : result.status == Status::passed ? "same"
-                                                             : "inconclusive"},
-               {"new", side_to_json(result.new_side)},
-               {"old", side_to_json(result.old_side)},
-               {"differences", Json::array()},
-               {"runs", result.runs},
-               {"events", result.events},
-               {"incomplete", result.lost},
-               {"unstable_runs", result.unstable_runs},
-               {"interrupted", result.is_interrupted}};
+  Report report{.format = "slotlab-compare/2",
+                .status = result.status,
+                .assumptions = {{"sampled", "a fixed set of runs (not exhaustive)"}},
+                .details = {{"new", side_to_json(result.new_side)},
+                            {"old", side_to_json(result.old_side)},
+                            {"runs", result.runs},
+                            {"events", result.events},
+                            {"unstable_runs", result.unstable_runs},
+                            {"interrupted", result.is_interrupted}}};
+  for (const auto& [run, reason] : result.lost) report.unchecked.push_back(run + ": " + reason);
+  Json json = report_to_json(report);
   for (const Change& change : result.changes) {
-    json["differences"].push_back(change_to_json(change, invocation));
+    json["findings"].push_back(change_to_json(change, invocation));
   }
   return json;
 }

@@ -17,7 +17,7 @@ struct CompareInvocation {
 
 std::string format_comparison(const conformance::Comparison& result,
                               const CompareInvocation& invocation);
-// Returns a "slotlab-compare/1" object.
+// Returns a "slotlab-compare/2" object.
 Json comparison_to_json(const conformance::Comparison& result, const CompareInvocation& invocation);
 // Returns JUnit XML with one test case per difference, and one for the coverage.
 std::string format_comparison_junit(const conformance::Comparison& result,

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "tools/cli/report/json_report.h"
+
 namespace slotlab::cli {
 namespace {
 
@@ -88,7 +90,7 @@ std::string format_conformance_totals(const conformance::ConformReport& report) 
 }
 
 Json conformance_to_json(const conformance::ConformReport& report) {
-  Json out = {{"format", "slotlab-conform/2"}};
+  Json out = {{"format", "slotlab-conform/2"}, {"status", result_status_name(report.status())}};
   out["passed"] = report.count(conformance::Verdict::passed);
   out["differ"] = report.count(conformance::Verdict::differs);
   out["not_run"] = report.count(conformance::Verdict::not_run);

@@ -274,6 +274,7 @@ std::string format_crash_report(const CheckTarget& target, const CrashAnalysis& 
 
 Json crash_analysis_to_json(const CheckTarget& target, const CrashAnalysis& analysis) {
   Json json = make_json_header(target, "slotlab-crash-points/1");
+  json["status"] = result_status_name(analysis.status);
   json["repair"] = repair_name(analysis.repair);
   json["complete"] = analysis.status == Status::passed;
   json["max_delays"] = analysis.max_delays ? Json(*analysis.max_delays) : Json();

@@ -49,7 +49,7 @@ std::string format_run_cost(const sim::RunCost& cost) {
 }
 
 // Generated scenarios can have many findings, so their events appear only in traces and in JSON.
-std::string format_fuzz_finding(const fuzz::Finding& finding, const FindingCommands& commands) {
+std::string format_fuzz_finding(const fuzz::Finding& finding, const ReportedFinding& reported) {
   std::string text;
   if (finding.scenario) {
     text += wrap_text("Violation:  ", finding.property);
@@ -59,23 +59,19 @@ std::string format_fuzz_finding(const fuzz::Finding& finding, const FindingComma
   } else {
     text += format_timeline(finding.timeline) + (finding.shrunk ? "\n" : "");
   }
-  if (const auto& found = finding.classification) {
-    text += wrap_text("Severity:   ",
-                      fmt::format("{}: {}", sim::severity_name(found->severity), found->outcome));
-    if (!finding.cause.empty()) text += wrap_text("Cause:      ", finding.cause);
+  std::string details;
+  if (finding.classification) {
     const std::string delays = fmt::format("{}", fmt::join(finding.delays, "; "));
-    text += wrap_text("Delays:     ", delays.empty() ? "none needed" : delays);
+    details = wrap_text("Delays:     ", delays.empty() ? "none needed" : delays);
   }
   if (const auto& shrunk = finding.shrunk) {
     static constexpr const char* kMinimality[] = {"shrinking stopped early", "locally minimal",
                                                   "minimal"};
-    text += fmt::format("Shrunk:     from {} to {} ({})\n", format_run_cost(shrunk->before),
-                        format_run_cost(shrunk->after),
-                        kMinimality[static_cast<std::size_t>(shrunk->minimality)]);
+    details += fmt::format("Shrunk:     from {} to {} ({})\n", format_run_cost(shrunk->before),
+                           format_run_cost(shrunk->after),
+                           kMinimality[static_cast<std::size_t>(shrunk->minimality)]);
   }
-  if (!commands.reproduce.empty()) text += fmt::format("Reproduce:  {}\n", commands.reproduce);
-  if (!commands.replay.empty()) text += fmt::format("Replay:     {}\n", commands.replay);
-  return text + "\n";
+  return text + format_finding_lines(reported, details);
 }
 
 std::string format_found_verdict(const fuzz::FuzzResult& result) {
@@ -106,7 +102,7 @@ std::string format_fuzz_verdict(const fuzz::FuzzResult& result) {
   if (result.search && result.search->complete) {
     text += ", but " + result.search->properties.front().explanation;
   }
-  return fmt::format("{}: {}", passed ? green("PASSED") : yellow("INCONCLUSIVE"), text);
+  return fmt::format("{}: {}", format_fuzz_status(result.status), text);
 }
 
 std::string format_run_statistics(const fuzz::RunStatistics& statistics, bool found) {
@@ -140,12 +136,6 @@ std::string format_goal_search(const sim::ExploreResult& search) {
                      wrap_list("Bounds:     ", bounds));
 }
 
-const char* fuzz_verdict_name(const fuzz::FuzzResult& result) {
-  if (result.status == Status::inconclusive) return "inconclusive";
-  if (count_new_findings(result) > 0) return result.goal ? "reached" : "violated";
-  return result.goal ? "unreachable" : "no-violation";
-}
-
 Json run_cost_to_json(const sim::RunCost& cost) {
   return {{"faults", cost.faults}, {"events", cost.events}, {"switches", cost.switches}};
 }
@@ -173,50 +163,44 @@ Json goal_search_to_json(const sim::ExploreResult& search) {
   return json;
 }
 
-Json fuzz_finding_to_json(const fuzz::Finding& finding, const FindingCommands& commands) {
+Json fuzz_details_to_json(const fuzz::Finding& finding) {
   const auto& shrunk = finding.shrunk;
-  const Timeline& timeline = finding.timeline;
   Json json;
-  json["property"] = finding.property;
-  const auto& classification = finding.classification;
-  json["severity"] = classification ? Json(sim::severity_name(classification->severity)) : Json();
-  json["outcome"] = classification ? Json(classification->outcome) : Json();
-  json["cause"] = classification ? Json(finding.cause) : Json();
-  json["delays"] = classification ? Json(finding.delays) : Json();
-  json["seed"] = finding.seed ? Json(*finding.seed) : Json();
-  json["reproduce"] = finding.seed ? Json(commands.reproduce) : Json();
+  json["delays"] = finding.classification ? Json(finding.delays) : Json();
   json["original"] = shrunk ? run_cost_to_json(shrunk->before) : Json();
   json["shrunk"] = shrunk ? run_cost_to_json(shrunk->after) : Json();
   json["minimal"] = shrunk ? Json(shrunk->minimality == fuzz::Minimality::global) : Json();
-  json["cycle_start"] = timeline.cycle_start ? Json(*timeline.cycle_start) : Json();
-  json["events"] = timeline_to_json(timeline);
+  json["cycle_start"] = value_or_null(finding.timeline.cycle_start);
+  json["events"] = timeline_to_json(finding.timeline);
   if (!finding.scenario) return json;
   json["signature"] = finding.signature;
-  json["known"] = finding.known_file.empty() ? Json() : Json(finding.known_file);
+  json["known"] = text_or_null(finding.known_file);
   json["operations"] = count_combinations(finding);
   json["scenario"] = scenario::to_yaml(*finding.scenario);
   return json;
 }
 
-}  // namespace
-
-std::string format_fuzz_report(const fuzz::FuzzResult& result,
-                               const std::vector<FindingCommands>& commands) {
-  std::string text = result.title + (result.dialect.empty() ? "" : ", " + result.dialect) + "\n";
-  if (result.goal) text += fmt::format("Goal: {}\n", *result.goal);
-  text +=
-      fmt::format("\n{}{}\n\n", format_fuzz_verdict(result), format_early_stop(result.stopped_by));
-  std::string known;
-  for (std::size_t i = 0; i < result.findings.size(); ++i) {
-    const fuzz::Finding& finding = result.findings[i];
-    if (finding.known_file.empty()) {
-      text += format_fuzz_finding(finding, commands[i]);
-    } else {
-      known += fmt::format("Known:      {}, in {}\n", finding.known_file,
-                           format_count(finding.occurrences.size(), "scenario"));
-    }
+ReportedFinding report_fuzz_finding(const fuzz::Finding& finding, const FindingCommands& commands) {
+  ReportedFinding reported{.property = finding.property,
+                           .seed = finding.seed,
+                           .commands = commands,
+                           .details = fuzz_details_to_json(finding)};
+  if (finding.classification) {
+    reported.severity = finding.classification->severity;
+    reported.outcome = finding.classification->outcome;
+    reported.cause = finding.cause;
   }
-  text += known;
+  if (finding.known_file.empty()) reported.text = format_fuzz_finding(finding, reported);
+  return reported;
+}
+
+std::string format_fuzz_scope(const fuzz::FuzzResult& result) {
+  std::string text;
+  for (const fuzz::Finding& finding : result.findings) {
+    if (finding.known_file.empty()) continue;
+    text += fmt::format("Known:      {}, in {}\n", finding.known_file,
+                        format_count(finding.occurrences.size(), "scenario"));
+  }
   for (const fuzz::ToleratedViolation& violation : result.tolerated) {
     text += wrap_text("Tolerated:  ",
                       fmt::format("a {0} violation of {1} (see it with --fail-on {0})",
@@ -228,19 +212,40 @@ std::string format_fuzz_report(const fuzz::FuzzResult& result,
   return text + format_assumptions(result.assumptions);
 }
 
-Json fuzz_result_to_json(const std::optional<std::string>& file, const fuzz::FuzzResult& result,
-                         const std::vector<FindingCommands>& commands) {
-  const bool stopped = result.stopped_by.has_value();
-  Json json;
-  json["format"] = "slotlab-fuzz/1";
-  json["target"] = file ? Json(*file) : Json();
+}  // namespace
+
+Report make_fuzz_report(const std::optional<std::string>& file, const fuzz::FuzzResult& result,
+                        const std::vector<FindingCommands>& commands) {
+  Report report{
+      .format = "slotlab-fuzz/2", .status = result.status, .assumptions = result.assumptions};
+  if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
+  const std::string verdict = format_fuzz_verdict(result) + format_early_stop(result.stopped_by);
+  report.text = fmt::format("{}{}\n{}\n{}\n\n", result.title,
+                            result.dialect.empty() ? "" : ", " + result.dialect,
+                            result.goal ? "Goal: " + *result.goal + "\n" : "", verdict);
+  std::vector<std::string> checks;
+  for (std::size_t i = 0; i < result.findings.size(); ++i) {
+    const ReportedFinding& finding =
+        report.findings.emplace_back(report_fuzz_finding(result.findings[i], commands[i]));
+    report.text += finding.text;
+    if (std::ranges::count(checks, finding.property) == 0) checks.push_back(finding.property);
+  }
+  const std::string scope = format_fuzz_scope(result);
+  report.text += scope;
+  if (checks.empty()) checks.push_back(result.title);
+  add_check_cases(report, checks,
+                  {.file = {},
+                   .dialect = result.dialect,
+                   .summary = strip_colours(verdict),
+                   .text = {},
+                   .note = scope});
+
+  Json& json = report.details;
+  json["target"] = value_or_null(file);
   json["title"] = result.title;
-  json["dialect"] = result.dialect.empty() ? Json() : Json(result.dialect);
-  json["goal"] = result.goal ? Json(*result.goal) : Json();
-  json["verdict"] = fuzz_verdict_name(result);
-  json["coverage_gap"] = result.coverage_gap.empty() ? Json() : Json(result.coverage_gap);
-  json["stopped_by"] = stopped ? Json(sim::to_text(*result.stopped_by)) : Json();
-  json["assumptions"] = assumptions_to_json(result.assumptions);
+  json["dialect"] = text_or_null(result.dialect);
+  json["goal"] = value_or_null(result.goal);
+  json["stopped_by"] = result.stopped_by ? Json(sim::to_text(*result.stopped_by)) : Json();
   json["statistics"] = result.statistics ? run_statistics_to_json(*result.statistics) : Json();
   json["search"] = result.search ? goal_search_to_json(*result.search) : Json();
   json["tolerated"] = Json::array();
@@ -248,17 +253,7 @@ Json fuzz_result_to_json(const std::optional<std::string>& file, const fuzz::Fuz
     json["tolerated"].push_back(
         {{"property", violation.property}, {"severity", sim::severity_name(violation.severity)}});
   }
-  json["findings"] = Json::array();
-  for (std::size_t i = 0; i < result.findings.size(); ++i) {
-    json["findings"].push_back(fuzz_finding_to_json(result.findings[i], commands[i]));
-  }
-  return json;
-}
-
-std::string format_early_stop(std::optional<sim::StopCause> cause) {
-  if (!cause) return "";
-  if (cause == sim::StopCause::interrupt) return " (interrupted)";
-  return fmt::format(" (stopped by the limit on {})", sim::to_text(*cause));
+  return report;
 }
 
 }  // namespace slotlab::cli

@@ -63,6 +63,7 @@ Json initial_orders_to_json(const InitialOrdersResult& result, Json example) {
   Json epochs = Json::object();
   for (const auto& [epoch, name] : result.example_order.epochs) epochs[name] = epoch;
   return {{"format", "slotlab-initial-orders/1"},
+          {"status", result_status_name(result.status)},
           {"passed", result.status == Status::passed},
           {"properties", std::move(properties)},
           {"orders", result.orders},

@@ -72,6 +72,11 @@ Json timeline_to_json(const Timeline& timeline) {
   return events;
 }
 
+const char* result_status_name(Status status) {
+  if (status == Status::passed) return "passed";
+  return status == Status::failed ? "failed" : "inconclusive";
+}
+
 Json make_json_header(const CheckTarget& target, const char* format) {
   return {{"format", format},
           {"target", target.name},
@@ -82,6 +87,7 @@ Json make_json_header(const CheckTarget& target, const char* format) {
 Json check_result_to_json(const CheckTarget& target, const CheckResult& result) {
   const sim::ExploreResult& search = result.search;
   Json json = make_json_header(target, "slotlab-check/3");
+  json["status"] = result_status_name(result.status);
   json["verdict"] = verdict_name(result.verdict);
   json["as_expected"] = result.as_expected ? Json(*result.as_expected) : Json();
   json["properties"] = Json::array();

@@ -10,6 +10,8 @@ namespace slotlab::cli {
 
 using Json = nlohmann::ordered_json;
 
+// Returns "passed", "failed" or "inconclusive": the `status` of every result.
+const char* result_status_name(Status status);
 // Returns an object with the common keys: format, target, title and dialect.
 Json make_json_header(const CheckTarget& target, const char* format);
 // Returns a "slotlab-check/3" object.

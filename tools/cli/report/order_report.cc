@@ -139,6 +139,7 @@ std::string format_order_report(const CheckTarget& target, const OrderAnalysis& 
 
 Json order_analysis_to_json(const CheckTarget& target, const OrderAnalysis& analysis) {
   Json json = make_json_header(target, "slotlab-orders/2");
+  json["status"] = result_status_name(analysis.status);
   json["max_delays"] = analysis.max_delays ? Json(*analysis.max_delays) : Json();
   json["total_orders"] = analysis.order_count;
   json["complete"] = analysis.status == Status::passed;

@@ -14,7 +14,6 @@
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cli/report/test_reports.h"
 #include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
@@ -61,13 +60,10 @@ std::string format_trigger(const fuzz::server::Finding& finding) {
   return text;
 }
 
-std::string format_server_finding(const fuzz::server::Finding& finding,
-                                  const FindingCommands& commands) {
-  std::string text = wrap_text("Violation:  ", finding.signature.check);
-  text += wrap_text("Severity:   ", fmt::format("{}: {}", severity_name(finding.signature.severity),
-                                                finding.explanation));
-  text += wrap_text("Cause:      ", fuzz::server::format_cause(finding.cause));
-  text += wrap_text("Signature:  ", format_server_signature(finding.signature));
+// The text also says whether the cause is new, or why it is unknown.
+std::string format_server_finding(const fuzz::server::Finding& finding, ReportedFinding reported) {
+  reported.cause = fuzz::server::format_cause(finding.cause);
+  std::string text = wrap_text("Signature:  ", format_server_signature(finding.signature));
   if (finding.occurrences.runs > 0) {
     text += wrap_text("Found in:   ", format_occurrences(finding.occurrences));
   }
@@ -75,9 +71,8 @@ std::string format_server_finding(const fuzz::server::Finding& finding,
     text += fmt::format("Shrunk:     from {} to {}\n", finding.operations_before,
                         format_count(finding.operations_after, "operation"));
   }
-  text += fmt::format("Reproduce:  {}\n", commands.reproduce);
-  if (!commands.replay.empty()) text += fmt::format("Replay:     {}\n", commands.replay);
-  return fmt::format("{}\n{}\n", text, format_trigger(finding));
+  return wrap_text("Violation:  ", reported.property) + format_finding_lines(reported, text) +
+         format_trigger(finding) + "\n";
 }
 
 std::string describe_campaign_verdict(const fuzz::server::CampaignResult& result) {
@@ -150,17 +145,22 @@ Json server_events_to_json(const sim::Trace& trace) {
   return events;
 }
 
-Json server_finding_to_json(const fuzz::server::Finding& finding, const FindingCommands& commands) {
-  Json json = occurrences_to_json(server_signature_to_json(finding.signature), finding.occurrences);
-  json["outcome"] = finding.explanation;
-  json["cause"] = finding.cause.text.empty() ? Json() : Json(finding.cause.text);
-  json["entry"] = finding.cause.entry.empty() ? Json() : Json(finding.cause.entry);
-  json["reproduce"] = commands.reproduce;
+ReportedFinding report_server_finding(const fuzz::server::Finding& finding,
+                                      const FindingCommands& commands) {
+  ReportedFinding reported{.property = finding.signature.check,
+                           .severity = finding.signature.severity,
+                           .outcome = finding.explanation,
+                           .cause = finding.cause.text,
+                           .commands = commands};
+  reported.text = format_server_finding(finding, reported);
+  Json& json = reported.details;
+  json = occurrences_to_json(server_signature_to_json(finding.signature), finding.occurrences);
+  json["entry"] = text_or_null(finding.cause.entry);
   json["original"]["operations"] = finding.operations_before;
   json["shrunk"]["operations"] = finding.operations_after;
   json["scenario"] = finding.trace.scenario_text;
   json["events"] = server_events_to_json(finding.trace);
-  return json;
+  return reported;
 }
 
 std::string find_trace_setting(const sim::Trace& trace, const std::string& name) {
@@ -182,42 +182,40 @@ std::string make_reproduce_command(const sim::Trace& trace, const std::string& p
 
 }  // namespace
 
-std::string format_campaign_report(const fuzz::server::CampaignResult& result,
-                                   const std::vector<FindingCommands>& commands) {
-  const std::string verdict = result.status == Status::failed   ? red("VIOLATED")
-                              : result.status == Status::passed ? green("PASSED")
-                                                                : yellow("INCONCLUSIVE");
-  std::string text = fmt::format("{}, {}\n\n{}: {}\n\n", printable(result.title), result.server,
-                                 verdict, describe_campaign_verdict(result));
-  for (std::size_t i = 0; i < result.findings.size(); ++i) {
-    text += format_server_finding(result.findings[i], commands[i]);
+Report make_server_fuzz_report(const std::optional<std::string>& file,
+                               const fuzz::server::CampaignResult& result,
+                               const std::vector<FindingCommands>& commands) {
+  Report report{.format = "slotlab-fuzz-server/2",
+                .status = result.status,
+                .assumptions = result.assumptions};
+  if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
+  for (const auto& [reason, occurrences] : result.unchecked) {
+    report.unchecked.push_back(reason + ", in " + format_occurrences(occurrences));
   }
-  return text + format_campaign_statistics(result);
-}
+  const std::string verdict = describe_campaign_verdict(result);
+  report.text = fmt::format("{}, {}\n\n{}: {}\n\n", printable(result.title), result.server,
+                            format_fuzz_status(result.status), verdict);
+  for (std::size_t i = 0; i < result.findings.size(); ++i) {
+    report.text +=
+        report.findings.emplace_back(report_server_finding(result.findings[i], commands[i])).text;
+  }
+  const std::string scope = format_campaign_statistics(result);
+  report.text += scope;
+  add_check_cases(
+      report, result.checks,
+      {.file = {}, .dialect = result.server, .summary = verdict, .text = {}, .note = scope});
 
-Json campaign_to_json(const std::optional<std::string>& file,
-                      const fuzz::server::CampaignResult& result,
-                      const std::vector<FindingCommands>& commands) {
-  Json json;
-  json["format"] = "slotlab-fuzz-server/1";
-  json["target"] = file ? Json(*file) : Json();
+  Json& json = report.details;
+  json["target"] = value_or_null(file);
   json["title"] = result.title;
   json["server"] = result.server;
-  json["verdict"] = result.status == Status::failed   ? "violated"
-                    : result.status == Status::passed ? "no-violation"
-                                                      : "inconclusive";
-  json["coverage_gap"] = result.coverage_gap.empty() ? Json() : Json(result.coverage_gap);
   json["stopped_by"] = result.stopped_by ? Json(sim::to_text(*result.stopped_by)) : Json();
-  json["assumptions"] = assumptions_to_json(result.assumptions);
   json["checks"] = result.checks;
   json["statistics"] = {{"runs", result.runs},
                         {"simulated_us", result.virtual_time.us},
                         {"operations", result.operations}};
-  json["counterexample"] = result.counterexample.empty() ? Json() : Json(result.counterexample);
-  for (const char* key : {"unchecked", "tolerated", "known", "findings"}) json[key] = Json::array();
-  for (const auto& [reason, runs] : result.unchecked) {
-    json["unchecked"].push_back(occurrences_to_json({{"reason", reason}}, runs));
-  }
+  json["counterexample"] = text_or_null(result.counterexample);
+  for (const char* key : {"tolerated", "known"}) json[key] = Json::array();
   for (const auto& [signature, runs] : result.tolerated) {
     json["tolerated"].push_back(occurrences_to_json(server_signature_to_json(signature), runs));
     json["tolerated"].back()["outcome"] = result.tolerated_outcomes.at(signature);
@@ -225,32 +223,7 @@ Json campaign_to_json(const std::optional<std::string>& file,
   for (const auto& [signature, runs] : result.known) {
     json["known"].push_back(occurrences_to_json(server_signature_to_json(signature), runs));
   }
-  for (std::size_t i = 0; i < result.findings.size(); ++i) {
-    json["findings"].push_back(server_finding_to_json(result.findings[i], commands[i]));
-  }
-  return json;
-}
-
-std::string format_campaign_junit(const fuzz::server::CampaignResult& result,
-                                  const std::vector<FindingCommands>& commands) {
-  std::vector<TestReportCase> cases;
-  for (const std::string& check : result.checks) {
-    TestReportCase& test_case = cases.emplace_back();
-    test_case.file = check;
-    test_case.dialect = result.server;
-    test_case.note = format_campaign_statistics(result);
-    if (result.status == Status::inconclusive) {
-      test_case.status = ExitStatus::inconclusive;
-      test_case.summary = describe_campaign_verdict(result);
-    }
-    for (std::size_t i = 0; i < result.findings.size(); ++i) {
-      if (result.findings[i].signature.check != check) continue;
-      test_case.status = ExitStatus::failure;
-      if (test_case.summary.empty()) test_case.summary = result.findings[i].explanation;
-      test_case.text += format_server_finding(result.findings[i], commands[i]);
-    }
-  }
-  return format_junit_xml(cases);
+  return report;
 }
 
 std::string format_server_trace(const sim::Trace& trace, const std::string& path) {

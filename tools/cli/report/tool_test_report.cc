@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <set>
 
@@ -14,9 +15,8 @@
 #include "tools/analysis/tool_test/command_log.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
-#include "tools/cli/report/shell_quote.h"
+#include "tools/cli/report/tool_test_replay.h"
 #include "tools/cli/report/wrap.h"
-#include "tools/cluster/serve/control_syntax.h"
 
 namespace slotlab::cli {
 namespace {
@@ -89,44 +89,6 @@ std::string format_outcome(const ToolTestOptions& options, const TestOutcome& ou
                     options.timeout_seconds,
                     options.controller ? "" : ", or use --controller if it never exits"));
   }
-  return text;
-}
-
-std::string format_test_options(const ToolTestOptions& options) {
-  const ToolTestOptions defaults;
-  std::string text;
-  if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
-  for (const auto& [name, binary] : options.binaries) {
-    text += " --server " + shell_quote(name.empty() ? binary.path : name + "=" + binary.path);
-  }
-  if (options.timeout_seconds != defaults.timeout_seconds) {
-    text += fmt::format(" --timeout {}s", options.timeout_seconds);
-  }
-  if (options.rerun) text += " --rerun";
-  if (options.controller) text += " --controller";
-  if (options.traffic) text += " --traffic";
-  if (options.goal) text += " --goal " + shell_quote(*options.goal);
-  if (options.max_states != defaults.max_states)
-    text += fmt::format(" --max-states {}", options.max_states);
-  if (options.fail_on != defaults.fail_on)
-    text += fmt::format(" --fail-on {}", sim::severity_name(options.fail_on));
-  return text;
-}
-
-// Returns the command line that reproduces this run.
-std::string format_replay_command(const ToolTestOptions& options, const TestRun& run) {
-  std::string text = "slotlab test " + shell_quote(options.scenario.file);
-  if (run.request.seed != 1) text += fmt::format(" --seed {}", run.request.seed);
-  if (run.request.faults.empty()) text += " --seeds 1 --faults 0";
-  text += format_test_options(options);
-  for (const tool_test::TestFault& fault : run.request.faults) {
-    for (const serve::FaultTrigger& trigger : fault.triggers)
-      text += " --inject " + shell_quote(serve::format_trigger(trigger));
-  }
-  if (run.outcome.stopped_at != 0)
-    text += fmt::format(" --inject '{} abort'", run.outcome.stopped_at);
-  text += " --";
-  for (const std::string& arg : options.program) text += " " + shell_quote(arg);
   return text;
 }
 
@@ -215,11 +177,6 @@ std::string format_command_log(const TestRun& run) {
     text += fmt::format("{:>4}  {}\n", i + 1, run.commands[i].describe());
   }
   return text.empty() ? text : "Commands:\n" + text;
-}
-
-const char* format_test_status(Status status) {
-  if (status == Status::passed) return "passed";
-  return status == Status::failed ? "failed" : "inconclusive";
 }
 
 std::string format_program_output(const ToolTestOptions& options, const TestRun& run) {
@@ -385,11 +342,11 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
     violations.push_back({{"property", each.property},
                           {"severity", sim::severity_name(each.severity)},
                           {"text", each.text},
-                          {"excuse", each.excuse.empty() ? Json() : Json(each.excuse)}});
+                          {"excuse", text_or_null(each.excuse)}});
   }
   return {{"seed", run.request.seed},
           {"faults", std::move(faults)},
-          {"verdict", format_test_status(status)},
+          {"status", result_status_name(status)},
           {"severity", outcome.severity() ? Json(sim::severity_name(*outcome.severity())) : Json()},
           {"commands", run.first_command_count},
           {"termination", outcome.termination},
@@ -403,10 +360,8 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
           {"replay", format_replay_command(options, run)}};
 }
 
-}  // namespace
-
 std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {
-  std::string text = fmt::format("{}: {}\n", to_upper(format_test_status(result.status)),
+  std::string text = fmt::format("{}: {}\n", to_upper(result_status_name(result.status)),
                                  fmt::join(options.program, " "));
   if (const std::string reason = describe_missing_runs(result); !reason.empty())
     text += reason + "\n";
@@ -431,7 +386,7 @@ std::string format_campaign(const ToolTestOptions& options, const CampaignResult
   return text + format_assumptions(result.assumptions);
 }
 
-Json campaign_to_json(const ToolTestOptions& options, const CampaignResult& result) {
+Json campaign_details_to_json(const ToolTestOptions& options, const CampaignResult& result) {
   Json baselines = Json::array(), runs = Json::array(), commands = Json::array();
   for (const TestRun& run : result.baselines) baselines.push_back(test_run_to_json(options, run));
   for (const TestRun& run : result.runs) runs.push_back(test_run_to_json(options, run));
@@ -439,10 +394,8 @@ Json campaign_to_json(const ToolTestOptions& options, const CampaignResult& resu
        select_listed_run(options, result).first_commands()) {
     commands.push_back({{"node", command.node}, {"command", command.text()}});
   }
-  return {{"format", "slotlab-test/3"},
-          {"target", options.scenario.file},
+  return {{"target", options.scenario.file},
           {"program", options.program},
-          {"verdict", format_test_status(result.status)},
           {"interrupted", result.missing > 0},
           {"runs_planned", result.runs.size() + result.missing},
           {"coverage",
@@ -452,8 +405,6 @@ Json campaign_to_json(const ToolTestOptions& options, const CampaignResult& resu
             {"groups_run", result.coverage.groups_run},
             {"shortened_runs", count_shortened_runs(result)}}},
           {"real_time_runs", count_real_time_runs(result)},
-          {"not_checked", list_unchecked(options, result)},
-          {"assumptions", assumptions_to_json(result.assumptions)},
           {"commands", std::move(commands)},
           {"baselines", std::move(baselines)},
           {"runs", std::move(runs)}};
@@ -487,6 +438,47 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
     add("remaining runs", ExitStatus::inconclusive, reason);
   }
   return cases;
+}
+
+// Counts the run in the findings that it has, and notes what it left unchecked.
+void add_test_run(const ToolTestOptions& options, const TestRun& run, Report& report) {
+  for (const tool_test::Violation& each : run.outcome.violations) {
+    if (each.severity < options.fail_on) continue;
+    auto found = std::ranges::find_if(report.findings, [&](const ReportedFinding& other) {
+      return other.property == each.property && other.severity == each.severity;
+    });
+    if (found == report.findings.end()) {
+      found = report.findings.insert(found, {.property = each.property,
+                                             .severity = each.severity,
+                                             .outcome = each.text,
+                                             .cause = join_with_spaces(run.outcome.causes),
+                                             .seed = run.request.seed,
+                                             .commands = {format_replay_command(options, run)}});
+    }
+    found->details["runs"] = found->details.value("runs", 0) + 1;
+  }
+  std::vector<std::string> reasons = run.outcome.inconclusive;
+  if (run.outcome.timed_out) reasons.emplace_back("the end of a run that timed out");
+  for (const std::string& reason : reasons) {
+    if (std::ranges::count(report.unchecked, reason) == 0) report.unchecked.push_back(reason);
+  }
+}
+
+}  // namespace
+
+Report make_tool_test_report(const ToolTestOptions& options, const CampaignResult& result) {
+  Report report{.format = "slotlab-test/4",
+                .status = result.status,
+                .assumptions = result.assumptions,
+                .details = campaign_details_to_json(options, result),
+                .text = format_campaign(options, result),
+                .cases = make_test_cases(options, result)};
+  if (const std::string reason = describe_missing_runs(result); !reason.empty())
+    report.unchecked = {reason};
+  for (const TestRun& run : result.baselines) add_test_run(options, run, report);
+  for (const TestRun& run : result.runs) add_test_run(options, run, report);
+  std::ranges::copy(list_unchecked(options, result), std::back_inserter(report.unchecked));
+  return report;
 }
 
 }  // namespace slotlab::cli

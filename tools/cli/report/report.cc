@@ -1,0 +1,90 @@
+#include "tools/cli/report/report.h"
+
+#include <fmt/format.h>
+
+#include "tools/cli/report/assumptions.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/output.h"
+#include "tools/cli/report/wrap.h"
+
+namespace slotlab::cli {
+
+void ReportOptions::check_files() const {
+  if (junit) require_writable("--junit", *junit);
+  if (sarif) require_writable("--sarif", *sarif);
+}
+
+Json text_or_null(const std::string& text) { return text.empty() ? Json() : Json(text); }
+
+std::string format_finding_lines(const ReportedFinding& finding, const std::string& details) {
+  std::string text;
+  if (finding.severity) {
+    text += wrap_text("Severity:   ", fmt::format("{}: {}", sim::severity_name(*finding.severity),
+                                                  finding.outcome));
+  }
+  if (!finding.cause.empty()) text += wrap_text("Cause:      ", finding.cause);
+  text += details;
+  const auto& [reproduce, replay] = finding.commands;
+  if (!reproduce.empty()) text += fmt::format("Reproduce:  {}\n", reproduce);
+  if (!replay.empty()) text += fmt::format("Replay:     {}\n", replay);
+  return text + "\n";
+}
+
+std::string format_fuzz_status(Status status) {
+  if (status == Status::passed) return green("PASSED");
+  return status == Status::failed ? red("VIOLATED") : yellow("INCONCLUSIVE");
+}
+
+std::string format_early_stop(std::optional<sim::StopCause> cause) {
+  if (!cause) return "";
+  if (cause == sim::StopCause::interrupt) return " (interrupted)";
+  return fmt::format(" (stopped by the limit on {})", sim::to_text(*cause));
+}
+
+void add_check_cases(Report& report, const std::vector<std::string>& checks,
+                     const TestReportCase& common) {
+  for (const std::string& check : checks) {
+    TestReportCase& test_case = report.cases.emplace_back(common);
+    test_case.file = check;
+    if (report.status == Status::inconclusive) test_case.status = ExitStatus::inconclusive;
+    for (const ReportedFinding& finding : report.findings) {
+      // A known finding has no text.
+      if (report.status != Status::failed || finding.property != check || finding.text.empty())
+        continue;
+      if (test_case.text.empty()) test_case.summary = finding.outcome;
+      test_case.status = ExitStatus::failure;
+      test_case.text += finding.text;
+    }
+  }
+}
+
+Json report_to_json(const Report& report) {
+  Json json = {{"format", report.format},
+               {"status", result_status_name(report.status)},
+               {"findings", Json::array()},
+               {"unchecked", report.unchecked},
+               {"assumptions", assumptions_to_json(report.assumptions)}};
+  for (const ReportedFinding& finding : report.findings) {
+    json["findings"].push_back(
+        {{"property", finding.property},
+         {"severity", finding.severity ? Json(sim::severity_name(*finding.severity)) : Json()},
+         {"outcome", text_or_null(finding.outcome)},
+         {"cause", text_or_null(finding.cause)},
+         {"seed", value_or_null(finding.seed)},
+         {"reproduce", text_or_null(finding.commands.reproduce)}});
+    json["findings"].back().update(finding.details);
+  }
+  json.update(report.details);
+  return json;
+}
+
+ExitStatus write_report(const Report& report, const ReportOptions& options) {
+  if (options.junit) write_file("--junit", *options.junit, format_junit_xml(report.cases));
+  if (options.sarif) {
+    write_file("--sarif", *options.sarif, format_json(make_sarif_report(report.cases)));
+  }
+  write_out(options.json ? format_json(report_to_json(report)) : report.text);
+  return to_exit_status(report.status);
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,75 @@
+// The result of `fuzz`, `fuzz --server` and `test` in the form that all their outputs share. Each
+// command adds its own details.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/scenario/assumptions.h"
+#include "tools/cli/report/test_reports.h"
+
+namespace slotlab::cli {
+
+// Shell commands that accompany a finding. Either may be empty.
+struct FindingCommands {
+  std::string reproduce = {};  // Repeats the run or the search.
+  std::string replay = {};     // Shows the saved trace.
+};
+
+struct ReportedFinding {
+  std::string property = {};
+  std::optional<sim::Severity> severity = {};  // Unset for a goal or a textbook model.
+  std::string outcome = {};                    // The damage that remains.
+  std::string cause = {};                      // Empty if it is unknown.
+  std::optional<std::uint64_t> seed = {};
+  FindingCommands commands = {};
+  Json details = Json::object();  // Further keys of its JSON object.
+  std::string text = {};          // Its part of Report::text.
+};
+
+struct Report {
+  const char* format = "";  // The name and version of the JSON object.
+  Status status = Status::inconclusive;
+  std::vector<ReportedFinding> findings = {};
+  std::vector<std::string> unchecked = {};  // Reasons for an inconclusive status come first.
+  std::vector<scenario::Assumption> assumptions = {};
+  Json details = Json::object();  // Further keys of the JSON object.
+  std::string text = {};
+  std::vector<TestReportCase> cases = {};  // For JUnit and SARIF.
+};
+
+struct ReportOptions {
+  bool json = false;                        // Print JSON instead of text.
+  std::optional<std::string> junit, sarif;  // Output files.
+
+  // Call it before the analysis. ERRORS: throws InputError; see cli::require_writable().
+  void check_files() const;
+};
+
+// Returns null for an empty text.
+Json text_or_null(const std::string& text);
+template <class Value>
+Json value_or_null(const std::optional<Value>& value) {
+  return value ? Json(*value) : Json();
+}
+
+// Returns the lines "Severity:" and "Cause:", then `details`, then the finding's commands.
+std::string format_finding_lines(const ReportedFinding& finding, const std::string& details);
+// Returns "PASSED", "VIOLATED" or "INCONCLUSIVE", in colour.
+std::string format_fuzz_status(Status status);
+// Returns a suffix for the verdict, such as " (interrupted)", or "" if there is no cause.
+std::string format_early_stop(std::optional<sim::StopCause> cause);
+
+// Adds one case per check, which fails if a finding violates it. `common` has the other members.
+void add_check_cases(Report& report, const std::vector<std::string>& checks,
+                     const TestReportCase& common);
+
+// Returns an object with the keys format, status, findings, unchecked and assumptions, followed by
+// the details.
+Json report_to_json(const Report& report);
+// Writes the requested files, and prints the text or the JSON object.
+ExitStatus write_report(const Report& report, const ReportOptions& options);
+
+}  // namespace slotlab::cli

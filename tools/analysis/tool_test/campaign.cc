@@ -1,5 +1,8 @@
 #include "tools/analysis/tool_test/campaign.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <memory>
 #include <utility>

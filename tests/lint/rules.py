@@ -17,7 +17,7 @@ LAYERS = {
         "failover migration",
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
     "tools": ["cluster", "analysis", "cli"],
-    "tools/cluster": ["cluster actor_driver reply_reader",
+    "tools/cluster": ["cluster actor_driver",
                       "call_table server_inspection connection", "model process workload",
                       "monitor", "serve"],
     "tools/analysis": ["context", "check", "explain", "replay crash_points show session",
@@ -63,6 +63,12 @@ BANS = [
         "an assigned severity", "pass the facts to properties::classify()",
         ("sim/", "models/properties/violation.cc", "tools/analysis/slotlab.cc",
          "tools/analysis/fuzz/seed_loop.h", "tools/cli/report/")),
+    Ban(r"\bexpects\.(?:push|emplace)_back\b", "adding an expectation",
+        "call scenario::add_check()", ("models/scenario/default_checks.cc",)),
+    Ban(r"\bdynamic_cast<[\w: ]*Cluster[*&]>", "a downcast of a cluster",
+        "add the operation to cluster::Cluster", ("tools/analysis/conformance/runner.cc",)),
+    Ban(r"\bWorkerPool\b|\brun_pinned_workers\((?!1,)|\ball_gather\b", "a second batch runner",
+        "use sim/parallel/batch.h", ("sim/", "tools/analysis/repair/evidence/transport.cc")),
     # Robustness and portability.
     Ban(r"<regex>|\bstd::regex\b", "std::regex", "it overflows the stack on long input"),
     Ban(r"<(?:linux/\w+|malloc|sys/(?:prctl|syscall|epoll|eventfd|signalfd))\.h>|\bMADV_\w+"
@@ -80,6 +86,19 @@ BANS = [
     Ban(r"<yaml-cpp/", "yaml-cpp", "use a scenario::Scenario", ("models/scenario/",)),
     Ban(r"<boost/graph/", "Boost.Graph", "use sim/liveness or sim/explain",
         ("sim/liveness/", "sim/explain/", "sim/export/")),
+]
+
+# Like BANS, for the string literals by which a second parser of a format would be recognized.
+LITERAL_BANS = [
+    Ban(r'"(?:->-|-<-)"', "an arrow of CLUSTER NODES", "use protocol::parse_slot_column()",
+        ("models/protocol/nodes_text", "models/node/persistence/nodes_format",
+         "tools/analysis/repair/pasted/")),
+    Ban(r'"(?:MOVED|ASK) "', "the prefix of a redirection", "use protocol::parse_redirection()",
+        ("tools/analysis/conformance/mismatch.cc",)),
+    Ban(r'\bfind\("\\r\\n"', "a search for the end of a RESP line", "use protocol::scan_token()",
+        ("models/protocol/", "tools/cluster/serve/cluster_server.cc")),
+    Ban(r'[=!]= "(?:restart|resume|heal)"|\? "(?:resume|heal)"', "the name of a recovery",
+        "use the table of models/scenario/fault_syntax.h"),
 ]
 
 # Nonstandard term -> the term to use. Identifiers and file names are split into words first.

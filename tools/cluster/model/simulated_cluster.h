@@ -13,6 +13,7 @@
 
 #include "models/properties/registry.h"
 #include "models/protocol/command.h"
+#include "models/scenario/assumptions.h"
 #include "models/scenario/scenario.h"
 #include "tools/cluster/call_table.h"
 #include "tools/cluster/cluster.h"
@@ -39,6 +40,11 @@ struct ClientEvent {
   bool solicited = true;                      // false for a Pub/Sub message
   bool node_exited = false;                   // the node exited, closing all its connections
 };
+
+// Returns the assumptions of a SimulatedCluster that serves real programs.
+// ERRORS: throws InputError for an unknown dialect.
+std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario scenario,
+                                                          const std::string& dialect);
 
 class SimulatedCluster final : public Cluster {
  public:
@@ -76,7 +82,10 @@ class SimulatedCluster final : public Cluster {
   std::vector<ClientEvent> take_events();  // returns and clears the pending events
 
   sim::Instant now() const override { return driver_->now(); }
-  std::optional<sim::Instant> next_due() const { return driver_->next_due(); }
+  std::optional<sim::Instant> next_due() const override { return driver_->next_due(); }
+  const std::string& initial_id(const std::string& node) const override {
+    return roles_->directory[roles_->directory.by_name(node)].id;
+  }
 
   // Makes the operator send its next command. Returns false if it is blocked or has ended.
   bool step_operator(sim::ActorId oper);

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include "models/protocol/key_slot.h"
+#include "models/protocol/node_names.h"
+#include "models/scenario/fault_syntax.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
@@ -27,7 +29,7 @@ bool ends_fault(const sim::Fault& fault, const sim::Fault& active) {
 }
 
 std::string describe_injection(const sim::Fault& fault) {
-  std::string text = fmt::format("{} {}", scenario::script_fault_key(fault), fault.actor);
+  std::string text = fmt::format("{} {}", scenario::fault_keyword(fault), fault.actor);
   if (is_network_fault(fault)) {
     text += (fault.one_way ? " -> " : " <-> ") + (fault.peer.empty() ? "all nodes" : fault.peer);
   }
@@ -268,7 +270,7 @@ bool RunContext::inject(const sim::Fault& fault) {
   if (!applied) return false;
   last_fault = cluster.now();
   record({.kind = sim::EventKind::control,
-          .args = {scenario::script_fault_key(fault), fault.actor, fault.peer}},
+          .args = {scenario::fault_keyword(fault), fault.actor, fault.peer}},
          describe_injection(fault));
   if (fault.power_loss && !fault.recovery) timeline.record_file_change(fault.actor, true);
   on_fault();
@@ -315,9 +317,8 @@ void RunContext::report(Violation violation) {
 
 std::string RunContext::summarize(const std::string& text) const {
   std::string line = binding.replace_ids_with_names(text);
-  for (const cluster::Endpoint& node : cluster.endpoints()) {
-    replace_all(line, node.address(), node.name);
-    replace_all(line, fmt::format("{} {}", node.ip, node.port), node.name);
+  for (const auto form : {protocol::AddressForm::client, protocol::AddressForm::arguments}) {
+    line = protocol::replace_addresses(std::move(line), cluster.endpoints(), form);
   }
   replace_all(line, "\r", "");
   replace_all(line, "\n", " ");

@@ -118,6 +118,16 @@ def test_workaround(slotlab, write_file, finding, release, fault):
     assert_harmless(slotlab, path, make_server_options(finding, release), catalog.RUNS)
 
 
+def test_workaround_needs_the_final_poll(slotlab, write_file):
+    """The poll in step 6 of docs/howto/migrate-under-failover.md."""
+    text = (ROOT / catalog.DIRECTORY / "workarounds/old-election.yaml").read_text(encoding="utf-8")
+    servers = ["--server", install_server(CURRENT[0])]
+    report = run_to_verdict(slotlab, "fuzz", write_file(text), *servers, "--runs", 1)
+    assert any("from B to B1 is undone" in each["outcome"] for each in report["findings"])
+    poll = "- {to: B1, send: CLUSTER NODES, assert: healthy B, within: 30s}"
+    assert_harmless(slotlab, write_file(text.replace("# poll", poll)), servers, 1)
+
+
 @pytest.mark.parametrize("databases", [[0], [0, 1]], ids=["trigger", "control"])
 def test_workaround_moves_each_database(slotlab, write_file, databases):
     """The commands of "Complete the migration", with a key in each of two databases."""

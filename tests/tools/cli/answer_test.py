@@ -38,9 +38,32 @@ def test_crash_between_steps_4_and_5(slotlab):
     assert survives.startswith("PASS") and "with up to 1 delay" in survives
 
 
+# Valkey 9.1.0 confirms the run with --server.
+def test_pass_that_depends_on_the_epochs_says_so(slotlab, write_file):
+    assert "but fails if the config epochs" in flatten(slotlab.output("check", *BETWEEN, status=1))
+    slotlab.expect(0, "in reverse order, the key", "check", *BETWEEN, "--dialect", "valkey-9")
+    path = write_file("""title: t
+dialect: valkey-9
+cluster:
+  A: {epoch: 3, slots: [7, anchor], keys: {7: 1}}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 1, slots: [anchor]}
+  B1: {replica-of: B}
+operator: {migrate: 7, to: B}
+""")
+    text = flatten(slotlab.output("check", path, *BETWEEN, status=1))
+    assert "B1 lists A as the owner again" in text and "deletes the key when it is promoted" in text
+
+
+def test_pass_does_not_deny_a_documented_loss(slotlab):
+    text = slotlab.expect(0, "no replica has", "check", "--replicas", 0, *BETWEEN)
+    assert "beyond the documented risks" in text and "loses a slot" not in text
+    slotlab.expect(0, "can leave the slot open", "check", "--abort", "--between", "2,3")
+
+
 def test_order_and_its_fix(slotlab):
     text = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, "--delays", 0, status=1)
-    assert "Step 5 (SETSLOT NODE on A) runs before step 4" in flatten(text)
+    assert "step 5 (SETSLOT NODE on A) runs before step 4" in flatten(text)
     assert "Send step 4 before step 5. The same check then finds no such" in flatten(text)
     slotlab.output("check", *BETWEEN, "--delays", 0)
     # One delay defeats the documented order too, so the fix must not be called complete.
@@ -199,19 +222,27 @@ def test_added_master_takes_no_slot_in_use(slotlab, write_file):
 @pytest.mark.parametrize(
     "name, cause",
     [
-        ("left-out/without-step-5", "Step 5 (SETSLOT NODE on A) is left out"),
-        ("left-out/without-step-4", "Step 4 (SETSLOT NODE on B) is left out"),
-        ("left-out/without-step-1-destination-older", "Step 1 (SETSLOT IMPORTING on B) is left"),
+        ("left-out/without-step-5", "step 5 (SETSLOT NODE on A) is left out"),
+        ("left-out/without-step-4", "step 4 (SETSLOT NODE on B) is left out"),
+        ("left-out/without-step-1-destination-older", "step 1 (SETSLOT IMPORTING on B) is left"),
         ("hazards/h03-stale-migrating-state", "left out"),
-        ("hazards/h01-import-aborted", "step 'cancel-import' has aborted the import"),
+        ("hazards/h01-import-aborted", "STABLE (step 'cancel-import') has aborted the import"),
         ("epochs/source-and-destination-equal", "A and B start with the same config epoch"),
         ("demo/unannounced-claim", "B crashes permanently between steps"),
         ("demo/undone-failover", "without a vote"),
+        ("lessons/08-failover-does-not-help", "B crashes"),
+        ("atomic/stale-reads", "B acknowledges a write while A also claims the slot"),
+        ("findings/fix-under-traffic", "STABLE clears the migrating state of S"),
+        ("findings/moves-both-ways", "A and B each block in a MIGRATE"),
+        ("findings/partial-resync-misses-importing", "B1 has missed SETSLOT IMPORTING"),
+        ("reports/source-fails-over-mid-move", "S1 is promoted without the migrating state"),
+        ("reports/lost-migrate-reply", "MIGRATE times out, but D stores a copy"),
+        ("tools/one-right-after-the-other", "(4 > 3, from importing slot 7)"),
     ],
 )
 def test_cause(slotlab, name, cause):
     text = slotlab.output("check", name)
-    assert cause in flatten(" ".join(text.splitlines()[:5])), text
+    assert cause in flatten(" ".join(text.splitlines()[:4])), text
     assert_readable(text, 36)
 
 
@@ -225,7 +256,7 @@ operator:
     - {step: drop, to: A, send: CLUSTER DELSLOTS 8}
 """)
     cause = slotlab.json("check", path, status=1)["properties"][0]["cause"]
-    assert cause.startswith("A gets CLUSTER DELSLOTS 8. ")
+    assert cause.startswith("A runs CLUSTER DELSLOTS 8. ")
 
 
 def test_redirections_and_collision_take_one_command(slotlab):

@@ -176,7 +176,8 @@ def test_quiet_prints_the_verdicts_and_assumptions(slotlab):
     result = slotlab.run("check", WRONG_ORDER, "--quiet")
     count = len(json.loads(slotlab.run("check", WRONG_ORDER, "--json").stdout)["properties"])
     verdicts, assumptions = result.stdout.split("\n\n")
-    assert len(verdicts.splitlines()) == count
+    assert len([line for line in verdicts.splitlines() if not line.startswith(" ")]) == count
+    assert max(map(len, result.stdout.splitlines())) <= 100
     assert assumptions.startswith("Assumes: ")
 
 
@@ -369,9 +370,9 @@ def test_failure_reports_cause_and_source_line(slotlab, tmp_path):
     path.write_text(text)
     result = slotlab.run("check", path, "--sarif", sarif)
     assert result.returncode == 1
-    assert "Cause:      Step 5 (SETSLOT NODE on A) runs before step 4" in result.stdout
+    assert "Cause:      In a migration from A to B, step 5 (SETSLOT NODE on A)" in result.stdout
     result = json.loads(sarif.read_text())["runs"][0]["results"][0]
-    assert "permanent: Slot 7 is left without an owner. Step 5" in result["message"]["text"]
+    assert "permanent: Slot 7 is left without an owner. In a migration" in result["message"]["text"]
     line = result["locations"][0]["physicalLocation"]["region"]["startLine"]
     assert "step: 5" in text.splitlines()[line - 1]
 

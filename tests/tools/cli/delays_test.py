@@ -98,7 +98,7 @@ def test_explaining_a_trace_ignores_the_scenario_bound(slotlab, write_file, tmp_
 
 def test_failover_without_a_majority_is_a_violation(slotlab, write_file):
     path = write_file(FAILOVER.replace("  C: {slots: [anchor]}\n", ""))
-    slotlab.expect(1, "left without an owner (slot-has-owner", "check", path, "--delays", 0)
+    slotlab.expect(1, "left without an owner (permanent", "check", path, "--delays", 0)
 
 
 def test_scenario_key_requests_a_bound_and_the_option_overrides_it(slotlab, write_file, tmp_path):

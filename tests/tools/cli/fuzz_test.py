@@ -263,5 +263,5 @@ def test_goal_on_the_clients_is_an_input_error(slotlab):
 
 def test_counterexample_names_its_cause_and_delays(slotlab):
     output = slotlab.output("fuzz", "scenarios/manual/wrong-order.yaml", status=1)
-    assert "Step 5 (SETSLOT NODE on A) runs before step 4" in output.partition("Cause:")[2]
+    assert "step 5 (SETSLOT NODE on A) runs before step 4" in output.partition("Cause:")[2]
     assert "Delays:     none needed" in output

@@ -17,6 +17,11 @@ def test_lists_every_category(slotlab):
         assert token in text
 
 
+def test_long_descriptions_wrap(slotlab):
+    for args in (["--all"], ["dialects"]):
+        assert max(map(len, slotlab.output("list", *args).splitlines())) <= 100
+
+
 def test_version_rule_matrix(slotlab):
     matrix = json.loads(slotlab.run("list", "dialects", "--json").stdout)["dialects"]
     assert len(matrix) > 10

@@ -27,7 +27,7 @@ def check(slotlab, *args):
 def test_demo_shows_the_warning_of_the_manual(slotlab):
     output = slotlab.output("check", DEMO / "wrong-order.yaml", "--verbose")
     expected = [
-        r"runs before step 4, and B crashes permanently between steps 5 and",
+        r"runs before step 4 .* B crashes permanently after",
         r"operator -> A +CLUSTER SETSLOT 7 NODE B \(step 5\)",
         r"B crashes permanently",
         r"\(events \d+ to \d+: failure detection, gossip, election\)",
@@ -65,7 +65,7 @@ def test_undone_failover_is_permanent_although_the_invariant_recovers(slotlab, t
     report = check(slotlab, DEMO / "undone-failover.yaml", "--trace", trace)
     assert report["severity"] == "permanent"
     assert "the failover from B to B1 is undone" in report["outcome"]
-    assert "step 4" in report["cause"]
+    assert "B completes the import and bumps its config epoch" in report["cause"]
     assert report["delays"]
     replayed = slotlab.json("show", trace, status=1)["properties"][0]
     assert (replayed["severity"], replayed["holds_at_end"]) == ("permanent", True)

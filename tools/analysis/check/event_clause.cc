@@ -5,6 +5,8 @@
 
 #include <set>
 
+#include "sim/base/text.h"
+
 namespace slotlab {
 
 std::string format_operator_step(const sim::EventLabel& label) {
@@ -40,13 +42,29 @@ std::string join_with_and(std::vector<std::string> parts) {
 
 std::string make_sentence(std::string clause) {
   static const std::set<std::string> kWords = {
-      "a",        "add",   "every", "gossip",  "in",   "messages",    "no",
-      "operator", "read",  "run",   "send",    "slot", "slots",       "start",
-      "step",     "steps", "the",   "traffic", "use",  "replication", "wait"};
+      "a",     "an",    "add",     "two",  "clients",     "nothing", "neither",
+      "its",   "every", "gossip",  "in",   "messages",    "no",      "operator",
+      "read",  "run",   "send",    "slot", "slots",       "start",   "step",
+      "steps", "the",   "traffic", "use",  "replication", "wait"};
   if (kWords.contains(clause.substr(0, clause.find(' ')))) {
     clause[0] = static_cast<char>(clause[0] - 'a' + 'A');
   }
   return clause.ends_with('.') ? clause : clause + ".";
+}
+
+std::string abbreviate_command(const std::string& command) {
+  static const std::set<std::string_view> kSubcommands = {
+      "CANCEL", "FORCE", "IMPORT", "IMPORTING", "MIGRATING", "NODE", "STABLE", "TAKEOVER"};
+  const std::string upper = to_upper(command);
+  std::string name;
+  for (const std::string_view word : split_whitespace(upper)) {
+    if (name.empty()) {
+      if (word != "CLUSTER") name = word;
+    } else if (name == "CONFIG" || (name != "MIGRATESLOTS" && kSubcommands.contains(word))) {
+      name += fmt::format(" {}", word);
+    }
+  }
+  return name;
 }
 
 }  // namespace slotlab

@@ -3,14 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "models/scenario/default_checks.h"
 #include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/violation.h"
 
 namespace slotlab {
 namespace {
 
-constexpr std::uint64_t kMaxFixStates = 150'000;
+constexpr std::uint64_t kMaxFixStates = 150'000, kMaxReversedStates = 50'000;
 constexpr const char* kNewestValkey = "valkey-9";
 
 // Returns whether a violation of the property with at least `severity` remains.
@@ -32,12 +34,28 @@ Status check_change(scenario::Scenario scenario, const sim::PropertyResult& viol
   return is_complete && result.unchecked().empty() ? Status::passed : Status::inconclusive;
 }
 
+SearchOptions limit_variant_search(SearchOptions options) {
+  options.max_states = std::min(options.max_states.value_or(kMaxFixStates), kMaxFixStates);
+  options.checkpoint = options.resume = std::nullopt;
+  return options;
+}
+
+// Returns nullopt if the scenario chooses its config epochs, or has no two masters.
+std::optional<scenario::Scenario> reverse_epochs(scenario::Scenario scenario) {
+  protocol::Epoch next = 1;
+  for (auto node = scenario.nodes.rbegin(); node != scenario.nodes.rend(); ++node) {
+    if (node->epoch) return std::nullopt;
+    if (!node->replica_of) node->epoch = Sourced<protocol::Epoch>{next++, {}};
+  }
+  if (next <= 2 || !scenario.views.empty()) return std::nullopt;
+  return scenario;
+}
+
 }  // namespace
 
 std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
                                     std::size_t property, SearchOptions options) {
-  options.max_states = std::min(options.max_states.value_or(kMaxFixStates), kMaxFixStates);
-  options.checkpoint = options.resume = std::nullopt;
+  options = limit_variant_search(options);
   const sim::PropertyResult& violated = result.search.properties[property];
   std::vector<std::string> fixes;
   for (const ViolationSummary::Change& change : result.violations[property]->changes) {
@@ -58,11 +76,38 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
   }
   scenario::Scenario upgraded = *target.scenario;
   upgraded.dialects = {{kNewestValkey, {}}};
-  if (check_change(upgraded, violated, options) == Status::passed) {
-    fixes.push_back(
-        fmt::format("Valkey 9 passes this particular check; see --dialect {}.", kNewestValkey));
-  }
+  if (check_change(upgraded, violated, options) != Status::passed) return fixes;
+  const auto reversed = reverse_epochs(upgraded);
+  const bool is_partial = reversed && check_change(*reversed, violated, options) == Status::failed;
+  fixes.push_back(fmt::format(
+      "Valkey 9 passes this particular check (--dialect {}){}.", kNewestValkey,
+      is_partial ? ", but fails if the config epochs of the masters are in reverse order" : ""));
   return fixes;
+}
+
+std::string qualify_pass(const CheckTarget& target, const CheckResult& result,
+                         SearchOptions options) {
+  if (!target.scenario || result.status != Status::passed ||
+      !scenario::has_default_checks(*target.scenario) || find_reported_property(result)) {
+    return {};
+  }
+  auto reversed = reverse_epochs(*target.scenario);
+  if (!reversed) return {};
+  if (result.search.states <= kMaxReversedStates && !options.budget.exhausted()) {
+    reversed->dialects = {{target.dialect, {}}};
+    reversed->expects.clear();
+    CheckTarget other = make_target(*reversed);
+    prune_bystanders(other);
+    const CheckResult found = check_target(other, limit_variant_search(options));
+    const auto property = find_reported_property(found);
+    if (found.status == Status::failed && property) {
+      return fmt::format(
+          "But this depends on the config epochs that the masters start with: in reverse order, "
+          "{}. Add --all-orders to see that run.",
+          summarize_outcome(other, *property, found.search.properties[*property]).text);
+    }
+  }
+  return "This is for one order of the masters' config epochs; --all-orders checks all.";
 }
 
 }  // namespace slotlab

@@ -1,4 +1,5 @@
-// Checks whether the changes that remove one counterexample also remove the others.
+// Checks variants of a scenario: whether the changes that remove one counterexample also remove the
+// others, and whether a pass depends on the initial config epochs.
 #pragma once
 
 #include <string>
@@ -14,5 +15,10 @@ namespace slotlab {
 // REQUIRES: explain_violations() has described the violation of `property` in `result`.
 std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
                                     std::size_t property, SearchOptions options);
+
+// Returns what a pass under the default properties leaves open about the initial config epochs, or
+// "" if the scenario sets them. After a small search, also checks them in reverse order.
+std::string qualify_pass(const CheckTarget& target, const CheckResult& result,
+                         SearchOptions options);
 
 }  // namespace slotlab

@@ -4,8 +4,12 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
+#include "tools/analysis/check/claim_text.h"
 #include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/headline.h"
+#include "tools/analysis/check/key_mechanism.h"
 
 namespace slotlab {
 namespace {
@@ -22,12 +26,23 @@ class MechanismFinder {
     const std::optional<Kind> damage = history_.run().damage;
     const properties::PropertyInfo* const info = properties::find_property(property.name);
     const bool is_about_data = info != nullptr && info->scope == properties::Scope::data;
+    const auto is_about = [&](const char* name) {
+      return !damage && property.name.ends_with(name);
+    };
     Clauses clauses;
-    if (damage == Kind::undone_failover || (!damage && property.name == "one-owner")) {
+    if (damage == Kind::undone_failover) {
+      clauses = describe_undone_failover();
+    } else if (is_about("one-owner")) {
       clauses = describe_tied_epochs();
+    } else if (is_about("no-orphaned-keys")) {
+      clauses = describe_orphaned_key(history_);
     } else if (damage == Kind::data || damage == Kind::documented_data ||
                (!damage && is_about_data)) {
-      clauses = describe_key();
+      clauses = describe_key_loss(history_);
+    } else if (!describe_hang(history_).empty()) {
+      clauses = describe_blocked_nodes();
+    } else if (is_about("no-open-slots") || is_about("migration-peers-are-masters")) {
+      clauses = describe_open_slot();
     } else if (!history_.has_owner(end_, slot_)) {
       clauses = describe_unowned_slot();
     } else if (info != nullptr && info->scope == properties::Scope::history) {
@@ -35,13 +50,7 @@ class MechanismFinder {
     } else {
       clauses = describe_disagreement();
     }
-    for (std::size_t op = 0; clauses.empty() && op < history_.event(end_).operators.size(); ++op) {
-      const RunHistory::OperatorState& state = history_.event(end_).operators[op];
-      if (state.error.empty()) continue;
-      clauses.push_back(
-          fmt::format("{} is refused: {}", history_.format_step(op, state.next_step), state.error));
-    }
-    return clauses;
+    return clauses.empty() ? describe_refusal() : clauses;
   }
 
  private:
@@ -49,220 +58,319 @@ class MechanismFinder {
     return history_.state(position, node);
   }
 
-  std::size_t to_node(protocol::NodeId id) const {
-    return sim::index(history_.target().roles->directory[id].actor);
-  }
-
-  // Returns the last position in [1, end] at which `test` is true, or 0.
   template <class Test>
   static std::size_t find_last(std::size_t end, const Test& test) {
-    while (end > 0 && !test(end)) --end;
-    return end;
+    return RunHistory::find_last(end, test);
   }
 
-  // Returns the position and the node of the last promotion in place of `master`.
-  std::pair<std::size_t, std::size_t> find_successor(std::size_t master) const {
-    for (std::size_t position = history_.size(); position > 0; --position) {
-      for (std::size_t node = 0; node < history_.node_count(); ++node) {
-        if (history_.find_replaced_master(position, node) == master) return {position, node};
-      }
+  bool has_claimed(std::size_t end, std::size_t node) const {
+    return at(0, node).claims(slot_) ||
+           find_last(end, [&](std::size_t p) { return at(p, node).claims(slot_); }) > 0;
+  }
+
+  Clauses describe_refusal() const {
+    for (std::size_t op = 0; op < history_.event(end_).operators.size(); ++op) {
+      const std::string& error = history_.event(end_).operators[op].error;
+      const std::size_t p =
+          find_last(end_, [&](std::size_t q) { return history_.find_operator(q) == op; });
+      if (error.empty() || p == 0) continue;
+      return {fmt::format("the procedure stops because {} on {} fails: {}",
+                          history_.command_name(p), history_.event(p).label.to, error)};
     }
-    return {0, 0};
+    return {};
   }
 
-  std::size_t find_new_epoch(std::size_t end, std::size_t node) const {
-    return find_last(end, [&](std::size_t p) {
-      return at(p, node).self().config_epoch > at(p - 1, node).self().config_epoch;
+  // Returns "" unless `node` loses the slot at `position` because it took it without a new epoch.
+  // SOURCE: Redis 7.0.15, the SETSLOT NODE branch of clusterCommand in src/cluster.c.
+  std::string describe_missing_bump(std::size_t position, std::size_t node) const {
+    const std::size_t taken = find_last(position, [&](std::size_t p) {
+      return at(p, node).claims(slot_) && !at(p - 1, node).claims(slot_);
     });
-  }
-
-  bool is_restart(std::size_t position) const {
-    const sim::ActionKind kind = history_.event(position).action.kind();
-    return kind == sim::ActionKind::fault || kind == sim::ActionKind::recovery;
-  }
-
-  // For example "B, whose config epoch 4 beats its 3".
-  // SOURCE: Redis 7.0.15, clusterUpdateSlotsConfigWith in src/cluster.c.
-  std::string describe_winner(std::size_t position, std::size_t node) const {
-    const node::DurableState& config = at(position, node).config;
-    const auto winner = config.nodes.find(config.owner[slot_]);
-    const protocol::Epoch own = at(position - 1, node).self().config_epoch;
-    const std::string name = history_.name(config.owner[slot_]);
-    if (winner == config.nodes.end() || winner->second.config_epoch <= own) return name;
-    const std::size_t bump = find_new_epoch(position, to_node(winner->first));
-    const bool is_from_collision =
-        bump > 0 && history_.resolves_collision(bump, to_node(winner->first));
-    return fmt::format("{}, whose config epoch {}{} beats its {}", name,
-                       winner->second.config_epoch, is_from_collision ? ", from a collision," : "",
-                       own);
-  }
-
-  std::string describe_release(std::size_t position, std::size_t node) const {
-    const std::string &name = history_.name(node), slot = history_.slot_name();
-    const protocol::NodeId owner = at(position, node).config.owner[slot_];
-    if (is_restart(position)) {
-      return fmt::format("{} loses its claim to {}, which it has not synced to disk", name, slot);
+    const std::size_t winner = history_.to_node(at(position, node).config.owner[slot_]);
+    if (taken == 0 ||
+        (history_.find_operator(taken) && history_.command_name(taken) != "SETSLOT NODE") ||
+        !at(position, winner).claims(slot_) || history_.find_new_epoch(position, node) >= taken ||
+        history_.find_new_epoch(position, winner) > taken) {
+      return {};
     }
-    const bool is_command = history_.find_operator(position).has_value();
-    const std::string step = is_command ? " in " + history_.format_step(position) : "";
-    if (owner == protocol::kNoNode) return fmt::format("{} drops {}{}", name, slot, step);
-    std::string text =
-        is_command ? fmt::format("{} gives {} to {}{}", name, slot, history_.name(owner), step)
-                   : fmt::format("{} yields {} to {}", name, slot, describe_winner(position, node));
-    const std::size_t heir = to_node(owner);
-    if (at(0, heir).claims(slot_) ||
-        find_last(end_, [&](std::size_t p) { return at(p, heir).claims(slot_); }) > 0) {
-      return text;
-    }
-    text += fmt::format(", but {} has not taken it", history_.name(heir));
+    return fmt::format("{}{} takes the slot without a new config epoch. ", history_.name(node),
+                       at(taken - 1, node).is_open(slot_) ? "" : ", not importing,");
+  }
+
+  // Says why `heir` has no claim although another node has assigned the slot to it.
+  std::string describe_missing_claim(std::size_t heir) const {
+    const std::string& name = history_.name(heir);
+    std::string text = fmt::format(", but {} has not taken it", name);
     const std::size_t abort = find_last(end_, [&](std::size_t p) {
       return history_.find_operator(p) && at(p - 1, heir).is_open(slot_) &&
              !at(p, heir).is_open(slot_);
     });
-    if (abort > 0) text += fmt::format("; {} has aborted the import", history_.format_step(abort));
-    if (const auto [promotion, successor] = find_successor(heir); promotion > 0) {
-      text += fmt::format("; {0} {1}, and {2} inherits only what {0} owned", history_.name(heir),
-                          at(promotion, heir).is_live() ? "is replaced" : "is down",
-                          history_.name(successor));
+    if (abort > 0) {
+      text += fmt::format("; {} ({}) has aborted the import", history_.command_name(abort),
+                          history_.format_step(abort));
     }
-    return text;
+    const auto [promotion, successor] = history_.find_successor(history_.size(), heir);
+    if (promotion > 0) {
+      return text + fmt::format("; {0} {1}, and {2} inherits only what {0} owned", name,
+                                at(promotion, heir).is_live() ? "is replaced" : "crashes",
+                                history_.name(successor));
+    }
+    return text + (abort > 0 ? "" : ", so no node claims it");
+  }
+
+  std::string describe_release(std::size_t position, std::size_t node, bool is_last) const {
+    const std::string &name = history_.name(node), slot = history_.slot_name();
+    const protocol::NodeId owner = at(position, node).config.owner[slot_];
+    if (history_.is_restart(position)) {
+      return fmt::format("{} forgets that it owns {}, because it has not synced nodes.conf to disk",
+                         name, slot);
+    }
+    const bool is_command = history_.find_operator(position).has_value();
+    if (owner == protocol::kNoNode) {
+      return is_command ? fmt::format("{} makes {} drop {}, and no other node takes it",
+                                      history_.command_name(position), name, slot)
+                        : fmt::format("{} drops {}", name, slot);
+    }
+    const std::size_t heir = history_.to_node(owner);
+    if (is_command) {
+      const std::string command = history_.command_name(position);
+      return has_claimed(end_, heir)
+                 ? fmt::format("{} makes {} give up its {}claim", command, name,
+                               is_last ? "own " : "")
+                 : fmt::format("{} makes {} give {} to {}{}", command, name, slot,
+                               history_.name(heir), describe_missing_claim(heir));
+    }
+    // The slot has left this node as intended, and is lost later.
+    if (!is_last && at(position, heir).claims(slot_) && !at(0, heir).claims(slot_)) {
+      return fmt::format("{} has taken {} from {}", history_.name(heir), slot, name);
+    }
+    return fmt::format("{}{}, so {} gives it up{}", describe_missing_bump(position, node),
+                       describe_winning_claim(history_, position, node), name,
+                       has_claimed(end_, heir)
+                           ? ""
+                           : fmt::format(", although {} never claims it", history_.name(heir)));
+  }
+
+  // Only masters with slots vote.
+  bool has_live_majority() const {
+    int balance = 0;
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      for (std::size_t slot = 0; slot < history_.target().roles->slots.count(); ++slot) {
+        if (!at(end_, node).claims(static_cast<protocol::SlotClass>(slot))) continue;
+        balance += at(end_, node).is_live() ? 1 : -1;
+        break;
+      }
+    }
+    return balance > 0;
+  }
+
+  // Says why no replica of the crashed `node` is promoted.
+  // SOURCE: Redis 7.0.15, clusterSendFailoverAuthIfNeeded in src/cluster.c.
+  std::string describe_missing_promotion(std::size_t crash, std::size_t node) const {
+    const std::string& name = history_.name(node);
+    const RunHistory::NodeState& master = at(crash, node);
+    for (std::size_t other = 0; other < history_.node_count(); ++other) {
+      const RunHistory::NodeState& state = at(end_, other);
+      if (at(crash, other).is_master() || state.is_master() ||
+          state.self().master != master.config.me || !state.is_live()) {
+        continue;
+      }
+      if (!has_live_majority()) {
+        return fmt::format("the remaining masters are no majority, and cannot elect the replica {}",
+                           history_.name(other));
+      }
+      const auto record = state.config.nodes.find(master.config.me);
+      if (record != state.config.nodes.end() &&
+          record->second.config_epoch < master.self().config_epoch) {
+        return fmt::format(
+            "the replica {} has missed the new config epoch of {}, and is denied "
+            "the votes to replace it",
+            history_.name(other), name);
+      }
+      return fmt::format("the replica {} {}", history_.name(other),
+                         !at(crash - 1, other).is_synced
+                             ? "has not synced with " + name + ", and does not replace it"
+                         : scenario::has_failure_detection(*history_.target().scenario)
+                             ? "is not elected in its place"
+                             : "is not promoted, as automatic failover is off");
+    }
+    return fmt::format("{} has no replica to take over", name);
   }
 
   // Returns "" if a replica of the crashed `node` has taken over the slot.
-  std::string describe_missed_failover(std::size_t node) const {
-    const auto [promotion, successor] = find_successor(node);
-    const std::string &name = history_.name(node), slot = history_.slot_name();
-    if (promotion == 0) return fmt::format("{} owns {}, and no replica replaces it", name, slot);
+  std::string describe_missed_failover(std::size_t crash, std::size_t node) const {
+    const auto [promotion, successor] = history_.find_successor(history_.size(), node);
+    if (promotion < crash) return describe_missing_promotion(crash, node);
+    const std::string slot = history_.slot_name();
     if (at(promotion, successor).claims(slot_)) {
       return promotion <= end_ ? ""
                                : fmt::format("{} has no master until {} is promoted", slot,
                                              history_.name(successor));
     }
-    return fmt::format("{} has not heard that {} owns {}, and is promoted without it",
-                       history_.name(successor), name, slot);
-  }
-
-  static Clauses take_last(const std::map<std::size_t, std::string>& by_position) {
-    Clauses clauses;
-    for (const auto& [position, text] : by_position) {
-      if (!text.empty()) clauses.push_back(text);
+    std::string reason = describe_reverted_view(history_, promotion - 1, successor, node);
+    if (reason.empty()) {
+      reason = fmt::format("{} has not heard that {} owns {}", history_.name(successor),
+                           history_.name(node), slot);
     }
-    if (clauses.size() > 2) clauses.erase(clauses.begin(), clauses.end() - 2);
-    return clauses;
+    return reason + ", and is promoted without the slot";
   }
 
-  // Says how the last claims to the slot ended.
+  // Says how the last two claims to the slot ended.
   Clauses describe_unowned_slot() const {
-    std::map<std::size_t, std::string> endings;
+    std::multimap<std::size_t, std::size_t> endings;  // nodes by position
     for (std::size_t node = 0; node < history_.node_count(); ++node) {
       const auto owns = [&](std::size_t p) {
         return at(p, node).claims(slot_) && at(p, node).status != sim::Status::permanently_down;
       };
       const std::size_t p = find_last(end_, [&](std::size_t q) { return owns(q - 1) && !owns(q); });
-      if (p == 0) continue;
-      endings[p] = at(p, node).status == sim::Status::permanently_down
-                       ? describe_missed_failover(node)
-                       : describe_release(p, node);
+      if (p > 0) endings.emplace(p, node);
     }
-    return take_last(endings);
-  }
-
-  std::string describe_deletion(std::size_t position, std::size_t node) const {
-    const RunHistory::NodeState& state = at(position, node);
-    const std::string &name = history_.name(node), &key = history_.key();
-    const std::string slot = history_.slot_name();
-    if (state.status == sim::Status::permanently_down) {
-      const auto [promotion, successor] = find_successor(node);
-      if (promotion == 0) return fmt::format("{} is gone with the key", name);
-      return at(promotion, successor).keys[slot_].contains(key)
-                 ? ""
-                 : fmt::format("{} is promoted before it has the key from {}",
-                               history_.name(successor), name);
+    Clauses clauses;
+    for (auto each = endings.rbegin(); each != endings.rend() && clauses.size() < 2; ++each) {
+      const auto [position, node] = *each;
+      const RunHistory::NodeState& state = at(position, node);
+      const bool is_crash = state.status == sim::Status::permanently_down;
+      const std::string text = is_crash ? describe_missed_failover(position, node)
+                                        : describe_release(position, node, clauses.empty());
+      if (!text.empty()) clauses.insert(clauses.begin(), text);
+      // The clause on a stale claim also tells of the other node.
+      if (text.find(" has given up ") != std::string::npos) break;
     }
-    if (is_restart(position)) {
-      return state.is_live() && !state.claims(slot_) && !state.is_open(slot_)
-                 ? fmt::format(
-                       "{} deletes the key at startup, because its nodes.conf shows it "
-                       "neither owning nor importing {}",
-                       name, slot)
-                 : fmt::format("{} loses the key in the crash", name);
-    }
-    if (!state.is_master()) {
-      return fmt::format("{}, now a replica of {}, discards its copy", name,
-                         history_.name(state.self().master));
-    }
-    if (at(position - 1, node).claims(slot_) && !state.claims(slot_)) {
-      return fmt::format("{} deletes the key when it loses {} to {}", name, slot,
-                         describe_winner(position, node));
-    }
-    if (history_.find_operator(position)) {
-      return fmt::format("{} deletes the key on {}", history_.format_step(position), name);
-    }
-    if (state.config.migrating_to[slot_] != protocol::kNoNode) {
-      return fmt::format("MIGRATE removes the key from {}", name);
-    }
-    const RunHistory::Event& event = history_.event(position);
-    const bool is_delivery = event.action.kind() == sim::ActionKind::deliver;
-    return name + " deletes the key" +
-           (is_delivery ? " on a message from " + event.label.from : "");
-  }
-
-  // Says where the key is, or else how the masters lost their copies.
-  Clauses describe_key() const {
-    const std::string& key = history_.key();
-    const bool is_wrong_reply =
-        history_.target().roles->clients != sim::kNoActor && history_.run().first_violation > 0;
-    const std::size_t end = is_wrong_reply ? history_.run().first_violation : end_;
-    std::vector<std::string> holders, owners;
-    std::map<std::size_t, std::string> endings;
-    for (std::size_t node = 0; node < history_.node_count(); ++node) {
-      const auto has_key = [&](std::size_t p) {
-        return at(p, node).keys[slot_].contains(key) &&
-               at(p, node).status != sim::Status::permanently_down;
-      };
-      const RunHistory::NodeState& state = at(end, node);
-      if (has_key(end) && state.is_master()) holders.push_back(history_.name(node));
-      if (state.is_live() && state.claims(slot_)) owners.push_back(history_.name(node));
-      const std::size_t p =
-          find_last(end, [&](std::size_t q) { return has_key(q - 1) && !has_key(q); });
-      const bool was_master = find_last(p, [&](std::size_t q) {
-                                return has_key(q - 1) && at(q - 1, node).is_master();
-                              }) > 0;
-      if (was_master) endings[p] = describe_deletion(p, node);
-    }
-    if (owners.size() > 1 && holders == owners) {
-      return {fmt::format("{} both claim {} and serve the key", join_with_and(owners),
-                          history_.slot_name())};
-    }
-    if (holders.empty() || owners.empty() || holders == owners) return take_last(endings);
-    return {fmt::format("{} is on {} while {} {} {}", key, join_with_and(holders),
-                        join_with_and(owners), owners.size() == 1 ? "owns" : "claim",
-                        history_.slot_name())};
+    return clauses;
   }
 
   // SOURCE: Redis 7.0.15, clusterBumpConfigEpochWithoutConsensus in src/cluster.c.
-  Clauses describe_tied_epochs() const {
+  Clauses describe_undone_failover() const {
     for (std::size_t master = 0; master < history_.node_count(); ++master) {
-      const auto [promotion, successor] = find_successor(master);
       const std::size_t bump = find_last(history_.size(), [&](std::size_t p) {
-        return at(p, master).self().config_epoch > at(p - 1, master).self().config_epoch &&
-               !history_.resolves_collision(p, master) && !history_.find_replaced_master(p, master);
+        return history_.find_new_epoch(p, master) == p && at(p - 1, master).is_master() &&
+               !history_.resolves_collision(p, master);
       });
+      const bool is_replaced = history_.find_successor(bump, master).first > 0;
+      const auto [promotion, successor] =
+          history_.find_successor(is_replaced ? bump : history_.size(), master);
       if (promotion == 0 || bump == 0) continue;
-      const std::string& name = history_.name(master);
-      Clauses clauses = {fmt::format(
-          "{} takes config epoch {}{} without a vote, {} {} is elected in its place with epoch {}",
-          name, at(bump, master).self().config_epoch,
-          history_.find_operator(bump) ? " in " + history_.format_step(bump) : "",
-          bump < promotion ? "just before" : "unaware that", history_.name(successor),
-          at(promotion, successor).self().config_epoch)};
-      if (find_last(history_.size(),
-                    [&](auto p) { return history_.resolves_collision(p, master); }) > bump) {
-        clauses.push_back(name + " wins the collision because its node ID is smaller");
+      const std::string &name = history_.name(master), &other = history_.name(successor);
+      const protocol::Epoch epoch = at(bump, master).self().config_epoch;
+      const protocol::Epoch elected = at(promotion, successor).self().config_epoch;
+      return {
+          fmt::format(
+              "{} its replica {} replaces it, {} {}bumps its config epoch to {} without a vote",
+              is_replaced ? "Unaware that" : "Just before", other, name,
+              describe_epoch_origin(history_, bump, master) == "BUMPEPOCH"
+                  ? ""
+                  : "completes the import and ",
+              epoch),
+          epoch == elected
+              ? fmt::format("{} has the same epoch, and loses the tie by node ID", other)
+              : fmt::format("{} has epoch {}, and loses its slots to {}", other, elected, name)};
+    }
+    for (std::size_t p = history_.size(); p > 0; --p) {
+      for (std::size_t node = 0; node < history_.node_count(); ++node) {
+        const auto master = history_.find_replaced_master(p, node);
+        if (!master || at(p, node).self().config_epoch > at(p, *master).self().config_epoch) {
+          continue;
+        }
+        return {
+            fmt::format("{0} is promoted with config epoch {1}, which does not beat the {2} of "
+                        "{3}, so {3} takes its slots back",
+                        history_.name(node), at(p, node).self().config_epoch,
+                        at(p, *master).self().config_epoch, history_.name(*master))};
       }
-      return clauses;
+    }
+    return history_.has_owner(end_, slot_) ? Clauses{} : describe_unowned_slot();
+  }
+
+  Clauses describe_tied_epochs() const {
+    Clauses origins;
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      const std::string origin = describe_epoch_origin(history_, end_, node);
+      if (!at(end_, node).is_live() || !at(end_, node).claims(slot_) || origin.empty()) continue;
+      origins.push_back(fmt::format("{} from {}", history_.name(node), origin));
+    }
+    if (origins.size() != 2) return {};
+    return {"neither has heard of the other when both get that epoch: " + join_with_and(origins)};
+  }
+
+  // SOURCE: Redis 7.0.15, migrateCommand in src/cluster.c.
+  Clauses describe_blocked_nodes() const {
+    Clauses blocked, paused, down;
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      const RunHistory::NodeState& state = at(end_, node);
+      if (!state.is_live()) {
+        down.push_back(history_.name(node));
+      } else if (state.is_blocked || (state.has_job && state.is_master())) {
+        (state.is_blocked ? blocked : paused).push_back(history_.name(node));
+      }
+    }
+    if (blocked.size() > 1) {
+      return {join_with_and(blocked) +
+              " each block in a MIGRATE, so neither can answer that of the other"};
+    }
+    if (!blocked.empty() && !paused.empty()) {
+      return {
+          fmt::format("{0} has paused writes until {1} completes an atomic migration, but {1} "
+                      "is blocked until {0} stores the key",
+                      paused.front(), blocked.front())};
+    }
+    if (down.empty()) return {};
+    return {"the operator keeps waiting for " + join_with_and(down)};
+  }
+
+  // SOURCE: Redis 7.0.15, verifyClusterConfigWithData in src/cluster.c.
+  Clauses describe_open_slot() const {
+    if (Clauses refusal = describe_refusal(); !refusal.empty()) return refusal;
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      const RunHistory::NodeState& state = at(end_, node);
+      if (!state.is_live() || !state.is_open(slot_)) continue;
+      const std::string& name = history_.name(node);
+      const std::size_t opened =
+          find_last(end_, [&](std::size_t p) { return !at(p - 1, node).is_open(slot_); });
+      const bool is_importing = state.config.importing_from[slot_] != protocol::kNoNode;
+      const char* const mark = is_importing ? "importing" : "migrating";
+      const std::size_t peer = history_.to_node(is_importing ? state.config.importing_from[slot_]
+                                                             : state.config.migrating_to[slot_]);
+      if (!state.is_master()) {
+        return {fmt::format("{} copies the {} state from its master, but not the end of it", name,
+                            mark)};
+      }
+      if (opened > 0 && history_.is_restart(opened) && !state.keys[slot_].empty()) {
+        return {
+            fmt::format("{} finds keys of another node's slot at startup, marks the slot as "
+                        "importing, and never clears that",
+                        name)};
+      }
+      if (!at(end_, peer).is_master()) {
+        return {fmt::format("the {} state on {} does not follow the failover of {}", mark, name,
+                            history_.name(peer))};
+      }
+      return {
+          fmt::format("{} stays in the {} state until it gets SETSLOT NODE or STABLE", name, mark)};
     }
     return {};
+  }
+
+  std::string describe_dissent(std::size_t node, std::size_t owner) const {
+    const node::DurableState& config = at(end_, node).config;
+    const std::string &name = history_.name(node), &claimant = history_.name(owner);
+    if (!config.nodes.contains(at(end_, owner).config.me)) {
+      return fmt::format("{} does not know {}, the owner, and ignores its messages", name,
+                         claimant);
+    }
+    if (config.importing_from[slot_] != protocol::kNoNode) {
+      return fmt::format("{} is still importing {}, so it ignores the claim of {}", name,
+                         history_.slot_name(), claimant);
+    }
+    const auto assumed = config.nodes.find(config.owner[slot_]);
+    const protocol::Epoch epoch = at(end_, owner).self().config_epoch;
+    if (assumed != config.nodes.end() && assumed->second.config_epoch >= epoch) {
+      return fmt::format("{} ignores the claim of {}, whose config epoch {} does not beat {}'s {}",
+                         name, claimant, epoch, history_.name(assumed->first),
+                         assumed->second.config_epoch);
+    }
+    const std::string reverted = describe_reverted_view(history_, end_, node, owner);
+    if (!reverted.empty()) return reverted + ", and hears no more from " + claimant;
+    return fmt::format("the claim of {}, the new owner, does not reach {}", claimant, name);
   }
 
   Clauses describe_disagreement() const {
@@ -273,36 +381,48 @@ class MechanismFinder {
       if (!owner || state.self().config_epoch > at(end_, *owner).self().config_epoch) owner = node;
     }
     for (std::size_t node = 0; owner && node < history_.node_count(); ++node) {
-      const node::DurableState& config = at(end_, node).config;
-      if (!at(end_, node).is_live() || config.owner[slot_] == at(end_, *owner).config.me) continue;
-      const std::string& name = history_.name(node);
-      if (config.importing_from[slot_] != protocol::kNoNode) {
-        return {fmt::format("{} is still importing {}, so it ignores the claim of {}", name,
-                            history_.slot_name(), history_.name(*owner))};
-      }
-      const auto assumed = config.nodes.find(config.owner[slot_]);
-      const protocol::Epoch epoch = at(end_, *owner).self().config_epoch;
-      if (assumed != config.nodes.end() && assumed->second.config_epoch >= epoch) {
-        return {
-            fmt::format("{} ignores the claim of {}, whose config epoch {} does not beat {}'s {}",
-                        name, history_.name(*owner), epoch, history_.name(assumed->first),
-                        assumed->second.config_epoch)};
+      const RunHistory::NodeState& state = at(end_, node);
+      if (state.is_live() && state.config.owner[slot_] != at(end_, *owner).config.me) {
+        return {describe_dissent(node, *owner)};
       }
     }
     return {};
   }
 
+  // Returns "" unless `reply` redirects the client or makes it try again.
   // SOURCE: Redis 7.0.15, getNodeByQuery in src/cluster.c.
+  std::string describe_redirection(std::size_t position, const std::string& reply) const {
+    const std::string& name = history_.event(position).label.to;
+    const std::string other = reply.substr(reply.rfind(' ') + 1);
+    if (reply.starts_with("-TRYAGAIN")) {
+      return name +
+             " replies TRYAGAIN because it lacks some keys of the command, which starts over";
+    }
+    if (reply.starts_with("-ASK")) {
+      return fmt::format("{} sends the client to {} with ASK", name, other);
+    }
+    const auto node = history_.find_node(name), peer = history_.find_node(other);
+    if (!reply.starts_with("-MOVED") || !node || !peer) return {};
+    const RunHistory::NodeState& state = at(position, *node);
+    if (at(position, *peer).config.migrating_to[slot_] != state.config.me) {
+      return fmt::format("{} sends the client to {} with MOVED", name, other);
+    }
+    return fmt::format(
+        "{} sends it back with MOVED, because {}", name,
+        state.is_open(slot_) ? "no ASKING precedes the command" : "it is not importing");
+  }
+
+  // Returns the first two kinds of redirection.
   Clauses describe_redirections() const {
     Clauses clauses;
-    for (std::size_t position = history_.run().first_violation; position > 0; --position) {
-      const RunHistory::Event& event = history_.event(position);
-      for (const TimelineEvent::Reply& reply : event.replies) {
-        const std::string clause =
-            fmt::format("{} replies {}", event.label.to, reply.text.substr(1));
-        const bool redirects = reply.text.starts_with("-ASK") || reply.text.starts_with("-MOVED");
-        if (redirects && clauses.size() < 2 && std::ranges::count(clauses, clause) == 0) {
-          clauses.insert(clauses.begin(), clause);
+    for (std::size_t position = 1; position <= history_.size(); ++position) {
+      for (const TimelineEvent::Reply& reply : history_.event(position).replies) {
+        const std::string clause = describe_redirection(position, reply.text);
+        // After the violation, only the replies to the same command belong to it.
+        if (position > history_.run().first_violation && !reply.text.starts_with("-TRYAGAIN"))
+          continue;
+        if (!clause.empty() && clauses.size() < 2 && std::ranges::count(clauses, clause) == 0) {
+          clauses.push_back(clause);
         }
       }
     }

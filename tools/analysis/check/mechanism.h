@@ -9,7 +9,7 @@
 
 namespace slotlab {
 
-// Returns clauses such as "A gives slot 7 to B in step 5, but B never takes it", in the order of
+// Returns clauses such as "SETSLOT NODE makes A give up slot 7", in the order of
 // their events. Each states a change of role, epoch, owner or keys in `history`. May be empty.
 // REQUIRES: the run violates `property`.
 std::vector<std::string> describe_mechanism(const RunHistory& history,

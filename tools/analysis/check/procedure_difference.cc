@@ -115,7 +115,7 @@ class MigrationComparer {
     };
     change.line = at(late)->label.at.line;
     std::rotate(at(late), at(early), at(early) + 1);
-    change.difference = fmt::format("{} runs before step {}", format_step(late), early);
+    change.difference = fmt::format("{} runs before {}", format_step(late), format_step(early));
     change.advice = fmt::format("send step {} before step {}", early, late);
     return change;
   }
@@ -140,6 +140,9 @@ class MigrationComparer {
     const std::string steps = (numbers.size() == 1 ? "" : "steps ") + join_with_and(names);
     change.difference = steps + (numbers.size() == 1 ? " is left out" : " are left out");
     change.advice = "add " + steps;
+    change.is_unfinished =
+        std::none_of(indices_.begin() + static_cast<std::ptrdiff_t>(numbers.front()),
+                     indices_.end(), [](const auto& index) { return index.has_value(); });
     return change;
   }
 

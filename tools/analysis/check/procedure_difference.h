@@ -14,9 +14,10 @@ namespace slotlab {
 
 // A plan that differs from the operator's in one respect.
 struct PlanChange {
-  std::string difference;  // of the operator's plan: "step 5 runs before step 4"
-  std::string advice;      // "send step 4 before step 5"
-  std::uint32_t line = 0;  // in the scenario file
+  std::string difference;      // of the operator's plan: "step 5 runs before step 4"
+  std::string advice;          // "send step 4 before step 5"
+  std::uint32_t line = 0;      // in the scenario file
+  bool is_unfinished = false;  // The operator's plan merely ends before the added steps.
   oper::Plan plan;
   // For each step of the operator's plan, and for its end: the index in `plan` of the step that
   // runs at that time, or kDropped.

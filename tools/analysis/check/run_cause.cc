@@ -5,8 +5,11 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "models/protocol/rules.h"
+#include "sim/base/text.h"
+#include "tools/analysis/check/cause_text.h"
 #include "tools/analysis/check/counterfactual.h"
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/mechanism.h"
@@ -51,6 +54,7 @@ class ConditionFinder {
     finishes_procedures_ = !is_idle;
     if (!is_idle) test_procedures();
     test_epochs();
+    test_rules();
     test_setup();
     test_commands();
     test_concurrency();
@@ -60,6 +64,9 @@ class ConditionFinder {
     if (conditions_.empty() && history_.run().first_violation == 0) {
       conditions_.emplace_back("the scenario starts in this state");
     }
+    // The setting and the headline imply the others.
+    const auto is_implied = [&](const std::string& each) { return implied_.contains(each); };
+    if (!std::ranges::all_of(conditions_, is_implied)) std::erase_if(conditions_, is_implied);
     return std::move(conditions_);
   }
 
@@ -83,7 +90,8 @@ class ConditionFinder {
   bool test_plan(std::size_t op, const PlanChange& change) {
     const std::string owner =
         scenario_.operators.size() == 1 ? "" : "in " + scenario_.operators[op].name.value + ", ";
-    return test(owner + change.difference,
+    if (change.is_unfinished) implied_.insert(change.difference);
+    return test(change.difference,
                 {.scenario = change_plan(scenario_, op, change),
                  .changed_operator = op,
                  .step_positions = change.positions},
@@ -96,8 +104,14 @@ class ConditionFinder {
         operators, [](const auto& op) { return !op.next_step.empty() && op.error.empty(); });
     if (idle == operators.end()) return removes({.finishes_procedures = true});
     const auto op = static_cast<std::size_t>(idle - operators.begin());
-    return test("the operator never sends " + history_.format_step(op, idle->next_step),
-                {.finishes_procedures = true});
+    std::string text = "the operator never sends " + history_.format_step(op, idle->next_step);
+    for (const oper::Step& step : scenario_.operators[op].steps) {
+      if (step.label.value != idle->next_step) continue;
+      text += fmt::format(" ({} on {})",
+                          step.send ? abbreviate_command(step.send->command_text.value) : "MIGRATE",
+                          step.to.value);
+    }
+    return test(text, {.finishes_procedures = true});
   }
 
   void test_procedures() {
@@ -129,27 +143,35 @@ class ConditionFinder {
          "wait until the masters have distinct config epochs");
   }
 
-  void test_setup() {
+  void test_rules() {
     for (std::size_t i = 0; i < scenario_.rules.size(); ++i) {
       const scenario::RuleSetting& setting = scenario_.rules[i];
       scenario::Scenario other = scenario_;
       other.rules[i].enabled = !setting.enabled;
-      test(fmt::format("the rule {} is {}", protocol::rule_name(setting.rule.value),
-                       setting.enabled ? "on" : "off"),
-           {.scenario = other}, setting.rule.at.line);
+      test(describe_rule(setting.rule.value, setting.enabled), {.scenario = other},
+           setting.rule.at.line);
     }
+    const std::string& name = history_.target().dialect;
+    const auto actual = protocol::find_dialect(name);
+    const auto release =
+        protocol::find_dialect(name.substr(0, name.find_first_of("+-", name.find('-') + 1)));
+    for (std::size_t i = 0; actual && release && i < protocol::kRuleCount; ++i) {
+      const auto rule = static_cast<protocol::Rule>(i);
+      if (actual->has(rule) == release->has(rule)) continue;
+      scenario::Scenario other = scenario_;
+      other.dialects = {{actual->with(rule, release->has(rule)).name, {}}};
+      test(describe_rule(rule, actual->has(rule)), {.scenario = other});
+    }
+  }
+
+  void test_setup() {
     scenario::Scenario other = scenario_;
-    std::vector<std::string> versions;
     for (scenario::NodeSpec& node : other.nodes) {
-      if (!node.dialect.value.empty()) {
-        versions.push_back(fmt::format("{} runs {}", node.name.value, node.dialect.value));
-      }
       node.dialect = {};
       node.upgrade = false;
     }
-    if (!versions.empty()) {
-      test(versions.size() > 2 ? "the nodes run different versions" : join_with_and(versions),
-           {.scenario = other}, 0, "run the same version on all nodes");
+    if (const std::string versions = describe_versions(history_); !versions.empty()) {
+      test(versions, {.scenario = other}, 0, "run the same version on all nodes");
     }
     if (!scenario_.views.empty()) {
       other = scenario_;
@@ -157,15 +179,17 @@ class ConditionFinder {
       const bool is_open = std::ranges::any_of(scenario_.views, [](const scenario::ViewSpec& view) {
         return !view.migrating.empty() || !view.importing.empty();
       });
-      test(is_open ? "a migration is unfinished at the start"
-                   : "the nodes start with different views",
-           {.scenario = other}, scenario_.views.front().node.at.line);
+      const std::string text =
+          is_open ? "the slot is open from the start" : describe_initial_views(history_);
+      if (is_open) implied_.insert(text);
+      test(text, {.scenario = other}, scenario_.views.front().node.at.line);
     }
     if (const auto& suppressed = scenario_.network.suppressed_heartbeats; !suppressed.empty()) {
       other = scenario_;
       other.network.suppressed_heartbeats.clear();
-      test("the scenario suppresses heartbeats", {.scenario = other},
-           suppressed.front().from.at.line);
+      test(suppressed.size() == 1 ? suppressed.front().from.value + " sends no periodic heartbeats"
+                                  : "some nodes send no periodic heartbeats",
+           {.scenario = other}, suppressed.front().from.at.line);
     }
   }
 
@@ -192,7 +216,8 @@ class ConditionFinder {
     const std::string command = step.send ? step.send->command_text.value : "MIGRATE";
     change.difference = command.ends_with(" STABLE")
                             ? fmt::format("{} aborts the migration on {}", command, step.to.value)
-                            : fmt::format("{} gets {}", step.to.value, command);
+                            : fmt::format("{} runs {}", step.to.value, command);
+    if (is_atomic_migration(command)) implied_.insert(change.difference);
     return test_plan(op, change);
   }
 
@@ -214,8 +239,9 @@ class ConditionFinder {
 
   void test_tool(std::size_t op) {
     scenario::Scenario other = scenario_;
-    static constexpr const char* kTools[] = {"--cluster reshard", "--cluster fix", "the controller",
-                                             "--cluster rebalance"};  // by oper::ToolKind
+    static constexpr const char* kTools[] = {"redis-cli --cluster reshard",
+                                             "redis-cli --cluster fix", "the controller",
+                                             "redis-cli --cluster rebalance"};  // by oper::ToolKind
     const char* const tool = kTools[static_cast<std::size_t>(other.operators[op].tool->kind)];
     other.operators[op].tool.reset();
     test(fmt::format("{} runs", tool), {.scenario = other}, scenario_.operators[op].name.at.line);
@@ -245,10 +271,10 @@ class ConditionFinder {
         if (waits(a) || waits(b) || later.empty() || find_events(actors[first]).empty()) continue;
         scenario::Scenario sequential = scenario_;
         sequential.operators[second].wait_for = a.name;
-        if (test(fmt::format("the operators {} and {} work at the same time", a.name.value,
-                             b.name.value),
-                 {.scenario = sequential, .omitted = later}, b.name.at.line,
-                 fmt::format("start {} only when {} has finished", b.name.value, a.name.value))) {
+        if (test("two procedures run at once", {.scenario = sequential, .omitted = later},
+                 b.name.at.line,
+                 fmt::format("start '{}' only when '{}' has finished", b.name.value,
+                             a.name.value))) {
           return;
         }
       }
@@ -277,24 +303,21 @@ class ConditionFinder {
     const std::set<std::size_t> requests = find_events(history_.target().roles->clients);
     if (requests.empty()) return;
     const std::size_t last = std::min(*requests.rbegin(), history_.run().first_violation);
-    const std::string timing = describe_timing(std::max<std::size_t>(last, 1));
-    test("a client is active" + (timing.starts_with(" after") ? "" : timing),
-         {.omitted = requests});
+    const std::string text =
+        "a client sends a command" + describe_timing(history_, std::max<std::size_t>(last, 1));
+    implied_.insert(text);
+    test(text, {.omitted = requests});
   }
 
-  // For example " between steps 4 and 5". Empty unless there is exactly one operator.
-  std::string describe_timing(std::size_t position) const {
-    if (scenario_.operators.size() != 1) return {};
-    const RunHistory::OperatorState& state = history_.event(position - 1).operators.front();
-    if (state.next_step.empty()) return " after " + history_.format_step(0, state.previous_step);
-    const std::string next = history_.format_step(0, state.next_step);
-    for (std::size_t p = position - 1; p > 0; --p) {
-      if (!history_.find_operator(p)) continue;
-      if (history_.format_step(p) == next) return " during " + next;
-      const std::string previous = history_.format_step(p);
-      return fmt::format(" between steps {} and {}", previous.substr(5), next.substr(5));
+  // Shortens "the links between B and A+C+B1 are partitioned" if B has no link left.
+  std::string reword_fault(const std::string& fault) const {
+    if (fault.ends_with(" aborts")) return "the operator stops";
+    const auto words = split_whitespace(fault);
+    if (!fault.starts_with("the links between ") || words.size() < 8 || history_.node_count() < 3 ||
+        split(words[5], '+').size() + 1 != history_.node_count()) {
+      return fault;
     }
-    return " before " + next;
+    return fmt::format("{} is cut off{}", words[3], words.size() > 8 ? " permanently" : "");
   }
 
   void test_faults() {
@@ -313,9 +336,15 @@ class ConditionFinder {
                history_.state(position - 1, node).is_live() &&
                !history_.state(position, node).is_live();
       });
-      const std::string text = event.label.text() + describe_timing(position) +
+      const std::string fault = event.label.text();
+      const bool drops_gossip =
+          fault.ends_with(" partitioned permanently") &&
+          std::ranges::all_of(delays_, [](const Delay& d) { return d.kind == Delay::Kind::bus; });
+      const std::string text = reword_fault(fault) + describe_timing(history_, position) +
                                (is_abrupt ? ", before its last messages arrive" : "");
-      if (test(text, {.omitted = {position}})) explains_delays = explains_delays || is_abrupt;
+      if (test(text, {.omitted = {position}}) && (is_abrupt || drops_gossip)) {
+        explains_delays = true;
+      }
     }
     // find_needed_delays() has shown that the outcome differs without them.
     if (!delays_.empty() && !explains_delays) conditions_.push_back(summarize_delays());
@@ -356,6 +385,7 @@ class ConditionFinder {
   scenario::Scenario scenario_;  // in the checked dialect
   bool finishes_procedures_ = false;
   std::vector<std::string> conditions_;
+  std::set<std::string> implied_;  // conditions that are named only if there is no other
 };
 
 }  // namespace
@@ -366,12 +396,21 @@ void find_run_cause(const RunHistory& history, Classifier& classifier, std::size
   std::vector<std::string> conditions =
       ConditionFinder(history, classifier, property, events, delays, budget, summary).find();
   if (conditions.empty()) return;
+  // A rule takes a long sentence, which must not displace the events.
+  const auto is_event = [](const std::string& each) { return !each.starts_with("the server "); };
+  auto first_rule = std::stable_partition(conditions.begin(), conditions.end(), is_event);
+  if (first_rule == conditions.begin()) ++first_rule;
+  const std::vector<std::string> rules(first_rule, conditions.end());
+  conditions.erase(first_rule, conditions.end());
   if (conditions.size() > 1) conditions.back().insert(0, "and ");
-  summary.cause = make_sentence(fmt::format("{}", fmt::join(conditions, ", ")));
+  std::string cause =
+      make_sentence(fmt::format("{}{}", describe_setting(history), fmt::join(conditions, ", ")));
   for (const std::string& clause :
        describe_mechanism(history, history.target().properties[property])) {
-    summary.cause += " " + make_sentence(clause);
+    cause += " " + make_sentence(clause);
   }
+  for (const std::string& rule : rules) cause += " " + make_sentence(rule);
+  summary.cause = introduce_replicas(history, cause);
 }
 
 std::string describe_event(const RunHistory& history, std::size_t position) {

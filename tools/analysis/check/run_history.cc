@@ -9,6 +9,7 @@
 #include "models/properties/view.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/continuation.h"
+#include "tools/analysis/check/event_clause.h"
 
 namespace slotlab {
 
@@ -21,6 +22,7 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
     : target_(target), run_(run) {
   sim::World world(classifier.continuation().system());
   record(world, {});
+  std::vector<properties::KeyStatus> at_violation;
   for (const sim::Action action : run.actions) {
     TimelineEvent taken = make_timeline_event(world.system(), world.take(action));
     for (TimelineEvent::Reply& reply : taken.replies) {
@@ -29,20 +31,29 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
       }
     }
     record(world, {action, std::move(taken.label), std::move(taken.replies), {}, {}});
+    if (size() == run.first_violation)
+      at_violation = properties::inspect_keys(*target.roles, world);
   }
   select_subject(world);
+  // A key can be readable again in the end.
+  for (const properties::KeyStatus& key : at_violation) {
+    const bool is_named = run.outcome.find(" " + key.key + " by ") != std::string::npos;
+    if (key.slot == slot_ && (is_named || (!run.damage && !key.problem.empty()))) key_ = key.key;
+  }
 }
 
 void RunHistory::record(const sim::World& world, Event event) {
   for (const sim::ActorId id : target_.roles->nodes) {
     const node::NodeState& now = properties::node_state(world, id);
-    const sim::Status status = properties::status(world, id);
+    NodeState next{.status = properties::status(world, id),
+                   .config = now.config,
+                   .keys = now.keys,
+                   .is_synced = now.memory.replicating_from != protocol::kNoNode,
+                   .is_blocked = now.memory.migration.has_value(),
+                   .has_job = !now.jobs.list.empty()};
     std::shared_ptr<const NodeState> state;
     if (!events_.empty()) state = events_.back().nodes[event.nodes.size()];
-    if (!state || state->status != status || state->config != now.config ||
-        state->keys != now.keys) {
-      state = std::make_shared<const NodeState>(NodeState{status, now.config, now.keys});
-    }
+    if (!state || *state != next) state = std::make_shared<const NodeState>(std::move(next));
     event.nodes.push_back(std::move(state));
   }
   for (const sim::ActorId id : target_.roles->operators) {
@@ -151,7 +162,7 @@ std::optional<std::size_t> RunHistory::find_replaced_master(std::size_t position
       !after.config.nodes.contains(before.master)) {
     return std::nullopt;
   }
-  return sim::index(target_.roles->directory[before.master].actor);
+  return to_node(before.master);
 }
 
 bool RunHistory::resolves_collision(std::size_t position, std::size_t node) const {
@@ -170,6 +181,49 @@ bool RunHistory::resolves_collision(std::size_t position, std::size_t node) cons
 bool RunHistory::has_owner(std::size_t position, protocol::SlotClass slot) const {
   return std::ranges::any_of(events_[position].nodes, [&](const auto& node) {
     return node->status != sim::Status::permanently_down && node->claims(slot);
+  });
+}
+
+bool RunHistory::is_client(std::size_t position) const {
+  const sim::Action action = events_[position].action;
+  return (action.kind() == sim::ActionKind::step || action.kind() == sim::ActionKind::drop_reply) &&
+         action.a() == sim::index(target_.roles->clients);
+}
+
+bool RunHistory::is_restart(std::size_t position) const {
+  const sim::ActionKind kind = events_[position].action.kind();
+  return kind == sim::ActionKind::fault || kind == sim::ActionKind::recovery;
+}
+
+std::string RunHistory::command_name(std::size_t position) const {
+  return abbreviate_command(events_[position].label.description);
+}
+
+std::size_t RunHistory::to_node(protocol::NodeId id) const {
+  return sim::index(target_.roles->directory[id].actor);
+}
+
+std::optional<std::size_t> RunHistory::find_node(const std::string& node_name) const {
+  for (std::size_t node = 0; node < node_count(); ++node) {
+    if (name(node) == node_name) return node;
+  }
+  return std::nullopt;
+}
+
+std::pair<std::size_t, std::size_t> RunHistory::find_successor(std::size_t end,
+                                                               std::size_t master) const {
+  for (std::size_t position = end; position > 0; --position) {
+    for (std::size_t node = 0; node < node_count(); ++node) {
+      if (find_replaced_master(position, node) == master) return {position, node};
+    }
+  }
+  return {0, 0};
+}
+
+std::size_t RunHistory::find_new_epoch(std::size_t end, std::size_t node) const {
+  return find_last(end, [&](std::size_t p) {
+    return state(p, node).self().config_epoch > state(p - 1, node).self().config_epoch ||
+           find_replaced_master(p, node);
   });
 }
 

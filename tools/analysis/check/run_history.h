@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "models/node/state.h"
@@ -22,6 +23,10 @@ class RunHistory {
     sim::Status status = sim::Status::up;
     node::DurableState config;
     std::vector<node::Keys> keys;  // by slot class
+    bool is_synced = false;        // a replica that receives its master's writes
+    bool is_blocked = false;       // in MIGRATE
+    bool has_job = false;          // of an atomic slot migration
+    bool operator==(const NodeState&) const = default;
 
     const node::NodeRecord& self() const { return config.nodes.at(config.me); }
     bool is_master() const { return !self().replica; }
@@ -56,9 +61,6 @@ class RunHistory {
   const NodeState& state(std::size_t position, std::size_t node) const {
     return *events_[position].nodes[node];
   }
-  bool has_changed(std::size_t position, std::size_t node) const {
-    return events_[position].nodes[node] != events_[position - 1].nodes[node];
-  }
   // The position at which the outcome is visible: the end, or the onset of a transient violation.
   std::size_t outcome_position() const;
   // The slot class that the violation, or else the procedure, is about.
@@ -81,6 +83,23 @@ class RunHistory {
   // SOURCE: Redis 7.0.15, clusterHandleConfigEpochCollision in src/cluster.c.
   bool resolves_collision(std::size_t position, std::size_t node) const;
   bool has_owner(std::size_t position, protocol::SlotClass slot) const;
+  bool is_client(std::size_t position) const;   // A client acts in the event.
+  bool is_restart(std::size_t position) const;  // The event is a fault or its end.
+  // For example "SETSLOT NODE". REQUIRES: an operator or a client acts in the event.
+  std::string command_name(std::size_t position) const;
+  std::size_t to_node(protocol::NodeId id) const;  // REQUIRES: `id` is not kNoNode.
+  std::optional<std::size_t> find_node(const std::string& node_name) const;
+
+  // Returns the last position in [1, end] at which `test` is true, or 0.
+  template <class Test>
+  static std::size_t find_last(std::size_t end, const Test& test) {
+    while (end > 0 && !test(end)) --end;
+    return end;
+  }
+  // Returns the position, or 0, and the node of the last promotion in place of `master`.
+  std::pair<std::size_t, std::size_t> find_successor(std::size_t end, std::size_t master) const;
+  // Returns the last position up to `end` at which the node's config epoch grows, or 0.
+  std::size_t find_new_epoch(std::size_t end, std::size_t node) const;
 
  private:
   void record(const sim::World& world, Event event);

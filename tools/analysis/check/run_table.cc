@@ -103,15 +103,8 @@ class RunTableBuilder {
     return cells;
   }
 
-  bool is_client(std::size_t position) const {
-    const sim::Action action = history_.event(position).action;
-    return (action.kind() == sim::ActionKind::step ||
-            action.kind() == sim::ActionKind::drop_reply) &&
-           action.a() == sim::index(history_.target().roles->clients);
-  }
-
   bool is_data_command(std::size_t position) const {
-    if (!is_client(position) && !history_.find_operator(position)) return false;
+    if (!history_.is_client(position) && !history_.find_operator(position)) return false;
     const std::string command = to_upper(history_.event(position).label.description);
     return std::ranges::any_of(std::array{"GET ", "MGET ", "SET ", "MSET ", "DEL ", "ASKING"},
                                [&](const char* name) { return command.starts_with(name); });
@@ -124,6 +117,7 @@ class RunTableBuilder {
       const bool is_error = reply.text.starts_with('-');
       if (!is_error && !(is_data_command(position) || reply.caller == "clients")) continue;
       if (reply.text.find('\n') != std::string::npos) continue;
+      if (!is_error && history_.command_name(position) == "SLOTS") continue;
       std::string text = reply.text.substr(is_error || reply.text.starts_with('+') ? 1 : 0);
       if (text.starts_with("TRYAGAIN") || text.starts_with("CLUSTERDOWN")) {
         text.resize(std::min(text.size(), text.find(' ')));
@@ -227,6 +221,9 @@ class RunTableBuilder {
         fmt::format("{} {}{} from {}", join_with_and(receivers_),
                     stream <= protocol::kReplies ? "hear" : "receive",
                     receivers_.size() == 1 ? "s" : "", join_with_and(senders_));
+    if (receivers_.size() > 1 && std::ranges::is_permutation(receivers_, senders_)) {
+      table_.rows.back().event = join_with_and(receivers_) + " hear from each other";
+    }
     update_row(position);
   }
 
@@ -235,7 +232,7 @@ class RunTableBuilder {
     const sim::ActionKind kind = event.action.kind();
     const bool changes_cells = format_cells(position) != table_.rows.back().cells;
     const auto op = history_.find_operator(position);
-    if (op || is_client(position)) {
+    if (op || history_.is_client(position)) {
       const std::string text = format_command(position);
       if (text.empty() && !changes_cells) return;
       return add_row(position, op ? format_kind(position, *op) : event.label.instance,

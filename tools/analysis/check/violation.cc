@@ -12,6 +12,7 @@
 #include "sim/explain/shrink.h"
 #include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/headline.h"
 #include "tools/analysis/check/run_cause.h"
 
 namespace slotlab {
@@ -49,40 +50,22 @@ std::string explain_first_violation(Classifier& classifier, const sim::Property&
   return text;
 }
 
-// Rewords "k is lost" and "k: expected v0 to be readable from its master, found no copy".
-std::string reword_key_problem(const std::string& text) {
-  const std::size_t expected = text.find(": expected ");
-  const std::size_t found = text.find(" to be readable from its master, found ");
-  if (expected == text.npos || found == text.npos) {
-    return text.ends_with(" is lost") ? "the key " + text : text;
-  }
-  const std::string key = "the key " + text.substr(0, expected);
-  if (text.ends_with("found no copy")) return key + " is lost";
-  const std::string value = text.substr(expected + 11, found - expected - 11);
-  const std::string copies = text.substr(text.rfind("found ") + 6);
-  if (copies.starts_with(value + " on ") && copies.find(',') == copies.npos) {
-    return key + " is stranded" + copies.substr(value.size()) + ", where clients cannot read it";
-  }
-  return fmt::format("{} has lost its value {} (found {})", key, value, copies);
-}
-
 std::string make_headline(Classifier& classifier, const sim::Property& property,
                           const Classification& run) {
   using Kind = properties::Damage::Kind;
-  std::string text = run.outcome;
   if (run.damage == Kind::views ||
       (!run.damage && run.severity != sim::Severity::transient &&
-       property.name.ends_with("views-agree") && text.find(": ") != text.npos)) {
-    return "the nodes never agree on the owner of " + text;
+       property.name.ends_with("views-agree") && run.outcome.find(": ") != std::string::npos)) {
+    return "the nodes never agree on the owner of " + reword_problem(run.outcome);
   }
   if (run.damage == Kind::documented_data ||
       (!run.damage && run.severity == sim::Severity::transient)) {
-    const std::string first =
-        reword_key_problem(explain_first_violation(classifier, property, run));
-    if (first.empty()) return text;
-    return first + (run.damage ? ": " + text : " for a while, but nothing is lost");
+    const std::string first = reword_problem(explain_first_violation(classifier, property, run));
+    if (first.empty()) return run.outcome;
+    if (run.damage) return first + ": " + run.outcome;
+    return first + (first.starts_with("a client") ? "" : " for a while") + ", but nothing is lost";
   }
-  text = reword_key_problem(text);
+  std::string text = reword_problem(run.outcome);
   replace_all(text, " has no owner", " is left without an owner");
   replace_all(text, " have no owner", " are left without an owner");
   return text;
@@ -109,6 +92,7 @@ class RunDescriber {
     summary.headline = make_headline(classifier_, target_.properties[property_], result_);
     summary.decisive_event = result_.onset;
     const RunHistory history(target_, classifier_, result_);
+    if (std::string hang = describe_hang(history); !hang.empty()) summary.headline = hang;
     if (result_.severity == sim::Severity::transient && result_.recovery) {
       summary.outcome = fmt::format("the violation ends when {}, and nothing is lost",
                                     describe_event(history, *result_.recovery));
@@ -276,8 +260,13 @@ ToleratedViolation summarize_outcome(const CheckTarget& target, std::size_t prop
                                      const sim::PropertyResult& result) {
   Classifier classifier(target);
   const Classification outcome = classifier.evaluate(property, *result.run);
-  return {result.name, outcome.severity,
-          make_headline(classifier, target.properties[property], outcome)};
+  std::string text = make_headline(classifier, target.properties[property], outcome);
+  // No cause follows this headline.
+  const std::size_t excuse = outcome.outcome.find(", because ");
+  if (excuse != std::string::npos && text.find(", because ") == std::string::npos) {
+    text += outcome.outcome.substr(excuse);
+  }
+  return {result.name, outcome.severity, text};
 }
 
 void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result) {

@@ -190,6 +190,9 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
     if (!options.quiet && !options.json && reported && result.violations[*reported]) {
       answer.fixes = find_fixes(target, result, *reported, options.search);
     }
+    if (!options.quiet && !options.json) {
+      answer.qualification = qualify_pass(target, result, options.search);
+    }
     if (options.explain || (!options.quiet && !options.json && !target.scenario)) {
       explanation =
           explain::explain_result(target, result, make_explain_options(options, trace), context);
@@ -230,11 +233,13 @@ ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarge
   if (options.trace) save_reported_trace(*options.trace, target, result);
   if (options.json) {
     write_out(format_json(initial_orders_to_json(orders, check_result_to_json(target, result))));
+  } else if (options.quiet || !find_reported_property(result)) {
+    write_out(format_initial_orders(orders) + "\n" + format_verdicts(target, result));
   } else {
-    write_out(format_initial_orders(orders));
-    write_out(options.quiet || !find_reported_property(result)
-                  ? format_verdicts(target, result)
-                  : format_text_report(options, target, result, {}, {}));
+    const std::string report = format_text_report(options, target, result, {}, {});
+    // The example is the answer only if it has the status of the whole check.
+    write_out(orders.status == result.status ? report + "\n" + format_initial_orders(orders)
+                                             : format_initial_orders(orders) + "\n" + report);
   }
   return to_exit_status(orders.status);
 }

@@ -104,19 +104,18 @@ std::vector<protocol::Dialect> list_dialects() {
 
 protocol::Rule rule_at(std::size_t index) { return static_cast<protocol::Rule>(index); }
 
-// Formats one row per version rule and one column per dialect, followed by the description.
+// Formats one row per version rule and one column per dialect, above its description.
 std::string format_dialect_matrix() {
   const std::vector<protocol::Dialect> dialects = list_dialects();
   std::vector<TableRow> rows = {TableRow{"rule"}};
   for (const protocol::Dialect& dialect : dialects) rows.front().push_back(dialect.name);
-  rows.front().emplace_back("description");
   for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
     TableRow& row = rows.emplace_back();
     row.emplace_back(protocol::rule_name(rule_at(r)));
     for (const protocol::Dialect& dialect : dialects) {
       row.emplace_back(dialect.has(rule_at(r)) ? "yes" : "-");
     }
-    row.emplace_back(protocol::rule_description(rule_at(r)));
+    rows.push_back({"", std::string(protocol::rule_description(rule_at(r)))});
   }
   return "Version-specific server rules:\n" + format_table(rows, 2);
 }
@@ -172,7 +171,7 @@ ExitStatus list(const ListOptions& options) {
   }
   if (is_selected("dialects")) {
     json["dialects"] = dialects_to_json();
-    // The matrix is wide, so the overview lists only the names.
+    // The matrix is long, so the overview lists only the names.
     sections.push_back(
         !options.topic
             ? fmt::format("Server versions (compare them with slotlab list dialects):\n  {}\n",

@@ -123,6 +123,10 @@ class AnswerWriter {
     text += "\n";
     text += parts_.server;
     text += format_answer_line("Fix:", fmt::format("{}", fmt::join(parts_.fixes, "\n")));
+    // The user has not named a default property, and need not know which one found the damage.
+    if (is_violation && !has_default_checks_) {
+      text += format_answer_line("Violates:", properties_[*reported_].name);
+    }
     text += format_other_results();
     text += format_answer_line("Scenario:", target_.title);
     if (!is_violation || result_.status == Status::inconclusive) text += format_bounds();
@@ -207,9 +211,8 @@ class AnswerWriter {
   std::string format_violation(std::size_t index) const {
     const ViolationSummary& violation = *result_.violations[index];
     const sim::PropertyResult& property = properties_[index];
-    // The user has not named a default property, and need not know which one found the damage.
-    std::string detail = has_default_checks_ ? "" : property.name + ", ";
-    detail += severity_name(*property.severity);
+    std::string detail = severity_name(*property.severity);
+    if (property.severity == sim::Severity::documented) detail += " risk";
     std::string text = make_sentence(violation.headline + format_origin(detail));
     if (!violation.cause.empty()) text += "\n" + violation.cause;
     return format_banner("FAIL", red, text) + format_run_table(violation.table);
@@ -228,9 +231,20 @@ class AnswerWriter {
   std::string format_pass() const {
     const std::string scope = result_.max_delays ? "no run within the bounds below" : "no run";
     if (has_default_checks_) {
+      const bool has_risk = std::ranges::count(result_.tolerated, sim::Severity::documented,
+                                               &ToleratedViolation::severity) > 0;
+      const bool can_stop = std::ranges::count(target_.scenario->faults, sim::FaultKind::abort,
+                                               &scenario::FaultSpec::kind) > 0;
       return format_banner(
           "PASS", green,
-          make_sentence(scope + " loses a slot or does other permanent damage" + format_origin()));
+          make_sentence(scope +
+                        (has_risk ? " does damage beyond the documented risks under Also"
+                                  : " loses a slot or does other permanent damage") +
+                        format_origin()) +
+              (can_stop
+                   ? "\nAn operator that stops can leave the slot open, which counts as no damage."
+                   : "") +
+              (parts_.qualification.empty() ? "" : "\n" + parts_.qualification));
     }
     std::string text;
     for (const sim::PropertyResult& property : properties_) {

@@ -12,6 +12,7 @@ namespace slotlab::cli {
 
 struct AnswerParts {
   std::vector<std::string> fixes;  // From find_fixes().
+  std::string qualification;       // From qualify_pass().
   std::string server;              // The replays on a server binary; may be empty.
   std::string server_problem;      // Why a replay is not confirmed; may be empty.
   std::string trace;               // The file to which the run was saved; may be empty.

@@ -224,10 +224,14 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
   const std::string verdict = result.status == Status::failed   ? red("DIFFERENT")
                               : result.status == Status::passed ? green("SAME")
                                                                 : yellow("INCONCLUSIVE");
-  std::string text = fmt::format("{}: {}\n", verdict, describe_comparison_verdict(result));
-  text += fmt::format("  new: {} ({})\n  old: {} ({})\n\n", printable(invocation.new_name),
-                      describe_side(result.new_side), printable(invocation.old_name),
-                      describe_side(result.old_side));
+  const std::string label = strip_colours(verdict);
+  std::string text =
+      verdict + wrap_text(label + ": ", describe_comparison_verdict(result)).substr(label.size());
+  text += wrap_text("  new: ", fmt::format("{} ({})", printable(invocation.new_name),
+                                           describe_side(result.new_side)));
+  text += wrap_text("  old: ", fmt::format("{} ({})", printable(invocation.old_name),
+                                           describe_side(result.old_side)));
+  text += "\n";
   std::size_t number = 0;
   for (const Change& change : result.changes) {
     if (change.is_accepted) continue;

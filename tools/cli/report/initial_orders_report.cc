@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "models/scenario/default_checks.h"
 #include "tools/cli/report/table.h"
 
 namespace slotlab::cli {
@@ -36,18 +37,23 @@ TableRow make_orders_row(const InitialOrdersResult& result, std::size_t index) {
 
 std::string format_initial_orders(const InitialOrdersResult& result) {
   std::vector<TableRow> rows;
-  for (std::size_t i = 0; i < result.properties.size(); ++i)
+  // The first violation of a default property ends the search, and leaves the others undecided.
+  const bool has_ended_early = result.status == Status::failed &&
+                               scenario::has_default_checks(*result.example_target.scenario);
+  for (std::size_t i = 0; i < result.properties.size(); ++i) {
+    if (has_ended_early && result.properties[i].verdict == sim::Verdict::inconclusive) continue;
     rows.push_back(make_orders_row(result, i));
+  }
   std::vector<std::string> epochs;
   for (const auto& [epoch, name] : result.example_order.epochs) {
     epochs.push_back(fmt::format("{} {}", name, epoch));
   }
-  return fmt::format(
-      "{}\nChecked:    {} of {} orders of {}\nExample:    epochs {}; node IDs {}\n\n",
-      format_table(rows), result.checked_orders, result.orders,
-      result.permutes_epochs ? "initial epochs and node IDs"
-                             : "node IDs; the epochs are fixed because 'views' depends on them",
-      fmt::join(epochs, ", "), fmt::join(result.example_order.ids, " < "));
+  return fmt::format("{}\nChecked:    {} of {} orders of {}\nExample:    epochs {}; node IDs {}\n",
+                     format_table(rows), result.checked_orders, result.orders,
+                     result.permutes_epochs
+                         ? "initial epochs and node IDs"
+                         : "node IDs; the epochs are fixed because 'views' depends on them",
+                     fmt::join(epochs, ", "), fmt::join(result.example_order.ids, " < "));
 }
 
 Json initial_orders_to_json(const InitialOrdersResult& result, Json example) {

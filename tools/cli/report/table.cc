@@ -3,8 +3,21 @@
 #include <algorithm>
 
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
+namespace {
+
+constexpr std::size_t kTableColumns = 100, kMinWrappedColumns = 24;
+
+std::string wrap_last_cell(std::size_t column, const std::string& cell) {
+  const std::size_t columns = std::max(kTableColumns, column + kMinWrappedColumns);
+  if (column + strip_colours(cell).size() <= columns) return cell;
+  const std::string text = wrap_text(std::string(column, ' '), cell, columns);
+  return text.substr(column, text.size() - column - 1);
+}
+
+}  // namespace
 
 std::string format_table(const std::vector<TableRow>& rows, std::size_t indent) {
   std::vector<std::size_t> widths;
@@ -18,8 +31,11 @@ std::string format_table(const std::vector<TableRow>& rows, std::size_t indent) 
   for (const TableRow& row : rows) {
     std::string line(indent, ' ');
     for (std::size_t i = 0; i < row.size(); ++i) {
-      line += row[i];
-      if (i + 1 < row.size()) line.append(widths[i] + 2 - strip_colours(row[i]).size(), ' ');
+      if (i + 1 == row.size()) {
+        line += wrap_last_cell(strip_colours(line).size(), row[i]);
+      } else {
+        line += row[i] + std::string(widths[i] + 2 - strip_colours(row[i]).size(), ' ');
+      }
     }
     text += line.substr(0, line.find_last_not_of(' ') + 1) + "\n";
   }

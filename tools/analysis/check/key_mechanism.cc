@@ -1,0 +1,285 @@
+#include "tools/analysis/check/key_mechanism.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+
+#include "tools/analysis/check/claim_text.h"
+#include "tools/analysis/check/event_clause.h"
+
+namespace slotlab {
+namespace {
+
+class KeyTracer {
+ public:
+  explicit KeyTracer(const RunHistory& history)
+      : history_(history), slot_(history.slot()), read_(find_wrong_read()), end_(read_) {
+    const bool has_clients = history.target().roles->clients != sim::kNoActor;
+    if (end_ == 0 && has_clients) end_ = history.run().first_violation;
+    if (end_ == 0) end_ = history.outcome_position();
+  }
+
+  std::vector<std::string> describe_loss() const {
+    std::vector<std::string> clauses;
+    const auto add = [&](const std::string& clause) {
+      if (!clause.empty()) clauses.push_back(clause);
+    };
+    const auto [write, writer] = find_last_write();
+    const std::optional<std::size_t> server = find_server();
+    std::optional<std::size_t> holder;  // a master whose copy differs from the server's
+    for (std::size_t node = 0; server && node < history_.node_count(); ++node) {
+      if (at(end_, node).is_master() && has_key(end_, node) &&
+          value(end_, node) != value(end_, *server)) {
+        holder = node;
+      }
+    }
+    add(describe_timeout());
+    add(write == 0 ? "" : describe_write(write, writer));
+    if (write > 0 && server && writer != server && value(end_, writer) == value(write, writer)) {
+      add(fmt::format("the write reaches only {}, but {} serves the key", history_.name(writer),
+                      history_.name(*server)));
+    } else if (holder) {
+      add(describe_misplaced_key(*holder, *server));
+    } else {
+      for (const std::string& clause : list_endings(clauses.empty() ? 2 : 1)) add(clause);
+    }
+    return clauses;
+  }
+
+  std::vector<std::string> describe_orphan() const {
+    if (std::string timeout = describe_timeout(); !timeout.empty()) {
+      return {timeout, "nothing deletes that copy"};
+    }
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      const std::size_t loss = find_lost_claim(history_.size(), node);
+      if (loss == 0 || !has_key(history_.size(), node)) continue;
+      return {fmt::format("{} loses {} to {}{}, and does not delete its keys", history_.name(node),
+                          history_.slot_name(), history_.name(at(loss, node).config.owner[slot_]),
+                          at(loss, node).has_job ? " after it has aborted the migration" : "")};
+    }
+    return {};
+  }
+
+ private:
+  const RunHistory::NodeState& at(std::size_t position, std::size_t node) const {
+    return history_.state(position, node);
+  }
+
+  std::optional<std::string> value(std::size_t position, std::size_t node) const {
+    const node::Keys& keys = at(position, node).keys[slot_];
+    const auto found = keys.find(history_.key());
+    return found == keys.end() ? std::nullopt : std::optional(found->second);
+  }
+
+  bool has_key(std::size_t position, std::size_t node) const {
+    return value(position, node) && at(position, node).status != sim::Status::permanently_down;
+  }
+
+  std::size_t find_lost_claim(std::size_t end, std::size_t node) const {
+    return RunHistory::find_last(end, [&](std::size_t p) {
+      return at(p - 1, node).claims(slot_) && !at(p, node).claims(slot_);
+    });
+  }
+
+  // Returns the first read of the key that a node answers after the violation, or 0.
+  std::size_t find_wrong_read() const {
+    const Classification& run = history_.run();
+    if (run.outcome.find(" returned ") == std::string::npos) return 0;
+    for (std::size_t p = std::max<std::size_t>(run.first_violation, 1); p <= history_.size(); ++p) {
+      const RunHistory::Event& event = history_.event(p);
+      const std::string& command = event.label.description;
+      if (history_.is_client(p) && command.find("GET ") != std::string::npos &&
+          command.find(history_.key()) != std::string::npos && !event.replies.empty() &&
+          !event.replies.back().text.starts_with('-')) {
+        return p;
+      }
+    }
+    return 0;
+  }
+
+  // Returns the node that answers the wrong read, or else a live owner of the slot.
+  std::optional<std::size_t> find_server() const {
+    if (read_ > 0) return history_.find_node(history_.event(read_).label.to);
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      if (at(end_, node).is_live() && at(end_, node).claims(slot_)) return node;
+    }
+    return std::nullopt;
+  }
+
+  // Returns the position, or 0, and the node of the last write of the key by a client.
+  std::pair<std::size_t, std::size_t> find_last_write() const {
+    for (std::size_t p = end_; p > 0; --p) {
+      // A node can postpone a write.
+      const bool is_request = history_.is_client(p) ||
+                              std::ranges::any_of(history_.event(p).replies, [](const auto& reply) {
+                                return reply.caller == "clients";
+                              });
+      for (std::size_t node = 0; is_request && node < history_.node_count(); ++node) {
+        if (value(p, node) != value(p - 1, node)) return {p, node};
+      }
+    }
+    return {0, 0};
+  }
+
+  std::string describe_timeout() const {
+    const std::size_t timeout = RunHistory::find_last(end_, [&](std::size_t p) {
+      return std::ranges::any_of(history_.event(p).replies, [](const auto& reply) {
+        return reply.text.starts_with("-IOERR");
+      });
+    });
+    for (std::size_t p = 1; timeout > 0 && p <= history_.size(); ++p) {
+      for (std::size_t node = 0; node < history_.node_count(); ++node) {
+        if (has_key(p, node) && !has_key(p - 1, node) && at(p, node).is_master() &&
+            history_.event(p).action.kind() == sim::ActionKind::deliver) {
+          return fmt::format("MIGRATE times out, but {} stores a copy", history_.name(node));
+        }
+      }
+    }
+    return {};
+  }
+
+  // Returns "" if the writer is the only node that serves the slot.
+  std::string describe_write(std::size_t write, std::size_t writer) const {
+    const RunHistory::NodeState& state = at(write, writer);
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      if (node == writer || !at(write, node).claims(slot_) || state.is_open(slot_)) continue;
+      return fmt::format("{} acknowledges a write {} {} {} the slot", history_.name(writer),
+                         state.claims(slot_) ? "while" : "although", history_.name(node),
+                         state.claims(slot_) ? "also claims" : "already owns");
+    }
+    return {};
+  }
+
+  // SOURCE: Redis 7.0.15, getNodeByQuery in src/cluster.c.
+  std::string describe_misplaced_key(std::size_t holder, std::size_t server) const {
+    const RunHistory::NodeState& state = at(end_, server);
+    const std::string& name = history_.name(server);
+    const protocol::NodeId to = state.config.migrating_to[slot_];
+    if (to != protocol::kNoNode && !at(0, holder).is_master() && !at(end_, holder).is_open(slot_) &&
+        to != at(end_, holder).config.me) {
+      return fmt::format(
+          "{} is promoted with the key but without the importing state, and {} still sends clients "
+          "to {}",
+          history_.name(holder), name, history_.name(to));
+    }
+    if (at(end_, holder).config.importing_from[slot_] == protocol::kNoNode ||
+        state.is_open(slot_)) {
+      return fmt::format("{} serves {}, but never receives the key from {}", name,
+                         history_.slot_name(), history_.name(holder));
+    }
+    const std::size_t closed = RunHistory::find_last(end_, [&](std::size_t p) {
+      return history_.find_operator(p) && at(p - 1, server).is_open(slot_) &&
+             !at(p, server).is_open(slot_);
+    });
+    const std::string reason = closed > 0 ? fmt::format("{} clears the migrating state of {}",
+                                                        history_.command_name(closed), name)
+                               : !state.is_master() ? "a replica does not have the migrating state"
+                               : !at(0, server).is_master()
+                                   ? name + " is promoted without the migrating state"
+                                   : name + " is not in the migrating state";
+    return fmt::format("the key has moved to {}, but {}, so it replies nil instead of ASK",
+                       history_.name(holder), reason);
+  }
+
+  // Returns "" if `node` has the key after its promotion in place of `master`.
+  // SOURCE: Valkey 9.1.0, clusterFailoverReplaceYourPrimary in src/cluster_legacy.c.
+  std::string describe_promotion(std::size_t position, std::size_t node, std::size_t master) const {
+    const std::string& name = history_.name(node);
+    if (has_key(position, node) || !value(position, master)) return {};
+    if (!has_key(position - 1, node)) {
+      return fmt::format("{} is promoted before it has received the key from {}", name,
+                         history_.name(master));
+    }
+    std::string reason = describe_reverted_view(history_, position - 1, node, master);
+    if (reason.empty()) {
+      reason =
+          at(position, master).is_open(slot_)
+              ? name + " has missed SETSLOT IMPORTING"
+              : fmt::format("{} has not heard that {} owns the slot", name, history_.name(master));
+    }
+    return reason + ", so it deletes the key when it is promoted";
+  }
+
+  std::string describe_deletion(std::size_t position, std::size_t node) const {
+    const RunHistory::NodeState& state = at(position, node);
+    const std::string &name = history_.name(node), slot = history_.slot_name();
+    if (state.status == sim::Status::permanently_down) {
+      const bool is_replaced = history_.find_successor(history_.size(), node).first > 0;
+      return is_replaced ? "" : fmt::format("{} is gone with the key", name);
+    }
+    if (history_.is_restart(position)) {
+      return state.is_live() && !state.claims(slot_) && !state.is_open(slot_)
+                 ? fmt::format(
+                       "{} deletes the key at startup, because its nodes.conf shows it "
+                       "neither owning nor importing {}",
+                       name, slot)
+                 : fmt::format("{} loses the key in the crash", name);
+    }
+    if (!state.is_master()) {
+      return fmt::format("{} becomes a replica of {} and discards its own data", name,
+                         history_.name(state.self().master));
+    }
+    if (history_.find_operator(position)) {
+      return fmt::format("{} deletes the key on {}", history_.command_name(position), name);
+    }
+    const protocol::NodeId owner = state.config.owner[slot_];
+    if (find_lost_claim(position, node) == position && owner != protocol::kNoNode) {
+      return fmt::format("{}, so {} gives it up and deletes {}",
+                         describe_winning_claim(history_, position, node), name,
+                         value(position, history_.to_node(owner))
+                             ? "its copy"
+                             : "the key, which " + history_.name(owner) + " lacks");
+    }
+    if (const protocol::NodeId to = state.config.migrating_to[slot_]; to != protocol::kNoNode) {
+      return fmt::format("MIGRATE moves the key to {}", history_.name(to));
+    }
+    const RunHistory::Event& event = history_.event(position);
+    if (event.action.kind() != sim::ActionKind::deliver) return name + " deletes the key";
+    return state.has_job
+               ? name + " abandons its import and deletes its copy"
+               : fmt::format("{} deletes the key on a message from {}", name, event.label.from);
+  }
+
+  // Returns the last `count` events that removed the key from a master or promoted one without it.
+  std::vector<std::string> list_endings(std::size_t count) const {
+    std::map<std::size_t, std::string> endings;
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      const std::size_t p = RunHistory::find_last(
+          end_, [&](std::size_t q) { return has_key(q - 1, node) && !has_key(q, node); });
+      const std::size_t as_master = RunHistory::find_last(
+          p, [&](std::size_t q) { return has_key(q - 1, node) && at(q - 1, node).is_master(); });
+      if (as_master > 0) endings[p] = describe_deletion(p, node);
+      const auto [promotion, successor] = history_.find_successor(history_.size(), node);
+      if (promotion > 0) endings[promotion] = describe_promotion(promotion, successor, node);
+    }
+    std::vector<std::string> clauses;
+    for (auto each = endings.rbegin(); each != endings.rend() && clauses.size() < count; ++each) {
+      if (!each->second.empty()) clauses.insert(clauses.begin(), each->second);
+    }
+    // A claim needs a long clause, and the last one decides.
+    const auto has_claim = [](const auto& text) { return text.find("gives it up") != text.npos; };
+    if (clauses.size() == 2 && std::ranges::all_of(clauses, has_claim)) {
+      clauses.erase(clauses.begin());
+    }
+    return clauses;
+  }
+
+  const RunHistory& history_;
+  const protocol::SlotClass slot_;
+  const std::size_t read_;
+  std::size_t end_;
+};
+
+}  // namespace
+
+std::vector<std::string> describe_key_loss(const RunHistory& history) {
+  return KeyTracer(history).describe_loss();
+}
+
+std::vector<std::string> describe_orphaned_key(const RunHistory& history) {
+  return KeyTracer(history).describe_orphan();
+}
+
+}  // namespace slotlab

@@ -1,0 +1,18 @@
+// The part of describe_mechanism() for lost, unreadable and orphaned keys. Internal to
+// tools/analysis/check.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/analysis/check/run_history.h"
+
+namespace slotlab {
+
+// Says why a client gets a wrong reply for history.key(), or else how its copies were lost.
+std::vector<std::string> describe_key_loss(const RunHistory& history);
+
+// Says why a master has a copy of history.key() without owning its slot.
+std::vector<std::string> describe_orphaned_key(const RunHistory& history);
+
+}  // namespace slotlab

@@ -9,7 +9,9 @@
 #include <set>
 #include <utility>
 
+#include "models/scenario/default_checks.h"
 #include "models/scenario/requests.h"
+#include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 #include "sim/base/suggestion.h"
 #include "sim/parallel/worker_pool.h"
@@ -156,15 +158,15 @@ class CrashPointIndex {
   std::map<std::uint32_t, std::uint32_t> phases_;  // Keyed by the operator's local state.
 };
 
-// Returns the states immediately after the crash, grouped by crash point.
-std::map<CrashPoint, std::vector<std::uint32_t>> find_post_crash_states(
-    const QuiescenceSearch& search, CrashPointIndex& points) {
+// Returns the edges that inject the crash, grouped by crash point.
+std::map<CrashPoint, std::vector<std::uint32_t>> find_crash_edges(const QuiescenceSearch& search,
+                                                                  CrashPointIndex& points) {
   const sim::EventGraph& graph = search.graph();
   std::map<CrashPoint, std::vector<std::uint32_t>> out;
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
     for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
       if (graph.fault[graph.label[e]] == 0) continue;
-      for (const CrashPoint& point : points.find_points(s)) out[point].push_back(graph.target[e]);
+      for (const CrashPoint& point : points.find_points(s)) out[point].push_back(e);
     }
   }
   return out;
@@ -230,7 +232,7 @@ std::vector<CrashSpec> list_crashes(const CrashTarget& target,
 
 CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
                           std::optional<std::uint32_t> max_delays,
-                          const sim::ExploreOptions& options) {
+                          const sim::ExploreOptions& options, bool records_runs) {
   CrashResult out{.crash = crash, .rows = {}, .complete = false, .max_delays = max_delays};
   const CheckTarget compiled = compile_with_crash(target, crash);
   QuiescenceSearch search(compiled.system, compiled.roles, max_delays);
@@ -251,9 +253,21 @@ CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
     repair.emplace(std::move(base), target.dialect, target.repair, list_affected_slots(target));
   }
   CrashPointIndex points(search, compiled.roles->operators.front(), target.steps().size());
-  for (const auto& [point, states] : find_post_crash_states(search, points)) {
+  if (records_runs) {
+    scenario::Scenario checked = *compiled.scenario;
+    checked.checks = scenario::make_default_checks(checked);
+    out.scenario_text = scenario::to_yaml(checked);
+  }
+  for (const auto& [point, edges] : find_crash_edges(search, points)) {
     std::vector<CrashOutcome>& outcomes = out.rows[point];
-    for (QuiescentState& end : search.find_end_states(states)) {
+    std::vector<std::uint32_t> states;
+    for (const std::uint32_t edge : edges) states.push_back(search.graph().target[edge]);
+    std::vector<QuiescentState> ends = search.find_end_states(states);
+    const auto worst = std::ranges::max_element(ends, {}, &QuiescentState::result);
+    if (records_runs && worst != ends.end()) {
+      out.worst_runs[point] = {worst->result, search.find_run(edges, worst->number)};
+    }
+    for (QuiescentState& end : ends) {
       if (!add_crash_outcome(std::move(end), repair ? &*repair : nullptr, options, outcomes)) {
         out.rows.clear();
         return out;
@@ -354,8 +368,8 @@ CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& opt
   sim::WorkerPool pool(options.search.threads);
   pool.run(crashes.size(), [&](std::size_t i) {
     const bool is_prompt = options.restarts_without_delays && crashes[i].kind == CrashKind::restart;
-    analysis.crashes[i] =
-        analyze_crash(procedure, crashes[i], is_prompt ? 0u : max_delays, explore);
+    analysis.crashes[i] = analyze_crash(procedure, crashes[i], is_prompt ? 0u : max_delays, explore,
+                                        options.records_runs);
   });
   analysis.unchecked = list_unchecked(*target.scenario, procedure, analysis.crashes);
   const bool complete = analysis.unchecked.empty() &&

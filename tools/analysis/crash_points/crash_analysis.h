@@ -55,6 +55,11 @@ struct CrashOutcome {
 // Omits the points at which the process cannot crash.
 using CrashRows = std::map<CrashPoint, std::vector<CrashOutcome>>;
 
+struct CrashRun {
+  EndResult result = EndResult::ok;
+  std::vector<sim::EventId> events = {};  // From the initial state to an end state.
+};
+
 struct CrashResult {
   CrashSpec crash;
   CrashRows rows;
@@ -63,6 +68,9 @@ struct CrashResult {
   std::string unchecked = {};       // Likewise.
   std::optional<std::uint32_t> max_delays = {};     // nullopt if all interleavings were searched.
   std::vector<std::uint32_t> completed_steps = {};  // By operator: the most in any run.
+  // With CrashOptions::records_runs: a run with the worst result of each point, and its scenario.
+  std::map<CrashPoint, CrashRun> worst_runs = {};
+  std::string scenario_text = {};
 };
 
 struct CrashOptions {
@@ -70,6 +78,7 @@ struct CrashOptions {
   std::optional<std::string> process = {};  // The process to crash; if unset, each in turn.
   // One delay multiplies the runs with a restart by several hundred.
   bool restarts_without_delays = false;
+  bool records_runs = false;  // Requires a delay bound.
   SearchOptions search = {};  // The depth and state limits apply to each search separately.
 };
 

@@ -4,8 +4,10 @@
 
 #include "models/properties/reachability.h"
 #include "models/properties/registry.h"
+#include "sim/base/assert.h"
 #include "sim/bounded/scheduled_space.h"
 #include "sim/explain/outcome.h"
+#include "sim/system/world.h"
 #include "tools/analysis/check/search.h"
 
 namespace slotlab::crash_points {
@@ -51,7 +53,8 @@ QuiescenceSearch::QuiescenceSearch(std::shared_ptr<const sim::System> system,
                                    std::optional<std::uint32_t> max_delays)
     : roles_(std::move(roles)),
       properties_(make_end_state_properties(roles_)),
-      space_(std::move(system), properties_, {.drop_inert = !max_delays}) {
+      system_(std::move(system)),
+      space_(system_, properties_, {.drop_inert = !max_delays}) {
   if (max_delays) {
     scheduled_ = std::make_unique<sim::ScheduledSpace>(space_, roles_->nodes, *max_delays);
   }
@@ -162,6 +165,7 @@ QuiescentState QuiescenceSearch::capture_state(std::uint32_t state) const {
     }
   });
   classify(state, out);
+  out.number = state;
   return out;
 }
 
@@ -193,6 +197,77 @@ std::vector<QuiescentState> QuiescenceSearch::find_end_states(
     if (is_end_state_[state] != 0) out.push_back(capture_state(state));
   }
   return out;
+}
+
+// Returns the edges of the run of find_run().
+std::vector<std::uint32_t> QuiescenceSearch::find_path(const std::vector<std::uint32_t>& via,
+                                                       std::uint32_t to) const {
+  constexpr std::uint32_t kUnreached = UINT32_MAX;
+  std::vector<std::uint32_t> last_edge(graph_.state_count(), kUnreached), queue;
+  const auto reach = [&](std::uint32_t edge) {
+    if (last_edge[graph_.target[edge]] != kUnreached) return;
+    last_edge[graph_.target[edge]] = edge;
+    queue.push_back(graph_.target[edge]);
+  };
+  for (const std::uint32_t edge : via) reach(edge);
+  for (std::size_t i = 0; i < queue.size() && last_edge[to] == kUnreached; ++i) {
+    for (std::uint32_t e = graph_.first_edge[queue[i]]; e < graph_.first_edge[queue[i] + 1]; ++e) {
+      if (graph_.fault[graph_.label[e]] == 0) reach(e);
+    }
+  }
+  SIM_ASSERT(last_edge[to] != kUnreached);
+  std::vector<std::uint32_t> path;
+  std::uint32_t state = to;
+  do {
+    path.push_back(last_edge[state]);
+    const auto next = std::ranges::upper_bound(graph_.first_edge, path.back());
+    state = static_cast<std::uint32_t>(next - graph_.first_edge.begin() - 1);
+  } while (std::ranges::count(via, path.back()) == 0);
+  for (; state != 0; state = parent_[state]) {
+    std::uint32_t edge = graph_.first_edge[parent_[state]];
+    while (graph_.target[edge] != state) ++edge;
+    path.push_back(edge);
+  }
+  std::ranges::reverse(path);
+  return path;
+}
+
+std::vector<sim::EventId> QuiescenceSearch::find_run(const std::vector<std::uint32_t>& via,
+                                                     std::uint32_t to) {
+  SIM_ASSERT(scheduled_ != nullptr);
+  sim::WorkMeter meter;
+  sim::DelayScheduler scheduler(space_, roles_->nodes, meter);
+  sim::Stepper& stepper = scheduler.stepper();
+  sim::GlobalState state = scheduler.initial();
+  sim::World world(system_);
+  std::vector<sim::EventId> events;
+  for (const std::uint32_t edge : find_path(via, to)) {
+    // An edge omits the stale heartbeat that may precede its action.
+    std::vector<std::vector<sim::Action>> candidates = {{graph_.action[edge]}};
+    for (const sim::ActorId node : roles_->nodes) {
+      for (const sim::EnabledAction& step : stepper.list_steps(state, node)) {
+        const auto actor = static_cast<std::uint32_t>(node);
+        candidates.push_back(
+            {sim::Action::make(sim::ActionKind::step, actor, step.code), graph_.action[edge]});
+      }
+    }
+    const auto reaches_target = [&](const std::vector<sim::Action>& actions) {
+      sim::GlobalState next = state;
+      for (const sim::Action action : actions) {
+        if (!stepper.is_enabled(next, action)) return false;
+        stepper.take(next, action);
+      }
+      return std::ranges::equal(next.components, system_state(graph_.target[edge]));
+    };
+    const auto found = std::ranges::find_if(candidates, reaches_target);
+    SIM_ASSERT(found != candidates.end());
+    for (const sim::Action action : *found) {
+      stepper.take(state, action);
+      events.push_back(world.identify(action));
+      world.take(action, sim::TraceLevel::none);
+    }
+  }
+  return events;
 }
 
 }  // namespace slotlab::crash_points

@@ -40,6 +40,7 @@ struct QuiescentState {
   std::optional<sim::Severity> severity;  // nullopt if there is no violation and no damage.
   std::string undone_failover;            // Its description, or empty.
   EndResult result = EndResult::ok;
+  std::uint32_t number = 0;  // In the graph of the search that found it.
 };
 
 // Registry names of the properties that are evaluated in every end state.
@@ -74,8 +75,13 @@ class QuiescenceSearch {
   // Returns the quiescent states that are reachable without faults from `from`, a list of states of
   // graph(). A component is represented by its states without messages in flight, if it has any.
   std::vector<QuiescentState> find_end_states(const std::vector<std::uint32_t>& from) const;
+  // Returns the events of a run that takes one of the edges `via`, and then reaches the state `to`
+  // without faults. REQUIRES: there is such a run, and the search has a delay bound.
+  std::vector<sim::EventId> find_run(const std::vector<std::uint32_t>& via, std::uint32_t to);
 
  private:
+  std::vector<std::uint32_t> find_path(const std::vector<std::uint32_t>& via,
+                                       std::uint32_t to) const;
   bool is_blocked_by_bound(std::uint32_t state) const;
   void classify(std::uint32_t state, QuiescentState& out) const;
   void classify(const properties::DamageMonitor& monitor, const sim::SystemView& end,
@@ -86,6 +92,7 @@ class QuiescenceSearch {
 
   properties::ActorRolesPtr roles_;
   std::vector<sim::Property> properties_;
+  std::shared_ptr<const sim::System> system_;
   sim::SystemSpace space_;
   std::unique_ptr<sim::Space> scheduled_;  // Null without a delay bound.
   sim::EventGraph graph_;

@@ -18,7 +18,8 @@ slotlab_library(slotlab_check COLD
 if(SLOTLAB_WASM)
   # Native builds have these sources in slotlab_analysis and slotlab_cluster.
   slotlab_library(slotlab_session COLD
-    SOURCES analysis/session/*.cc cluster/cluster.cc cluster/serve/control_syntax.cc
+    SOURCES analysis/crash_points/*.cc analysis/session/*.cc cluster/cluster.cc
+            cluster/serve/control_syntax.cc
     LINKS slotlab_check nlohmann_json::nlohmann_json fmt::fmt)
 else()
   slotlab_library(slotlab_cluster COLD

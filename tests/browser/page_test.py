@@ -1,5 +1,6 @@
 """Plays the page as a learner does, on the native server and with the site's WebAssembly engine."""
 
+import re
 import urllib.parse
 
 import pytest
@@ -11,10 +12,20 @@ LEVELS = [path.read_text() for path in sorted((ROOT / "tools/cli/web/levels").gl
 AXE = ROOT / "build/browser/node_modules/axe-core/axe.min.js"
 STEP_4 = "B> CLUSTER SETSLOT 749 NODE B"
 # The elements whose content does not fit.
-CLIPPED = """[document.documentElement, ...document.querySelectorAll('#task-body, #cluster, .card')]
+CLIPPED = """[...document.querySelectorAll('html, #task-body, #cluster, .card, #crash-grid')]
     .filter((e) => e.scrollWidth > e.clientWidth ||
                    (e.scrollHeight > e.clientHeight && innerWidth > 860))
     .map((e) => e.id || e.className || e.tagName)"""
+# The level that explains each term. No earlier level may show it.
+TERMS = {
+    2: "hash tag|CROSSSLOT",
+    3: r"view|claim|\bASK\b|import|migrat|source|destination",
+    5: "TRYAGAIN",
+    7: "master|replica|failover|message|settle|CLUSTERDOWN",
+    9: "epoch|heartbeat",
+    10: "collision",
+    14: "counterexample|checker",
+}
 
 
 @pytest.fixture(scope="module")
@@ -55,28 +66,72 @@ def is_solved(page):
     return "solved" in page.text("#kicker")
 
 
-@pytest.mark.parametrize("engine", ("native", "wasm"))
-def test_every_level_is_solved_and_fits(browser, server, engine):
-    browser.emulate(*((1366, 768) if engine == "native" else (390, 844)))
-    browser.open(server.url if engine == "native" else (ROOT / "build/site/learn.html").as_uri())
+def assert_readable(page, number):
+    assert page.evaluate(CLIPPED) == [], number
+    text = page.evaluate("document.querySelector('main').innerText")
+    later = [terms for level, terms in TERMS.items() if level > number]
+    assert [word for terms in later for word in re.findall(terms, text, re.I)] == [], number
+
+
+@pytest.fixture(params=("native", "wasm"))
+def each_engine(request, browser, server):
+    """The page on a wide screen with the native program, and on a phone with WebAssembly."""
+    is_native = request.param == "native"
+    browser.emulate(*((1366, 768) if is_native else (390, 844)))
+    browser.open(server.url if is_native else (ROOT / "build/site/learn.html").as_uri())
+    return browser
+
+
+def write_procedure(page):
+    """Solves level 14: types the first wait, and gets the second as a hint."""
+    page.click("#check")
+    assert "Not safe. The key alice is lost" in page.text("#feedback")
+    page.find("#procedure-text").send_keys(Keys.CONTROL, Keys.HOME)
+    page.find("#procedure-text").send_keys("B> CLUSTER NODES until greatest-epoch A\n")
+    page.click("#check")
+    assert "Not safe. B crashes" in page.text("#feedback")
+    assert page.evaluate(CLIPPED) == []
+    page.click("#hint")
+    assert "B1> CLUSTER NODES until owner 749 B after line 5" in page.text("#feedback")
+    page.click("#apply-hint")
+    page.click("#check")
+
+
+def test_every_level_is_solved_and_fits(each_engine, server):
+    browser = each_engine
     for number in range(1, 15):
         assert browser.text("#kicker") == f"Level {number} of 14"
-        assert browser.evaluate(CLIPPED) == [], number
-        solution = server.call("open", level=LEVELS[number])["info"]["level"]["solution"]
+        assert not browser.find("#crashes").is_displayed()
         if number < 14:
-            enter(browser, *solution)
+            for line in server.call("open", level=LEVELS[number])["info"]["level"]["solution"]:
+                assert_readable(browser, number)
+                enter(browser, line)
         else:
-            browser.click("#check")
-            assert "Not safe. Slot 749 has no owner" in browser.text("#feedback")
-            browser.find("#procedure-text").send_keys(Keys.CONTROL, Keys.HOME)
-            browser.find("#procedure-text").send_keys(solution[0] + "\n")
-            browser.click("#check")
+            write_procedure(browser)
         assert is_solved(browser), number
-        assert browser.evaluate(CLIPPED) == [], number
+        assert_readable(browser, number)
+        assert browser.find("#crashes").is_displayed() == (number in (8, 14))
         browser.click("#next-level")
         browser.wait(lambda: not is_solved(browser))
     browser.open(browser.current_url)
     assert browser.text("#solved-count") == "14/14"
+
+
+def test_a_cell_of_the_crash_map_replays_its_run(each_engine):
+    page = each_engine
+    go_to(page, level=8, do=f"{STEP_4}\ncrash B\nsettle\nA> CLUSTER SETSLOT 749 NODE B")
+    link = page.current_url
+    page.click("#map-crashes")
+    page.wait_for_text("#crash-caption", "Click a result")
+    assert len(page.find_all("#crashes tr")) == 6 and page.evaluate(CLIPPED) == []
+    cell = '[data-key="crash B crashes before step 5"]'
+    assert page.text(cell) == "LOST"
+    page.click(cell)
+    page.click("#skip")
+    assert page.text("#title") == "B crashes before step 5"
+    assert page.text("#slot-status").startswith("Slot 749 has no owner")
+    page.click("#leave-replay")
+    assert is_solved(page) and page.current_url == link
 
 
 def test_a_mistake_has_a_reason_and_undo_starts_a_branch(page):

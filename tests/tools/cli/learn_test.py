@@ -42,6 +42,13 @@ def list_claims(entry, slot):
     ]
 
 
+def replay(server, scenario, lines):
+    """Returns the last state of a run of the checker."""
+    response = server.call("open", scenario=scenario, lines=lines)
+    assert "stopped" not in response
+    return [entry for entry in response["entries"] if "cluster" in entry][-1]["cluster"]
+
+
 def test_list(slotlab):
     numbers = [line.split()[0] for line in slotlab.output("learn", "--list").splitlines()]
     assert numbers == [*map(str, range(1, 15)), "sandbox"]
@@ -111,17 +118,69 @@ def test_the_checker_attacks_a_procedure(server):
         return server.call("procedure", level=LEVELS[14], text="\n".join(lines))
 
     level = describe(server, 14)
-    wait, *steps = level["solution"]
-    assert check([wait, *steps])["status"] == "passed"
-    attack = check(level["procedure"].splitlines())
-    assert (attack["status"], attack["reason"]) == ("failed", "slot 749 has no owner")
-    replay = server.call("open", scenario=attack["scenario"], lines=attack["lines"])
-    assert list_claims(replay["entries"][-1], 749) == []
+    wait, steps = level["solution"][0], level["procedure"].splitlines()
+    assert check(level["solution"])["status"] == "passed"
+    attack = check(steps)
+    assert (attack["status"], attack["reason"]) == ("failed", "alice is lost")
+    end = replay(server, attack["scenario"], attack["lines"])
+    assert [node["keys"] for node in end["nodes"][:3]] == [[], [], []]
+    attack = check([wait, *steps])
+    assert attack["status"] == "failed" and attack["reason"].startswith("B crashes")
+    assert list_claims({"cluster": replay(server, attack["scenario"], attack["lines"])}, 749) == []
+    # Only the search with two delays refutes this one.
+    indirect = ["C> CLUSTER NODES until greatest-epoch A", *level["solution"][1:]]
+    assert check(indirect)["status"] == "failed"
     assert "loop" in check([wait, steps[1], steps[0], *steps[2:]])["reason"]
     assert "ends without" in check([wait])["reason"]
-    assert check(["B> CLUSTER NODES until owner 749 C"])["status"] != "passed"
+    assert "waits forever" in check(["B> CLUSTER NODES until owner 749 C"])["reason"]
     assert check([wait, "", "B> PING until"])["status"] == "failed"
     assert check([wait, "", "B> PING until pigs fly"])["error"]["text"].startswith("line 3: ")
+
+
+@pytest.mark.parametrize(
+    "order, count", [("123456", 2), ("213546", 4), ("", 8), ("1234456x", 4)], ids=str
+)
+def test_hints_lead_from_any_procedure_to_one_that_passes(server, order, count):
+    steps = dict(zip("123456x", [*describe(server, 14)["procedure"].splitlines(), "nonsense"]))
+    text = "# mine\n" + "\n".join(steps[step] for step in order)
+    for _ in range(count):
+        hint = server.call("hint", level=LEVELS[14], text=text)
+        if hint["status"] == "passed":
+            return
+        assert hint["reason"] and hint["advice"] and hint["text"].startswith(("# mine", "B>"))
+        text = hint["text"]
+    assert server.call("procedure", level=LEVELS[14], text=text)["status"] == "passed"
+
+
+def test_a_hint_addresses_the_counterexample(server):
+    # The missing wait for B1 comes first in the text, but the last line fails earlier.
+    *lines, _, step_5, step_6 = describe(server, 14)["solution"]
+    text = "\n".join([*lines, step_5, step_6, "A> CLUSTER SETSLOT 749 MIGRATING C"])
+    assert server.call("hint", level=LEVELS[14], text=text)["advice"] == "delete line 8"
+
+
+def test_the_crash_map_equals_crash_points_and_its_runs_end_as_it_says(server, slotlab, write_file):
+    text = "\n".join(line for _, line in describe(server, 8)["steps"])
+    rows = server.call("crashes", level=LEVELS[8], text=text, process="B")["rows"]
+    results = [[cell["result"] for cell in row["cells"]] for row in rows]
+    assert results[0][4] == "LOST"  # the level's own solution
+    path = write_file(rows[1]["scenario"])
+    grid = slotlab.output("crash-points", path, "--process", "B", "--delays", 0)
+    assert [line.split()[-7:] for line in grid.splitlines() if " restarts  " in line] == results[1:]
+    for row in rows:
+        assert row["complete"]
+        for step, cell in enumerate(row["cells"]):
+            (crash,) = [i for i, line in enumerate(cell["lines"]) if line.startswith("take crash")]
+            sent = sum(line.startswith("take step operator") for line in cell["lines"][:crash])
+            assert sent == step or (step == 2 and sent == 3)  # MIGRATE takes several events
+            end = replay(server, row["scenario"], cell["lines"])
+            replies = [probe["hops"][-1][1] for probe in end["probes"]]
+            is_open = any(node["migrating"] or node["importing"] for node in end["nodes"])
+            assert (list_claims({"cluster": end}, 749) == []) == (cell["result"] == "LOST")
+            if cell["result"] in ("ok", "open"):
+                assert is_open == (cell["result"] == "open")
+            if cell["result"] in ("ok", "KEYS"):
+                assert (replies == ['"v0"'] * 2) == (cell["result"] == "ok")
 
 
 def test_a_run_survives_export_and_import(server):
@@ -143,9 +202,7 @@ def test_a_finding_opens_as_a_replay(server):
             assert line.split("scenarios/")[1].split(".yaml")[0] in texts
     scenario = texts["findings/fix-deletes-keys"]
     lines = server.call("search", scenario=scenario)["lines"]
-    entries = server.call("open", scenario=scenario, lines=lines)["entries"]
-    last = [entry for entry in entries if "cluster" in entry][-1]
-    assert last["cluster"]["violations"] == [["no-key-loss", "{foo}1 is lost"]]
+    assert replay(server, scenario, lines)["violations"] == [["no-key-loss", "{foo}1 is lost"]]
 
 
 def test_requests_need_the_token_and_this_origin(server):
@@ -217,6 +274,33 @@ def test_random_lines_are_executed_or_rejected(server):
         assert "internal" not in response.get("error", {}).get("text", ""), lines
         accepted += len(lines)
     assert accepted > RANDOM_LINES // 4
+
+
+def test_random_requests_get_an_answer(server):
+    rng = random.Random(SEED)
+    junk = [None, 1, -1e300, True, "", "x", "\0", [], ["x"], [None], {}, "a: [", "title: t"]
+    values = {
+        "op": ["open", "run", "hint", "export", "trace", "procedure", "crashes", "search"],
+        "level": LEVELS[1:7],
+        "dialect": ["redis-7.0", "valkey-9"],
+        "node": ["A", "B1"],
+        "process": ["operator", "B"],
+        "quick": [True],
+    }
+    for _ in range(RANDOM_LINES // 4):
+        request = {key: rng.choice(choices) for key, choices in values.items()}
+        request["lines"] = [make_random_line(rng) for _ in range(rng.randrange(3))]
+        request["input"] = make_random_line(rng)
+        if request["op"] != "hint":  # a procedure of one line keeps the searches small
+            request["text"] = rng.choice(["A> PING", "B> GET k until x", "crash A", "A> ASKING"])
+        for key in rng.sample([*request, "scenario", "name", "digest"], rng.randrange(3)):
+            request[key] = rng.choice(junk)
+        body = json.dumps(request)
+        if rng.random() < 0.1:
+            body = body[: rng.randrange(len(body))]
+        status, text = server.fetch(server.root + "api", body)
+        assert status == 200, body
+        assert "internal" not in json.loads(text).get("error", {}).get("text", ""), body
 
 
 def test_learn_and_show_open_a_browser(slotlab, tmp_path):

@@ -50,13 +50,6 @@ std::vector<Condition> read_conditions(const MapReader& top, std::string_view ke
 
 constexpr std::uint32_t bit(std::size_t i) { return std::uint32_t{1} << i; }
 
-// Compares lines without regard to case and spacing.
-std::string normalize_line(const std::string& line) {
-  std::string text;
-  for (const std::string_view word : split_whitespace(line)) text += to_upper(word) + " ";
-  return text;
-}
-
 bool reconfigures_cluster(const oper::Command& command) {
   static const std::set<std::string> kQueries = {
       "COUNTKEYSINSLOT", "GETKEYSINSLOT", "HELP", "INFO", "KEYSLOT", "MYID",
@@ -157,12 +150,18 @@ class HintSearch {
 
 }  // namespace
 
+std::string normalize_line(const std::string& line) {
+  std::string text;
+  for (const std::string_view word : split_whitespace(line)) text += to_upper(word) + " ";
+  return text;
+}
+
 Level parse_level(std::string_view text, const std::string& file) {
   const scenario::Tree tree = scenario::parse_tree(text, file);
-  const MapReader top =
-      Value(tree, tree.at, file, "the level")
-          .map({"title", "intro", "lesson", "scenario", "setup", "steps", "goals", "any-order",
-                "mistakes", "moves", "solution", "hide", "procedure", "node", "slot", "commands"});
+  const MapReader top = Value(tree, tree.at, file, "the level")
+                            .map({"title", "intro", "lesson", "scenario", "setup", "steps", "goals",
+                                  "any-order", "mistakes", "moves", "solution", "hide", "procedure",
+                                  "node", "slot", "commands", "crash-map"});
   Level level;
   level.title = top.require("title").text();
   level.intro = top.require("intro").text();
@@ -179,6 +178,7 @@ Level parse_level(std::string_view text, const std::string& file) {
   level.moves = read_texts(top, "moves");
   level.solution = read_texts(top, "solution");
   level.hidden = read_texts(top, "hide");
+  level.crash_map = read_texts(top, "crash-map");
   level.procedure = read_text(top, "procedure");
   level.node = read_text(top, "node");
   if (const auto slot = top.find("slot")) {

@@ -36,13 +36,17 @@ struct Level {
   std::vector<Condition> mistakes;  // each makes the level unsolvable until it is undone
   std::vector<std::string> moves;   // the lines that a hint may use besides the steps
   std::vector<std::string> solution;
-  std::vector<std::string> hidden;  // parts of the page that the level does not need
-  std::string procedure;            // if set, the learner edits this text; see check_procedure()
-  std::string node;                 // the console's initial node
+  std::vector<std::string> hidden;     // parts of the page that the level does not need
+  std::vector<std::string> crash_map;  // the processes that it shows; see map_crashes()
+  std::string procedure;               // if set, the learner edits this text; see check_procedure()
+  std::string node;                    // the console's initial node
   std::optional<protocol::Slot> slot;
   Commands commands = Commands::any;  // restricts the commands that reconfigure the cluster
   bool has_ordered_goals = true;
 };
+
+// Returns a text that is equal for lines that differ only in case and spacing.
+std::string normalize_line(const std::string& line);
 
 // ERRORS: throws InputError with the position in `file`.
 Level parse_level(std::string_view text, const std::string& file);

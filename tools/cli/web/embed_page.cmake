@@ -1,10 +1,11 @@
 # Inlines the CSS and JavaScript into page.html, and writes it and the levels as a C++ source file.
 # Usage: cmake -DWEB=<directory> -DOUTPUT=<file.cc> -P embed_page.cmake
 include("${CMAKE_CURRENT_LIST_DIR}/../../../cmake/literals.cmake")
-set(styles base task stage dialogs)
+set(styles base task stage crashes dialogs)
 # In dependency order. The scripts are concatenated into one module with imports and exports
 # removed, so top-level names must be unique across files.
-set(scripts dom engine state slots narration stage console task sequence dialogs controls main)
+set(scripts dom engine state slots narration stage console crashes task sequence dialogs controls
+            main)
 
 file(READ "${WEB}/assets/page.html" page)
 set(style "")

@@ -7,6 +7,7 @@
 #include "models/scenario/build.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/check/trace_replay.h"
+#include "tools/analysis/session/crash_map.h"
 #include "tools/analysis/session/level.h"
 #include "tools/analysis/session/procedure.h"
 #include "tools/cli/web/cluster_json.h"
@@ -45,6 +46,7 @@ Json level_to_page_json(const session::Level& level) {
   json["intro"] = level.intro;
   json["lesson"] = level.lesson;
   json["hide"] = level.hidden;
+  json["crash_map"] = level.crash_map;
   json["node"] = level.node;
   json["procedure"] = level.procedure;
   json["solution"] = level.solution;
@@ -52,6 +54,49 @@ Json level_to_page_json(const session::Level& level) {
   for (const session::Condition& goal : level.goals) json["goals"].push_back(goal.text);
   for (const session::LevelStep& step : level.steps) {
     json["steps"].push_back(Json::array({step.text, step.line}));
+  }
+  return json;
+}
+
+const char* page_status_name(Status status) {
+  constexpr const char* kStatuses[] = {"passed", "failed", "inconclusive"};
+  return kStatuses[static_cast<std::size_t>(status)];
+}
+
+const char* page_end_result_name(crash_points::EndResult result) {
+  using enum crash_points::EndResult;
+  switch (result) {
+    case ok:
+      return "ok";
+    case open:
+      return "open";
+    case documented_loss:
+      return "damaged";
+    case left_open:
+      return "OPEN";
+    case split:
+      return "SPLIT";
+    case undone_failover:
+      return "WRITES";
+    case lost_keys:
+      return "KEYS";
+    case lost_slot:
+      return "LOST";
+  }
+  return "";
+}
+
+Json crash_map_row_to_json(const session::CrashMapRow& row) {
+  constexpr const char* kFailures[] = {"stops", "crashes", "restarts"};  // by CrashKind
+  Json json;
+  json["kind"] = kFailures[static_cast<std::size_t>(row.kind)];
+  json["complete"] = row.is_complete;
+  json["scenario"] = row.scenario;
+  for (const std::optional<session::CrashMapCell>& cell : row.cells) {
+    Json& entry = json["cells"].emplace_back();
+    if (!cell) continue;
+    entry["result"] = page_end_result_name(cell->result);
+    entry["lines"] = cell->lines;
   }
   return json;
 }
@@ -207,6 +252,7 @@ Json PageApi::dispatch(const Json& request) {
     throw InputError("the engine and the page were built from different sources; run ./dev wasm");
   }
   const std::string op = request.value("op", "");
+  const auto read_level = [&] { return session::parse_level(request.value("level", ""), "level"); };
   Json response;
   if (op == "open") {
     attempt_ = std::make_unique<Attempt>(request);
@@ -223,6 +269,13 @@ Json PageApi::dispatch(const Json& request) {
     }
   } else if (op == "run") {
     response = restore(request).run(request.value("input", ""), request.value("node", ""), true);
+  } else if (op == "hint" && request.contains("text")) {
+    const session::ProcedureHint hint =
+        session::find_procedure_hint(read_level(), request.value("text", ""), context_);
+    response["status"] = page_status_name(hint.status);
+    response["reason"] = hint.reason;
+    response["advice"] = hint.advice;
+    response["text"] = hint.procedure;
   } else if (op == "hint") {
     response = restore(request).find_hint(request.value("quick", false));
   } else if (op == "export") {
@@ -244,14 +297,18 @@ Json PageApi::dispatch(const Json& request) {
     response["lines"] = session::list_trace_lines(trace);
   } else if (op == "procedure") {
     const session::ProcedureResult result =
-        session::check_procedure(session::parse_level(request.value("level", ""), "level"),
-                                 request.value("text", ""), context_);
-    constexpr const char* kStatuses[] = {"passed", "failed", "inconclusive"};
-    response["status"] = kStatuses[static_cast<std::size_t>(result.status)];
+        session::check_procedure(read_level(), request.value("text", ""), context_);
+    response["status"] = page_status_name(result.status);
     response["reason"] = result.reason;
     response["states"] = result.states;
     response["scenario"] = result.trace.scenario_text;
     response["lines"] = session::list_trace_lines(result.trace);
+  } else if (op == "crashes") {
+    for (const session::CrashMapRow& row :
+         session::map_crashes(read_level(), request.value("text", ""), request.value("dialect", ""),
+                              request.value("process", ""))) {
+      response["rows"].push_back(crash_map_row_to_json(row));
+    }
   } else {
     throw InputError("unknown operation " + quote_input(op));
   }

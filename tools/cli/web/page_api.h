@@ -7,12 +7,15 @@
 //   open       {"info", "entries"}: one entry for the start and one per line. "stopped" has the
 //              error of the first line that fails.
 //   run        executes "input", by default on "node", and returns its entry
-//   hint       {"result", "lines"}; "quick" selects a small budget
+//   hint       {"result", "lines"}; "quick" selects a small budget. For the procedure "text":
+//              {"status", "reason", "advice", "text"}
 //   export     {"trace", "scenario"}
 //   search     model-checks the scenario; {"lines", "verdict", "origin", "violation", "cause"}
 //   trace      converts the trace file "text" to {"name", "scenario", "dialect", "lines"}
 //   procedure  model-checks "text" for the level; {"status", "reason", "states", "scenario",
-//   "lines"}
+//              "lines"}
+//   crashes    fails "process" at each step of the procedure "text". Each of the "rows" has "kind",
+//              "complete", "scenario" and "cells"; a cell is null or {"result", "lines"}.
 //
 // An entry has the "line", its visible events as "frames", the resulting "cluster" and the level's
 // "progress". A request that fails returns {"error": {"text", "line", "column"}}.

@@ -79,7 +79,9 @@ export async function play() {
     });
     if (!shown) break;
     await shown;
-    await sleep(isAnimated() ? 1100 : 500);
+    // A failover has dozens of minor events.
+    const isMinor = isReplay && narrateFrames(app.current).every(({ rank }) => rank < 3);
+    await sleep(isMinor ? 100 : isAnimated() ? 1100 : 500);
   }
   if (app.isPlaying === token) app.isPlaying = false;
   drawTimeControls();

@@ -7,11 +7,14 @@
 import { byId, el, loadStored, setChildren, store } from "./dom.js";
 import { drawLog, resetConsole } from "./console.js";
 import { drawCurrent, drawTimeControls } from "./controls.js";
+import { drawCrashMap } from "./crashes.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
 import { drawRoutes } from "./stage.js";
 import { adopt, app, enqueue, listLines, listPath, listSolved } from "./state.js";
 import { saveProgress, select, shows } from "./state.js";
 import { drawTask, giveFeedback, scheduleReachabilityCheck } from "./task.js";
+
+const listOwnLines = () => listLines(app.replay?.back.current);
 
 function updateLink() {
   const place = { ...app.place };
@@ -37,9 +40,10 @@ app.onChange = ({ keepsStage } = {}) => {
   byId("dialect").hidden = byId("open-editor").hidden = app.level?.goals.length > 0;
   drawTask();
   drawLog();
+  drawCrashMap();
   drawTimeControls();
   if (!keepsStage) drawCurrent();
-  updateLink();
+  if (!app.replay) updateLink();
   scheduleReachabilityCheck();
 };
 
@@ -76,7 +80,8 @@ async function load({ do: typedLines, at, ...place }, searches) {
   const lines = (hasEngine && typedLines?.split("\n")) || (run?.lines ?? []);
   const response = lines === catalog.run?.lines ? catalog.opened
     : await callEngine({ op: "open", ...source, lines });
-  Object.assign(app, { place, run, level: response.info.level, isProven: false, verdict: null });
+  Object.assign(app, { place, run, level: response.info.level, verdict: null });
+  app.proven = app.replay = null;
   adopt(source, response);
   if (at) select(listPath().findLast((entry) => listLines(entry).length <= at) ?? app.root);
   const dialects = new Set([...catalog.dialects, app.info.dialect]);
@@ -97,7 +102,7 @@ const openLink = () => openPlace(Object.fromEntries(new URLSearchParams(location
 
 // The same commands under another version. The run stops at the first that is not possible there.
 byId("dialect").onchange = ({ target }) =>
-  openPlace({ ...app.place, dialect: target.value, do: listLines().join("\n") || undefined });
+  openPlace({ ...app.place, dialect: target.value, do: listOwnLines().join("\n") || undefined });
 
 byId("copy-link").onclick = async ({ target }) => {
   const copy = async () => navigator.clipboard.writeText(location.href);

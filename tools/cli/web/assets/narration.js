@@ -22,8 +22,9 @@ function explainError(node, reply, cluster) {
       return lookUp(findNode(cluster, node).importing, Number(slot)) && shows("state")
         ? `**${node}** is only importing slot ${slot}. Without \`ASKING\` right before the ` +
             `command, it replies **MOVED** and names the owner, ${peer}.`
-        : `**${node}** replies **MOVED**: the key is in slot ${slot}, which in its view belongs ` +
-            `to ${peer}. Send the command to ${peer} instead.`;
+        : `**${node}** replies **MOVED**: the key is in slot ${slot}, which ` +
+            `${shows("views") ? "in its view " : ""}belongs to ${peer}. Send the command to ` +
+            `${peer} instead.`;
     case "ASK":
       return `**${node}** replies **ASK**: it is migrating slot ${slot} and does not have the ` +
         `key, so the client must try ${peer}, after \`ASKING\`.`;

@@ -138,11 +138,13 @@ export function drawMessage(message, cluster) {
   }, content);
   const suffix = connection === "bus" ? "" : ` ${connection}`;
   const hold = isHeld ? "release" : "hold";
+  const effect = isHeld ? "Stop holding the messages" : "While time passes, keep back the messages";
   const classes = `message ${hues.get(from)} ${isHeld ? "held" : ""}`;
   return el("span", { class: classes, "data-message": id },
-    button("deliver", `deliver ${from} ${to}${suffix}`, `Deliver to ${to}: ${message.text}`,
+    button("deliver", `deliver ${from} ${to}${suffix}`,
+      `Deliver to ${to}${shows("epochs") ? `: ${message.text}` : ""}`,
       nodeName(from), `: ${label}`, el("span", { class: "long" }, details)),
-    hasEngine && button("hold", `${hold} ${from} ${to}`, `Messages from ${from} to ${to}`, hold));
+    hasEngine && button("hold", `${hold} ${from} ${to}`, `${effect} from ${from} to ${to}`, hold));
 }
 
 function drawInbox(node, cluster) {
@@ -219,7 +221,7 @@ function drawOutcome(cluster) {
     .map((slot) => ({ slot, ...summarizeSlot(cluster, slot) }));
   const summary = summaries.find(({ kind }) => kind === "unowned") ??
     summaries.find(({ kind }) => kind !== "owned") ?? summaries[0];
-  const [, violation] = (!app.level || app.level.procedure ? cluster.violations[0] : null) ?? [];
+  const [, violation] = (app.level ? null : cluster.violations[0]) ?? [];
   const text = violation ? violation[0].toUpperCase() + violation.slice(1)
     : summary && `Slot ${summary.slot} ${summary.text.replaceAll("*", "")}`;
   const kinds = { owned: "good", unowned: "bad", unserved: "bad" };

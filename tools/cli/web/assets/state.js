@@ -14,14 +14,16 @@ export const app = {
   current: null,
   feedback: null, // {kind, text, lines} about the current entry
   verdict: null, // likewise, about the learner's procedure
-  isProven: false, // the learner's procedure has passed
+  proven: null, // the learner's procedure, if it has passed
+  replay: null, // a cell of the crash map, with the session to go `back` to
   isPlaying: false,
   onChange: () => {},
 };
 
 export const shows = (part) =>
   !app.level?.hide.includes(part) || (part === "state" && isSolved());
-export const isSolved = () => app.isProven || Boolean(app.current.progress?.solved);
+export const isSolved = () =>
+  Boolean(app.proven || (app.replay?.back ?? app).current.progress?.solved);
 export const listSolved = () => [loadStored("solved", [])].flat();
 
 export function saveProgress() {

@@ -3,9 +3,11 @@
 import { byId, el, keepFocus, paragraphs, rich, setChildren, store } from "./dom.js";
 import { fillConsole } from "./console.js";
 import { goTo, play, runLine } from "./controls.js";
+import { leaveReplay } from "./crashes.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
 import { findCounterexample } from "./main.js";
-import { adopt, app, askAboutSession, enqueue, isSolved, listPath, select } from "./state.js";
+import { adopt, app, askAboutSession, enqueue, findLast, isSolved, listPath } from "./state.js";
+import { select } from "./state.js";
 
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
 const action = (id, label, onclick, kind = "quiet") =>
@@ -50,7 +52,7 @@ export function scheduleReachabilityCheck() {
 
 const checkProcedure = () => enqueue(async () => {
   app.isPlaying = false;
-  giveFeedback("", "Checking every timing…");
+  giveFeedback("", "Searching for a counterexample…");
   const level = catalog.levels[app.place.level].text;
   const text = byId("procedure-text").value;
   store("procedure", text);
@@ -58,21 +60,48 @@ const checkProcedure = () => enqueue(async () => {
   const source = result.scenario ? { scenario: result.scenario, name: "procedure" } : { level };
   adopt(source, await callEngine({ op: "open", ...source, lines: result.lines }));
   select(app.root);
-  app.isProven = result.status === "passed";
+  app.replay = null;
+  app.proven = result.status === "passed" ? text : null;
+  const reason = result.reason.replace(/^\S+ is lost/, "the key $&") || "-";
   app.verdict = {
-    passed: { kind: "", text: `No counterexample in any of ${result.states} states.` },
-    failed: { kind: "bad", text: `**Not safe.** ${toSentence(result.reason || "-")}` },
-    inconclusive: { kind: "", text: `**No verdict.** ${toSentence(result.reason || "-")}` },
+    passed: { kind: "", text: `No counterexample in ${result.states} states.` },
+    failed: { kind: "bad", text: `**Not safe.** ${toSentence(reason)}` },
+    inconclusive: { kind: "", text: `**No verdict.** ${toSentence(reason)}` },
   }[result.status];
   app.onChange();
   if (result.lines.length > 0) play();
 });
 
+const requestProcedureHint = () => enqueue(async () => {
+  app.isPlaying = false;
+  giveFeedback("", "Searching…");
+  const editor = byId("procedure-text");
+  const level = catalog.levels[app.place.level].text;
+  const hint = await callEngine({ op: "hint", level, text: editor.value });
+  const apply = () => {
+    editor.value = hint.text;
+    app.verdict = null;
+    giveFeedback("", "Changed. Check it again.");
+  };
+  if (hint.status === "passed") return giveFeedback("", "Nothing is missing. Press **Check it**.");
+  if (!hint.advice) return giveFeedback("", `**No hint.** ${toSentence(hint.reason || "-")}`);
+  app.feedback = { kind: "", text: toSentence(hint.advice), apply };
+  drawTask();
+});
+
+byId("procedure-numbers").textContent = Array.from({ length: 99 }, (_, i) => i + 1).join("\n");
+byId("procedure-text").onscroll = ({ target }) =>
+  (byId("procedure-numbers").scrollTop = target.scrollTop);
+
+let drawnFeedback = null;
+
 function drawFeedback() {
   const mistake = app.current.progress?.mistake;
-  const { kind, text, lines } =
+  const feedback =
     mistake ? { kind: "stuck", text: `**The goal can no longer be reached.** ${mistake}` }
-      : (app.feedback ?? app.verdict ?? {});
+      : (app.feedback ?? (app.replay ? null : app.verdict) ?? {});
+  if (feedback === drawnFeedback) return; // a screen reader would repeat it
+  const { kind, text, lines, apply } = (drawnFeedback = feedback);
   const findLastGood = () =>
     listPath().findLast((entry) => entry !== app.current && !entry.progress.mistake);
   byId("feedback").className = kind ? "bad" : "";
@@ -81,6 +110,7 @@ function drawFeedback() {
     lines && el("div", { class: "row" }, lines.map((line) =>
       el("button", { class: "line", onclick: () => fillConsole(line) }, line))),
     lines?.length > 1 && action("run-solution", "Run it", () => lines.forEach(runLine), ""),
+    apply && action("apply-hint", "Do it", apply, ""),
     kind === "stuck" && action("undo-mistake", "↶ Undo that", () => goTo(findLastGood), ""));
 }
 
@@ -114,10 +144,8 @@ function drawLevel() {
   }
   if (level.procedure) {
     const reveal = () => (byId("procedure-text").value = level.solution.join("\n"));
-    const hint = () => giveFeedback("", "Watch the counterexample. What must be true before the " +
-      "step that goes wrong, and which node must know it? Wait for that first.");
-    return [action("check", "Check it", checkProcedure, "primary"), action("hint", "Hint", hint),
-      action("solution", "Solution", reveal)];
+    return [action("check", "Check it", checkProcedure, "primary"),
+      action("hint", "Hint", requestProcedureHint), action("solution", "Solution", reveal)];
   }
   const runNext = () => runLine(level.steps[next][1]);
   return [
@@ -126,6 +154,25 @@ function drawLevel() {
       action("solution", "Solution", () => requestHint(Infinity))],
     restart,
   ];
+}
+
+const replayFromStart = () => goTo(() => app.root).then(play);
+
+function drawCrashReplay() {
+  const { title, kind, text, cell } = app.replay;
+  byId("kicker").textContent = "Crash map";
+  byId("title").textContent = title;
+  setChildren(byId("intro"),
+    el("p", { class: `result ${kind}` }, text),
+    el("p", {}, cell.result === "ok" ? "Every run that Slotlab tried ends like this one."
+      : "This is the worst of the runs that Slotlab tried. Others may end better."),
+    el("p", {}, "The operator sends the steps, and waits if a node does not reply. Drag the " +
+      "slider to move through the run."));
+  setChildren(byId("goals"));
+  setChildren(byId("steps"));
+  return [action("leave-replay", "← Back", leaveReplay, "primary"),
+    action("skip", "Skip to the end", () => goTo(findLast)),
+    action("replay", "Replay", replayFromStart)];
 }
 
 function drawScenario() {
@@ -146,9 +193,8 @@ function drawScenario() {
     el("li", { class: "current" },
       el("button", { "data-key": `command ${i}`, onclick: () => runLine(line) },
         el("span", { class: "mark", "aria-hidden": "true" }, "▸"), el("code", {}, text)))));
-  const replay = () => goTo(() => app.root).then(play);
   return [
-    app.root.next && action("replay", "Replay from the start", replay, "primary"),
+    app.root.next && action("replay", "Replay from the start", replayFromStart, "primary"),
     hasEngine && !run && action("search", "Find a counterexample", findCounterexample, ""),
   ];
 }
@@ -158,9 +204,10 @@ let drawnActions = "";
 export function drawTask() {
   if (!app.current) return (byId("feedback").textContent = app.feedback?.text ?? "");
   keepFocus(() => {
-    byId("task").className = app.level && isSolved() ? "solved" : "";
+    byId("task").className = app.level && !app.replay && isSolved() ? "solved" : "";
     // Replacing a button during playback would swallow a click on it.
-    const actions = el("div", {}, app.level ? drawLevel() : drawScenario());
+    const actions = el("div", {},
+      app.replay ? drawCrashReplay() : app.level ? drawLevel() : drawScenario());
     const signature = `${app.place.level} ${actions.innerHTML}`;
     if (signature !== drawnActions) setChildren(byId("task-actions"), [...actions.children]);
     drawnActions = signature;

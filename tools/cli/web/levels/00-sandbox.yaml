@@ -3,6 +3,7 @@ intro: |
   Three masters with one replica each. Send any command to any node, and use a node's **⋯** menu
   to crash, pause or disconnect it. Time passes only when you let it.
 slot: 749
+crash-map: [operator, A, B]
 scenario: |
   cluster:
     A: {slots: [0-748, 749, 750-5460]}

@@ -6,8 +6,8 @@ intro: |
   A hash function turns each key's name into a number from 0 to 16383, the key's **slot**. Each
   node **owns** a range of slots, shown in the coloured bar, and stores only their keys.
 
-  Type `SET alice 1` in the console. Then try `SET bob 2` and `SET eve 3`. If a node refuses a
-  key, choose another node at the left of the input line.
+  Type `SET alice 1` in the console. Then try `SET bob 2` and `SET eve 3`. A command goes to
+  the node at the left of the input line. If that node refuses a key, choose another one there.
 lesson: |
   The name of a key decides its slot, and the slot decides its node. A node that does not own the
   slot replies **MOVED** and names the owner. Client libraries follow such **redirections** for you.

@@ -1,15 +1,14 @@
 title: Move a slot
 intro: |
-  To balance a cluster, you move slots while clients keep working. Move slot 749 from A, the
-  **source**, to B, the **destination**.
+  Move slot 749 from A, the **source**, to B, the **destination**, in the six steps of the Redis
+  documentation. `CLUSTER SETSLOT` changes one node; `MIGRATE` moves keys.
 
-  Each node has its own **view** of who owns the slot. During the move, the slot is **open**: A
-  sends clients to B for the keys that have left, with the reply **ASK**.
-
-  Run the six steps of the Redis documentation, and watch the nodes.
+  Each node has its own **view** of who owns the slot, and **claims** it if that is itself. During
+  the move, the slot is **open**: for keys that have left, A replies **ASK**, which means "try B".
 lesson: |
   Steps 1 and 2 open the slot: B is **importing** it and A is **migrating** it. Step 3 moves the
-  keys. Steps 4 to 6 change the owner in each view, and close the slot.
+  keys; its other arguments are a database and a timeout. Steps 4 to 6 change the owner in each
+  view, and close the slot.
 
   A client could read both keys at every moment. The next levels show how.
 hide: [epochs, time]

@@ -1,14 +1,16 @@
 title: Swap steps 4 and 5
 intro: |
   A node that owns slots is a **master**. Each now has a **replica** that copies its keys. If a
-  master dies, the others notice after 15 seconds and let its replica take over: a **failover**.
+  master crashes, the others notice after 15 seconds and vote for its replica to take over: a
+  **failover**.
 
-  Steps 1 to 3 are done. Send step 5 before step 4, and crash B in between. Time passes only when
-  you press **Next change** or **Let it settle**.
+  Steps 1 to 3 are done. Click step 5 and send it, then press **Crash** on B. Nodes learn only from
+  **messages**, and those arrive when you let time pass: until the **Next change**, or until the
+  cluster has **settled** and nothing changes any more.
 lesson: |
   A gave the slot away, and B died before taking it. A replica inherits only what its master owned,
-  so no node owns slot 749, although B1 has its keys. Clients get **CLUSTERDOWN** until a person
-  repairs it.
+  so no node owns slot 749, although B1 has its keys. Clients get the error **CLUSTERDOWN** until a
+  person repairs it.
 
   This is why the Redis documentation puts step 4 first.
 hide: [epochs]

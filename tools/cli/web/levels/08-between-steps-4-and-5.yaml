@@ -1,17 +1,20 @@
 title: Between steps 4 and 5
 intro: |
-  Is the documented order safe? After step 4, B tells the other nodes that it owns the slot. Such a
-  message is a **claim**, and it needs time to arrive. If B crashes, its messages are lost.
+  Is the documented order safe? After step 4, B sends its claim to the other nodes. These messages
+  need time to arrive, and if B crashes, they are lost.
 
-  Keep the order, and still lose the slot. You may crash B. Click a message to deliver it.
+  Keep the order, and still lose the slot. You may crash B. A click on a message delivers it, and
+  **hold** keeps it back while time passes.
 lesson: |
   B replied OK to step 4, but no other node had its claim. Step 5 made A give up the slot, and B1
   took over without it.
 
-  The documented order shrinks the gap to about a millisecond, but does not close it.
+  The documented order shrinks the gap to about a millisecond, but does not close it. The **crash
+  map** shows what other failures do.
 hide: [epochs]
 commands: steps-in-order
 slot: 749
+crash-map: [operator, A, B]
 scenario: |
   cluster:
     A: {slots: [0-748, 749, 750-5460]}

@@ -108,7 +108,7 @@ export function drawCrashMap() {
   keepFocus(() => setChildren(byId("crash-grid"), map && !map.error
     ? drawCrashTable(map.rows, request.text)
     : el("div", { class: "offer" },
-      el("p", {}, rich("What if **A** or **B** crashes or restarts at some step? What if the " +
+      el("p", {}, rich("What if a node crashes or restarts at some step? What if the " +
         "**operator**, who sends the steps, stops? Slotlab can try all of these.")),
       el("button", { id: "map-crashes", onclick: computeCrashMap }, "Try every failure"))));
 }

@@ -9,12 +9,12 @@ lesson: |
   No run with two delays breaks your procedure, and no run with one delay and a crash of B leaves
   the slot without an owner. Few tests would hit those timings.
 
-  A crash can still lose keys, as the **crash map** shows. To prevent that too, the guarded
-  procedure of Slotlab's documentation disables failover during the move.
+  A crash can still lose keys, as the **crash map** shows. The guarded procedure of Slotlab's
+  documentation goes further, and disables failover during the move.
 
   `slotlab check` attacks your own procedures in the same way.
 slot: 749
-crash-map: [operator, A, B]
+crash-map: [operator, B]
 scenario: |
   cluster:
     A: {epoch: 2, slots: [0-748, 749, 750-5460], keys: {749: [alice, "{alice}:cart"]}}

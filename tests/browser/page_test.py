@@ -193,6 +193,9 @@ def test_messages_move(page):
     page.execute_script("""new MutationObserver(() => {
         window.hasMoved ||= Boolean(document.querySelector('.moving'));
     }).observe(document.body, {childList: true})""")
+    # A click can miss a message that is still moving to its place.
+    moving = "[...document.querySelectorAll('.message')].some((e) => e.getAnimations().length)"
+    page.wait(lambda: not page.evaluate(moving))
     enter(page, "deliver B C")
     page.wait_for_text("#narration", "C learns that B owns slot 749")
     assert page.evaluate("window.hasMoved")

@@ -174,6 +174,7 @@ void repair_states() {
       {"", cluster::identify_server(server ? server : "redis-server")}};
   std::map<std::string, int> outcomes;
   std::uint64_t left = read_setting("SLOTLAB_CASES", 6);
+  int extensions = 50;
   for (std::uint64_t seed = read_setting("SLOTLAB_SEED", 1); left > 0;) {
     const std::uint64_t group = seed / fuzz::server::kSeedsPerGroup;
     const std::uint64_t end = (group + 1) * fuzz::server::kSeedsPerGroup;
@@ -195,7 +196,8 @@ void repair_states() {
       const std::string outcome = repair_state(cluster, keys, seed, cache);
       if (outcome.empty()) continue;
       ++outcomes[outcome];
-      --left;
+      // A sample in which nothing is repaired tests nothing, so it is extended.
+      if (left > 1 || outcomes["repaired"] > 0 || --extensions == 0) --left;
     }
   }
   fmt::print("{}\n", outcomes);

@@ -285,3 +285,9 @@ def test_versions_that_are_not_modelled_are_rejected(slotlab, write_file, node, 
     path = write_file(f"{cluster}dialect: valkey-9\n{CHECK_OWNER}{steps}\n")
     slotlab.expect_error(message, "check", path)
     assert f"{path}:4:" in slotlab.run("check", path).stderr
+
+
+def test_endless_import_is_bounded(slotlab):
+    result = check(slotlab, DATA / "import-retried-forever.yaml", "--max-states", "100k")
+    assert result["assumptions"]["import-bound"] == "at most 3 attempts of an atomic import"
+    assert "100,000 states" not in result["bounds_hit"]

@@ -99,7 +99,7 @@ export function drawTimeControls() {
   const leaves = listLeaves();
   byId("branches").hidden = leaves.length < 2;
   setChildren(byId("branches"), leaves.map((leaf, i) =>
-    el("option", { selected: leaf === findLast() }, `Branch ${i + 1}: ${leaf.line ?? ""}`)));
+    el("option", { selected: leaf === findLast() }, `Attempt ${i + 1}: ${leaf.line ?? ""}`)));
 }
 
 function togglePlay() {

@@ -82,8 +82,8 @@ function explainCommand(node, words, reply, before, after) {
   }
   if (name === "MIGRATE") return `**${node}** has none of these keys, so nothing moves.`;
   if (name === "ASKING") {
-    return `**${node}** will serve the next command, and only that one, even in a slot that it ` +
-      "is still importing.";
+    return `**${node}** will serve the next command, and only that one, if it is importing the ` +
+      "key's slot.";
   }
   if (name === "GET" && reply === "(nil)") return `**${node}** has no key \`${words[1]}\`.`;
   if (name === "MGET") return `**${node}** serves the command: all the keys are in one slot.`;
@@ -96,8 +96,8 @@ function explainCommand(node, words, reply, before, after) {
 function explainFault({ kind, from, to, args, text }) {
   const ending = args.includes("permanent") ? " and will not return" : "";
   return {
-    crash: `**${from}** crashes${ending}. Its messages in flight are lost, and the others notice ` +
-      "only when time passes.",
+    crash: `**${from}** crashes${ending}. Its undelivered messages are lost, and the others ` +
+      "notice only when time passes.",
     restart: `**${from}** restarts with the view and the keys that it had saved to disk.`,
     pause: `**${from}** is paused. It does nothing, and messages to it wait.`,
     resume: `**${from}** resumes, unaware of what happened meanwhile.`,
@@ -158,7 +158,7 @@ function explainFailover(event, was, now, after) {
   if (failed && event.args[0] === "FAIL") {
     return say(1, `${name} learns from **${event.from}** that **${failed}** has failed.`);
   }
-  if (failed) return say(3, `${name} declares **${failed}** failed: most masters suspect it.`);
+  if (failed) return say(3, `${name} declares **${failed}** failed: most masters get no reply.`);
   if (suspect) return say(2, `${name} suspects **${suspect}**, which has been silent too long.`);
   if (now.voted > was.voted) return say(2, `${name} votes for **${event.from}**.`);
   if (now.votes === 0 && was.votes !== 0) {

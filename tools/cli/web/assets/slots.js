@@ -38,7 +38,7 @@ export function summarizeSlot(cluster, slot) {
   const stale = live.filter((node) => lookUp(node.owners, slot) !== owners[0]);
   if (stale.length === 0) return result("owned", text);
   const who = stale.length > 2 ? `${stale.length} nodes` : listNames(stale.map((n) => n.name));
-  return result("stale", `${text}, unknown to ${who}`);
+  return result("stale", `${text}; ${who} ${stale.length > 1 ? "do" : "does"} not know yet`);
 }
 
 // Splits the slots wherever a view differs. `apart` is a slot that gets a segment of its own.

@@ -6,7 +6,7 @@ intro: |
   If a key's name has a part in braces, only that part, the **hash tag**, is hashed. So
   `{alice}:cart` is always in the same slot as `alice`.
 
-  Store such a key, then read it together with `alice`. Follow any MOVED reply to the right node.
+  Store such a key, then read it together with `alice`. You start on B; follow any MOVED reply.
 lesson: |
   Hash tags keep related keys in one slot, and so on one node. A slot is the smallest unit that a
   cluster can move. In the next level you move slot 749 with both of its keys.

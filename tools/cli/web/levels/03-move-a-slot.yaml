@@ -7,8 +7,8 @@ intro: |
   the move, the slot is **open**: for keys that have left, A replies **ASK**, which means "try B".
 lesson: |
   Steps 1 and 2 open the slot: B is **importing** it and A is **migrating** it. Step 3 moves the
-  keys; its other arguments are a database and a timeout. Steps 4 to 6 change the owner in each
-  view, and close the slot.
+  keys that follow `KEYS`; `"" 0 5000` are fixed arguments and a timeout. Steps 4 to 6 change the
+  owner in each view, and close the slot.
 
   A client could read both keys at every moment. The next levels show how.
 hide: [epochs, time]

@@ -3,13 +3,14 @@ intro: |
   The slot is open, and both keys are still on A. `MGET alice {alice}:cart` works now. What if the
   two keys are on different nodes?
 
-  `MIGRATE B alice 0 5000`, sent to A, moves a single key to B. (0 is the database, and 5000 is a
-  timeout in milliseconds.)
+  `MIGRATE B alice 0 5000`, sent to A, moves a single key to B. (Keep the 0; 5000 is a timeout in
+  milliseconds.)
 
   Split the keys and repeat the `MGET`. Then bring them together on B. Remember `ASKING`.
 lesson: |
   A command runs on one node. While its keys are split, neither node can run it, and the client
-  gets **TRYAGAIN**. It waits and retries, so a migration that stops halfway blocks such commands.
+  gets **TRYAGAIN**, which calls the move "rehashing". It waits and retries, so a migration that
+  stops halfway blocks such commands.
 hide: [epochs, time]
 commands: steps
 slot: 749

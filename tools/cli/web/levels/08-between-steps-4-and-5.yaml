@@ -3,8 +3,8 @@ intro: |
   Is the documented order safe? After step 4, B sends its claim to the other nodes. These messages
   need time to arrive, and if B crashes, they are lost.
 
-  Keep the order, and still lose the slot. You may crash B. A click on a message delivers it, and
-  **hold** keeps it back while time passes.
+  Keep the order, and still lose the slot. You may crash B, but A owns the slot until step 5. A
+  click on a message delivers it, and **hold** keeps it back while time passes.
 lesson: |
   B replied OK to step 4, but no other node had its claim. Step 5 made A give up the slot, and B1
   took over without it.

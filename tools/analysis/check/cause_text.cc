@@ -52,10 +52,12 @@ std::string find_open_ends(const RunHistory& history) {
   return {};
 }
 
-bool is_topology_read(const std::string& command) {
-  static const std::set<std::string> kReads = {
-      "COUNTKEYSINSLOT", "GETKEYSINSLOT", "INFO", "NODES", "PING", "ROLE", "SLOTS"};
-  return kReads.contains(command);
+// Returns true for a command that changes no slot, key or role, and so marks no point of progress.
+bool is_auxiliary_command(const std::string& command) {
+  static const std::set<std::string> kCommands = {"COUNTKEYSINSLOT", "GETKEYSINSLOT", "INFO",
+                                                  "NODES",           "PING",          "ROLE",
+                                                  "SAVECONFIG",      "SLOTS",         "WAIT"};
+  return kCommands.contains(command) || command.starts_with("CONFIG");
 }
 
 }  // namespace
@@ -77,7 +79,7 @@ std::string describe_timing(const RunHistory& history, std::size_t position) {
   if (history.event(0).operators.size() != 1) return {};
   const std::size_t last = RunHistory::find_last(position - 1, [&](std::size_t p) {
     return history.find_operator(p) && !history.event(p).label.to.empty() &&
-           !is_topology_read(history.command_name(p));
+           !is_auxiliary_command(history.command_name(p));
   });
   const RunHistory::OperatorState& now = history.event(position - 1).operators.front();
   if (last == 0)

@@ -145,6 +145,10 @@ class KeyTracer {
     const RunHistory::NodeState& state = at(write, writer);
     for (std::size_t node = 0; node < history_.node_count(); ++node) {
       if (node == writer || !at(write, node).claims(slot_) || state.is_open(slot_)) continue;
+      if (!state.claims(slot_) && history_.event(write).label.description.starts_with("EXEC")) {
+        return fmt::format("{} has queued a write, and EXEC runs it although {} now owns the slot",
+                           history_.name(writer), history_.name(node));
+      }
       return fmt::format("{} acknowledges a write {} {} {} the slot", history_.name(writer),
                          state.claims(slot_) ? "while" : "although", history_.name(node),
                          state.claims(slot_) ? "also claims" : "already owns");

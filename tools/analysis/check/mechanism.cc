@@ -93,6 +93,10 @@ class MechanismFinder {
         history_.find_new_epoch(position, winner) > taken) {
       return {};
     }
+    return describe_unchanged_epoch(taken, node);
+  }
+
+  std::string describe_unchanged_epoch(std::size_t taken, std::size_t node) const {
     return fmt::format("{}{} takes the slot without a new config epoch. ", history_.name(node),
                        at(taken - 1, node).is_open(slot_) ? "" : ", not importing,");
   }
@@ -253,9 +257,12 @@ class MechanismFinder {
       const std::string &name = history_.name(master), &other = history_.name(successor);
       const protocol::Epoch epoch = at(bump, master).self().config_epoch;
       const protocol::Epoch elected = at(promotion, successor).self().config_epoch;
+      const bool has_restarted =
+          find_last(bump, [&](std::size_t p) { return !at(p, master).is_live(); }) > 0;
       return {
           fmt::format(
-              "{} its replica {} replaces it, {} {}bumps its config epoch to {} without a vote",
+              "{}{} its replica {} replaces it, {} {}bumps its config epoch to {} without a vote",
+              has_restarted ? name + " restarts. " : "",
               is_replaced ? "Unaware that" : "Just before", other, name,
               describe_epoch_origin(history_, bump, master) == "BUMPEPOCH"
                   ? ""
@@ -350,6 +357,23 @@ class MechanismFinder {
     return {};
   }
 
+  // Says why `node` lists a rival of `owner` with an epoch that is at least as high, or returns "".
+  std::string describe_weak_claim(std::size_t node, std::size_t owner) const {
+    const auto view = [&](std::size_t p) { return at(p, node).config.owner[slot_]; };
+    const std::size_t change =
+        find_last(end_, [&](std::size_t p) { return view(p) != view(p - 1); });
+    if (change > 0 && history_.find_operator(change)) {
+      return fmt::format("{} makes {} list {}, but {} ends up with the slot. ",
+                         history_.command_name(change), history_.name(node),
+                         history_.name(view(end_)), history_.name(owner));
+    }
+    const std::size_t taken = find_last(end_, [&](std::size_t p) {
+      return at(p, owner).claims(slot_) && !at(p - 1, owner).claims(slot_);
+    });
+    if (taken == 0 || history_.find_new_epoch(end_, owner) >= taken) return {};
+    return describe_unchanged_epoch(taken, owner);
+  }
+
   std::string describe_dissent(std::size_t node, std::size_t owner) const {
     const node::DurableState& config = at(end_, node).config;
     const std::string &name = history_.name(node), &claimant = history_.name(owner);
@@ -364,9 +388,10 @@ class MechanismFinder {
     const auto assumed = config.nodes.find(config.owner[slot_]);
     const protocol::Epoch epoch = at(end_, owner).self().config_epoch;
     if (assumed != config.nodes.end() && assumed->second.config_epoch >= epoch) {
-      return fmt::format("{} ignores the claim of {}, whose config epoch {} does not beat {}'s {}",
-                         name, claimant, epoch, history_.name(assumed->first),
-                         assumed->second.config_epoch);
+      return fmt::format(
+          "{}{} ignores the claim of {}, whose config epoch {} does not beat {}'s {}",
+          describe_weak_claim(node, owner), name, claimant, epoch, history_.name(assumed->first),
+          assumed->second.config_epoch);
     }
     const std::string reverted = describe_reverted_view(history_, end_, node, owner);
     if (!reverted.empty()) return reverted + ", and hears no more from " + claimant;

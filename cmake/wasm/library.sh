@@ -9,7 +9,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 mkdir -p "$1"
 home=$(cd "$1" && pwd)
 readonly done_file="$home/lib/complete"
-[[ ! -e "$done_file" ]] || exit 0
+! cmp -s "$here/library/CMakeLists.txt" "$done_file" || exit 0
 
 log() { printf '== %s\n' "$*" >&2; }
 
@@ -81,4 +81,4 @@ cmake -G Ninja -S "$here/library" -B "$home/build" "-DCMAKE_TOOLCHAIN_FILE=$here
   "-DSLOTLAB_WASM_HOME=$home" "-DSOURCES=$home/src" "-DOUTPUT_DIR=$home" >"$home/configure.log"
 cmake --build "$home/build"
 rm -r "$home/build"
-touch "$done_file"
+cp "$here/library/CMakeLists.txt" "$done_file"

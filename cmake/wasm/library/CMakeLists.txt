@@ -10,7 +10,7 @@ add_compile_options(-w -O2 -ffile-prefix-map=${SOURCES}/=)
 set(cxx ${SOURCES}/libcxx/src)
 foreach(name algorithm call_once chrono condition_variable condition_variable_destructor
         error_category exception functional future ios ios.instantiations locale memory mutex
-        mutex_destructor new_helpers regex stdexcept string system_error thread variant
+        mutex_destructor new_helpers optional regex stdexcept string system_error thread variant
         filesystem/directory_iterator filesystem/filesystem_error filesystem/operations
         filesystem/path atomic)
   list(APPEND cxx_sources ${cxx}/${name}.cpp)

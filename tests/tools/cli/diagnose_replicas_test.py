@@ -30,7 +30,7 @@ def replica(host, history, offset, keys, down=9, **fields):
         (replica(4, "a", 900, 205) + replica(5, "b", 7000, 9) + info(2, master_replid="b"), 4),
         (replica(4, "a", 900, 205) + replica(5, "b", 7000, 300, master_replid2="a"), 5),
         (replica(4, "a", 900, 205) + replica(5, "a", 914, 185), None),
-        (replica(4, "a", 900, 205) + replica(5, "b", 1, 205, down=-1), 4),
+        (replica(4, "a", 900, 205) + replica(5, "b", 1, 205, down=-1), None),
         (replica(4, "a", 1, 0, down=-1) + replica(5, "b", 1, 0, down=-1), None),
         (info(4, slave_repl_offset=9) + info(5, slave_repl_offset=70), None),
     ],
@@ -84,6 +84,34 @@ def stream(host, offset, keys):
 def test_stale_replica(slotlab, replies, status, kinds):
     report = diagnose(slotlab, format_views() + replies)
     assert (report["status"], report["kinds"]) == (status, kinds)
+
+
+@pytest.mark.parametrize("offset, status", [(900, "ok"), (914, "ok"), (7000, "problem")])
+def test_replica_is_ahead_of_a_restarted_master(slotlab, offset, status):
+    master = info(1, 5, master_replid="b", master_replid2="a", second_repl_offset=901)
+    report = diagnose(slotlab, format_views() + master + replica(4, "a", offset, 5))
+    assert report["status"] == status
+
+
+@pytest.mark.parametrize("failed, status", [(0, "inconclusive"), (1, "ok")])
+def test_only_failed_setslots_explain_rejected_commands(slotlab, failed, status):
+    calls = {"cmdstat_cluster|setslot": f"calls=3,usec=9,rejected_calls=0,failed_calls={failed}"}
+    replies = info(4, unexpected_error_replies=1, **calls)
+    assert diagnose(slotlab, format_views() + replies)["status"] == status
+
+
+@pytest.mark.parametrize("line", ["...", "db0 keys=1205", "db0:keys=1,205,expires=0"])
+def test_damaged_keyspace_is_not_empty(slotlab, line):
+    views = format_views((B, C, R, X), {**DEAD_A, X: LINES[R].replace(".4:", ".5:")})
+    report = diagnose(slotlab, views + replica(4, "a", 900, 5) + replica(5, "b", 7000, 0) + line)
+    assert report["commands"] == [] and line in str(report)
+
+
+def test_replica_of_the_target_may_evict(slotlab):
+    views = format_views(lines=edit_line(R, f"slave {A}", f"slave {B}"), open_slots=HALF)
+    replies = info(1, used_memory=9000) + info(2, used_memory=1000, maxmemory=0)
+    replies += info(4, used_memory=1000, maxmemory=8000, maxmemory_policy="allkeys-lru")
+    assert "10.0.0.4:6379 evicts at maxmemory" in str(diagnose(slotlab, views + replies))
 
 
 def partition(epoch=4, flags="fail"):

@@ -73,15 +73,18 @@ struct ReplicationState {
   std::string id = {}, previous_id = {};
   std::optional<std::uint64_t> offset = {};  // bytes
   std::optional<std::uint64_t> keys = {};    // in all databases
+  // second_repl_offset: the first byte that is not part of the history `previous_id`.
+  std::optional<std::uint64_t> previous_end = {};
 };
 
 // Counts of events since the node's start or the last CONFIG RESETSTAT.
 struct Statistics {
   // Executions by command, such as "cluster|forget". Empty if INFO commandstats was not read.
   std::map<std::string, std::uint64_t> calls = {};
-  std::uint64_t expired = 0;   // keys and hash fields
-  std::uint64_t evicted = 0;   // keys
-  std::uint64_t rejected = 0;  // commands of the replication stream that failed
+  std::uint64_t expired = 0;          // keys and hash fields
+  std::uint64_t evicted = 0;          // keys
+  std::uint64_t rejected = 0;         // commands of the replication stream that failed
+  std::uint64_t failed_setslots = 0;  // from any client
 
   std::uint64_t count_calls(const std::string& command) const;
   std::uint64_t count_flushes() const;  // commands that delete a database or whole slots

@@ -15,7 +15,9 @@ constexpr std::size_t kMaxDatabases = 1024;
 bool read_database(std::string_view name, std::string_view value, NodeFacts& facts) {
   if (!value.starts_with("keys=")) return false;
   const auto database = read_digits<std::uint32_t>(name.substr(2));
-  const auto count = read_digits<std::int64_t>(split(value.substr(5), ',').front());
+  const auto fields = split(value.substr(5), ',');
+  if (fields.size() > 1 && fields[1].find('=') == value.npos) return false;  // "1,205"
+  const auto count = read_digits<std::int64_t>(fields.front());
   if (!database || !count || *count < 0 || *count > kMaxKeyCount) return false;
   if (!facts.databases) facts.databases.emplace();
   (*facts.databases)[*database] = *count;
@@ -53,6 +55,7 @@ bool is_valid_info_value(std::string_view name, std::string_view value) {
       {"min_slaves_good_slaves", "N"},
       {"rdb_last_bgsave_status", "ok|err"},
       {"role", "master|primary|slave|replica"},
+      {"second_repl_offset", "N|-1"},
       {"slave_repl_offset", "N"},
       {"unexpected_error_replies", "N"},
       {"used_memory", "N"}};
@@ -83,6 +86,7 @@ void read_replication(std::string_view name, std::string_view value, NodeFacts& 
   if (name == "master_replid") facts.replication.id = value;
   if (name == "master_replid2" && value.find_first_not_of('0') != value.npos)
     facts.replication.previous_id = value;
+  if (name == "second_repl_offset") facts.replication.previous_end = number;
   // "slave0", "ip=10.0.0.2,port=6379,state=online,offset=14,lag=0"
   if (const auto lag = value.find(",lag="); lag != value.npos && name.starts_with("slave")) {
     const auto seconds = read_digits<std::uint64_t>(split(value.substr(lag + 5), ',').front());
@@ -97,13 +101,20 @@ void read_replication(std::string_view name, std::string_view value, NodeFacts& 
     facts.replication.offset = number;
 }
 
-// "cmdstat_cluster|forget", "calls=1,usec=20"
+// "cmdstat_cluster|forget", "calls=1,usec=20,rejected_calls=0,failed_calls=1"
 void read_statistic(std::string_view name, std::string_view value, Statistics& statistics) {
   const auto read = [](std::string_view text) {
     return std::min<std::uint64_t>(read_digits<std::uint64_t>(text).value_or(0), INT64_MAX / 8);
   };
   if (name.starts_with("cmdstat_") && value.starts_with("calls="))
     statistics.calls[std::string(name.substr(8))] = read(split(value.substr(6), ',').front());
+  if (name == "cmdstat_cluster|setslot") {
+    statistics.failed_setslots = 0;
+    for (const std::string_view field : split(value, ',')) {
+      if (field.starts_with("failed_calls=") || field.starts_with("rejected_calls="))
+        statistics.failed_setslots += read(field.substr(field.find('=') + 1));
+    }
+  }
   if (name == "expired_keys" || name == "expired_subkeys" || name == "expired_fields")
     statistics.expired += read(value);
   if (name == "evicted_keys") statistics.evicted = read(value);

@@ -431,7 +431,7 @@ class Executor {
     result_.reason = stale.empty() ? "" : "the slot map of " + stale + " is not current";
     if (!verified) return;
     verify_total(watched_, watched_keys_);
-    verify_replicas();
+    verify_replicas(environment_, start_, topology(), receivers_);
   }
 
   void verify_total(const SlotSet& slots, std::uint64_t before) const {
@@ -439,26 +439,6 @@ class Executor {
     if (slots.none() || !after) return;
     verify_key_total(environment_, start_, topology(),
                      {slots, before, *after, receivers_, may_evict_});
-  }
-
-  void verify_replicas() const try {
-    for (const auto& [name, master] : topology().members) {
-      const SlotSet slots = master.slots & result_.slots;
-      if (count_keys_in(master.facts.keys, slots) == 0) continue;
-      verify_replica_keys(environment_, topology(), master, slots);
-      if (!receivers_.contains(master.line.id) ||
-          !list_running_replicas(topology(), master).empty())
-        continue;
-      for (const Member* replica : topology().list_replicas(master)) {
-        if (!replica->has_lost_address())
-          throw RepairStop{.reason = fmt::format("replica {} of {} is down", replica->name, name)};
-      }
-    }
-  } catch (const RepairStop& stop) {
-    if (stop.outcome != RepairOutcome::failed) throw;
-    throw RepairStop{
-        RepairOutcome::unverified,
-        "the slots are repaired, but their keys may be missing after a failover: " + stop.reason};
   }
 
   const RepairEnvironment& environment_;

@@ -83,6 +83,36 @@ std::uint64_t count_received_keys(const Topology& topology, const MigrationJob& 
   return count;
 }
 
+// Clients keep changing the counts. A replica that is read between two reads of its master passes
+// with the lower of them, and has further attempts.
+void verify_replica_keys(const RepairEnvironment& environment, const Topology& topology,
+                         const Member& master, const SlotSet& slots) {
+  constexpr int kAttempts = 20;
+  SIM_ASSERT(master.facts.databases.has_value(), master.name);
+  Sessions sessions(environment.transport, topology);
+  for (const Member* replica : list_running_replicas(topology, master)) {
+    SlotCounts pending;  // the number of missing keys
+    for (const protocol::Slot slot : list_slots(slots)) pending[slot] = 0;
+    for (int attempt = 0; attempt < kAttempts && !pending.empty(); ++attempt) {
+      if (attempt > 0) environment.wait(sim::milliseconds(50));
+      SlotCounts before = count_slot_keys(sessions, master.name, master, pending);
+      await_replicas(environment, topology, sessions, master);
+      SlotCounts copies = count_slot_keys(sessions, replica->name, master, pending);
+      SlotCounts after = count_slot_keys(sessions, master.name, master, pending);
+      for (auto& [slot, missing] : pending)
+        missing = std::min(before[slot], after[slot]) - copies[slot];
+      std::erase_if(pending, [](const auto& each) { return each.second <= 0; });
+    }
+    if (pending.empty()) continue;
+    const auto [slot, missing] = *pending.begin();
+    throw RepairStop{RepairOutcome::unrepaired,
+                     fmt::format("replica {} of {} lacks {} of slot {}. Give it a full sync before "
+                                 "any failover",
+                                 replica->name, master.name,
+                                 format_count(static_cast<std::uint64_t>(missing), "key"), slot)};
+  }
+}
+
 }  // namespace
 
 std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet& slots) {
@@ -138,34 +168,37 @@ std::uint64_t await_replicas(const RepairEnvironment& environment, const Topolog
   return dropped;
 }
 
-// Clients keep changing the counts. A replica that is read between two reads of its master passes
-// with the lower of them, and has further attempts.
-void verify_replica_keys(const RepairEnvironment& environment, const Topology& topology,
-                         const Member& master, const SlotSet& slots) {
-  constexpr int kAttempts = 20;
-  SIM_ASSERT(master.facts.databases.has_value(), master.name);
-  Sessions sessions(environment.transport, topology);
-  for (const Member* replica : list_running_replicas(topology, master)) {
-    SlotCounts pending;  // the number of missing keys
-    for (const protocol::Slot slot : list_slots(slots)) pending[slot] = 0;
-    for (int attempt = 0; attempt < kAttempts && !pending.empty(); ++attempt) {
-      if (attempt > 0) environment.wait(sim::milliseconds(50));
-      SlotCounts before = count_slot_keys(sessions, master.name, master, pending);
-      await_replicas(environment, topology, sessions, master);
-      SlotCounts copies = count_slot_keys(sessions, replica->name, master, pending);
-      SlotCounts after = count_slot_keys(sessions, master.name, master, pending);
-      for (auto& [slot, missing] : pending)
-        missing = std::min(before[slot], after[slot]) - copies[slot];
-      std::erase_if(pending, [](const auto& each) { return each.second <= 0; });
+void verify_replicas(const RepairEnvironment& environment, const Topology& start,
+                     const Topology& now, const Names& receivers) try {
+  const auto was_master = [&](const Member* replica) {
+    const Member* earlier = start.find_by_id(replica->line.id);
+    return earlier != nullptr && !earlier->line.replica;
+  };
+  for (const auto& [name, master] : now.members) {
+    const SlotSet slots = master.slots & environment.result.slots;
+    const bool has_demoted = std::ranges::any_of(now.list_replicas(master), was_master);
+    if (slots.none() || (count_keys_in(master.facts.keys, slots) == 0 && !has_demoted)) continue;
+    verify_replica_keys(environment, now, master, slots);
+    if (!receivers.contains(master.line.id) || !list_running_replicas(now, master).empty())
+      continue;
+    for (const Member* replica : now.list_replicas(master)) {
+      if (!replica->has_lost_address())
+        throw RepairStop{.reason = fmt::format("replica {} of {} is down", replica->name, name)};
     }
-    if (pending.empty()) continue;
-    const auto [slot, missing] = *pending.begin();
-    throw RepairStop{RepairOutcome::unrepaired,
-                     fmt::format("replica {} of {} lacks {} of slot {}. Give it a full sync before "
-                                 "any failover",
-                                 replica->name, master.name,
-                                 format_count(static_cast<std::uint64_t>(missing), "key"), slot)};
   }
+} catch (const RepairStop& stop) {
+  if (stop.outcome != RepairOutcome::failed) throw;
+  throw RepairStop{
+      RepairOutcome::unverified,
+      "the slots are repaired, but their keys may be missing after a failover: " + stop.reason};
+}
+
+void require_no_eviction(const Member& earlier, const Statistics& now) {
+  const std::uint64_t before = earlier.facts.statistics.evicted;
+  if (now.evicted <= before) return;
+  throw RepairStop{RepairOutcome::keys_lost,
+                   fmt::format("{} has evicted {} at maxmemory while it received keys",
+                               earlier.name, format_count(now.evicted - before, "key"))};
 }
 
 void verify_key_total(const RepairEnvironment& environment, const Topology& start,
@@ -178,7 +211,7 @@ void verify_key_total(const RepairEnvironment& environment, const Topology& star
   };
   Sessions sessions(environment.transport, now);
   std::uint64_t explained = total.after + result.duplicates, client_calls = 0;
-  std::string unknown, evicting;
+  std::string unknown;
   for (const auto& [name, member] : now.members) {
     const Member* earlier = start.find_by_id(member.line.id);
     if (!member.replied || earlier == nullptr || (member.line.replica && earlier->line.replica))
@@ -195,19 +228,13 @@ void verify_key_total(const RepairEnvironment& environment, const Topology& star
     }
     client_calls += count_client_calls(after) - count_client_calls(before);
     explained += after.expired - std::min(before.expired, after.expired);
-    if (after.evicted <= before.evicted) continue;
     if (total.receivers.contains(member.line.id) && !total.may_evict.contains(member.line.id)) {
-      evicting = name;
-    } else {
-      explained += after.evicted - before.evicted;
+      require_no_eviction(*earlier, after);
     }
+    explained += after.evicted - std::min(before.evicted, after.evicted);
   }
   if (explained >= total.before) return;
   const std::string missing = format_count(total.before - explained, "key");
-  if (!evicting.empty()) {
-    throw RepairStop{RepairOutcome::keys_lost,
-                     fmt::format("the slots lack {}, and {} has evicted keys", missing, evicting)};
-  }
   if (!unknown.empty()) {
     throw RepairStop{RepairOutcome::unverified,
                      fmt::format("the slots lack {}, and the statistics of {} do not show why",

@@ -19,9 +19,13 @@ std::map<std::string, std::uint64_t> measure_migrations(const Evidence& evidence
 std::uint64_t await_replicas(const RepairEnvironment& environment, const Topology& topology,
                              Sessions& sessions, const Member& master);
 
-// Requires each running replica of `master` to have as many keys as the master in each of `slots`.
-void verify_replica_keys(const RepairEnvironment& environment, const Topology& topology,
-                         const Member& master, const SlotSet& slots);
+// Requires the running replicas of each owner to have as many keys as it in each repaired slot.
+// `start` and `now` are the first and the last diagnosis; `receivers` were sent keys, by id.
+void verify_replicas(const RepairEnvironment& environment, const Topology& start,
+                     const Topology& now, const Names& receivers);
+
+// Requires that a node has evicted no key since the diagnosis in which it was `earlier`.
+void require_no_eviction(const Member& earlier, const Statistics& now);
 
 // The keys that some slots have on all masters together.
 struct KeyTotal {

@@ -112,9 +112,9 @@ class ReplicaComparison {
       return !counted ||
              *their_keys <= *own_keys + (*own.offset - *theirs.offset) / kMinStreamBytesPerKey;
     }
-    // A replica that restarts from an append-only file begins a history of its own.
-    return their_keys == 0u || (counted && *their_keys <= *own_keys && was_never_connected(other) &&
-                                !was_never_connected(replica));
+    // A replica that restarts from an append-only file begins a history of its own, and may have
+    // later data than any other.
+    return their_keys == 0u;
   }
 
   // Returns a lower bound for the keys of `other` that `replica` lacks.

@@ -53,6 +53,16 @@ std::uint64_t count_unmatched_keys(const Topology& topology, const Member& repli
   return count + subtract(count_foreign(own, own.replica_keys), count_foreign(other, other.keys));
 }
 
+// Whether the disconnected replica has received more than a PING beyond the point at which its
+// master has left their common history, as after a restart from an old snapshot.
+bool is_ahead(const Member& replica, const Member& master) {
+  constexpr std::uint64_t kPingBytes = 14;
+  const ReplicationState &own = replica.facts.replication, &other = master.facts.replication;
+  return replica.facts.master_link_down && !own.id.empty() && own.id == other.previous_id &&
+         other.previous_end && own.offset >= *other.previous_end + kPingBytes &&
+         replica.facts.count_keys() != 0u;
+}
+
 // Whether two pasted counts differ by more than client writes between the replies usually explain.
 bool differ_notably(std::uint64_t a, std::uint64_t b, std::uint64_t tolerance_percent) {
   constexpr std::uint64_t kToleratedKeys = 10;
@@ -143,15 +153,13 @@ class ReplicationCheck {
     out_.impact.stale_replicas.insert(replica.name);
   }
 
-  // A full sync replaces the replica's data, so whatever reconnects it deletes these keys.
-  void report_unmatched_keys(const Member& replica, const Member& master, std::uint64_t count) {
-    const std::string keys = format_count(count, "key");
-    const std::string risk = fmt::format("at least {} that {} deletes when it syncs with {}", keys,
-                                         replica.name, master.name);
+  // A full sync replaces the replica's data, so whatever reconnects it can delete some. Returns the
+  // advice, which further sentences can follow.
+  std::string guard_reconnection(const Member& replica, const std::string& risk) {
     const std::string save = fmt::format(
         "First save the data of {}: BGSAVE, then copy the file to another place. ", replica.name);
     for (Finding& finding : out_.findings) {
-      if (finding.kind != FindingKind::changed_addresses) continue;
+      if (finding.kind != FindingKind::changed_addresses || finding.commands.empty()) continue;
       finding.data_at_risk =
           finding.data_at_risk.empty() || finding.data_at_risk.starts_with("none")
               ? risk
@@ -159,18 +167,40 @@ class ReplicationCheck {
       finding.discards_data = true;
       finding.next_step = save + finding.next_step;
     }
-    out_.blockers.push_back("replica " + replica.name + " has keys that its master lacks");
+    return save;
+  }
+
+  // `data` is what only the replica has: "5 keys".
+  void report_unmatched_data(const Member& replica, const Member& master, const std::string& data,
+                             const std::string& amount) {
+    const std::string risk =
+        fmt::format("{} that {} deletes when it syncs with {}", amount, replica.name, master.name);
+    const std::string save = guard_reconnection(replica, risk);
+    out_.blockers.push_back("replica " + replica.name + " has data that its master lacks");
     report_stale_replica(replica,
                          fmt::format("Replica {} is disconnected and has {} that its master {} "
                                      "lacks. The master may have restarted without its latest data",
-                                     replica.name, keys, master.name),
+                                     replica.name, data, master.name),
                          risk,
                          save + "Only then reconnect it, and restore the keys that are needed.");
   }
 
   void check_link(const Member& replica, const Member& master) {
     if (const std::uint64_t count = count_unmatched_keys(topology_, replica, master)) {
-      return report_unmatched_keys(replica, master, count);
+      const std::string keys = format_count(count, "key");
+      return report_unmatched_data(replica, master, keys, "at least " + keys);
+    }
+    if (is_ahead(replica, master)) {
+      const std::string bytes = format_count(
+          *replica.facts.replication.offset + 1 - *master.facts.replication.previous_end, "byte");
+      return report_unmatched_data(replica, master, bytes + " of the replication stream",
+                                   "the writes");
+    }
+    const bool is_unread = !replica.facts.count_keys() || !master.facts.count_keys();
+    if (evidence_.live && is_unread && !replica.facts.master_link_up) {
+      guard_reconnection(replica, fmt::format("any keys that only {} has: it deletes them when it "
+                                              "syncs, and they could not be compared with {}",
+                                              replica.name, master.name));
     }
     if (const std::string address = find_dead_address(replica, master); !address.empty()) {
       return report_stale_replica(
@@ -213,7 +243,7 @@ class ReplicationCheck {
     }
     // Valkey replicates SETSLOT, which can fail on a replica without an effect on its keys.
     const Statistics& statistics = replica.facts.statistics;
-    if (statistics.rejected > statistics.count_calls("cluster|setslot")) {
+    if (statistics.rejected > statistics.failed_setslots) {
       doubt_replica(replica,
                     fmt::format("has rejected {} of its master since its start, so its data may "
                                 "differ",

@@ -140,6 +140,7 @@ class CommandReplyParser {
     if (pasted.starts_view) attribute_view(text_.views[*pasted.starts_view]);
     const bool command = !pasted.recognized && parse_command(line);
     read_cluster_info(line);
+    in_keyspace_ = in_keyspace_ && !command;
     if (command) return;
     after_command_ = false;
     read_info(line);
@@ -246,7 +247,13 @@ class CommandReplyParser {
     const bool was_unhealthy =
         shows_unhealthy_node(facts) && !line.starts_with("mem_not_counted_for_evict:");
     if (line == "# Keyspace") ++out_.keyspaces;
-    if (!read_info_line(line, facts)) {
+    // A damaged or shortened list of databases is not an empty one.
+    const bool is_database = line.starts_with("db") && has_substring(line, ":keys=");
+    const bool is_damaged = in_keyspace_ && !is_database &&
+                            (has_substring(line, "keys") || has_substring(line, "...") ||
+                             has_substring(line, "…") || line.starts_with("db"));
+    in_keyspace_ = line == "# Keyspace" || (in_keyspace_ && is_database);
+    if (is_damaged || !read_info_line(line, facts)) {
       text_.add_error({line_}, "cannot read the value in " + quote_pasted(line));
       facts.databases.reset();
       facts.replication.keys.reset();
@@ -412,8 +419,9 @@ class CommandReplyParser {
   std::set<std::string> info_fields_;  // of the current reply to CLUSTER INFO
   bool has_down_error_ = false;
   bool anomaly_reported_ = false;
-  bool in_jobs_ = false;    // the last command lists atomic slot migrations
-  bool job_field_ = false;  // the last line was a field name in its reply
+  bool in_jobs_ = false;      // the last command lists atomic slot migrations
+  bool in_keyspace_ = false;  // the last line was part of INFO keyspace
+  bool job_field_ = false;    // the last line was a field name in its reply
   std::size_t line_ = 0;
   bool after_command_ = false;  // the last line was a command
   // Line numbers of the pending commands, keyed by a substring that their replies must contain.

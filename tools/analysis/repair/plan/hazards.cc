@@ -137,15 +137,6 @@ std::optional<Obstacle> find_migrate_obstacle(const SlotContext& context,
   return find_replica_obstacle(context, context.topology.at(move.from.value), target);
 }
 
-// Returns the migrations of the plan that may move keys.
-std::vector<oper::MigrateKeys> list_moves(const SlotContext& context, const Candidate& candidate) {
-  std::vector<oper::MigrateKeys> moves;
-  for (const oper::Step& step : candidate.plan) {
-    if (step.move && context.status.may_have_keys(step.to.value)) moves.push_back(*step.move);
-  }
-  return moves;
-}
-
 // Returns a master that can lose its last slot to the plan or to other migrations, or null.
 const Member* find_demoted(const SlotContext& context, const Finding& finding,
                            const Candidate& candidate) {
@@ -164,19 +155,6 @@ bool may_have_foreign_keys(const SlotContext& context, const Member& member) {
          std::ranges::any_of(member.facts.keys.slots, [&](const auto& each) {
            return each.second.count > 0 && !member.slots[each.first];
          });
-}
-
-// Key sizes are not read. Allows for all of each source's memory, and as much for buffers.
-bool may_evict(const SlotContext& context, const Candidate& candidate) {
-  const auto& target = context.topology.at(candidate.owner).facts.memory;
-  if (!target || target->evicts_above == 0) return false;
-  std::uint64_t free = target->evicts_above - std::min(target->used, target->evicts_above);
-  for (const oper::MigrateKeys& move : list_moves(context, candidate)) {
-    const auto& source = context.topology.at(move.from.value).facts.memory;
-    if (!source || source->used > free / 2) return true;
-    free -= 2 * source->used;
-  }
-  return false;
 }
 
 // Whether each range of unowned slots lies between two slots of one master.
@@ -437,17 +415,18 @@ bool needs_round_trip(const SlotContext& context, const Finding& finding,
   const Candidate back = make_migration(after, {}, source.name);
   return target.is_owner() && source.facts.version == target.facts.version &&
          source.facts.describe_write_errors().empty() && !find_former_target(after, back) &&
-         !may_evict(after, back);
+         !find_evicting_node(after, back);
 }
 
 std::string describe_discarded_data(const SlotContext& context, const Finding& finding,
                                     const Candidate& candidate) {
   if (classify_slot_repair(context.status) == RepairKind::update_views) return "";
   std::string text = describe_absent_data(context, finding, candidate);
-  if (!may_evict(context, candidate)) return text;
-  return text + (text.empty() ? "" : ". Also ") + "any keys that " + candidate.owner +
-         " evicts at maxmemory. To avoid that, raise the limit or set maxmemory-policy to "
-         "noeviction";
+  const Member* evicting = find_evicting_node(context, candidate);
+  if (evicting == nullptr) return text;
+  return text + (text.empty() ? "" : ". Also ") + "any keys that " + evicting->name +
+         " evicts at maxmemory" + (evicting->line.replica ? " once it is promoted" : "") +
+         ". To avoid that, raise the limit or set maxmemory-policy to noeviction";
 }
 
 std::vector<std::string> list_known_risks(const SlotContext& context, const Finding& finding,
@@ -470,13 +449,13 @@ std::vector<std::string> list_known_risks(const SlotContext& context, const Find
   add_undone_failover(context, candidate, risks);
   add_lost_open_states(context, candidate, risks);
   const std::vector<oper::MigrateKeys> moves = list_moves(context, candidate);
-  if (moves.empty()) return risks;
   const Member& target = context.topology.at(candidate.owner);
-  for (std::string& risk :
-       list_durability_risks(context, context.topology.at(moves.back().from.value), target))
-    risks.push_back(std::move(risk));
-  if (!target.facts.memory)
-    risks.push_back(target.name + " may evict keys at maxmemory: its INFO was not read");
+  for (const std::string& node : context.status.claimants) {
+    const Member& source = context.topology.at(node);
+    if (&source != &target) add_database_risk(context, source, risks);
+  }
+  if (moves.empty()) return risks;
+  add_durability_risks(context, context.topology.at(moves.back().from.value), target, risks);
   return risks;
 }
 

@@ -26,12 +26,19 @@ std::string describe_pending_change(const SlotContext& context, const Diagnosis&
 std::optional<Obstacle> find_plan_obstacle(const SlotContext& context, const Diagnosis& diagnosis,
                                            const Finding& finding, const Candidate& candidate);
 
+// Returns the migrations of the plan that may move keys.
+std::vector<oper::MigrateKeys> list_moves(const SlotContext& context, const Candidate& candidate);
+// Returns the target or one of its replicas, if the moved keys may exceed its maxmemory, or null.
+const Member* find_evicting_node(const SlotContext& context, const Candidate& candidate);
 // Returns a reason for which keys from `source` may not reach `target` and its replicas.
 std::optional<Obstacle> find_replica_obstacle(const SlotContext& context, const Member& source,
                                               const Member& target);
-// Lists the ways in which a key can be less durable on `target` than the operator expects.
-std::vector<std::string> list_durability_risks(const SlotContext& context, const Member& source,
-                                               const Member& target);
+// Adds the ways in which a key can be less durable on `target` than the operator expects.
+void add_durability_risks(const SlotContext& context, const Member& source, const Member& target,
+                          std::vector<std::string>& risks);
+// Adds a risk if `source` gives up a slot and may have keys in databases that the plan ignores.
+void add_database_risk(const SlotContext& context, const Member& source,
+                       std::vector<std::string>& risks);
 
 // Whether the slot can and must be migrated back after the plan, to avoid a server bug.
 bool needs_round_trip(const SlotContext& context, const Finding& finding,

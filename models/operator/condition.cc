@@ -24,6 +24,7 @@ constexpr std::pair<std::string_view, Test> kKeywords[] = {
     {"failed", Test::failed},
     {"succeeded", Test::succeeded},
     {"at least", Test::at_least},
+    {"migration", Test::migration},
     {"myself", Test::myself},
     {"master", Test::master},
     {"replica", Test::replica},
@@ -39,9 +40,30 @@ constexpr std::pair<std::string_view, Test> kKeywords[] = {
 
 bool has_no_operand(Test test) { return test == Test::failed || test == Test::succeeded; }
 bool has_text(Test test) { return test <= Test::begins_with; }
+bool has_slot(const Condition& condition) {
+  return condition.test == Test::migration || condition.tests_slot();
+}
 bool has_number(const Condition& condition) {
-  return condition.test == Test::at_least || condition.test == Test::epoch ||
-         condition.tests_slot();
+  return condition.test == Test::at_least || condition.test == Test::epoch || has_slot(condition);
+}
+
+// SOURCE: CLUSTER GETSLOTMIGRATIONS of Valkey 9.1.0, and CLUSTER MIGRATION STATUS of Redis 8.8.0.
+bool is_final_state(std::string_view state) {
+  return state == "success" || state == "completed" || state == "failed" || state == "cancelled" ||
+         state == "canceled";
+}
+
+// Returns the state of the first, and so the newest, migration of the slot, or "" if there is none.
+std::string_view find_migration_state(std::string_view reply, std::uint64_t slot) {
+  bool is_in_ranges = false, is_listed = false, is_state = false;
+  for (const std::string_view word : split_whitespace(reply)) {
+    if (is_state) return is_final_state(word) ? word : "running";
+    const auto range = is_in_ranges ? protocol::parse_slot_range(word) : std::nullopt;
+    is_listed = is_listed || (range && range->first <= slot && slot <= range->last);
+    is_in_ranges = range || word == "slots" || word == "slot_ranges";
+    is_state = is_listed && word == "state";
+  }
+  return "";
 }
 
 // Removes the text up to and including `separator` from `rest`, and returns it without that.
@@ -133,14 +155,20 @@ std::optional<Condition> parse_operands(Test test, std::string_view rest) {
   Condition condition{.test = test};
   if (has_number(condition)) {
     const auto number = read_number<std::uint64_t>(take_field(rest, ' '));
-    if (!number || (condition.tests_slot() && *number >= protocol::kSlots)) return std::nullopt;
+    if (!number || (has_slot(condition) && *number >= protocol::kSlots)) return std::nullopt;
     condition.number = *number;
   }
   const std::vector<std::string_view> tokens = split_whitespace(rest);
-  if (condition.tests_view() ? tokens.size() % 2 == 0 : !tokens.empty()) return std::nullopt;
+  const bool has_list = condition.tests_view() || test == Test::migration;
+  if (has_list ? tokens.size() % 2 == 0 : !tokens.empty()) return std::nullopt;
   for (std::size_t i = 0; i < tokens.size(); i += 2) {
     if (i > 0 && tokens[i - 1] != "or") return std::nullopt;
-    condition.nodes.emplace_back(condition.tests_slot() && tokens[i] == "none" ? "" : tokens[i]);
+    if (test == Test::migration) {
+      if (tokens[i] != "running" && !is_final_state(tokens[i])) return std::nullopt;
+      condition.text.append(i > 0 ? " or " : "").append(tokens[i]);
+    } else {
+      condition.nodes.emplace_back(condition.tests_slot() && tokens[i] == "none" ? "" : tokens[i]);
+    }
   }
   return condition;
 }
@@ -190,6 +218,9 @@ bool matches(const StepResult& result, const Condition& condition, const Reporte
       return result.status == StepResult::Status::ok;
     case Test::at_least:
       return read_digits<std::uint64_t>(result.text) >= condition.number;
+    case Test::migration:
+      return std::ranges::count(split_whitespace(condition.text),
+                                find_migration_state(result.text, condition.number)) > 0;
     default:
       return matches_view(result.text, condition, epochs);
   }
@@ -213,8 +244,10 @@ std::string format_condition(const Condition& condition) {
   for (const auto& [keyword, test] : kKeywords) {
     if (test == condition.test) tokens.emplace_back(keyword);
   }
-  if (has_text(condition.test)) tokens.push_back(condition.text);
   if (has_number(condition)) tokens.push_back(std::to_string(condition.number));
+  if (has_text(condition.test) || condition.test == Test::migration) {
+    tokens.push_back(condition.text);
+  }
   for (const std::string& node : condition.nodes) {
     if (&node != &condition.nodes.front()) tokens.emplace_back("or");
     tokens.push_back(node.empty() ? "none" : node);

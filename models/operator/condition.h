@@ -24,6 +24,9 @@ struct Condition {
     failed,       // error reply, no reply, or skipped step
     succeeded,    // any reply other than an error
     at_least,     // the reply is an integer that is not less than `number`
+    // In a list of atomic migrations, the first with slot `number` has one of the states in `text`,
+    // such as "running or success". "running" stands for all states that are not final.
+    migration,
     // Tests of a CLUSTER NODES reply. Each holds if it is true of one of `nodes`.
     myself,          // the node sent the reply
     master,          // the node is listed as a master

@@ -64,6 +64,27 @@ void Planner::move_slot(std::size_t from, std::size_t to, bool fixing) {
   }
 }
 
+void Planner::move_slots(const std::vector<SlotMove>& moves) {
+  std::vector<protocol::SlotRange> ranges;
+  for (std::size_t i = 0; i < moves.size(); ++i) {
+    const SlotMove& move = moves[i];
+    if (!is_atomic(tool_.version)) {
+      slot_ = move.slot;
+      move_slot(move.from, move.to, false);
+      continue;
+    }
+    if (ranges.empty() || ranges.back().last + 1 != move.slot) ranges.push_back({move.slot, 0});
+    ranges.back().last = move.slot;
+    const bool continues =
+        i + 1 < moves.size() && moves[i + 1].from == move.from && moves[i + 1].to == move.to;
+    if (continues) continue;
+    const Plan steps =
+        make_atomic_migration(tool_.version, std::exchange(ranges, {}), tool_.nodes[move.from].name,
+                              tool_.nodes[move.to].name);
+    plan_.steps.insert(plan_.steps.end(), steps.begin(), steps.end());
+  }
+}
+
 std::vector<std::size_t> Planner::masters() const {
   std::vector<std::size_t> out;
   for (std::size_t i = 0; i < snapshots_.size(); ++i) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "models/operator/slot_selection.h"
 #include "models/operator/tool.h"
 
 namespace slotlab::oper {
@@ -15,9 +16,6 @@ class Planner {
  public:
   Planner(const Tool& tool, const std::vector<NodeSnapshot>& snapshots)
       : tool_(tool), snapshots_(snapshots), slot_(tool.slot) {}
-
-  // Selects the slot for subsequent steps. The default is Tool::slot.
-  void select_slot(protocol::Slot slot) { slot_ = slot; }
 
   void send(std::size_t node, std::vector<CommandArg> args, OnError on_error = OnError::stop,
             std::vector<std::string> ignored_errors = {});
@@ -33,6 +31,9 @@ class Planner {
   // Appends a complete slot migration, including the SETSLOT commands. If `fixing`, an error from
   // the final SETSLOT NODE on the source is ignored.
   void move_slot(std::size_t from, std::size_t to, bool fixing);
+  // Appends the migrations of reshard or rebalance: one per slot, or one atomic migration for each
+  // run of moves between the same nodes.
+  void move_slots(const std::vector<SlotMove>& moves);
 
   std::vector<std::size_t> masters() const;  // only those that replied
   // Returns the node's number of keys in the slot. If that query got no reply, the real tool exits

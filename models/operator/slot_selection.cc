@@ -148,10 +148,7 @@ ToolPlan plan_multi_slot(const Tool& tool, const std::vector<NodeSnapshot>& snap
     });
     moves = compute_reshard_moves(std::move(allocations), tool.to, tool.count);
   }
-  for (const SlotMove& move : moves) {
-    planner.select_slot(move.slot);
-    planner.move_slot(move.from, move.to, false);
-  }
+  planner.move_slots(moves);
   return planner.finish();
 }
 

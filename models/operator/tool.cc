@@ -7,6 +7,7 @@
 
 #include "models/operator/planner.h"
 #include "models/protocol/nodes_text.h"
+#include "sim/base/assert.h"
 #include "sim/base/text.h"
 
 namespace slotlab::oper {
@@ -75,7 +76,7 @@ ToolPlan plan_reshard(const Tool& tool, const std::vector<NodeSnapshot>& snapsho
     planner.fail("the source does not own the slot, or the target is not a reachable master");
     return planner.finish();
   }
-  planner.move_slot(tool.from, tool.to, false);
+  planner.move_slots({{tool.slot, tool.from, tool.to}});
   return planner.finish();
 }
 
@@ -108,6 +109,41 @@ ToolPlan plan_controller(const Tool& tool, const std::vector<NodeSnapshot>& snap
 }
 
 }  // namespace
+
+Plan make_atomic_migration(ToolVersion version, const std::vector<protocol::SlotRange>& ranges,
+                           const std::string& from, const std::string& to) {
+  SIM_ASSERT(is_atomic(version) && !ranges.empty());
+  Plan steps;
+  const auto send = [&](const std::string& node, std::vector<CommandArg> args) -> Step& {
+    Step& step = steps.emplace_back(make_command_step(node, std::move(args)));
+    step.error_policy = {OnError::stop, OnNoReply::stop, /*max_retries=*/0};
+    return step;
+  };
+  const auto has_state = [&](const char* states) {
+    return Condition{Condition::Test::migration, states, ranges.front().first};
+  };
+  const bool is_redis = version == ToolVersion::redis_cli_8_10;
+  std::vector<CommandArg> start = {"CLUSTER", is_redis ? "MIGRATION" : "MIGRATESLOTS",
+                                   is_redis ? "IMPORT" : "SLOTSRANGE"};
+  for (const protocol::SlotRange& range : ranges) {
+    start.insert(start.end(), {slot_arg(range.first), slot_arg(range.last)});
+  }
+  if (is_redis) {
+    send(to, std::move(start));
+    for (const std::string& node : {to, from}) {
+      Step& poll = send(node, {"CLUSTER", "MIGRATION", "STATUS", "ALL"});
+      poll.expect = {has_state("running or failed or completed")};  // Redis retries after a failure
+      poll.until = has_state("completed");
+    }
+  } else {
+    start.insert(start.end(), {"NODE", id_arg(to)});
+    send(from, std::move(start));
+    Step& poll = send(from, {"CLUSTER", "GETSLOTMIGRATIONS"});
+    poll.expect = {has_state("running or success")};
+    poll.until = has_state("success");
+  }
+  return steps;
+}
 
 Plan make_probe_steps(const Tool& tool) {
   Plan steps;

@@ -23,7 +23,26 @@ enum class ToolKind : std::uint8_t {
 };
 
 // The implementation to model. They differ in command order and in how fix repairs a slot.
-enum class ToolVersion : std::uint8_t { redis_trib_3_0, redis_cli_7_0, valkey_cli_8_0 };
+enum class ToolVersion : std::uint8_t {
+  redis_trib_3_0,
+  redis_cli_7_0,
+  valkey_cli_8_0,
+  // These migrate atomically, and have only reshard and rebalance.
+  redis_cli_8_10,
+  valkey_cli_9_1_atomic,  // with --cluster-use-atomic-slot-migration
+};
+// The names in scenario files, indexed by ToolKind and by ToolVersion.
+inline constexpr const char* kToolKindNames[] = {"reshard", "fix", "controller", "rebalance"};
+inline constexpr const char* kToolVersionNames[] = {"3.0", "7.0", "8.0", "8.10", "9.1 atomic"};
+
+inline bool is_atomic(ToolVersion version) { return version >= ToolVersion::redis_cli_8_10; }
+
+// Returns the steps with which a tool migrates `ranges` atomically: one command, then polls until
+// the migration has ended. The tool's timeout of an hour is not modelled.
+// REQUIRES: is_atomic(version), and `ranges` is not empty.
+// SOURCE: the commands that valkey-cli 9.1.0 sends; the description of redis/redis#15338.
+Plan make_atomic_migration(ToolVersion version, const std::vector<protocol::SlotRange>& ranges,
+                           const std::string& from, const std::string& to);
 
 struct ToolNode {
   std::string name;

@@ -238,6 +238,9 @@ std::size_t count_commands(const Scenario& scenario, const std::vector<std::stri
   std::size_t count = 0;
   for (const OperatorSpec& op : scenario.operators) {
     count += static_cast<std::size_t>(std::ranges::count_if(op.steps, has_prefix));
+    if (!op.tool || !oper::is_atomic(op.tool->version)) continue;
+    const oper::Plan sample = oper::make_atomic_migration(op.tool->version, {{0, 0}}, "", "");
+    count += static_cast<std::size_t>(std::ranges::count_if(sample, has_prefix));
   }
   return count;
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load_parts.h"
@@ -179,18 +180,19 @@ oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
 
 // Reads a tool and its version, such as "reshard 7.0".
 void read_tool_name(const Value& value, ToolSpec& tool) {
-  std::vector<std::string> known;
-  for (const char* kind : {"reshard", "fix", "controller", "rebalance"}) {
-    for (const char* version : {"7.0", "3.0", "8.0"}) {
-      known.push_back(fmt::format("{} {}", kind, version));
+  std::vector<std::string> names;
+  std::vector<std::pair<oper::ToolKind, oper::ToolVersion>> tools;
+  for (std::size_t k = 0; k < std::size(oper::kToolKindNames); ++k) {
+    const auto kind = static_cast<oper::ToolKind>(k);
+    const bool can_be_atomic = kind == oper::ToolKind::reshard || kind == oper::ToolKind::rebalance;
+    for (std::size_t v = 0; v < std::size(oper::kToolVersionNames); ++v) {
+      const auto version = static_cast<oper::ToolVersion>(v);
+      if (oper::is_atomic(version) && !can_be_atomic) continue;
+      names.push_back(fmt::format("{} {}", oper::kToolKindNames[k], oper::kToolVersionNames[v]));
+      tools.emplace_back(kind, version);
     }
   }
-  static constexpr oper::ToolVersion kToolVersions[] = {oper::ToolVersion::redis_cli_7_0,
-                                                        oper::ToolVersion::redis_trib_3_0,
-                                                        oper::ToolVersion::valkey_cli_8_0};
-  const std::size_t choice = value.choice(known);
-  tool.kind = static_cast<oper::ToolKind>(choice / 3);
-  tool.version = kToolVersions[choice % 3];
+  std::tie(tool.kind, tool.version) = tools[value.choice(names)];
 }
 
 // Fails if any of `keys` is present.
@@ -252,6 +254,7 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
   const std::vector<std::string> nodes = scenario.node_names();
   ToolSpec tool;
   read_tool_name(name, tool);
+  if (oper::is_atomic(tool.version)) reject_keys(map, {"replace"}, "this tool sends no MIGRATE");
   if (const auto replace = map.find("replace")) tool.replace = replace->flag();
   if (tool.kind != oper::ToolKind::fix) {
     reject_keys(map, {"with-unreachable-masters", "search-multiple-owners"},

@@ -200,11 +200,9 @@ std::string format_rebalance(const ToolSpec& tool, const std::string& indent) {
 }
 
 std::string format_tool(const ToolSpec& tool, const std::string& indent) {
-  static constexpr const char* kKinds[] = {"reshard", "fix", "controller", "rebalance"};
-  static constexpr const char* kVersions[] = {"3.0", "7.0", "8.0"};
-  std::string out =
-      fmt::format("{}  tool: {} {}\n", indent, kKinds[static_cast<std::size_t>(tool.kind)],
-                  kVersions[static_cast<std::size_t>(tool.version)]);
+  std::string out = fmt::format("{}  tool: {} {}\n", indent,
+                                oper::kToolKindNames[static_cast<std::size_t>(tool.kind)],
+                                oper::kToolVersionNames[static_cast<std::size_t>(tool.version)]);
   if (tool.kind == oper::ToolKind::rebalance) return out + format_rebalance(tool, indent);
   out += tool.count > 0 ? fmt::format("{}  slots: {}\n", indent, tool.count)
                         : fmt::format("{}  slot: {}\n", indent, tool.slot.value);

@@ -101,6 +101,36 @@ def test_campaign_trigger_passes_with_the_atomic_option(slotlab, write_file, nam
     assert_harmless(slotlab, write_file(text), ["--server", install_server(CURRENT[1])], 1)
 
 
+ATOMIC_RESHARD = """title: t
+cluster:
+  A: {slots: [7, anchor]}
+  B: {slots: [12182, anchor], keys: {12182: [foo]}}
+  C: {slots: [anchor]}
+%s
+  first: {tool: reshard 9.1 atomic, slot: 7, from: A, to: B}
+%s
+max-delays: 1
+"""
+
+
+@pytest.mark.parametrize(
+    "parts, symptom",
+    [
+        (("operators:", "  next: {tool: reshard 9.1 atomic, slot: 12182, from: B, to: C}"), "lost"),
+        (("  B1: {replica-of: B}\noperators:", "faults: [{pause: B}]"), "undone"),
+    ],
+    ids=["6", "7"],
+)
+def test_finding_applies_to_an_atomic_reshard(slotlab, write_file, parts, symptom):
+    path = write_file(ATOMIC_RESHARD % parts)
+    servers = ["--server", install_server(CURRENT[1]), "--dialect", CURRENT[1]]
+    report = run_to_verdict(slotlab, "check", path, *servers)
+    (failed, *_) = [each for each in report["properties"] if each["severity"] == "permanent"]
+    replays = {each["property"]: each["status"] for each in report["server"]["replays"]}
+    assert symptom in failed["outcome"] and replays[failed["name"]] == "confirmed"
+    slotlab.expect(3, "only Valkey 9", "check", path, "--dialect", "redis-8", "--delays", 0)
+
+
 def list_workarounds():
     findings = {finding.workaround: finding for finding in catalog.FINDINGS if finding.workaround}
     return [(f, release) for f in findings.values() for release in CURRENT if release in f.releases]

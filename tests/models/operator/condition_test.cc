@@ -34,5 +34,25 @@ TEST(Condition, TestsANodeTable) {
   }
 }
 
+TEST(Condition, FindsTheNewestMigrationOfASlot) {
+  const StepResult reply{StepResult::Status::ok,
+                         "name c slot_ranges 0-2 7-7 create_time 9 state waiting-to-pause message "
+                         "name b slot_ranges 5-9 create_time 3 state failed message no slots left "
+                         "id a slots 20-30 source A state completed"};
+  const auto holds = [&](const char* text) {
+    const Condition condition = parse_condition(text).value();
+    EXPECT_EQ(format_condition(condition), text);
+    return matches(reply, condition);
+  };
+  EXPECT_TRUE(holds("migration 7 running or success"));
+  EXPECT_FALSE(holds("migration 7 failed"));
+  EXPECT_TRUE(holds("migration 9 failed"));
+  EXPECT_TRUE(holds("migration 30 completed"));
+  EXPECT_FALSE(holds("migration 3 running or failed or completed"));
+  for (const char* text : {"migration 7", "migration 7 done", "migration 16384 failed"}) {
+    EXPECT_FALSE(parse_condition(text)) << text;
+  }
+}
+
 }  // namespace condition_test
 }  // namespace slotlab::oper

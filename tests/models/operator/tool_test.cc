@@ -341,6 +341,21 @@ TEST(Reshard, SelectsSlotsOnlyFromSources) {
   EXPECT_EQ(compute_plan(tool, snapshots).error, "The specified node is not known or not a master");
 }
 
+// The commands are those of valkey-cli 9.1.0 for the same cluster.
+TEST(Reshard, MigratesAtomicallyOncePerSource) {
+  Tool tool = make_tool(ToolKind::reshard, ToolVersion::valkey_cli_9_1_atomic);
+  tool.count = 12;
+  tool.sources = {kA, 2};
+  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  snapshots[kA].slots = {0, 1, 2, 5};
+  for (protocol::Slot slot = 100; slot < protocol::kSlots; ++slot) {
+    snapshots[slot <= 8000 ? kA : 2].slots.push_back(slot);
+  }
+  EXPECT_EQ(format_steps(compute_plan(tool, snapshots)),
+            (Lines{"C MIGRATESLOTS SLOTSRANGE 8001 8007 NODE B", "C GETSLOTMIGRATIONS",
+                   "A MIGRATESLOTS SLOTSRANGE 0 2 5 5 100 100 NODE B", "A GETSLOTMIGRATIONS"}));
+}
+
 TEST(Probe, RecordsAllSlotsForRebalance) {
   Tool tool = make_tool(ToolKind::rebalance);
   EXPECT_EQ(make_probe_steps(tool).size(), 3u);

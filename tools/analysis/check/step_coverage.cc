@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "models/node/node.h"
 #include "models/operator/binding.h"
 #include "models/protocol/command.h"
 #include "models/scenario/requests.h"
@@ -33,6 +34,12 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
   const sim::World world(target.system);
   const oper::Binding binding{.nodes = target.roles->directory, .dependencies = {}};
   for (std::size_t i = 0; i < target.scenario->operators.size(); ++i) {
+    const auto& tool = target.scenario->operators[i].tool;
+    const auto& first = static_cast<const node::Node&>(world.actor(target.roles->nodes.front()));
+    if (tool && tool->version == oper::ToolVersion::valkey_cli_9_1_atomic &&
+        first.settings().migrations != node::AtomicMigration::by_source) {
+      return "only Valkey 9 accepts the tool's atomic migration; use --dialect valkey-9";
+    }
     for (const oper::Step& step : target.scenario->operators[i].steps) {
       if (!step.send) continue;
       protocol::Command command;

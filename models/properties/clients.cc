@@ -145,9 +145,30 @@ std::string describe_unreadable_key(const ActorRoles& roles, const sim::SystemVi
 
 }  // namespace
 
-std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemView& view) {
+std::set<RegisterValue> list_final_values(const client::Clients& clients, const std::string& key) {
+  const client::Register& history = clients.state().registers.at(key);
+  std::set<RegisterValue> values = history.possible_values();
+  if (!history.is_violated()) return values;
+  for (const client::SessionSpec& session : clients.spec().sessions) {
+    for (const client::ProgramItem& item : session.program) {
+      for (const client::Args& command : item.commands) {
+        const std::vector<std::string> keys = client::extract_keys(command);
+        for (std::size_t i = 0; i < keys.size() && !client::is_read(command); ++i) {
+          if (keys[i] != key) continue;
+          values.insert(command[0] == "DEL" ? std::nullopt : RegisterValue(command[2 + 2 * i]));
+        }
+      }
+    }
+  }
+  return values;
+}
+
+std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemView& view,
+                                    bool is_final) {
   std::vector<KeyStatus> keys;
-  for (const KeyExpectation& key : collect_expectations(roles, view)) {
+  const client::Clients* clients = is_final ? find_clients(roles, view) : nullptr;
+  for (KeyExpectation& key : collect_expectations(roles, view)) {
+    if (clients != nullptr) key.acceptable = list_final_values(*clients, key.key);
     keys.push_back({key.slot, key.key, key.acceptable,
                     is_readable(roles, view, key) ? "" : describe_unreadable_key(roles, view, key),
                     is_lost_with_node(roles, view, key)});

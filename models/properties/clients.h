@@ -9,6 +9,10 @@
 
 #include "models/properties/registry.h"
 
+namespace slotlab::client {
+class Clients;
+}
+
 namespace slotlab::properties {
 
 struct KeyStatus {
@@ -20,7 +24,15 @@ struct KeyStatus {
 };
 
 // Returns the status of the initial keys and of all keys that clients use.
-std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemView& view);
+// If `is_final`, the acceptable values are those of list_final_values().
+std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemView& view,
+                                    bool is_final = false);
+
+// Returns the values that a key may have at the end of a run. Its history ends at the first wrong
+// reply, after which any value that the clients write is acceptable too.
+// REQUIRES: `clients` has a register for `key`.
+std::set<std::optional<std::string>> list_final_values(const client::Clients& clients,
+                                                       const std::string& key);
 
 // See docs/internals/decisions/0010-lost-keys.md for the losses that count as violations.
 bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);

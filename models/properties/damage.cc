@@ -8,6 +8,7 @@
 #include "models/properties/ownership.h"
 #include "models/properties/reachability.h"
 #include "models/properties/view.h"
+#include "models/protocol/key_slot.h"
 
 namespace slotlab::properties {
 namespace {
@@ -93,6 +94,7 @@ void DamageMonitor::observe(const sim::SystemView& view) {
       observe_keys(node, before, slot, loses_memory);
     }
   }
+  for (const NodeHistory& node : nodes_) observe_served_writes(node);
   if (!linearizable(roles_, view)) observe_replies(view);
 }
 
@@ -187,7 +189,6 @@ void DamageMonitor::observe_keys(NodeHistory& node, const node::NodeState& befor
   if (before.keys[slot] == node.state->keys[slot]) return;
   node::Keys all = before.keys[slot];
   all.insert(node.state->keys[slot].begin(), node.state->keys[slot].end());
-  const bool has_lost_slot = claims(before.config, slot) && !claims(node.state->config, slot);
   for (const auto& [key, ignored] : all) {
     const Value old_value = find_value(before.keys[slot], key);
     const Value value = find_value(node.state->keys[slot], key);
@@ -199,8 +200,23 @@ void DamageMonitor::observe_keys(NodeHistory& node, const node::NodeState& befor
           .subject = key, .holder = name(node), .holder_was_master = true, .was_volatile = true};
     } else if (node.successor != nullptr) {
       add_unreplicated_write(node, key, value);
-    } else if (has_lost_slot && !node.has_failed && before.jobs.list.empty()) {
-      unprotected_writes_[{key, old_value}].was_served_later = true;
+    }
+  }
+}
+
+// A write that its owner still has is no longer at risk, unless the owner is handing it over.
+void DamageMonitor::observe_served_writes(const NodeHistory& node) {
+  const node::NodeState& state = *node.state;
+  const auto is_running = [](const node::Job& job) { return !node::is_finished(job.phase); };
+  if (node.status != sim::Status::up || node.successor != nullptr || state.memory.migration ||
+      std::ranges::any_of(state.jobs.list, is_running)) {
+    return;
+  }
+  for (auto& [write, facts] : unprotected_writes_) {
+    const auto slot = roles_.slots.find_class(protocol::key_slot(write.first));
+    if (slot && claims(state.config, *slot) &&
+        find_value(state.keys[*slot], write.first) == write.second) {
+      facts.was_served_later = true;
     }
   }
 }
@@ -256,6 +272,11 @@ Rating DamageMonitor::rate_slot(protocol::SlotClass slot, bool is_unowned,
     return classify(
         {.is_unfinished = is_open_on_any(slot), .was_interrupted = operator_aborted(roles_, view)});
   }
+  return rate_gone_owner(slot);
+}
+
+// Rates a slot that only permanently down nodes claim, if any.
+Rating DamageMonitor::rate_gone_owner(protocol::SlotClass slot) const {
   for (const NodeHistory& node : nodes_) {
     if (!claims(node.state->config, slot)) continue;
     LossFacts facts = describe_holder(node, format_slot_class(roles_, slot));
@@ -283,6 +304,14 @@ Rating DamageMonitor::rate_lasting_violation(std::string_view property,
         facts.is_unfinished = false;
       }
     }
+  }
+  for (std::size_t i = 0; property == "state-ok" && i < roles_.slots.count(); ++i) {
+    const auto slot = static_cast<protocol::SlotClass>(i);
+    const auto is_owner = [&](const NodeHistory& node) {
+      return node.status != sim::Status::permanently_down && claims(node.state->config, slot);
+    };
+    if (std::ranges::any_of(nodes_, is_owner)) continue;
+    if (Rating rating = rate_gone_owner(slot); !rating.excuse.empty()) return rating;
   }
   if (!facts.is_partitioned && (property == "slot-has-owner" || property == "views-agree")) {
     for (const Damage& damage : list_damage(view)) {
@@ -316,14 +345,11 @@ void DamageMonitor::observe_replies(const sim::SystemView& view) {
 
 std::vector<Damage> DamageMonitor::list_damage(const sim::SystemView& view) const {
   std::vector<Damage> list = damage_;
-  for (const KeyStatus& key : inspect_keys(roles_, view)) {
-    // The history of a key ends at its first wrong reply.
-    if (key.problem.empty() || expiring_keys_.contains(key.key) ||
-        keys_with_bad_reply_.contains(key.key)) {
-      continue;
-    }
-    list.push_back(
-        make_data_damage(rate_lost_key(key), key.problem, find_last_event(Milestone::Kind::data)));
+  for (const KeyStatus& key : inspect_keys(roles_, view, /*is_final=*/true)) {
+    if (key.problem.empty() || expiring_keys_.contains(key.key)) continue;
+    const Rating rating = rate_lost_key(key);
+    if (!rating.excuse.empty() && keys_with_bad_reply_.contains(key.key)) continue;  // listed
+    list.push_back(make_data_damage(rating, key.problem, find_last_event(Milestone::Kind::data)));
   }
   const std::size_t event = find_last_event(Milestone::Kind::claim);
   const bool compares_views = is_connected(roles_, view);

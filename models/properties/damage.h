@@ -87,6 +87,7 @@ class DamageMonitor {
   void observe_slot(NodeHistory& node, const node::NodeState& before, protocol::SlotClass slot);
   void observe_keys(NodeHistory& node, const node::NodeState& before, protocol::SlotClass slot,
                     bool loses_memory);
+  void observe_served_writes(const NodeHistory& node);
   void observe_replies(const sim::SystemView& view);
   void add_unreplicated_write(const NodeHistory& master, const std::string& key,
                               const Value& value);
@@ -94,6 +95,7 @@ class DamageMonitor {
   Rating rate_lost_key(const KeyStatus& key) const;
   Rating rate_stale_copy(const KeyStatus& key, bool reads_replicas) const;
   Rating rate_slot(protocol::SlotClass slot, bool is_unowned, const sim::SystemView& view) const;
+  Rating rate_gone_owner(protocol::SlotClass slot) const;
   bool is_open_on_any(protocol::SlotClass slot) const;
 
   const ActorRoles& roles_;

@@ -31,8 +31,12 @@ std::optional<SlotClass> find_slot(const ActorRoles& roles, Violates violates) {
   return std::nullopt;
 }
 
-// Returns true for the anchor slot of a permanently down node.
+// Returns true for the anchor slot of a permanently down node, and for a slot of another cluster.
 bool is_exempt(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot) {
+  if (!roles.unjoined.empty() && roles.initial_owner[slot] != kNoNode &&
+      is_in_other_cluster(roles, view, roles.directory[roles.initial_owner[slot]].actor)) {
+    return true;
+  }
   const sim::ActorId anchor_owner = roles.anchor_owner[slot];
   return anchor_owner != sim::kNoActor &&
          status(view, anchor_owner) == sim::Status::permanently_down;
@@ -42,7 +46,7 @@ bool is_unowned(const ActorRoles& roles, const sim::SystemView& view, SlotClass 
   if (is_exempt(roles, view, slot)) return false;
   return std::none_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
     const DurableState* config = effective_config(view, id);
-    return config != nullptr && claims(*config, slot);
+    return config != nullptr && claims(*config, slot) && is_member(roles, view, id);
   });
 }
 
@@ -76,7 +80,7 @@ std::string describe_disagreement(const ActorRoles& roles, const sim::SystemView
   NodeId reference_node =
       kNoNode;  // the first live node; the other views are compared with its view
   for (sim::ActorId id : roles.nodes) {
-    if (!is_live(view, id)) continue;
+    if (!is_live_member(roles, view, id)) continue;
     const DurableState& config = node_state(view, id).config;
     const NodeId local_owner = config.owner[slot];
     if (local_owner == kNoNode) return fmt::format("unassigned on {}", node_name(roles, config.me));
@@ -120,7 +124,7 @@ std::optional<OpenSlot> find_open_slot_if(const ActorRoles& roles, const sim::Sy
                                           Violates violates) {
   for (sim::ActorId id : roles.nodes) {
     const DurableState* config = effective_config(view, id);
-    if (config == nullptr) continue;
+    if (config == nullptr || !is_member(roles, view, id)) continue;
     for (std::size_t i = 0; i < roles.slots.count(); ++i) {
       const auto slot = static_cast<SlotClass>(i);
       if (config->migrating_to[i] != kNoNode && violates(*config, config->migrating_to[i])) {
@@ -149,7 +153,7 @@ std::optional<OpenSlot> find_open_slot_with_invalid_peer(const ActorRoles& roles
 // Returns a live node in cluster state FAIL, or kNoActor.
 sim::ActorId find_node_in_fail_state(const ActorRoles& roles, const sim::SystemView& view) {
   const auto it = std::find_if(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
-    return is_live(view, id) && !node_state(view, id).memory.state_ok;
+    return is_live_member(roles, view, id) && !node_state(view, id).memory.state_ok;
   });
   return it == roles.nodes.end() ? sim::kNoActor : *it;
 }

@@ -8,8 +8,8 @@
 namespace slotlab::properties {
 namespace {
 
-// Of a node: its slot tables, the roles that it knows, its own config epoch and its keys. Failure
-// detection, elections and replication offsets are left out. Of any other actor: everything.
+// Of a node: its slot tables, the nodes and roles that it knows, its own config epoch and its keys.
+// Failure detection, elections and replication offsets are left out. Of any other actor: all.
 void encode_slots_and_keys(const sim::Actor& actor, sim::Encoder& out) {
   if (typeid(actor) != typeid(node::Node)) {
     actor.encode(out);
@@ -21,7 +21,7 @@ void encode_slots_and_keys(const sim::Actor& actor, sim::Encoder& out) {
     sim::encode(out, std::tie(config->migrating_to, config->importing_from));
     sim::encode(out, config->nodes.size());
     for (const auto& [id, record] : config->nodes) {
-      sim::encode(out, std::tie(id, record.replica));
+      sim::encode(out, std::tie(id, record.replica, record.handshake));
       if (id == config->me) sim::encode(out, std::tie(record.master, record.config_epoch));
     }
   }

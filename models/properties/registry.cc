@@ -167,6 +167,20 @@ const oper::Operator& get_operator(const sim::SystemView& view, sim::ActorId id)
   return *op;
 }
 
+bool is_in_other_cluster(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
+  const auto is_unjoined = [&](sim::ActorId node) {
+    return std::ranges::count(roles.unjoined, node) > 0;
+  };
+  const auto knows = [&](sim::ActorId node, sim::ActorId peer) {
+    const auto& table = node_state(view, node).config.nodes;
+    const auto entry = table.find(node_state(view, peer).config.me);
+    return entry != table.end() && !entry->second.handshake;
+  };
+  return is_unjoined(id) && std::ranges::none_of(roles.nodes, [&](sim::ActorId peer) {
+           return !is_unjoined(peer) && (knows(id, peer) || knows(peer, id));
+         });
+}
+
 const node::DurableState* effective_config(const sim::SystemView& view, sim::ActorId id) {
   switch (status(view, id)) {
     case sim::Status::up:

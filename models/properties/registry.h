@@ -28,6 +28,8 @@ struct ActorRoles {
   // For each slot class, the node whose anchor slot it is, or kNoActor. An anchor slot is expected
   // to be lost when its node is permanently down, so slot-has-owner and views-agree exempt it then.
   std::vector<sim::ActorId> anchor_owner;
+  // The nodes that start outside the cluster. Empty if no node starts inside.
+  std::vector<sim::ActorId> unjoined;
 };
 using ActorRolesPtr = std::shared_ptr<const ActorRoles>;
 

@@ -23,6 +23,16 @@ inline bool is_live(const sim::SystemView& view, sim::ActorId id) {
   return status(view, id) <= sim::Status::paused;
 }
 
+// Returns true for a node of `roles.unjoined` that knows no node of the cluster, and that none of
+// these knows. Such a node forms another cluster, which the properties of ownership ignore.
+bool is_in_other_cluster(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id);
+inline bool is_member(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
+  return roles.unjoined.empty() || !is_in_other_cluster(roles, view, id);
+}
+inline bool is_live_member(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
+  return is_live(view, id) && is_member(roles, view, id);
+}
+
 // Returns the in-memory configuration of a live node, the persisted configuration of a node that
 // can restart, or nullptr for a permanently down node.
 const node::DurableState* effective_config(const sim::SystemView& view, sim::ActorId id);
@@ -46,11 +56,11 @@ template <class Conflict>
 std::pair<const node::DurableState*, const node::DurableState*> find_conflicting_masters(
     const ActorRoles& roles, const sim::SystemView& view, Conflict conflict) {
   for (std::size_t i = 0; i < roles.nodes.size(); ++i) {
-    if (!is_live(view, roles.nodes[i])) continue;
+    if (!is_live_member(roles, view, roles.nodes[i])) continue;
     const node::DurableState& a = node_state(view, roles.nodes[i]).config;
     if (!is_master(a)) continue;
     for (std::size_t j = i + 1; j < roles.nodes.size(); ++j) {
-      if (!is_live(view, roles.nodes[j])) continue;
+      if (!is_live_member(roles, view, roles.nodes[j])) continue;
       const node::DurableState& b = node_state(view, roles.nodes[j]).config;
       if (is_master(b) && conflict(a, b)) return {&a, &b};
     }

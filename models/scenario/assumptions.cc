@@ -175,6 +175,10 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (checks_clients && scenario.clients.sessions.empty()) {
     list.push_back({"no-clients", "no clients exist"});
   }
+  if (std::ranges::any_of(scenario.nodes, &NodeSpec::joined) &&
+      !std::ranges::all_of(scenario.nodes, &NodeSpec::joined)) {
+    list.push_back({"other-cluster", "the slots of a node are not checked until it joins"});
+  }
   if (!settings.blacklist_ttl) list.push_back({"permanent-forget", "FORGET never expires"});
   if (const auto rules = find_missing_rules(layout, settings); !rules.empty()) {
     list.push_back({"missing-rules", fmt::format("not modelled: {}", fmt::join(rules, ", "))});

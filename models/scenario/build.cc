@@ -162,7 +162,9 @@ properties::ActorRolesPtr make_roles(const SystemLayout& layout,
   properties::ActorRoles roles;
   for (const NodeSpec& node : layout.scenario->nodes) {
     roles.nodes.push_back(layout.actors.at(node.name.value));
+    if (!node.joined) roles.unjoined.push_back(roles.nodes.back());
   }
+  if (roles.unjoined == roles.nodes) roles.unjoined.clear();
   for (const OperatorSpec& op : layout.scenario->operators) {
     roles.operators.push_back(layout.actors.at(op.name.value));
   }
@@ -182,10 +184,15 @@ properties::ActorRolesPtr make_roles(const SystemLayout& layout,
     }
   }
   roles.initial_keys.assign(keys.begin(), keys.end());
-  // A node's own claim takes precedence over the views of other nodes.
-  for (const node::NodeState& state : states) {
-    for (std::size_t slot = 0; slot < roles.initial_owner.size(); ++slot) {
-      if (state.config.owner[slot] == state.config.me) roles.initial_owner[slot] = state.config.me;
+  // A node's own claim takes precedence over the views of other nodes, and that of a member over
+  // that of another cluster.
+  for (const bool joined : {false, true}) {
+    for (std::size_t i = 0; i < states.size(); ++i) {
+      if (layout.scenario->nodes[i].joined != joined) continue;
+      const node::DurableState& config = states[i].config;
+      for (std::size_t slot = 0; slot < roles.initial_owner.size(); ++slot) {
+        if (config.owner[slot] == config.me) roles.initial_owner[slot] = config.me;
+      }
     }
   }
   roles.anchor_owner.assign(layout.slots.count(), sim::kNoActor);
@@ -238,7 +245,9 @@ client::ClientsSpecPtr make_clients(const SystemLayout& layout) {
 oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
   oper::Tool tool;
   tool.kind = spec.kind;
-  tool.version = spec.version;
+  const bool falls_back = spec.version == oper::ToolVersion::redis_cli_8_10 &&
+                          select_migration_mode(layout) != node::AtomicMigration::by_target;
+  tool.version = falls_back ? oper::ToolVersion::redis_cli_7_0 : spec.version;
   tool.slot = spec.slot.value;
   tool.replace = spec.replace;
   tool.unreachable_masters = spec.unreachable_masters;

@@ -1,5 +1,7 @@
 #include "models/scenario/default_checks.h"
 
+#include <algorithm>
+
 namespace slotlab::scenario {
 
 void add_check(Scenario& scenario, sim::Modality modality, const std::string& property,
@@ -27,6 +29,11 @@ std::vector<CheckSpec> make_default_checks(const Scenario& scenario) {
     add("bounded-redirects", sim::Modality::always);
   }
   add("views-agree", sim::Modality::eventually_always);
+  // The others ignore an anchor slot that no replica takes over, although it stops the cluster.
+  const bool can_lose_anchor = std::ranges::any_of(scenario.nodes, [&](const NodeSpec& node) {
+    return node.replica_of && scenario.node(node.replica_of->value)->anchor;
+  });
+  if (can_lose_anchor) add("state-ok", sim::Modality::eventually_always);
   if (!scenario.operators.empty()) add("procedure-done", sim::Modality::leads_to, "no-open-slots");
   return checks;
 }

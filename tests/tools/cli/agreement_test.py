@@ -94,6 +94,31 @@ def test_restart_of_a_replica_excuses_nothing(on_server, file):
     assert file == "documented-fix" or worst(violations, "no-key-loss") == "permanent"
 
 
+@pytest.mark.parametrize(
+    "file, name",
+    [
+        ("unrelated-partition", "no-key-loss"),
+        ("stray-copy", "no-key-loss"),
+        ("stale-read-then-loss-script", "no-lost-writes"),
+    ],
+)
+def test_earlier_excuse_does_not_cover_a_later_loss(on_server, file, name):
+    assert worst(on_server(DATA / f"{file}.yaml"), name) == "permanent"
+
+
+@pytest.mark.parametrize("file", ["stranded-after-failover", "stale-read-then-loss"])
+def test_earlier_excuse_does_not_cover_a_later_loss_in_the_model(slotlab, file):
+    slotlab.expect(1, "permanent", "check", DATA / f"{file}.yaml")
+
+
+def test_anchor_slots_do_not_hide_a_dead_cluster(slotlab, write_file):
+    text = (DATA / "no-majority.yaml").read_text()
+    assert rate_by_check(slotlab, write_file(text), "state-ok") == "permanent"
+    slotlab.expect(0, "PASS", "check", write_file(text.replace("max: 2", "max: 1")))
+    no_replica = text.replace("[B, C], max: 2", "A") + "check: {eventually-always: [state-ok]}\n"
+    assert rate_by_check(slotlab, write_file(no_replica), "state-ok") == "documented"
+
+
 def test_key_deleted_at_startup_is_not_excused_by_the_crash(slotlab, write_file):
     text = (ROOT / "scenarios/failover/guarded.yaml").read_text()
     faults = text[text.index("faults:") : text.index("max-delays:")]
@@ -114,6 +139,31 @@ def test_quiescence_scales_with_the_node_timeout(slotlab, write_file):
 
 def test_other_cluster_is_not_a_disagreement(on_server):
     assert on_server(DATA / "two-clusters.yaml") == []
+
+
+TWO_CLUSTERS = """title: t
+cluster:
+  A: {slots: [7, anchor]}
+  B: {slots: [anchor]}
+  X: {joined: false, epoch: 9}
+operator:
+  fair: true
+  steps:
+    - {step: claim, to: X, send: CLUSTER ADDSLOTS 7}
+"""
+
+
+@pytest.mark.parametrize(
+    "steps, severity",
+    [("", None), ("    - {step: lose, to: A, send: CLUSTER SETSLOT 7 NODE B}\n", "permanent")],
+)
+def test_other_cluster_neither_causes_nor_hides_a_failure(
+    slotlab, on_server, write_file, steps, severity
+):
+    path = write_file(TWO_CLUSTERS + steps)
+    assert worst(on_server(path)) == severity
+    assert rate_by_check(slotlab, path, "slot-has-owner") == severity
+    assert slotlab.run("check", path).returncode == (1 if severity else 0)
 
 
 def test_script_without_a_successful_step(slotlab, live_options):

@@ -139,7 +139,6 @@ void History::observe(const std::string& name, const std::vector<std::string>& k
     record.unreadable.insert(keys.begin(), keys.end());
     return;
   }
-  const bool is_healthy = !record.is_stale() && !cluster_.is_partitioned(name);
   for (const std::string& key : keys) {
     const auto entry = stored->find(key);
     update_key(name, key, entry == stored->end() ? nullptr : &entry->second);
@@ -149,10 +148,34 @@ void History::observe(const std::string& name, const std::vector<std::string>& k
         if (!stale->holds(key, element)) add_risk(key, element, record.replacement->facts);
       }
     }
-    if (!is_healthy || !risks_.contains(key) || !record.owns(key)) continue;
+    if (!risks_.contains(key) || !is_healthy_owner(name, key)) continue;
     for (auto& [content, facts] : risks_.at(key)) {
       if (record.holds(key, content)) facts.was_served_later = true;
     }
+  }
+}
+
+// A partition may keep an owner from learning of another's claim.
+bool History::is_healthy_owner(const std::string& name, const std::string& key) const {
+  const NodeRecord& record = nodes_.at(name);
+  const auto is_rival = [&](const auto& entry) {
+    return entry.first != name && !entry.second.is_stale() && entry.second.serves(key);
+  };
+  return record.owns(key) && !record.is_stale() &&
+         !(cluster_.is_partitioned(name) && std::ranges::any_of(nodes_, is_rival));
+}
+
+// Reads the masters that had something which a fault may have destroyed on another node.
+void History::observe_risks() {
+  for (const auto& [name, record] : nodes_) {
+    std::vector<std::string> keys;
+    for (const auto& [key, risks] : risks_) {
+      const auto is_held = [&node = record, &id = key](const auto& risk) {
+        return !risk.second.was_served_later && node.holds(id, risk.first);
+      };
+      if (record.owns(key) && std::ranges::any_of(risks, is_held)) keys.push_back(key);
+    }
+    if (!keys.empty() && !record.is_stale()) observe(name, keys);
   }
 }
 
@@ -193,6 +216,7 @@ void History::record_deletion(const std::string& node) {
 void History::on_fault(const sim::Fault& fault) {
   if (fault.recovery || !nodes_.contains(fault.actor)) return;
   was_disrupted_ = true;
+  observe_risks();
   for (const std::string& name : {fault.actor, fault.peer}) {
     if (!nodes_.contains(name)) continue;
     NodeRecord& record = nodes_.at(name);
@@ -288,6 +312,7 @@ void History::record_command(const std::string& node, const protocol::Args& args
   }
   // A server does not reply while it executes MIGRATE.
   if (command == "MIGRATE" || record.is_stale() || !risks_.empty()) observe(node, keys_);
+  observe_risks();
 }
 
 void History::record_write(const std::string& name, const std::string& key,

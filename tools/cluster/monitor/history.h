@@ -90,6 +90,8 @@ class History final : private ClusterListener {
   void replace(const std::string& name, const std::string& successor, protocol::Slot slot);
 
   void observe(const std::string& name, const std::vector<std::string>& keys);
+  void observe_risks();
+  bool is_healthy_owner(const std::string& name, const std::string& key) const;
   void observe_persistence(const std::string& name);
   void update_key(const std::string& name, const std::string& key, const StoredKey* stored);
   std::optional<Elements> read_elements(const std::string& name, const std::string& key);

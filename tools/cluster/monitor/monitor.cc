@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "models/protocol/key_slot.h"
 #include "models/scenario/script.h"
@@ -217,18 +218,25 @@ properties::Rating Monitor::rate(const std::string& property, const ClusterSnaps
     return evaluate(property, members, part).verdict == sim::Verdict::holds;
   };
   SlotRanges rest = slots;
+  std::map<protocol::Slot, properties::Rating> excuses;  // by the first slot of each lost master
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !node.view) continue;
-    if (property != "slot-has-owner" && property != "views-agree") break;
+    if (property != "slot-has-owner" && property != "views-agree" && property != kStateOk) break;
+    const SlotRanges& owned = node.view->myself().slots;
     const properties::Rating rating =
         properties::classify({.subject = "its slots",
                               .holder = node.name,
                               .holder_was_master = node.view->myself().master,
                               .holder_is_gone = true,
                               .is_only_copy = !has_surviving_replica(node, members)});
-    if (rating.excuse.empty()) continue;
-    rest = subtract_ranges(std::move(rest), node.view->myself().slots);
-    if (holds_in(rest)) return rating;
+    if (rating.excuse.empty() || owned.empty()) continue;
+    if (property == kStateOk &&
+        evaluate("slot-has-owner", members, owned).verdict == sim::Verdict::violated) {
+      return rating;
+    }
+    excuses.emplace(owned.front().first, rating);
+    rest = subtract_ranges(std::move(rest), owned);
+    if (property != kStateOk && holds_in(rest)) return excuses.begin()->second;
   }
   task.is_partitioned =
       property != "slot-has-owner" && std::ranges::any_of(members.nodes, [&](const auto& node) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "models/client/client.h"
+#include "models/properties/clients.h"
 #include "models/protocol/key_slot.h"
 #include "tools/analysis/fuzz/server/mechanisms.h"
 
@@ -69,12 +70,14 @@ std::vector<protocol::SlotRange> list_checked_slots(const RunContext& context,
   return slots;
 }
 
+const client::Clients& get_clients(const properties::ActorRoles& roles, const ActorGroup& actors) {
+  return dynamic_cast<const client::Clients&>(actors.actor(roles.clients));
+}
+
 // Returns the history of every initial key and every key of the clients.
 std::map<std::string, client::Register> collect_registers(const properties::ActorRoles& roles,
                                                           const ActorGroup& actors) {
-  if (roles.clients != sim::kNoActor) {
-    return dynamic_cast<const client::Clients&>(actors.actor(roles.clients)).state().registers;
-  }
+  if (roles.clients != sim::kNoActor) return get_clients(roles, actors).state().registers;
   std::map<std::string, client::Register> registers;
   for (const auto& [slot, key] : roles.initial_keys) {
     registers.emplace(key, client::Register(client::kInitialValue));
@@ -201,22 +204,24 @@ PropertyChecks::Result PropertyChecks::read_client_values(properties::Rating& ra
     if (history.has_invalid_read()) {
       result = evaluate_on_actors("linearizable");
       rating = wrong_reads_[key];
-    } else {
-      if (!history.is_exact()) note_unknown("a key's history is too ambiguous");
-      const auto reply = reader.read({"GET", key});
-      if (!reply) {
-        note_unknown("no node serves a key");
-        continue;
-      }
-      client::RegisterValue value;
-      if (reply->type != protocol::Reply::Type::nil) value = reply->text;
-      const std::set<client::RegisterValue> valid = history.possible_values();
-      if (valid.contains(value)) continue;
-      rating = run_history.rate_wrong_read(key, valid, /*is_final=*/true);
-      result = {Verdict::violated,
-                fmt::format("{}: expected {}, read {}", key, client::format_value(valid),
-                            client::format_value(value))};
+      if (rating.excuse.empty()) break;
     }
+    if (!history.is_exact()) note_unknown("a key's history is too ambiguous");
+    const auto reply = reader.read({"GET", key});
+    if (!reply) {
+      note_unknown("no node serves a key");
+      continue;
+    }
+    client::RegisterValue value;
+    if (reply->type != protocol::Reply::Type::nil) value = reply->text;
+    const std::set<client::RegisterValue> valid =
+        history.is_violated() ? properties::list_final_values(get_clients(roles_, actors_), key)
+                              : history.possible_values();
+    if (valid.contains(value)) continue;
+    rating = run_history.rate_wrong_read(key, valid, /*is_final=*/true);
+    result = {Verdict::violated,
+              fmt::format("{}: expected {}, read {}", key, client::format_value(valid),
+                          client::format_value(value))};
     if (rating.excuse.empty()) break;
   }
   return result;

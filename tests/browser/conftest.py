@@ -31,6 +31,8 @@ class Browser(webdriver.Chrome):
         """Loads Slotlab's page, even if only the fragment changes."""
         self.get("about:blank")
         self.get(url)
+        # The widest font that the page may get, and the same one on every machine.
+        self.execute_script("document.documentElement.style.setProperty('--sans', 'DejaVu Sans')")
         self.wait_until_idle()
 
     def evaluate(self, expression):

@@ -11,11 +11,33 @@ from harness import ROOT, WRONG_ORDER, serve_page
 LEVELS = [path.read_text() for path in sorted((ROOT / "tools/cli/web/levels").glob("*.yaml"))]
 AXE = ROOT / "build/browser/node_modules/axe-core/axe.min.js"
 STEP_4 = "B> CLUSTER SETSLOT 749 NODE B"
-# The elements whose content does not fit.
-CLIPPED = """[...document.querySelectorAll('html, #task-body, #cluster, .card, #crash-grid')]
-    .filter((e) => e.scrollWidth > e.clientWidth ||
-                   (e.scrollHeight > e.clientHeight && innerWidth > 860))
-    .map((e) => e.id || e.className || e.tagName)"""
+# Lists what does not fit. On a wide screen nothing may scroll, and the cards keep their full size.
+CLIPPED = """(() => {
+    const all = (selector) => [...document.querySelectorAll(selector)];
+    const wide = innerWidth > 860 ? all : () => [];
+    return [
+        ...all('html, #task-body, #cluster, .card, #outcome, #crash-grid')
+            .filter((e) => e.scrollWidth > e.clientWidth),
+        ...wide('html, #task, #task-body, #stage, #cluster, #crash-grid')
+            .filter((e) => e.scrollHeight > e.clientHeight),
+        ...wide('#shards').filter((e) => e.style.zoom < 1),
+        ...wide('#task-body').filter((e) => e.style.zoom < 0.85),
+    ].map((e) => e.id || e.className || e.tagName);
+})()"""
+# Visits each position of the run, and returns [caption, clipped elements, text] for each.
+VISIT_RUN = f"""(async () => {{
+    const slider = document.querySelector('#position');
+    const states = [];
+    for (let i = 0; i <= slider.max; ++i) {{
+        slider.value = i;
+        slider.dispatchEvent(new Event('input'));
+        do await new Promise((resolve) => setTimeout(resolve));
+        while (Number(document.body.dataset.busy));
+        const read = (selector) => document.querySelector(selector).innerText;
+        states.push([read('#narration'), {CLIPPED}, read('main')]);
+    }}
+    return states;
+}})().then(arguments[0])"""
 # The level that explains each term. No earlier level may show it.
 TERMS = {
     2: "hash tag|CROSSSLOT",
@@ -24,7 +46,8 @@ TERMS = {
     7: "master|replica|failover|message|settle|CLUSTERDOWN",
     9: "epoch|heartbeat",
     10: "collision",
-    14: "counterexample|checker",
+    13: "atomic|Valkey",
+    14: "counterexample|checker|procedure",
 }
 
 
@@ -66,11 +89,35 @@ def is_solved(page):
     return "solved" in page.text("#kicker")
 
 
+def list_later_terms(text, number):
+    later = [terms for level, terms in TERMS.items() if level > number]
+    return [word for terms in later for word in re.findall(terms, text, re.I)]
+
+
 def assert_readable(page, number):
     assert page.evaluate(CLIPPED) == [], number
     text = page.evaluate("document.querySelector('main').innerText")
-    later = [terms for level, terms in TERMS.items() if level > number]
-    assert [word for terms in later for word in re.findall(terms, text, re.I)] == [], number
+    assert list_later_terms(text, number) == [], number
+
+
+def assert_run_is_readable(page, number):
+    states = page.execute_async_script(VISIT_RUN)
+    assert len(states) > 1
+    for caption, clipped, text in states:
+        assert (clipped, list_later_terms(text, number or 14)) == ([], []), (number, caption)
+
+
+def split_settle(server, number, lines):
+    """Replaces each `settle` with a `next` for each change."""
+    result = []
+    entry = server.call("open", level=LEVELS[number])["entries"][0]
+    for line in lines:
+        for each in ["next"] * 200 if line == "settle" else [line]:
+            if line == "settle" and entry["next_ms"] is None:
+                break
+            entry = server.call("run", level=LEVELS[number], lines=result, input=each)
+            result.append(each)
+    return result
 
 
 @pytest.fixture(params=("native", "wasm"))
@@ -90,7 +137,7 @@ def write_procedure(page):
     page.find("#procedure-text").send_keys("B> CLUSTER NODES until greatest-epoch A\n")
     page.click("#check")
     assert "Not safe. B crashes" in page.text("#feedback")
-    assert page.evaluate(CLIPPED) == []
+    assert_run_is_readable(page, 14)
     page.click("#hint")
     assert "B1> CLUSTER NODES until owner 749 B after line 5" in page.text("#feedback")
     page.click("#apply-hint")
@@ -115,6 +162,40 @@ def test_every_level_is_solved_and_fits(each_engine, server):
         browser.wait(lambda: not is_solved(browser))
     browser.open(browser.current_url)
     assert browser.text("#solved-count") == "14/14"
+
+
+def test_every_state_of_every_solution_fits(page, server):
+    for number in range(14):
+        level = server.call("open", level=LEVELS[number])["info"]["level"]
+        lines = level["solution"] or [*(s for _, s in level["steps"][:4]), "crash B", "settle"]
+        go_to(page, level=number or "sandbox", do="\n".join(split_settle(server, number, lines)))
+        assert_run_is_readable(page, number)
+        if number > 0:
+            page.click("#restart")
+            page.click("#solution")
+            assert_readable(page, number)
+
+
+def test_a_low_window_shrinks_the_cards_and_the_task(page):
+    page.emulate(1366, 640)
+    go_to(page, level=7)
+    page.click("#solution")
+    assert set(page.evaluate(CLIPPED)) <= {"shards", "task-body"}
+    assert page.evaluate("(({scrollHeight: a, clientHeight: b}) => a <= b)(window['task-body'])")
+
+
+def test_the_default_button_follows_the_task_and_solves_only_level_3(page):
+    offers = {}
+    for number in range(1, 14):
+        go_to(page, level=number)
+        for _ in range(6):
+            if label := page.text("#run-step"):
+                offers[number] = offers.get(number, "") + label[-1]
+                page.click("#run-step")
+        if page.find("#settle").is_displayed() and page.find("#settle").is_enabled():
+            page.click("#settle")
+        assert is_solved(page) == (number == 3), number
+    assert offers == {3: "123456", 6: "2", 7: "5", 8: "45", 10: "45", 13: "1"}
 
 
 def test_a_cell_of_the_crash_map_replays_its_run(each_engine):
@@ -158,6 +239,7 @@ def test_the_sandbox_exports_a_run_that_a_server_confirms(page, slotlab, write_f
     enter(page, "crash B", "settle")
     assert "B1 replaces B" in page.text("#narration")
     assert "Slot 749 is not among them: it belongs to A" in page.text("#narration")
+    assert "Only B had alice and {alice}:cart" in page.text("#narration")
     page.click("#open-export")
     script = "fetch(arguments[0].href).then((response) => response.text()).then(arguments[1])"
     trace = write_file(page.execute_async_script(script, page.find("[download]")), "run.trace")
@@ -166,6 +248,10 @@ def test_the_sandbox_exports_a_run_that_a_server_confirms(page, slotlab, write_f
 
 def test_the_console_completes_repeats_and_shows_text_as_text(page):
     go_to(page, level=1)
+    page.click("[data-node=C]")
+    page.press("GET bob", Keys.ENTER)
+    assert "C> GET bob" in page.text("#log") and "MOVED 8955 B" in page.text(".selected .exchange")
+    page.click("[data-node=A]")
     page.press("clu", Keys.TAB, "keys", Keys.TAB, "bob", Keys.ENTER, Keys.UP, Keys.ENTER)
     assert page.text("#log").count("(integer) 8955") == 2
     enter(page, "SET {alice}<img/src=x> 1", "crsh B")
@@ -199,6 +285,22 @@ def test_messages_move(page):
     enter(page, "deliver B C")
     page.wait_for_text("#narration", "C learns that B owns slot 749")
     assert page.evaluate("window.hasMoved")
+
+
+def test_the_log_and_the_task_do_not_run_ahead_of_the_picture(page):
+    page.emulate(motion="no-preference")
+    go_to(page, level=7, do="A> CLUSTER SETSLOT 749 NODE B\ncrash B")
+    page.execute_script("""window.seen = new Set();
+        new MutationObserver(() => {
+            const has = (selector, text) =>
+                document.querySelector(selector).textContent.includes(text);
+            const isPromoted = has('[data-node=B1]', 'master');
+            seen.add(isPromoted === has('#log', 'B1 replaces B'));
+            seen.add(isPromoted || !has('#kicker', 'solved'));
+        }).observe(document.body, {childList: true, subtree: true})""")
+    enter(page, "settle")
+    page.wait(lambda: is_solved(page))
+    assert page.evaluate("[...seen]") == [True]
 
 
 def test_show_writes_a_page_that_replays_without_an_engine(browser, slotlab, tmp_path):

@@ -1,7 +1,7 @@
 // The console: its log, history and completion.
 
 import { byId, el, hues, nodeName, setChildren } from "./dom.js";
-import { goTo, runLine } from "./controls.js";
+import { finishAnimation, goTo, runLine } from "./controls.js";
 import { catalog, hasEngine } from "./engine.js";
 import { formatOperatorReply, narrateFrames, splitLine } from "./narration.js";
 import { findNode } from "./slots.js";
@@ -20,12 +20,13 @@ function drawLine(line, kind = "") {
   return el("div", { class: kind }, nodeName(node), `> ${command}`);
 }
 
-function drawEntry(entry) {
+// Of the current entry, only the first `frameCount` events appear.
+function drawEntry(entry, frameCount) {
   const isTaken = entry.line.startsWith("take ");
   const isCommand = Boolean(splitLine(entry.line).node);
   const rows = isTaken ? [] : [drawLine(entry.line)];
   const sentences = narrateFrames(entry);
-  entry.frames.forEach((frame, i) => {
+  entry.frames.slice(0, entry === app.current ? frameCount : Infinity).forEach((frame, i) => {
     if (!isCommand && !findNode(frame.cluster, frame.from) && findNode(frame.cluster, frame.to)) {
       rows.push(drawLine(`${frame.to}> ${frame.description}`));
       rows.push(frame.replies.map((reply) => drawReply(formatOperatorReply(reply).slice(0, 600))));
@@ -38,8 +39,14 @@ function drawEntry(entry) {
       rows.push(line !== entry.line && drawLine(line, "earlier"), drawReply(reply));
     }
   });
-  if (isCommand && entry.unanswered.includes(entry.line)) {
+  if ([entry, app.current].every(({ unanswered }) => unanswered.includes(entry.line))) {
     rows.push(el("div", { class: "reply" }, "(no reply yet; let time pass)"));
+  }
+  // On a phone, the task is out of sight of the console.
+  const [was, now] = [entry.parent, entry].map(({ progress }) => progress ?? {});
+  if (entry !== app.current || frameCount === Infinity) {
+    rows.push(now.solved && !was.solved && el("div", { class: "success" }, "✓ Level solved."),
+      now.mistake && !was.mistake && el("div", { class: "error" }, "✗ Dead end. Undo it."));
   }
   return rows;
 }
@@ -48,37 +55,52 @@ export function appendToLog(...rows) {
   byId("log").append(...rows);
   byId("log").scrollTop = byId("log").scrollHeight;
 }
-export const logError = (line, text) =>
+export function logError(line, text) {
+  finishAnimation();
   appendToLog(drawLine(line), el("div", { class: "error" }, text));
+}
 
-export function drawLog() {
+export function drawLog(frameCount = Infinity) {
   const earlier = app.info.setup.map(([line]) => drawLine(line, "earlier"));
   const note = (text) => el("div", { class: "earlier" }, `# ${text}`);
   setChildren(byId("log"),
     earlier.length > 0 && [note("Already sent:"), earlier],
     hasEngine && earlier.length === 0 && note("Type below and press Enter. Up repeats a command."),
     !hasEngine && note("This file only replays the run. To type commands, run: slotlab learn"),
-    listPath().slice(1).map(drawEntry));
+    listPath().slice(1).map((entry) => drawEntry(entry, frameCount)));
   appendToLog();
+}
+
+export function markSelectedNode() {
+  const name = hasEngine && !byId("console").hidden && byId("node").value;
+  for (const card of document.querySelectorAll(".card")) {
+    card.parentElement.classList.toggle("selected", card.dataset.node === name);
+  }
 }
 
 export function selectNode(name) {
   if (name) byId("node").value = name;
   byId("node").className = hues.get(byId("node").value) ?? "";
+  markSelectedNode();
+}
+
+export function talkTo(name) {
+  selectNode(name);
+  input.focus();
 }
 
 export function resetConsole() {
   const names = app.root.cluster.nodes.map(({ name }) => name);
   setChildren(byId("node"), names.map((name) => el("option", { value: name }, `${name}>`)));
-  selectNode(app.level?.node);
+  const asked = listPath().map(({ line = "" }) => splitLine(line).node).findLast(Boolean);
+  selectNode(asked ?? app.level?.node);
   input.value = byId("completions").textContent = "";
 }
 
 export function fillConsole(line) {
   const { node, command } = splitLine(line);
-  selectNode(node);
   input.value = command;
-  input.focus();
+  talkTo(node);
 }
 
 function listControls() {
@@ -100,6 +122,7 @@ function showHelp() {
     ["Tab, Up, Down", "Complete a word; repeat a command"],
   ];
   const text = rows.map(([usage, what]) => `${usage.padEnd(24)} ${what}`).join("\n");
+  finishAnimation();
   appendToLog(drawLine("help"), el("div", { class: "reply" }, text));
 }
 
@@ -130,6 +153,7 @@ function showCompletions() {
   byId("completions").textContent = words.length > 0 ? `Tab: ${words.slice(0, 4).join(" ")}` : "";
 }
 
+new ResizeObserver(() => appendToLog()).observe(byId("log"), { box: "border-box" });
 input.oninput = showCompletions;
 input.onkeydown = (event) => {
   if (event.key === "Tab" && !event.shiftKey && byId("completions").textContent !== "") {

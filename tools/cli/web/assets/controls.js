@@ -1,7 +1,7 @@
 // Executes lines, moves through the run, and animates both.
 
 import { byId, el, isAnimated, setChildren, sleep } from "./dom.js";
-import { logError, selectNode } from "./console.js";
+import { drawLog, logError, selectNode } from "./console.js";
 import { hasEngine } from "./engine.js";
 import { narrateEntry, narrateFrames, splitLine } from "./narration.js";
 import { animateArrival, drawStage } from "./stage.js";
@@ -9,17 +9,23 @@ import { addEntry, app, askAboutSession, enqueue, findLast, listLeaves } from ".
 import { listPath, select, shows } from "./state.js";
 
 let animation = 0; // identifies the running animation; any other change ends it
+let isAnimating = false;
 
 export function drawCurrent() {
   ++animation;
+  isAnimating = false;
   const entry = app.current;
-  drawStage(entry.cluster, (entry.parent ?? entry).cluster, narrateEntry(entry));
+  const answer = entry.frames.flatMap((frame) => frame.answers).at(-1);
+  drawStage(entry.cluster, (entry.parent ?? entry).cluster, narrateEntry(entry), answer);
 }
+
+export const finishAnimation = () => isAnimating && app.onChange();
 
 // Shows the events of the current entry one by one, in at most about six seconds.
 async function animateEntry() {
   const entry = app.current;
   const id = ++animation;
+  isAnimating = true;
   const duration = Math.min(700, 6000 / entry.frames.length);
   const sentences = narrateFrames(entry);
   for (const [i, frame] of entry.frames.entries()) {
@@ -27,17 +33,18 @@ async function animateEntry() {
     if (id !== animation) return;
     if (i + 1 === entry.frames.length) break;
     drawStage(frame.cluster, (entry.frames[i - 1] ?? entry.parent).cluster, sentences[i].text);
+    drawLog(i + 1);
     await sleep(duration / 2);
     if (id !== animation) return;
   }
-  drawCurrent();
+  finishAnimation();
 }
 
-// The result appears at once in the panels, and after its animation on the stage.
+// The stage, the caption and the log show each event together, when its message arrives.
 function advanceTo(entry) {
-  if (isAnimated()) drawCurrent();
+  finishAnimation();
   select(entry);
-  app.onChange({ keepsStage: isAnimated() });
+  app.onChange({ isArriving: isAnimated() });
   return isAnimated() ? animateEntry() : null;
 }
 
@@ -94,6 +101,7 @@ export function drawTimeControls() {
   byId("next").disabled = byId("settle").disabled = !canPassTime();
   byId("play").disabled = !app.isPlaying && !current.next && !canPassTime();
   byId("play").textContent = app.isPlaying ? "Pause" : "Play";
+  byId("play").classList.toggle("playing", Boolean(app.isPlaying));
   byId("position").max = listPath(findLast()).length - 1;
   byId("position").value = listPath().length - 1;
   const leaves = listLeaves();

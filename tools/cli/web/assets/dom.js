@@ -28,6 +28,17 @@ export function keepFocus(rebuild) {
   document.querySelector(`[data-key="${CSS.escape(key)}"]`)?.focus({ preventScroll: true });
 }
 
+// Scales `content` down, by a quarter at most, until `box` needs no vertical scrolling.
+export function shrinkToFit(box, content = box) {
+  for (let percent = 100; percent >= 75; percent -= 5) {
+    content.style.zoom = percent / 100;
+    if (box.scrollHeight <= box.clientHeight) return;
+  }
+}
+
+export const shorten = (text, length) =>
+  text.length > length ? `${text.slice(0, length - 1)}…` : text;
+
 export const hues = new Map(); // node name -> CSS class of its shard
 export const nodeName = (name) => el("b", { class: `name ${hues.get(name) ?? ""}` }, name);
 

@@ -4,12 +4,13 @@
 //   dialect=NAME
 //   do=LINES, or at=N for the first N lines of the checker's run
 
-import { byId, el, loadStored, setChildren, store } from "./dom.js";
+import { byId, el, loadStored, setChildren, shrinkToFit, store } from "./dom.js";
 import { drawLog, resetConsole } from "./console.js";
 import { drawCurrent, drawTimeControls } from "./controls.js";
 import { drawCrashMap } from "./crashes.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
-import { drawRoutes } from "./stage.js";
+import { splitLine } from "./narration.js";
+import { layOutStage } from "./stage.js";
 import { adopt, app, enqueue, listLines, listPath, listSolved } from "./state.js";
 import { saveProgress, select, shows } from "./state.js";
 import { drawTask, giveFeedback, scheduleReachabilityCheck } from "./task.js";
@@ -27,7 +28,16 @@ function updateLink() {
   history.replaceState(null, "", `#${new URLSearchParams(place)}`);
 }
 
-app.onChange = ({ keepsStage } = {}) => {
+function drawProgress() {
+  const solved = listSolved();
+  byId("solved-count").textContent = `${solved.length}/${catalog.levels.length - 1}`;
+  setChildren(byId("progress"), catalog.levels.map((_, i) => i > 0 && el("i", {
+    class: `${solved.includes(i) ? "done" : ""} ${app.place.level === `${i}` ? "current" : ""}`,
+  })));
+}
+
+// With `isArriving`, an animation of the current entry follows, and calls this again at its end.
+app.onChange = ({ isArriving } = {}) => {
   if (!app.current) return drawTask();
   if (app.level) saveProgress();
   const classes = document.body.classList;
@@ -36,14 +46,16 @@ app.onChange = ({ keepsStage } = {}) => {
   classes.toggle("has-procedure", Boolean(app.level?.procedure));
   byId("procedure").hidden = !app.level?.procedure;
   byId("console").hidden = Boolean(app.level?.procedure);
-  byId("solved-count").textContent = `${listSolved().length}/${catalog.levels.length - 1}`;
   byId("dialect").hidden = byId("open-editor").hidden = app.level?.goals.length > 0;
-  drawTask();
-  drawLog();
-  drawCrashMap();
+  drawLog(isArriving ? 0 : Infinity);
   drawTimeControls();
-  if (!keepsStage) drawCurrent();
   if (!app.replay) updateLink();
+  // The task moves on at once after a command, but does not reveal what time will bring.
+  if (!isArriving || splitLine(app.current.line).node) drawTask();
+  if (isArriving) return;
+  drawProgress();
+  drawCrashMap();
+  drawCurrent();
   scheduleReachabilityCheck();
 };
 
@@ -119,6 +131,7 @@ byId("theme").onclick = () => {
 };
 
 document.body.classList.toggle("replay-only", !hasEngine);
-new ResizeObserver(drawRoutes).observe(byId("cluster"));
+new ResizeObserver(layOutStage).observe(byId("cluster"), { box: "border-box" });
+addEventListener("resize", () => shrinkToFit(byId("task-body")));
 addEventListener("hashchange", openLink);
 openLink();

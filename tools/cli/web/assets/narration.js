@@ -190,8 +190,11 @@ function explainChange(event, before, after) {
     else if (after.slot != null && ["unowned", "open"].includes(kind)) {
       ending = `. Slot ${after.slot} is not among them: it ${text}.`;
     }
-    return say(8, `**${name}** replaces **${was.master}**${epoch} and inherits the slots that ` +
-      `**${was.master}** owned in its view${ending}`);
+    const running = after.nodes.filter((node) => node.status !== "down");
+    const gone = missing(findNode(after, was.master), { keys: running.flatMap((n) => n.keys) });
+    if (gone.length > 0) ending += ` Only **${was.master}** had ${listKeys(gone)}.`;
+    return say(8, `**${name}** replaces **${was.master}**${epoch}. It inherits the slots that ` +
+      `it knew **${was.master}** to own${ending}`);
   }
   if (now.master !== was.master) {
     return say(7, `**${name}** becomes a replica of **${now.master}**, which has won the slots.`);
@@ -232,7 +235,10 @@ export function narrateFrame(frame, before) {
   }
   if (isCommand && findNode(after, frame.to)) {
     if (frame.replies.length === 0) {
-      return say(0, `**${frame.to}** receives \`${frame.description}\` and has not replied yet.`);
+      const [name, target] = frame.description.split(/\s+/);
+      return say(0, /^migrate$/i.test(name) && findNode(after, target)
+        ? `**${frame.to}** sends the keys to **${target}**, and keeps them until it gets OK.`
+        : `**${frame.to}** receives \`${frame.description}\`.`);
     }
     const words = frame.description.split(/\s+/);
     const reply = formatOperatorReply(frame.replies[0]);
@@ -286,7 +292,7 @@ export function labelMessage({ args, text }) {
     "job-snapshot": ["keys", ""],
     "job-ready": ["ready", ""],
     "job-grant": ["handover", ""],
-    "job-close": ["closed", ""],
+    "job-close": ["hung up", ""],
   };
   return labels[type] ?? [text.split(" ").slice(0, 2).join(" "), ""];
 }

@@ -1,15 +1,18 @@
 // Draws the cluster: the slot bar, the nodes, the messages and what a client gets.
 
 import { byId, el, hues, isAnimated, keepFocus, nodeName, rich, setChildren, svg } from "./dom.js";
+import { shorten, shrinkToFit } from "./dom.js";
+import { markSelectedNode, talkTo } from "./console.js";
 import { runLine } from "./controls.js";
 import { openMessages, openNodeMenu } from "./dialogs.js";
 import { hasEngine } from "./engine.js";
-import { labelMessage } from "./narration.js";
+import { labelMessage, splitLine } from "./narration.js";
 import { findNode, formatRange, listSegments, listShownSlots, lookUp } from "./slots.js";
 import { summarizeSlot } from "./slots.js";
 import { app, shows } from "./state.js";
 
 const MAX_CARD_KEYS = 4;
+const MIN_PIN_DISTANCE = 2400; // in slots; closer keys share a label
 let drawn = null; // the cluster on the screen
 
 const tag = (kind, isNew, ...content) =>
@@ -33,13 +36,35 @@ function drawSlots(cluster) {
     const { first, last, kind, owners } = segment;
     const share = (last - first + 1) / total;
     const owner = owners.join(" + ") || "no owner";
-    const label = first === last ? `${first} · ${owner}`
-      : share > 0.2 ? `${owner}: ${formatRange(first, last)}` : share > 0.03 ? owner : "";
+    const long = (text) => el("span", { class: "long" }, text);
+    const range = el("span", { class: "range" }, long(" · slots"), ` ${formatRange(first, last)}`);
+    const label = first === last ? [long("slot "), `${first} · ${owner}`]
+      : [share > 0.03 && el("b", {}, owner), share > 0.2 && range];
     return el("span", {
       class: `${hues.get(owners[0]) ?? ""} ${kind} ${first === last ? "single" : ""}`,
       style: `flex: ${share * 100} 1 0`,
       title: describe(segment),
     }, label);
+  }));
+}
+
+// Marks the slot of each key on the bar, which is to scale in the levels that hide the views.
+function drawPins(cluster) {
+  byId("pins").hidden = shows("views");
+  const keys = shows("views") ? [] : cluster.nodes
+    .flatMap((node) => node.keys.map(([name, , slot]) => ({ name, slot, node: node.name })))
+    .sort((a, b) => a.slot - b.slot);
+  const groups = [];
+  for (const key of keys) {
+    if (key.slot - groups.at(-1)?.[0].slot < MIN_PIN_DISTANCE) groups.at(-1).push(key);
+    else groups.push([key]);
+  }
+  const place = ({ slot, node }) => ({ class: hues.get(node), style: `--at: ${slot / 163.84}%` });
+  setChildren(byId("pins"), keys.map((key) => el("i", place(key))), groups.map((group) => {
+    const [first] = group;
+    const names = group.slice(0, 2).map(({ name }) => shorten(name, 12)).join(", ");
+    return el("span", place(first), names, group.length > 2 && ", …",
+      first.slot === group.at(-1).slot && el("span", { class: "soft long" }, ` → ${first.slot}`));
   }));
 }
 
@@ -49,8 +74,9 @@ function drawView(node, was, slot) {
     isNew: lookUp(node[part], slot) !== lookUp(was[part], slot),
   }));
   return el("p", { class: "row" },
-    el("span", { class: "soft" }, el("span", { class: "long" }, "owner of "), slot),
-    tag(owner.name ? `owner ${hues.get(owner.name)}` : "bad", owner.isNew, owner.name ?? "none"),
+    el("span", { class: "view" }, "thinks ",
+      tag(owner.name ? `owner ${hues.get(owner.name)}` : "bad", owner.isNew, owner.name ?? "none"),
+      ` owns ${slot}`),
     target.name && tag("warn", target.isNew, `migrating to ${target.name}`),
     source.name && tag("warn", source.isNew, `importing from ${source.name}`));
 }
@@ -60,11 +86,9 @@ function drawKeys(node, was, cluster) {
   const weight = (key) => 2 * isNew(key) + (key[2] === cluster.slot);
   const keys = node.keys.length <= MAX_CARD_KEYS ? node.keys
     : node.keys.toSorted((a, b) => weight(b) - weight(a)).slice(0, MAX_CARD_KEYS - 1);
-  const shorten = (text) => (text.length > 16 ? `${text.slice(0, 15)}…` : text);
   return el("p", { class: "row" },
-    keys.map((key) => tag("key", isNew(key), shorten(key[0]),
-      el("span", { class: "soft value" },
-        shows("views") ? ` ${shorten(key[1])}` : ` slot ${key[2]}`))),
+    keys.map((key) => tag("key", isNew(key), shorten(key[0], 16),
+      el("span", { class: "soft value" }, `=${shorten(key[1], 16)}`))),
     node.key_count > keys.length && `+${node.key_count - keys.length}`,
     node.key_count === 0 && el("span", { class: "soft" }, "no keys"));
 }
@@ -77,7 +101,7 @@ function listFlags(node, cluster) {
     !node.master && node.suspects.length > 0 && ["warn", `suspects ${node.suspects.join(", ")}`],
     !node.master && !node.ok && ["bad", "refuses clients"],
     node.votes >= 0 && ["warn", `votes: ${node.votes}`],
-    ...node.jobs.map((job) => ["warn", `${job.import ? "import" : "export"} running`]),
+    ...node.jobs.map((job) => ["warn", job.import ? "receiving a slot" : "sending a slot"]),
     node.writes_paused && ["warn", "writes paused"],
   ].filter(Boolean);
 }
@@ -113,17 +137,21 @@ function drawCard(node, was, cluster, slots) {
     : `${was.epoch} → ${node.epoch}`;
   const flags = listFlags(node, cluster).map(([kind, text]) => tag(kind, false, text));
   const classes = `card ${node.status} ${node.master ? "replica" : ""}`;
-  return el("div", { class: classes, "data-node": node.name },
-    el("div", { class: "row" },
-      el("h2", { class: "name" }, node.name),
+  const isPromoted = !node.master && findNode(app.root.cluster, node.name).master;
+  const onclick = ({ target }) => target.closest("button") || talkTo(node.name);
+  return el("div", { class: classes, "data-node": node.name, onclick },
+    el("div", { class: "row heading" },
+      el("h2", {}, node.name),
       node.status !== "up" ? tag("bad", node.status !== was.status, node.status)
-        : hasRoles && el("span", { class: "soft role" },
-          node.master ? `replica of ${node.master}` : "master"),
+        : isPromoted ? tag("good", Boolean(was.master), "new master")
+        : node.master ? el("span", { class: "soft" }, "replica",
+          el("span", { class: "long" }, ` of ${node.master}`))
+        : el("span", { class: "soft role" }, hasRoles ? "master" : "node"),
       shows("epochs") && !node.master && tag("", node.epoch !== was.epoch, `epoch ${epoch}`),
       drawMenu(node, cluster)),
     shows("state")
       ? [shows("views") && slots.map((slot) => drawView(node, was, slot)),
-        drawKeys(node, was, cluster), flags.length > 0 && el("p", { class: "row" }, flags)]
+        drawKeys(node, was, cluster), flags.length > 0 && el("p", { class: "row flags" }, flags)]
       : el("p", { class: "soft" }, "Its view and keys are hidden. Ask it in the console."));
 }
 
@@ -157,8 +185,23 @@ function drawInbox(node, cluster) {
         `+${messages.length - 1}`));
 }
 
+// Shows the last command and its reply under the node that has answered.
+function drawExchange(name, [line, reply] = [""]) {
+  const { node, command } = splitLine(line);
+  if (node !== name) {
+    return el("div", { class: "exchange" }, el("p", { class: "next" }, "Your commands go here"));
+  }
+  const [, target] = reply.match(/^\(error\) (?:MOVED|ASK) \d+ (\S+)/) ?? [];
+  const kind = target ? "warn" : reply.startsWith("(error)") ? "bad" : "good";
+  const text = reply.replace(/^\(error\) /, "").replaceAll(/\s+/g, " ");
+  return el("div", { class: "exchange" },
+    el("p", { "data-target": target },
+      el("code", {}, shorten(command, 60)),
+      el("code", { class: kind }, kind === "bad" ? text.split(" ")[0] : shorten(text, 28))));
+}
+
 // A node keeps the place of its initial role, so that a failover moves nothing.
-function drawNodes(cluster, before) {
+function drawNodes(cluster, before, answer) {
   const initial = app.root.cluster.nodes;
   const masters = initial.filter((node) => !node.master);
   const rows = masters.map(() => 0);
@@ -170,23 +213,27 @@ function drawNodes(cluster, before) {
     const node = findNode(cluster, first.name);
     const style = `grid-area: ${++rows[column]} / ${column + 1}`;
     return el("div", { class: `place ${hues.get(node.name)}`, style },
-      drawInbox(node, cluster), drawCard(node, findNode(before, node.name), cluster, slots));
+      drawInbox(node, cluster), drawCard(node, findNode(before, node.name), cluster, slots),
+      replicas.length === 0 && app.level && drawExchange(node.name, answer));
   }));
+  markSelectedNode();
 }
 
-export function drawRoutes() {
+// Scales the cards to the stage, and connects them.
+export function layOutStage() {
   if (!drawn) return;
-  const origin = byId("shards").getBoundingClientRect();
-  const top = origin.top - byId("shards").offsetTop;
+  shrinkToFit(byId("cluster"), byId("shards"));
+  const origin = byId("routes").getBoundingClientRect();
   const measure = (element) => {
     const { left, width, height, y } = element.getBoundingClientRect();
-    return { x: left - origin.left + width / 2, top: y - top, bottom: y - top + height, width };
+    const top = y - origin.top;
+    return { x: left - origin.left + width / 2, top, bottom: top + height, width };
   };
   const paths = [];
   for (const node of drawn.nodes.filter((each) => each.master && findCard(each.master))) {
     const [a, b] = [node.master, node.name].map((name) => measure(findCard(name)))
       .sort((p, q) => p.top - q.top);
-    const x = b.x - b.width / 2 + 14;
+    const x = b.x - b.width / 2 + 22;
     if (Math.abs(a.x - b.x) > 20) continue;
     const d = `M${x} ${a.bottom} V${b.top}`;
     paths.push(svg("path", { d, class: `replication ${hues.get(node.name)}` }));
@@ -201,12 +248,22 @@ export function drawRoutes() {
     const d = `M${x} ${y} Q${x} ${middle} ${to.x - (side * to.width) / 2} ${middle}`;
     paths.push(svg("path", { d, class: element.className.replace("message", "") }));
   }
+  const redirection = byId("shards").querySelector("[data-target]");
+  if (redirection?.offsetParent && findCard(redirection.dataset.target)) {
+    const [from, to] = [redirection, findCard(redirection.dataset.target)].map(measure);
+    const side = Math.sign(to.x - from.x);
+    const [x, y] = [to.x - side * to.width * 0.4, to.bottom + 3];
+    const start = `M${from.x + (side * from.width) / 2} ${from.bottom - 15}`;
+    const d = `${start} Q${x} ${from.bottom - 15} ${x} ${y}`;
+    paths.push(svg("path", { d, class: "redirect" }),
+      svg("polygon", { points: `${x},${y - 2} ${x - 6},${y + 9} ${x + 6},${y + 9}` }));
+  }
   setChildren(byId("routes"), paths);
 }
 
 function drawProbe({ key, hops, loops }) {
   return el("p", { class: "row" },
-    el("span", { class: "soft long" }, "A client's"), el("code", {}, `GET ${key}`),
+    el("code", {}, `GET ${key}`),
     hops.slice(0, 4).map(([name, reply], i) => {
       const error = reply.match(/^\(error\) (\S+)/)?.[1];
       const kind = ["MOVED", "ASK"].includes(error) ? "warn" : reply[0] === '"' ? "good" : "bad";
@@ -227,7 +284,10 @@ function drawOutcome(cluster) {
   const kinds = { owned: "good", unowned: "bad", unserved: "bad" };
   byId("slot-status").className = violation ? "bad" : (kinds[summary?.kind] ?? "warn");
   byId("slot-status").textContent = text ?? "";
-  setChildren(byId("probes"), isShown && cluster.probes.map(drawProbe));
+  setChildren(byId("probes"), isShown && cluster.probes.length > 0 && [
+    el("span", { class: "soft" }, "A client gets now"),
+    el("div", {}, cluster.probes.map(drawProbe))]);
+  byId("outcome").hidden = !isShown && !violation;
 }
 
 function offsetBetween(from, to) {
@@ -257,16 +317,17 @@ export async function animateArrival(frame, duration) {
   moving.remove();
 }
 
-// Highlights what differs from `before`.
-export function drawStage(cluster, before, sentence) {
+// Highlights what differs from `before`. `answer` is the last [line, reply], if there is one.
+export function drawStage(cluster, before, sentence, answer) {
   const known = new Set(drawn?.messages.map(identifyMessage));
   drawn = cluster;
   setChildren(byId("narration"), rich(sentence));
   byId("clock").textContent = `${((cluster.ms - app.root.cluster.ms) / 1000).toFixed(3)} s`;
   drawSlots(cluster);
-  keepFocus(() => drawNodes(cluster, before));
+  drawPins(cluster);
+  keepFocus(() => drawNodes(cluster, before, answer));
   drawOutcome(cluster);
-  drawRoutes();
+  layOutStage();
   for (const message of isAnimated() ? cluster.messages : []) {
     const element = findMessage(identifyMessage(message));
     if (!element || known.has(identifyMessage(message))) continue;

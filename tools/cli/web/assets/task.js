@@ -1,6 +1,6 @@
 // The task panel: a level's text, goals, steps and hints, or the checker's result for a scenario.
 
-import { byId, el, keepFocus, paragraphs, rich, setChildren, store } from "./dom.js";
+import { byId, el, keepFocus, paragraphs, rich, setChildren, shrinkToFit, store } from "./dom.js";
 import { fillConsole } from "./console.js";
 import { goTo, play, runLine } from "./controls.js";
 import { leaveReplay } from "./crashes.js";
@@ -12,7 +12,7 @@ import { select } from "./state.js";
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
 const action = (id, label, onclick, kind = "quiet") =>
   el("button", { id, class: kind, "data-key": id, onclick }, label);
-const toSentence = (text) => `${text[0].toUpperCase()}${text.slice(1)}.`;
+const toSentence = (text) => `${text[0].toUpperCase()}${text.slice(1).replace(/\.$/, "")}.`;
 
 export function giveFeedback(kind, text, lines) {
   app.feedback = { kind, text, lines };
@@ -111,7 +111,15 @@ function drawFeedback() {
       el("button", { class: "line", onclick: () => fillConsole(line) }, line))),
     lines?.length > 1 && action("run-solution", "Run it", () => lines.forEach(runLine), ""),
     apply && action("apply-hint", "Do it", apply, ""),
-    kind === "stuck" && action("undo-mistake", "↶ Undo that", () => goTo(findLastGood), ""));
+    kind === "stuck" && action("undo-mistake", "↶ Undo that", () => goTo(findLastGood), "primary"));
+}
+
+// Returns the index of the step that the default button runs, or -1. A level offers only the steps
+// of its solution, in that order.
+function findOfferedStep({ steps, solution }, done) {
+  const lines = steps.map(([, line]) => line);
+  const order = (solution.length > 0 ? solution : lines).map((line) => lines.indexOf(line));
+  return order.find((i) => i >= 0 && !hasBit(done, i)) ?? -1;
 }
 
 function drawLevel() {
@@ -123,7 +131,8 @@ function drawLevel() {
   byId("kicker").textContent =
     number ? `Level ${number} of ${last}${solved ? " · solved" : ""}` : "Free play";
   byId("title").textContent = level.title;
-  setChildren(byId("intro"), paragraphs(solved ? level.lesson : level.intro));
+  setChildren(byId("intro"), solved && el("h3", {}, "What you have learned"),
+    paragraphs(solved ? level.lesson : level.intro));
   setChildren(byId("goals"), level.goals.map((text, i) => {
     const isDone = solved || hasBit(goals, i);
     return el("li", { class: isDone ? "done" : "" },
@@ -131,7 +140,7 @@ function drawLevel() {
         isDone && "✓"),
       el("span", {}, rich(text)));
   }));
-  const next = level.steps.findIndex((_, i) => !hasBit(steps, i));
+  const next = solved || mistake ? -1 : findOfferedStep(level, steps);
   setChildren(byId("steps"), level.steps.map(([text, line], i) =>
     el("li", { class: hasBit(steps, i) ? "done" : i === next ? "current" : "" },
       el("button", { "data-key": `step ${i}`, title: line, onclick: () => fillConsole(line) },
@@ -145,12 +154,12 @@ function drawLevel() {
   if (level.procedure) {
     const reveal = () => (byId("procedure-text").value = level.solution.join("\n"));
     return [action("check", "Check it", checkProcedure, "primary"),
-      action("hint", "Hint", requestProcedureHint), action("solution", "Solution", reveal)];
+      action("hint", "Hint", requestProcedureHint, ""), action("solution", "Solution", reveal)];
   }
   const runNext = () => runLine(level.steps[next][1]);
   return [
     next >= 0 && action("run-step", `Run step ${next + 1}`, runNext, "primary"),
-    number > 0 && !mistake && [action("hint", "Hint", () => requestHint(1)),
+    number > 0 && !mistake && [action("hint", "Hint", () => requestHint(1), ""),
       action("solution", "Solution", () => requestHint(Infinity))],
     restart,
   ];
@@ -183,8 +192,10 @@ function drawScenario() {
   setChildren(byId("intro"),
     el("p", {}, info.description),
     run && [
-      section("Result", run.violation ? `${run.violation} (${run.severity || "violated"})`
-        : run.origin),
+      run.violation
+        ? el("p", { class: `result ${run.severity === "permanent" ? "bad" : "warn"}` },
+          `${run.violation} (${run.severity || "violated"})`.replace(/^slot/, "Slot"))
+        : section("Result", run.origin),
       section("Cause", run.cause),
       run.assumptions && el("details", {}, el("summary", {}, "Assumptions"), run.assumptions),
     ]);
@@ -213,4 +224,5 @@ export function drawTask() {
     drawnActions = signature;
     drawFeedback();
   });
+  shrinkToFit(byId("task-body"));
 }

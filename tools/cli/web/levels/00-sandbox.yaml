@@ -1,7 +1,9 @@
 title: Sandbox
 intro: |
-  Three masters with one replica each. Send any command to any node, and use a node's **⋯** menu
-  to crash, pause or disconnect it. Time passes only when you let it.
+  Three masters with one replica each. Send any command to any node, and use a node's **⋯** menu to
+  crash, pause or disconnect it. Time passes only when you let it.
+
+  For example: run steps 1 to 4, crash B, and let it settle.
 slot: 749
 crash-map: [operator, A, B]
 scenario: |

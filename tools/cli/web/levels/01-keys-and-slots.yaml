@@ -3,14 +3,18 @@ intro: |
   A Redis Cluster spreads its keys over several servers, called **nodes**. This one has three: A, B
   and C.
 
-  A hash function turns each key's name into a number from 0 to 16383, the key's **slot**. Each
-  node **owns** a range of slots, shown in the coloured bar, and stores only their keys.
+  A fixed formula, the **hash**, turns each key's name into a number from 0 to 16383: the key's
+  **slot**. Each node **owns** a range of slots, shown in the coloured bar, and stores only their
+  keys.
 
-  Type `SET alice 1` in the console. Then try `SET bob 2` and `SET eve 3`. A command goes to
-  the node at the left of the input line. If that node refuses a key, choose another one there.
+  Type `SET alice 1` in the dark console. Then try `SET bob 2` and `SET eve 3`. Your commands go to
+  A. To send them to another node, click that node.
 lesson: |
   The name of a key decides its slot, and the slot decides its node. A node that does not own the
-  slot replies **MOVED** and names the owner. Client libraries follow such **redirections** for you.
+  slot replies **MOVED** and names the owner.
+
+  A program that sends commands is a **client**. Real clients follow such **redirections** by
+  themselves.
 
   `CLUSTER KEYSLOT bob` shows the slot of any key.
 hide: [epochs, time, views]

@@ -3,8 +3,8 @@ intro: |
   `MGET` reads several keys at once. In a cluster, they must all be in the same slot. See what
   `MGET alice bob` does.
 
-  If a key's name has a part in braces, only that part, the **hash tag**, is hashed. So
-  `{alice}:cart` is always in the same slot as `alice`.
+  If a key's name has a part in braces, that part alone decides the slot. It is called the **hash
+  tag**. So `{alice}:cart` is always in the same slot as `alice`.
 
   Store such a key, then read it together with `alice`. You start on B; follow any MOVED reply.
 lesson: |

@@ -1,14 +1,16 @@
 title: Move a slot
 intro: |
-  Move slot 749 from A, the **source**, to B, the **destination**, in the six steps of the Redis
-  documentation. `CLUSTER SETSLOT` changes one node; `MIGRATE` moves keys.
+  Move slot 749 from A, the **source**, to B, the **destination**. That takes the six steps below;
+  the button runs them one by one.
 
-  Each node has its own **view** of who owns the slot, and **claims** it if that is itself. During
-  the move, the slot is **open**: for keys that have left, A replies **ASK**, which means "try B".
+  Each node has its own **view** of who owns the slot, and **claims** the slot if it thinks that it
+  does. `CLUSTER SETSLOT` changes the view of one node, and `MIGRATE` moves keys.
+
+  During the move, the slot is **open**: for a key that has left, A replies **ASK**, which means
+  "try B". Watch what a client gets.
 lesson: |
   Steps 1 and 2 open the slot: B is **importing** it and A is **migrating** it. Step 3 moves the
-  keys that follow `KEYS`; `"" 0 5000` are fixed arguments and a timeout. Steps 4 to 6 change the
-  owner in each view, and close the slot.
+  keys that follow `KEYS`. Steps 4 to 6 change the owner in each view, and close the slot.
 
   A client could read both keys at every moment. The next levels show how.
 hide: [epochs, time]

@@ -4,7 +4,7 @@ intro: |
   owns the slot and has the other key.
 
   A answers **ASK** for a key that it no longer has. That means "try B, just this once". B does not
-  own the slot yet, so it serves you only if you send `ASKING` right before your command.
+  own the slot yet, so it serves you only if you send it the command `ASKING` right before.
 
   Start with `GET alice` on A.
 lesson: |

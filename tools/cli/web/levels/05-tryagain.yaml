@@ -1,16 +1,19 @@
 title: TRYAGAIN
 intro: |
-  The slot is open, and both keys are still on A. `MGET alice {alice}:cart` works now. What if the
-  two keys are on different nodes?
+  The slot is open, and both keys are still on A, so `MGET alice {alice}:cart` works. If the keys
+  are on different nodes, the reply is **TRYAGAIN**.
 
-  `MIGRATE B alice 0 5000`, sent to A, moves a single key to B. (Keep the 0; 5000 is a timeout in
-  milliseconds.)
+  To move one key to B, send A `MIGRATE B alice 0 5000`. Keep the two numbers: they mean "the
+  default database" and "wait at most 5000 milliseconds".
 
-  Split the keys and repeat the `MGET`. Then bring them together on B. Remember `ASKING`.
+  Split the keys and send the `MGET`. Then move the other key too, and read both on B. Remember
+  `ASKING`.
 lesson: |
-  A command runs on one node. While its keys are split, neither node can run it, and the client
-  gets **TRYAGAIN**, which calls the move "rehashing". It waits and retries, so a migration that
-  stops halfway blocks such commands.
+  A command runs on one node. While its keys are split, neither node can run it. (The error calls
+  the move "rehashing".)
+
+  After TRYAGAIN, a client waits and repeats the command. So a move that stops halfway blocks such
+  commands.
 hide: [epochs, time]
 commands: steps
 slot: 749

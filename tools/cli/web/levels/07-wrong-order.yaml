@@ -4,15 +4,16 @@ intro: |
   master crashes, the others notice after 15 seconds and vote for its replica to take over: a
   **failover**.
 
-  Steps 1 to 3 are done. Click step 5 and send it, then press **Crash** on B. Nodes learn only from
-  **messages**, and those arrive when you let time pass: until the **Next change**, or until the
-  cluster has **settled** and nothing changes any more.
-lesson: |
-  A gave the slot away, and B died before taking it. A replica inherits only what its master owned,
-  so no node owns slot 749, although B1 has its keys. Clients get the error **CLUSTERDOWN** until a
-  person repairs it.
+  Nodes learn only from **messages**, which arrive when you let time pass. **Next change** runs to
+  the next event; **Let it settle** runs until nothing changes any more.
 
-  This is why the Redis documentation puts step 4 first.
+  Run step 5 too early, then press **Crash** on B.
+lesson: |
+  A gave the slot away, and B crashed before taking it. A replica inherits only what its master
+  owned, so no node owns slot 749, although B1 has its keys.
+
+  Clients get the error **CLUSTERDOWN** until a person repairs the cluster. This is why step 4 comes
+  before step 5.
 hide: [epochs]
 commands: steps
 slot: 749

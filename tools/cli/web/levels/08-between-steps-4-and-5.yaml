@@ -1,16 +1,17 @@
 title: Between steps 4 and 5
 intro: |
-  Is the documented order safe? After step 4, B sends its claim to the other nodes. These messages
-  need time to arrive, and if B crashes, they are lost.
+  Is the right order safe? After step 4, B sends its claim to the other nodes. These messages need
+  time to arrive, and if B crashes, they are lost.
 
-  Keep the order, and still lose the slot. You may crash B, but A owns the slot until step 5. A
-  click on a message delivers it, and **hold** keeps it back while time passes.
+  Keep the order, and still lose the slot. You may crash B, but A owns the slot until step 5.
+
+  A click on a message delivers it, and **hold** keeps it back while time passes.
 lesson: |
   B replied OK to step 4, but no other node had its claim. Step 5 made A give up the slot, and B1
   took over without it.
 
-  The documented order shrinks the gap to about a millisecond, but does not close it. The **crash
-  map** shows what other failures do.
+  The right order shrinks the gap to about a millisecond, but does not close it. The **crash map**
+  shows what other failures do.
 hide: [epochs]
 commands: steps-in-order
 slot: 749
@@ -52,7 +53,7 @@ goals:
     state: B1.role = master and unowned
     settled: true
 mistakes:
-  - text: B crashed before step 4, so the procedure cannot continue in the documented order.
+  - text: B crashed before step 4, so the steps cannot continue in the right order.
     state: B.state = permanently-down and B.owner(749) = A
   - text: B1 has learned that B owns the slot, so it will inherit the slot if B fails.
     state: B1.owner(749) = B

@@ -1,11 +1,11 @@
 title: Config epochs
 intro: |
-  Nodes keep sending each other **heartbeats** that list their slots. Each claim carries the
+  Masters keep repeating their claims in messages called **heartbeats**. Each claim carries the
   master's **config epoch**, a number that grows when it takes a slot in step 4. When two claims
   conflict, the greater epoch wins, and the loser deletes its keys in the slot.
 
-  After a careless repair, all three masters claim slot 749. Each of them will accept
-  `SET alice 1`. Predict the winner, and write there before any message arrives.
+  After a careless repair, all three masters claim slot 749. Each of them will accept `SET alice 1`.
+  Predict the winner, and write there before any message arrives.
 lesson: |
   Neither the first claim nor the last one wins, only the greatest config epoch. Step 4 relies on
   that: B raises its epoch above all that it knows, so its claim beats the old claim of A.

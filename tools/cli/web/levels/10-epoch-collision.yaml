@@ -1,10 +1,11 @@
 title: Equal epochs
 intro: |
-  A and B have the same config epoch: a **collision**. As soon as A hears from B, it resolves that
-  by taking a greater epoch. In step 4, B keeps its epoch if no master has a greater one.
+  A and B have the same config epoch: a **collision**. As soon as A hears from B, it ends the
+  collision by taking a greater epoch.
 
-  Steps 1 to 3 are done. Keep the order and crash nothing. Choose when time passes, and lose the
-  slot.
+  In step 4, B takes a new epoch only if it knows a greater one than its own.
+
+  Keep the order and crash nothing. Choose when time passes, and lose the slot.
 lesson: |
   A resolved the collision after step 4, while it still claimed the slot. Its new epoch beat B, so
   B returned the slot and deleted the keys. Step 5 then made A give it up too.

@@ -1,16 +1,18 @@
 title: Failover
 intro: |
-  No slot moves in this level. A master replies to a write at once, and sends it to its replica
-  afterwards: replication is **asynchronous**.
+  No slot moves in this level. A master replies to a write at once, and sends it to its replica only
+  afterwards.
 
-  Give `alice` a new value and get OK. Then make the cluster forget that write. Use **Next change**
-  to follow the failover: the masters suspect A, agree that it has failed, and vote for A1.
+  Give `alice` a new value and get OK. Then make the cluster forget that write.
+
+  Follow the failover with **Next change**: each master **suspects** a node that is silent. When
+  most do, it has **failed**, and they vote for its replica.
 lesson: |
   A1 won the vote of a majority of the masters and took a new config epoch, so all nodes accept its
   claim. But it has only the writes that reached it.
 
-  `WAIT` lets a client wait for the replicas. `MIGRATE` does not, so a failover of the destination
-  can lose keys that were written long ago.
+  With the command `WAIT`, a client can wait for the replicas. `MIGRATE` does not wait, so a
+  failover of the destination can lose keys that were written long ago.
 commands: steps
 slot: 749
 scenario: |

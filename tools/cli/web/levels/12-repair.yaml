@@ -1,12 +1,13 @@
 title: Repair
 intro: |
-  A script died while it moved a slot. As in production, you cannot see inside the nodes.
+  Someone stopped halfway through a move. As with real servers, you cannot see inside the nodes.
 
-  Send `CLUSTER NODES` to each. In the line marked `myself`, `[7->-B]` means "migrating slot 7 to
-  B", and `[7-<-A]` means "importing it from A". `CLUSTER GETKEYSINSLOT 7 10` lists up to 10 keys
-  that a node has in slot 7.
+  `CLUSTER NODES` shows a node's view; send it to each. In the line marked `myself`, `[7->-B]` means
+  "migrating slot 7 to B", and `[7-<-A]` means "importing it from A". `CLUSTER GETKEYSINSLOT 7 10`
+  lists up to 10 keys that a node has in slot 7.
 
-  Finish the move with `MIGRATE` *node key* `0 5000` and `CLUSTER SETSLOT` *slot* `NODE` *node*.
+  Finish the move with `MIGRATE` *node key* `0 5000` and `CLUSTER SETSLOT` *slot* `NODE` *node*, and
+  let the cluster settle.
 lesson: |
   A slot is open only in the views of its source and its destination, so you must ask every master.
   Move the remaining keys first: a source that loses the slot deletes the keys that it still has.

@@ -1,16 +1,17 @@
 title: Atomic migration
 intro: |
-  Redis 8 and Valkey 9 can move a slot with one command. B copies the keys, A pauses writes and
-  hands the slot over, and B announces its claim. If A hears nothing for 10 seconds, it gives up
-  and serves the slot again.
+  Redis 8 and its relative Valkey 9 can move a slot with one command: an **atomic migration**. B
+  copies the keys, A pauses writes and hands the slot over, and B announces its claim. If A hears
+  nothing for 10 seconds, it gives up and serves the slot again.
 
   There are no steps left to swap. Follow the move with **Next change**, and find what can still
-  fail. You may crash B once, and restart it.
+  fail. You may crash B once, and restart it with what it had saved to disk.
 lesson: |
-  B saved its claim to disk and crashed before announcing it. A timed out and accepted your write.
-  Then B came back with a greater epoch and an older copy, and won.
+  B saved its claim to disk and crashed before announcing it. A gave up waiting and accepted your
+  write. Then B came back with a greater epoch and an older copy, and won.
 
-  Atomic migration removes open slots, ASK and TRYAGAIN. It does not make the handover a consensus.
+  Atomic migration removes open slots, ASK and TRYAGAIN. But A and B can still disagree on whether
+  the slot was handed over.
 commands: steps
 slot: 749
 scenario: |

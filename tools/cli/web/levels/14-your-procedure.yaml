@@ -1,16 +1,17 @@
 title: Write a procedure
 intro: |
-  Move slot 749 to B safely. The **model checker** attacks your commands: it delays messages, and
-  crashes B at any moment. If a run goes wrong, it plays that **counterexample**.
+  Edit the list of commands, your **procedure**, so that it moves slot 749 to B safely. The
+  **checker** attacks it: it delays messages, and crashes B at any moment. If a run goes wrong, it
+  plays that **counterexample**. Remember levels 8 and 10.
 
-  To wait, end a `CLUSTER NODES` line with a condition on that node's view, such as
-  `until owner 749 B` or `until greatest-epoch C`. Remember levels 8 and 10.
+  A line can wait for a node's view. `C> CLUSTER NODES until owner 749 B` waits until C thinks that
+  B owns the slot. With `until greatest-epoch B`, it waits until C sees B's epoch above all others.
 lesson: |
-  No run with two delays breaks your procedure, and no run with one delay and a crash of B leaves
-  the slot without an owner. Few tests would hit those timings.
+  Your procedure survives any two delayed messages. With one of them and a crash of B, the slot
+  keeps an owner. Few tests would hit those timings.
 
-  A crash can still lose keys, as the **crash map** shows. The guarded procedure of Slotlab's
-  documentation goes further, and disables failover during the move.
+  A crash can still lose keys, as the crash map shows. To prevent that too, turn failover off during
+  the move.
 
   `slotlab check` attacks your own procedures in the same way.
 slot: 749

@@ -67,7 +67,7 @@ def test_the_solution_solves_the_level_and_hints_do_from_every_prefix(server, nu
 
 @pytest.mark.parametrize("number", PLAYED)
 @pytest.mark.parametrize("between", ([], ["settle"]))
-def test_the_default_button_and_time_solve_only_level_3(server, number, between):
+def test_the_steps_in_order_and_time_solve_only_level_3(server, number, between):
     done = play(server, number, [])["progress"]["steps"]
     offered = enumerate(describe(server, number)["steps"])
     steps = [line for i, (_, line) in offered if not done >> i & 1]
@@ -193,13 +193,16 @@ def test_a_run_survives_export_and_import(server):
     assert entries[-1]["cluster"]["nodes"] == end["nodes"]
 
 
-def test_a_finding_opens_as_a_replay(server):
+def test_each_finding_opens_as_a_replay(server):
     page = server.fetch(server.root)[1]
     findings = json.loads(page.split('id="data">')[1].split("</script>")[0])["findings"]
     texts = {finding["name"]: finding["text"] for finding in findings}
     for line in (ROOT / "docs/findings.md").read_text().splitlines():
         if line.startswith("[model](../scenarios/"):
             assert line.split("scenarios/")[1].split(".yaml")[0] in texts
+    for name, scenario in texts.items():
+        run = server.call("search", scenario=scenario)
+        assert run["violation"] and replay(server, scenario, run["lines"]), name
     scenario = texts["findings/fix-deletes-keys"]
     lines = server.call("search", scenario=scenario)["lines"]
     assert replay(server, scenario, lines)["violations"] == [["no-key-loss", "{foo}1 is lost"]]

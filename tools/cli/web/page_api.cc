@@ -7,6 +7,7 @@
 #include "models/scenario/build.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/check/trace_replay.h"
+#include "tools/analysis/check/violation.h"
 #include "tools/analysis/session/crash_map.h"
 #include "tools/analysis/session/level.h"
 #include "tools/analysis/session/procedure.h"
@@ -99,6 +100,25 @@ Json crash_map_row_to_json(const session::CrashMapRow& row) {
     entry["lines"] = cell->lines;
   }
   return json;
+}
+
+// Two delays suffice for most losses, and take a fraction of the time of an exhaustive search.
+show::SelectedRun select_page_run(const CheckTarget& target, const AnalysisContext& context) {
+  if (target.scenario && !needs_delay_bound(*target.scenario)) {
+    scenario::Scenario bounded = *target.scenario;
+    bounded.max_delays = 2;
+    show::SelectedRun run =
+        show::select_run(make_target(bounded, target.dialect), std::nullopt, {}, context);
+    // A run that merely gets stuck may hide a loss that needs more delays.
+    const bool breaks_invariant = std::ranges::any_of(target.properties, [&](const auto& each) {
+      return each.name == run.property && each.modality == sim::Modality::always;
+    });
+    if (breaks_invariant && run.explanation &&
+        run.explanation->summary.severity == sim::Severity::permanent) {
+      return run;
+    }
+  }
+  return show::select_run(target, std::nullopt, {}, context);
 }
 
 Json make_page_error(const std::string& text, Position position = {}) {
@@ -287,7 +307,7 @@ Json PageApi::dispatch(const Json& request) {
     const CheckTarget target =
         parse_target(request.value("name", "scenario"), request.value("scenario", ""),
                      dialect.empty() ? std::nullopt : std::optional(dialect), SearchKind::exact);
-    response = selected_run_to_page_json(show::select_run(target, std::nullopt, {}, context_));
+    response = selected_run_to_page_json(select_page_run(target, context_));
   } else if (op == "trace") {
     const sim::Trace trace = sim::parse_trace(request.value("text", ""), "trace");
     if (is_textbook(trace.scenario_path)) throw InputError("expected the trace of a scenario");

@@ -104,6 +104,7 @@ void add_connection_options(CLI::App& command, ClusterSource& source) {
   add_dialect(command, source.dialect);
   command.get_option("--dialect")
       ->description("Server version (default: as reported, else redis-7.0)");
+  mark_as_expert(command, {"--map", "--query-failed", "--timeout", "--sni", "--no-verify-name"});
 }
 
 void validate_source(const ClusterSource& source) {

@@ -198,6 +198,7 @@ void declare(CLI::App& command, RepairArguments& arguments) {
                "Longest wait for nodes to converge (default: 30s)");
   add_duration("--stall-time", arguments.stall_time,
                "Cancel an atomic migration idle for this long (default: 10s)");
+  mark_as_expert(command, {"--batch", "--migrate-timeout", "--max-wait", "--stall-time"});
   command.add_flag("--explain", arguments.explain,
                    "Show the checks of each step, and counterexamples");
   add_json(command, arguments.json);

@@ -113,6 +113,12 @@ def test_a_level_enforces_its_rules(server, number, line, message):
     assert message in server.call("run", level=LEVELS[number], input=line)["error"]["text"]
 
 
+def test_a_deleted_key_is_not_a_migration(server):
+    *steps, last = describe(server, 3)["solution"]
+    assert play(server, 3, [*steps, last])["progress"]["solved"]
+    assert not play(server, 3, [*steps, "B> DEL alice", last])["progress"]["solved"]
+
+
 def test_the_checker_attacks_a_procedure(server):
     def check(lines):
         return server.call("procedure", level=LEVELS[14], text="\n".join(lines))
@@ -131,6 +137,9 @@ def test_the_checker_attacks_a_procedure(server):
     indirect = ["C> CLUSTER NODES until greatest-epoch A", *level["solution"][1:]]
     assert check(indirect)["status"] == "failed"
     assert "loop" in check([wait, steps[1], steps[0], *steps[2:]])["reason"]
+    without_step_2 = [line for line in level["solution"] if "MIGRATING" not in line]
+    for lines in without_step_2, [*level["solution"], "B> SET alice junk"]:
+        assert "does not get its value" in check(lines)["reason"]
     assert "ends without" in check([wait])["reason"]
     assert "waits forever" in check(["B> CLUSTER NODES until owner 749 C"])["reason"]
     assert check([wait, "", "B> PING until"])["status"] == "failed"

@@ -67,6 +67,9 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
       if (property.modality != sim::Modality::always) continue;
       tests.emplace_back([property](const sim::SystemView& view) {
         if (property.holds(view)) return std::string();
+        if (property.name == "no-lost-writes") {
+          return std::string("a client that reads a key of the slot does not get its value");
+        }
         const std::string text = property.explain ? property.explain(view) : "";
         return text.empty() ? property.name + " is violated" : text;
       });

@@ -158,7 +158,7 @@ function explainFailover(event, was, now, after) {
   if (failed && event.args[0] === "FAIL") {
     return say(1, `${name} learns from **${event.from}** that **${failed}** has failed.`);
   }
-  if (failed) return say(3, `${name} declares **${failed}** failed: most masters get no reply.`);
+  if (failed) return say(3, `${name} declares **${failed}** failed: most masters cannot reach it.`);
   if (suspect) return say(2, `${name} suspects **${suspect}**, which has been silent too long.`);
   if (now.voted > was.voted) return say(2, `${name} votes for **${event.from}**.`);
   if (now.votes === 0 && was.votes !== 0) {

@@ -3,14 +3,14 @@ intro: |
   Move slot 749 from A, the **source**, to B, the **destination**. That takes the six steps below;
   the button runs them one by one.
 
-  Each node has its own **view** of who owns the slot, and **claims** the slot if it thinks that it
-  does. `CLUSTER SETSLOT` changes the view of one node, and `MIGRATE` moves keys.
+  Each node has its own **view** of who owns the slot. One that names itself **claims** it.
+  `CLUSTER SETSLOT` changes one view, and `MIGRATE` moves the keys after the word `KEYS`.
 
   During the move, the slot is **open**: for a key that has left, A replies **ASK**, which means
   "try B". Watch what a client gets.
 lesson: |
   Steps 1 and 2 open the slot: B is **importing** it and A is **migrating** it. Step 3 moves the
-  keys that follow `KEYS`. Steps 4 to 6 change the owner in each view, and close the slot.
+  keys. Steps 4 to 6 change the owner in each view, and close the slot.
 
   A client could read both keys at every moment. The next levels show how.
 hide: [epochs, time]
@@ -41,6 +41,11 @@ steps:
 goals:
   - {text: B has both keys, state: "B.key(alice) and B.key({alice}:cart)"}
   - {text: All nodes see B as the owner, state: owner(749) = B and no-open-slots}
+mistakes:
+  - text: A key has lost its value. A migration must keep both.
+    state: >-
+      not (A.key(alice) = Alice or B.key(alice) = Alice) or
+      not (A.key({alice}:cart) = apples or B.key({alice}:cart) = apples)
 solution:
   - B> CLUSTER SETSLOT 749 IMPORTING A
   - A> CLUSTER SETSLOT 749 MIGRATING B

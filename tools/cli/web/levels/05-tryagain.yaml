@@ -3,7 +3,7 @@ intro: |
   The slot is open, and both keys are still on A, so `MGET alice {alice}:cart` works. If the keys
   are on different nodes, the reply is **TRYAGAIN**.
 
-  To move one key to B, send A `MIGRATE B alice 0 5000`. Keep the two numbers: they mean "the
+  To move one key to B, type `MIGRATE B alice 0 5000` on A. Keep the numbers: they mean "the
   default database" and "wait at most 5000 milliseconds".
 
   Split the keys and send the `MGET`. Then move the other key too, and read both on B. Remember

@@ -2,8 +2,8 @@ title: Swap steps 1 and 2
 intro: |
   Why does B prepare first? Find out by breaking the rule: run step 2, and leave out step 1.
 
-  Then be a client that creates a key in the slot: send A `SET {alice}:new 1`. Follow each
-  redirection as a good client would: after ASK, send B `ASKING` and repeat the command.
+  Then be a client that creates a key in the slot: type `SET {alice}:new 1` on A. Follow each
+  redirection as a good client would: after ASK, type `ASKING` on B and repeat the command.
 lesson: |
   A sends new keys to B, but B is not importing the slot and sends them back. The client is in a
   **redirection loop** until step 1 arrives. That is why the destination prepares first.

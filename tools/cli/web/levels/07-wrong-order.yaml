@@ -7,13 +7,14 @@ intro: |
   Nodes learn only from **messages**, which arrive when you let time pass. **Next change** runs to
   the next event; **Let it settle** runs until nothing changes any more.
 
-  Run step 5 too early, then press **Crash** on B.
+  Run step 5 too early, then press **Crash** on B. While a slot has no working owner, clients get
+  the error **CLUSTERDOWN**.
 lesson: |
   A gave the slot away, and B crashed before taking it. A replica inherits only what its master
   owned, so no node owns slot 749, although B1 has its keys.
 
-  Clients get the error **CLUSTERDOWN** until a person repairs the cluster. This is why step 4 comes
-  before step 5.
+  The nodes refuse clients until a person repairs the cluster. This is why step 4 comes before
+  step 5.
 hide: [epochs]
 commands: steps
 slot: 749

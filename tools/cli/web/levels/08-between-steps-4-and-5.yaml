@@ -3,9 +3,10 @@ intro: |
   Is the right order safe? After step 4, B sends its claim to the other nodes. These messages need
   time to arrive, and if B crashes, they are lost.
 
-  Keep the order, and still lose the slot. You may crash B, but A owns the slot until step 5.
+  Keep the order, and still lose the slot. You may crash B. A keeps the slot until it gets step 5 or
+  that claim.
 
-  A click on a message delivers it, and **hold** keeps it back while time passes.
+  A click on a message delivers it, and **hold** keeps it back. You need neither here.
 lesson: |
   B replied OK to step 4, but no other node had its claim. Step 5 made A give up the slot, and B1
   took over without it.

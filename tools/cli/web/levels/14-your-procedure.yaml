@@ -25,10 +25,10 @@ scenario: |
   faults:
     - {crash: B, restart: never}
   max-delays: 1
-  check: {always: [slot-has-owner, no-key-loss]}
+  check: {always: [slot-has-owner, no-key-loss, no-lost-writes]}
 commands: steps
 goals:
-  - text: Without a crash, B gets the slot and its keys, and no client loops
+  - text: Without a crash, B gets the slot, and clients can always read its keys
     state: B.owner(749) = B and A.owner(749) = B and no-open-slots and no-orphaned-keys
   - text: If B crashes, the slot keeps an owner
 mistakes:

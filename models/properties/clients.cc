@@ -2,6 +2,7 @@
 #include "models/properties/clients.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <optional>
@@ -122,25 +123,29 @@ std::optional<KeyExpectation> find_lost_write(const ActorRoles& roles,
   return std::nullopt;
 }
 
-std::string format_copies(const ActorRoles& roles, const sim::SystemView& view,
-                          const KeyExpectation& expectation) {
-  std::string out;
-  for (const sim::ActorId id : roles.nodes) {
-    const RegisterValue value = find_stored_value(view, id, expectation.slot, expectation.key);
-    if (!value) continue;
-    const char* suffix =
-        status(view, id) == sim::Status::permanently_down ? " (permanently down)" : "";
-    out += fmt::format("{}{} on {}{}", out.empty() ? "" : ", ", *value, view.system().name(id),
-                       suffix);
-  }
-  return out.empty() ? "no copy" : out;
-}
-
 std::string describe_unreadable_key(const ActorRoles& roles, const sim::SystemView& view,
                                     const KeyExpectation& expectation) {
-  return fmt::format("{}: expected {} to be readable from its master, found {}", expectation.key,
-                     client::format_value(expectation.acceptable),
-                     format_copies(roles, view, expectation));
+  std::vector<std::string> current, other;  // the copies on nodes that are live or can restart
+  for (const sim::ActorId id : roles.nodes) {
+    const RegisterValue value = find_stored_value(view, id, expectation.slot, expectation.key);
+    if (!value || status(view, id) == sim::Status::permanently_down) continue;
+    const std::string& name = view.system().name(id);
+    if (expectation.acceptable.contains(value)) {
+      current.push_back(name);
+    } else {
+      other.push_back(fmt::format("{} has '{}'", name, *value));
+    }
+  }
+  if (!current.empty()) {
+    const bool is_written = !expectation.acceptable.contains(RegisterValue(client::kInitialValue));
+    return fmt::format("clients cannot reach the {}key {} on {}",
+                       is_written ? "last write of the " : "", expectation.key,
+                       fmt::join(current, " and "));
+  }
+  if (other.empty()) return fmt::format("the key {} is lost", expectation.key);
+  return fmt::format("the {} of the key {} is lost: {}",
+                     expectation.acceptable.contains(std::nullopt) ? "deletion" : "last write",
+                     expectation.key, fmt::join(other, ", "));
 }
 
 }  // namespace
@@ -196,11 +201,11 @@ std::string explain_bounded_redirects(const ActorRoles& roles, const sim::System
   for (std::size_t i = 0; i < spec.sessions.size(); ++i) {
     const client::Session& session = clients->state().sessions[i];
     if (session.peak_redirects > spec.max_redirects) {
-      return fmt::format("a command from {} exceeded the redirection limit of {}",
-                         spec.sessions[i].name, spec.max_redirects);
+      return fmt::format("client {} is redirected too often (limit: {})", spec.sessions[i].name,
+                         spec.max_redirects);
     }
     if (spec.max_moved < 255 && session.moved > spec.max_moved) {
-      return fmt::format("{} exceeded the MOVED limit of {}", spec.sessions[i].name,
+      return fmt::format("client {} gets too many MOVED replies (limit: {})", spec.sessions[i].name,
                          spec.max_moved);
     }
   }

@@ -175,8 +175,8 @@ void DamageMonitor::observe_slot(NodeHistory& node, const node::NodeState& befor
     }
     master.successor = nullptr;
     damage_.push_back({Damage::Kind::undone_failover,
-                       fmt::format("the failover from {0} to {1} is undone: {0} takes its slots "
-                                   "back, without the writes that {1} has acknowledged",
+                       fmt::format("the failover from {0} to {1} is undone, and the writes to {1} "
+                                   "are lost",
                                    name(master), name(node)),
                        events_});
   }

@@ -25,8 +25,9 @@ std::string describe_orphaned_key(const ActorRoles& roles, const sim::SystemView
     for (std::size_t i = 0; i < roles.slots.count(); ++i) {
       const auto slot = static_cast<SlotClass>(i);
       if (state.keys[i].empty() || claims(state.config, slot)) continue;
-      return fmt::format("{} stores {} but does not own {}", roles.directory[state.config.me].name,
-                         state.keys[i].begin()->first, format_slot_class(roles, slot));
+      return fmt::format("{} keeps the key {} without owning {}",
+                         roles.directory[state.config.me].name, state.keys[i].begin()->first,
+                         format_slot_class(roles, slot));
     }
   }
   return {};

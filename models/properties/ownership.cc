@@ -79,7 +79,8 @@ std::string describe_disagreement(const ActorRoles& roles, const sim::SystemView
     if (!is_live(view, id)) continue;
     const DurableState& config = node_state(view, id).config;
     const NodeId local_owner = config.owner[slot];
-    if (local_owner == kNoNode) return fmt::format("unassigned on {}", node_name(roles, config.me));
+    if (local_owner == kNoNode)
+      return fmt::format("{} lists no owner", node_name(roles, config.me));
     if (reference_node == kNoNode) {
       owner = local_owner;
       reference_node = config.me;
@@ -236,7 +237,7 @@ std::string describe_redirection_loop(const ActorRoles& roles, const sim::System
     return std::ranges::any_of(
         roles.nodes, [&](sim::ActorId id) { return redirects_forever(roles, view, id, each); });
   });
-  return slot ? "the redirections for " + format_slot_class(roles, *slot) + " form a loop" : "";
+  return slot ? "clients of " + format_slot_class(roles, *slot) + " are redirected in a loop" : "";
 }
 
 bool no_open_slots(const ActorRoles& roles, const sim::SystemView& view) {

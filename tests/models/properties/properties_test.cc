@@ -104,7 +104,7 @@ TEST_F(Properties, ViewsAgreeComparesAllLiveNodes) {
   EXPECT_EQ(evaluate("views-agree"), "holds");
   set(kC, Status::up);
   config(kC).owner[kSlot7] = kNoNode;
-  EXPECT_EQ(evaluate("views-agree"), "slot 7: unassigned on C");
+  EXPECT_EQ(evaluate("views-agree"), "slot 7: C lists no owner");
 }
 
 TEST_F(Properties, ViewsAgreeRequiresOwnerToClaimSlot) {
@@ -159,7 +159,7 @@ TEST_F(Properties, NoOrphanedKeysChecksOnlyLiveMasters) {
   add_initial_key();
   EXPECT_EQ(evaluate("no-orphaned-keys"), "holds");
   put_key(kB, "v0");
-  EXPECT_EQ(evaluate("no-orphaned-keys"), "B stores k{41432} but does not own slot 7");
+  EXPECT_EQ(evaluate("no-orphaned-keys"), "B keeps the key k{41432} without owning slot 7");
   set(kB, Status::down);
   EXPECT_EQ(evaluate("no-orphaned-keys"), "holds");
   set(kB, Status::up);
@@ -185,15 +185,14 @@ TEST_F(Properties, NoLostWritesFollowsAskRedirection) {
   EXPECT_EQ(evaluate("no-lost-writes"), "holds");
   remove_key(kA);
   put_key(kB, "v0");  // no redirection leads to B
-  EXPECT_EQ(evaluate("no-lost-writes"),
-            "k{41432}: expected v0 to be readable from its master, found v0 on B");
+  EXPECT_EQ(evaluate("no-lost-writes"), "clients cannot reach the key k{41432} on B");
   config(kA).migrating_to[kSlot7] = kB;
   EXPECT_NE(evaluate("no-lost-writes"), "holds");  // B is not importing, so it redirects
   config(kB).importing_from[kSlot7] = kA;
   EXPECT_EQ(evaluate("no-lost-writes"), "holds");
   put_key(kB, "older");
   EXPECT_EQ(evaluate("no-lost-writes"),
-            "k{41432}: expected v0 to be readable from its master, found older on B");
+            "the last write of the key k{41432} is lost: B has 'older'");
 }
 
 TEST_F(Properties, NoLostWritesExemptsPermanentlyDownNodes) {
@@ -254,7 +253,7 @@ TEST_F(Properties, BoundedRedirectsCountsPerCommand) {
   EXPECT_EQ(evaluate("bounded-redirects"), "holds");
   reply_to_client(protocol::Reply::error("ASK 7 127.0.0.1:7002"));
   reply_to_client(protocol::Reply::error("MOVED 7 127.0.0.1:7001"));
-  EXPECT_EQ(evaluate("bounded-redirects"), "a command from c exceeded the redirection limit of 1");
+  EXPECT_EQ(evaluate("bounded-redirects"), "client c is redirected too often (limit: 1)");
 }
 
 TEST_F(Properties, BoundedRedirectsCountsMovedPerSession) {
@@ -262,7 +261,7 @@ TEST_F(Properties, BoundedRedirectsCountsMovedPerSession) {
   reply_to_client(protocol::Reply::error("MOVED 7 127.0.0.1:7002"));
   reply_to_client(protocol::Reply::bulk("v0"));
   reply_to_client(protocol::Reply::error("MOVED 7 127.0.0.1:7001"));
-  EXPECT_EQ(evaluate("bounded-redirects"), "c exceeded the MOVED limit of 1");
+  EXPECT_EQ(evaluate("bounded-redirects"), "client c gets too many MOVED replies (limit: 1)");
 }
 
 TEST_F(Properties, LostWriteViolatesLinearizabilityOnlyAfterRead) {
@@ -273,11 +272,11 @@ TEST_F(Properties, LostWriteViolatesLinearizabilityOnlyAfterRead) {
   EXPECT_EQ(evaluate("linearizable"), "holds");
   EXPECT_EQ(evaluate("no-lost-writes"), "holds");
   put_key(kA, "v0");  // the acknowledged write is lost
-  EXPECT_EQ(evaluate("no-lost-writes"),
-            "k{41432}: expected v1 to be readable from its master, found v0 on A");
+  EXPECT_EQ(evaluate("no-lost-writes"), "the last write of the key k{41432} is lost: A has 'v0'");
   EXPECT_EQ(evaluate("linearizable"), "holds");  // no client has read the stale value yet
   reply_to_client(protocol::Reply::bulk("v0"));
-  EXPECT_EQ(evaluate("linearizable"), "GET k{41432} by c returned v0, expected v1");
+  EXPECT_EQ(evaluate("linearizable"),
+            "client c's GET k{41432} returns 'v0', not the latest value 'v1'");
 }
 
 TEST_F(Properties, FailedCommandIsClientError) {

@@ -7,6 +7,7 @@ import pytest
 from harness import ROOT
 
 BETWEEN = ("--crash", "B", "--between", "4,5")
+MODIFIED = "redis-7.0-vote-persisted"
 SHORT = """title: t
 dialect: redis-8
 cluster: {masters: 3, replicas: 1}
@@ -31,7 +32,7 @@ def test_crash_between_steps_4_and_5(slotlab):
     text = slotlab.output("check", *BETWEEN, status=1)
     assert_readable(text, 30)
     assert text.startswith("FAIL  Slot 7 is left without an owner (permanent, Redis 8).")
-    assert "B crashes permanently between steps 4 and 5" in flatten(text)
+    assert "B crashes permanently after step 4 (SETSLOT NODE on B)" in flatten(text)
     assert "--dialect valkey-9" in text
     survives = slotlab.output("check", *BETWEEN, "--dialect", "valkey-9")
     assert_readable(survives, 30)
@@ -42,6 +43,9 @@ def test_crash_between_steps_4_and_5(slotlab):
 def test_pass_that_depends_on_the_epochs_says_so(slotlab, write_file):
     assert "but fails if the config epochs" in flatten(slotlab.output("check", *BETWEEN, status=1))
     slotlab.expect(0, "in reverse order, the key", "check", *BETWEEN, "--dialect", "valkey-9")
+    args = ("check", *BETWEEN, "--dialect", "valkey-9")
+    assert "in reverse order, the key" in slotlab.json(*args)["assumptions"]["epoch-order"]
+    slotlab.expect(0, "in reverse order, the key", *args, "--quiet")
     path = write_file("""title: t
 dialect: valkey-9
 cluster:
@@ -228,15 +232,21 @@ def test_added_master_takes_no_slot_in_use(slotlab, write_file):
         ("hazards/h03-stale-migrating-state", "left out"),
         ("hazards/h01-import-aborted", "STABLE (step 'cancel-import') has aborted the import"),
         ("epochs/source-and-destination-equal", "A and B start with the same config epoch"),
-        ("demo/unannounced-claim", "B crashes permanently between steps"),
+        ("demo/unannounced-claim", "B crashes permanently after step 5"),
         ("demo/undone-failover", "without a vote"),
         ("lessons/08-failover-does-not-help", "B crashes"),
-        ("atomic/stale-reads", "B acknowledges a write while A also claims the slot"),
+        ("atomic/stale-reads", "acknowledges a write while A still claims it"),
         ("findings/fix-under-traffic", "STABLE clears the migrating state of S"),
         ("findings/moves-both-ways", "A and B each block in a MIGRATE"),
         ("findings/partial-resync-misses-importing", "B1 has missed SETSLOT IMPORTING"),
         ("reports/source-fails-over-mid-move", "S1 is promoted without the migrating state"),
         ("reports/lost-migrate-reply", "MIGRATE times out, but D stores a copy"),
+        ("findings/three-manual-failovers", "reuses the result of its earlier election"),
+        ("findings/new-masters-epoch-goes-back", "its old master B lowers its epoch to 4"),
+        ("findings/unsynced-replica-is-promoted", "migration moves A's replica A1 to C"),
+        ("atomic/third-node-and-an-import", "third master C runs CLUSTER SETSLOT 3300 NODE C"),
+        ("reports/late-rumour-reverts-a-finished-move", "O has missed the change and tells D"),
+        ("rules/foreign-keys-mark-importing", "B has leftover keys of A's slot 7"),
         ("tools/one-right-after-the-other", "(4 > 3, from importing slot 7)"),
     ],
 )
@@ -244,6 +254,12 @@ def test_cause(slotlab, name, cause):
     text = slotlab.output("check", name)
     assert cause in flatten(" ".join(text.splitlines()[:4])), text
     assert_readable(text, 36)
+
+
+def test_modified_server_is_explained(slotlab):
+    text = flatten(slotlab.output("check", "rules/vote-persisted", "--dialect", MODIFIED))
+    assert "modified Redis 7.0" in text and "A forgets its vote in the crash" in text
+    assert 'Modified: without vote-persisted: "A vote is written to disk' in text
 
 
 def test_harmless_conditions_are_not_named(slotlab, write_file):

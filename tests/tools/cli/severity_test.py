@@ -168,7 +168,7 @@ operator:
 
 
 def test_redirection_loop_is_permanent_unless_it_ends(slotlab, write_file):
-    slotlab.expect(1, "form a loop", "fuzz", write_file(MIGRATING_FIRST), "--runs", 50)
+    slotlab.expect(1, "are redirected in a loop", "fuzz", write_file(MIGRATING_FIRST), "--runs", 50)
     text = MIGRATING_FIRST + "    - {step: 1, to: B, send: CLUSTER SETSLOT 12182 IMPORTING A}\n"
     assert check(slotlab, write_file(text))["severity"] == "transient"
 

@@ -3,61 +3,120 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "models/properties/view.h"
 #include "models/protocol/dialect.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/procedure_difference.h"
 
 namespace slotlab {
 namespace {
 
-// Returns the ends of the last atomic migration of the slot, as in "from A to B", or "".
-std::string find_atomic_ends(const RunHistory& history) {
-  const std::string slot = history.slot_name().substr(history.slot_name().find(' ') + 1);
-  for (std::size_t position = history.size(); position > 0; --position) {
-    const sim::EventLabel& label = history.event(position).label;
-    const auto words = split_whitespace(label.description);
-    const auto node = history.find_node(label.to);
-    if (!node || !history.find_operator(position) || !is_atomic_migration(label.description) ||
-        std::ranges::count(words, slot) == 0) {
-      continue;
-    }
-    if (history.command_name(position) == "MIGRATESLOTS") {
-      return fmt::format("from {} to {}", label.to, words.back());
-    }
-    const protocol::NodeId source = history.state(position - 1, *node).config.owner[history.slot()];
-    return fmt::format("from {} to {}", history.name(source), label.to);
+struct StartedMigration {
+  protocol::SlotClass slot = 0;
+  std::string source = {}, destination = {};
+  bool is_atomic = false;
+  std::optional<std::size_t> op = {};  // nullopt if the slot is open from the start
+};
+
+// Returns the migration of `slot` to which the command at `position` belongs.
+std::optional<StartedMigration> parse_migration_command(const RunHistory& history,
+                                                        std::size_t position,
+                                                        protocol::SlotClass slot) {
+  const sim::EventLabel& label = history.event(position).label;
+  const auto op = history.find_operator(position), node = history.find_node(label.to);
+  if (!op || !node || history.is_fix(position)) return std::nullopt;
+  const auto words = split_whitespace(label.description);
+  const std::string number = std::to_string(history.target().roles->slots.range(slot).first);
+  if (std::ranges::count(words, number) == 0) return std::nullopt;
+  const std::string command = history.command_name(position), operand(words.back());
+  const std::string owner = history.name(history.state(position - 1, *node).config.owner[slot]);
+  if (command == "MIGRATION IMPORT") return {{slot, owner, label.to, true, op}};
+  if (!history.find_node(operand)) return std::nullopt;
+  if (command == "MIGRATESLOTS") return {{slot, label.to, operand, true, op}};
+  if (command == "SETSLOT MIGRATING") return {{slot, label.to, operand, false, op}};
+  if (command == "SETSLOT IMPORTING") return {{slot, operand, label.to, false, op}};
+  const oper::Plan& plan = history.target().scenario->operators[*op].steps;
+  const std::size_t index = history.event(position - 1).operators[*op].phase;
+  if (command != "SETSLOT NODE" || index >= plan.size() || !is_documented_step(plan, index) ||
+      owner == operand || !history.find_node(owner)) {
+    return std::nullopt;
   }
-  return {};
+  return {{slot, owner, operand, false, op}};
 }
 
-// Returns the ends of the first migration by SETSLOT, or "".
-std::string find_open_ends(const RunHistory& history) {
-  for (std::size_t position = 0; position <= history.size(); ++position) {
-    for (std::size_t node = 0; node < history.node_count(); ++node) {
-      const RunHistory::NodeState& state = history.state(position, node);
-      if (!state.is_master() || !state.is_open(history.slot())) continue;
-      if (position > 0 && history.is_restart(position)) return {};  // It has found foreign keys.
-      const protocol::NodeId to = state.config.migrating_to[history.slot()];
-      const bool is_source = to != protocol::kNoNode;
-      return fmt::format(
-          "from {} to {}",
-          history.name(is_source ? state.config.me : state.config.importing_from[history.slot()]),
-          history.name(is_source ? to : state.config.me));
+// Returns the last atomic migration of history.slot(), or else its first one by SETSLOT.
+std::optional<StartedMigration> find_main_migration(const RunHistory& history) {
+  if (history.target().roles->slots.count() == 0) return std::nullopt;
+  const protocol::SlotClass slot = history.slot();
+  std::optional<StartedMigration> found;
+  for (std::size_t node = 0; !found && node < history.node_count(); ++node) {
+    const RunHistory::NodeState& state = history.state(0, node);
+    if (!state.is_master() || !state.is_open(slot)) continue;
+    const protocol::NodeId to = state.config.migrating_to[slot];
+    found = {slot, history.name(node), history.name(to)};
+    if (to == protocol::kNoNode) {
+      found = {slot, history.name(state.config.importing_from[slot]), history.name(node)};
     }
   }
-  return {};
+  for (std::size_t position = 1; position <= history.size(); ++position) {
+    const auto migration = parse_migration_command(history, position, slot);
+    if (migration && (migration->is_atomic || !found)) found = migration;
+  }
+  return found;
 }
 
-// Returns true for a command that changes no slot, key or role, and so marks no point of progress.
+// Returns the number of promotions by CLUSTER FAILOVER in which the two nodes swap their roles.
+std::size_t count_role_swaps(const RunHistory& history, std::size_t a, std::size_t b) {
+  std::size_t swaps = 0;
+  bool is_requested = false;
+  for (std::size_t p = 1; p <= history.size(); ++p) {
+    const std::string& to = history.event(p).label.to;
+    if (history.find_operator(p) && history.command_name(p).starts_with("FAILOVER") &&
+        (to == history.name(a) || to == history.name(b))) {
+      is_requested = true;
+    }
+    if (history.find_replaced_master(p, a) == b || history.find_replaced_master(p, b) == a) {
+      if (std::exchange(is_requested, false)) ++swaps;
+    }
+  }
+  return swaps;
+}
+
+// Returns true for a command that moves no slot, key or role, and so marks no point of progress.
 bool is_auxiliary_command(const std::string& command) {
-  static const std::set<std::string> kCommands = {"COUNTKEYSINSLOT", "GETKEYSINSLOT", "INFO",
-                                                  "NODES",           "PING",          "ROLE",
-                                                  "SAVECONFIG",      "SLOTS",         "WAIT"};
-  return kCommands.contains(command) || command.starts_with("CONFIG");
+  static const std::set<std::string> kReads = {"COUNTKEYSINSLOT", "GETKEYSINSLOT", "INFO",
+                                               "NODES",           "SAVECONFIG",    "SLOTS"};
+  const std::string name = abbreviate_command(command);
+  return name != "MIGRATE" && (!to_upper(command).starts_with("CLUSTER ") || kReads.contains(name));
+}
+
+// Words a command by which a master takes history.slot() outside a migration. Empty otherwise.
+std::string describe_forced_claim(const RunHistory& history, std::size_t position, std::size_t node,
+                                  const std::string& command) {
+  if (history.target().roles->slots.count() == 0 ||
+      history.find_new_claim(position, node) != position ||
+      !history.state(position - 1, node).is_master()) {
+    return {};
+  }
+  const std::size_t release = history.find_lost_claim(position, node);
+  if (release > 0 && history.find_operator(release)) {
+    return fmt::format("{} gives {} away and takes it back with {}", history.name(node),
+                       history.slot_name(), abbreviate_command(command));
+  }
+  for (std::size_t other = 0; other < history.node_count(); ++other) {
+    const RunHistory::NodeState& state = history.state(position, other);
+    if (other == node || !state.is_live() || !state.claims(history.slot())) continue;
+    return fmt::format("{} runs {} while {} owns the slot", history.name(node), command,
+                       history.name(other));
+  }
+  return {};
 }
 
 }  // namespace
@@ -68,18 +127,76 @@ bool is_atomic_migration(const std::string& command) {
 }
 
 std::string describe_setting(const RunHistory& history) {
-  if (history.target().roles->slots.count() == 0) return {};
-  const std::string atomic = find_atomic_ends(history);
-  const std::string ends = atomic.empty() ? find_open_ends(history) : atomic;
-  if (ends.empty()) return {};
-  return fmt::format("in {} migration {}, ", atomic.empty() ? "a" : "an atomic", ends);
+  const auto migration = find_main_migration(history);
+  if (!migration) return {};
+  return fmt::format("in {} migration from {} to {}, ", migration->is_atomic ? "an atomic" : "a",
+                     migration->source, migration->destination);
+}
+
+std::string describe_other_migration(const RunHistory& history, std::size_t first,
+                                     std::size_t second) {
+  const auto setting = find_main_migration(history);
+  const properties::ActorRoles& roles = *history.target().roles;
+  for (std::size_t position = 1; setting && position <= history.size(); ++position) {
+    const auto op = history.find_operator(position);
+    if ((op != first && op != second) || op == setting->op) continue;
+    for (std::size_t i = 0; i < roles.slots.count(); ++i) {
+      const auto other =
+          parse_migration_command(history, position, static_cast<protocol::SlotClass>(i));
+      if (!other) continue;
+      return fmt::format("{} moves {}from {} to {} at the same time",
+                         other->slot == setting->slot
+                             ? "the slot also"
+                             : properties::format_slot_class(roles, other->slot),
+                         other->is_atomic ? "atomically " : "", other->source, other->destination);
+    }
+  }
+  return {};
+}
+
+std::string describe_command(const RunHistory& history, std::size_t position,
+                             const std::string& command) {
+  const std::string& name = history.event(position).label.to;
+  if (command.ends_with(" STABLE"))
+    return fmt::format("{} aborts the migration on {}", command, name);
+  const auto node = history.find_node(name);
+  if (std::string claim = node ? describe_forced_claim(history, position, *node, command) : "";
+      !claim.empty()) {
+    return claim;
+  }
+  if (!node || !abbreviate_command(command).starts_with("FAILOVER") ||
+      history.state(position - 1, *node).self().master == protocol::kNoNode) {
+    return fmt::format("{} runs {}", name, command);
+  }
+  const std::size_t master = history.to_node(history.state(position - 1, *node).self().master);
+  const node::NodeRecord& initial = history.state(0, *node).self();
+  if (const std::size_t swaps = count_role_swaps(history, *node, master); swaps > 1) {
+    return fmt::format("{} and its replica {} swap roles {} by {}",
+                       history.name(initial.replica ? master : *node),
+                       history.name(initial.replica ? *node : master),
+                       swaps == 2 ? "twice" : fmt::format("{} times", swaps), command);
+  }
+  const bool has_moved = !initial.replica || initial.master != history.state(0, master).config.me;
+  return fmt::format("{}{} runs {}", name,
+                     has_moved ? ", now a replica of " + history.name(master) + "," : "", command);
+}
+
+std::string describe_next_step(const RunHistory& history, std::size_t position, std::size_t op) {
+  const std::string& label = history.event(position).operators[op].next_step;
+  const oper::Plan& plan = history.target().scenario->operators[op].steps;
+  const auto step =
+      std::ranges::find_if(plan, [&](const auto& s) { return s.label.value == label; });
+  if (step == plan.end()) return history.format_step(op, label);
+  return fmt::format("{} ({} on {})", history.format_step(op, label),
+                     step->send ? abbreviate_command(step->send->command_text.value) : "MIGRATE",
+                     step->to.value);
 }
 
 std::string describe_timing(const RunHistory& history, std::size_t position) {
   if (history.event(0).operators.size() != 1) return {};
   const std::size_t last = RunHistory::find_last(position - 1, [&](std::size_t p) {
     return history.find_operator(p) && !history.event(p).label.to.empty() &&
-           !is_auxiliary_command(history.command_name(p));
+           !is_auxiliary_command(history.event(p).label.description);
   });
   const RunHistory::OperatorState& now = history.event(position - 1).operators.front();
   if (last == 0)
@@ -93,14 +210,17 @@ std::string describe_timing(const RunHistory& history, std::size_t position) {
   const auto next = read_number<unsigned>(now.next_step);
   const bool is_latest = history.event(last - 1).operators.front().next_step == now.previous_step;
   if (!is_latest || !previous || !next || *next != *previous + 1) return " after " + command;
-  return fmt::format(" between steps {} and {} (after {})", *previous, *next, command);
+  return fmt::format(" after step {} ({})", *previous, command);
 }
 
 std::string describe_rule(protocol::Rule rule, bool is_enabled) {
   std::string_view text = protocol::rule_description(rule);
   text = text.substr(0, text.find(". "));
   if (text.ends_with('.')) text.remove_suffix(1);
-  return fmt::format("the server {} the rule \"{}\"", is_enabled ? "has" : "lacks", text);
+  const bool is_command = text[1] >= 'A' && text[1] <= 'Z';
+  return fmt::format(
+      "{} this: {}{}", is_enabled ? "the modification causes" : "unmodified servers avoid",
+      is_command ? std::string(text.substr(0, 1)) : to_lower(text.substr(0, 1)), text.substr(1));
 }
 
 std::string describe_versions(const RunHistory& history) {
@@ -111,45 +231,69 @@ std::string describe_versions(const RunHistory& history) {
     const auto own = protocol::find_dialect(node.dialect.value);
     const bool is_older = own && others && own->rdb_version < others->rdb_version;
     versions.push_back(fmt::format("{} runs {}{}", node.name.value, node.dialect.value,
-                                   is_older ? " (too old for the others' RDB format)" : ""));
+                                   is_older ? " (too old to load the others' RDB files)" : ""));
   }
   if (versions.empty()) return {};
   return versions.size() > 2 ? "the nodes run different versions" : join_with_and(versions);
 }
 
 std::string describe_initial_views(const RunHistory& history) {
+  std::optional<std::size_t> owner;  // the claimant with the highest config epoch
   for (std::size_t node = 0; node < history.node_count(); ++node) {
-    if (history.target().roles->slots.count() == 0) break;
-    const protocol::NodeId owner = history.state(0, node).config.owner[history.slot()];
-    if (owner == protocol::kNoNode || history.to_node(owner) >= history.node_count() ||
-        history.state(0, history.to_node(owner)).claims(history.slot())) {
-      continue;
+    const RunHistory::NodeState& state = history.state(0, node);
+    if (state.config.nodes.size() == 1) return history.name(node) + " is a new, empty node";
+    if (history.target().roles->slots.count() > 0 && state.claims(history.slot()) &&
+        (!owner || state.self().config_epoch > history.state(0, *owner).self().config_epoch)) {
+      owner = node;
     }
-    return fmt::format("{} starts with a wrong view in which {} owns {}", history.name(node),
-                       history.name(owner), history.slot_name());
   }
-  return "the nodes start with different views of the cluster";
+  std::vector<std::string> names;
+  protocol::NodeId assumed = protocol::kNoNode;
+  for (std::size_t node = 0; owner && node < history.node_count(); ++node) {
+    const protocol::NodeId view = history.state(0, node).config.owner[history.slot()];
+    if (view == history.state(0, *owner).config.me) continue;
+    if (assumed == protocol::kNoNode) assumed = view;
+    if (view == assumed && view != protocol::kNoNode) names.push_back(history.name(node));
+  }
+  if (names.empty()) return "the nodes start with different views of the cluster";
+  return fmt::format(
+      "{} with a wrong view in which {}, not {}, owns {}",
+      names.size() == 1 ? names.front() + " starts" : fmt::format("{} nodes start", names.size()),
+      history.name(assumed), history.name(*owner), history.slot_name());
 }
 
-std::string introduce_replicas(const RunHistory& history, const std::string& text) {
-  const std::string setting = describe_setting(history);
-  std::set<std::size_t> seen;
-  std::vector<std::string> words;
-  for (const std::string_view word : split(text, ' ')) {
-    const std::string previous = words.empty() ? "" : words.back();
-    const std::string name(word.substr(0, word.find_first_of(",.;')")));
-    words.emplace_back(word);
-    const auto node = history.find_node(name);
-    const bool is_operand = previous == "NODE" || previous == "REPLICATE" || previous == "FORGET";
-    if (!node || is_operand || !seen.insert(*node).second || previous == "replica") continue;
-    const node::NodeRecord& self = history.state(0, *node).self();
-    if (!self.replica || self.master == protocol::kNoNode) continue;
-    // The name of a replica that has taken over must not suggest that it still is one.
-    const bool is_in_setting = words.size() <= split_whitespace(setting).size();
-    if (is_in_setting || previous == "from" || previous == "of") continue;
-    words.back() = fmt::format("{}'s replica {}", history.name(self.master), word);
+void introduce_nodes(const RunHistory& history, std::vector<std::string>& clauses) {
+  static const std::set<std::string> kBeforeOperand = {"FORGET",    "IMPORTING", "MEET",
+                                                       "MIGRATING", "NODE",      "REPLICATE"};
+  std::set<std::string> known;
+  const auto migration = find_main_migration(history);
+  if (migration) known = {migration->source, migration->destination};
+  for (const std::string& end : std::set(known)) {
+    const auto node = history.find_node(end);
+    if (node) known.insert(history.name(history.state(0, *node).self().master));
   }
-  return join_with_spaces(words);
+  bool has_third = false;
+  for (std::string& clause : clauses) {
+    std::vector<std::string> words;
+    for (const std::string_view word : split(clause, ' ')) {
+      const std::string previous = words.empty() ? "" : words.back();
+      const std::string name(word.substr(0, word.find_first_of(",.:;')")));
+      words.emplace_back(word);
+      const auto node = history.find_node(name);
+      if (!node || kBeforeOperand.contains(previous) || !known.insert(name).second ||
+          previous == "replica" || previous == "master") {
+        continue;
+      }
+      const node::NodeRecord& self = history.state(0, *node).self();
+      if (self.replica && self.master != protocol::kNoNode) {
+        words.back() = fmt::format("{}'s replica {}", history.name(self.master), word);
+      } else if (migration && !self.replica) {
+        words.back() = fmt::format("{} {}master {}", previous.ends_with('.') ? "The" : "the",
+                                   std::exchange(has_third, true) ? "" : "third ", word);
+      }
+    }
+    clause = join_with_spaces(words);
+  }
 }
 
 }  // namespace slotlab

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "models/protocol/rules.h"
 #include "tools/analysis/check/run_history.h"
@@ -15,10 +16,23 @@ bool is_atomic_migration(const std::string& command);
 // For example "in a migration from A to B, ", or "" if history.slot() does not migrate.
 std::string describe_setting(const RunHistory& history);
 
-// For example " between steps 4 and 5 (after SETSLOT NODE on B)". Empty unless there is exactly one
+// For example "slot 8 moves from C to A at the same time". Empty unless one of the two operators
+// starts a migration other than that of the setting.
+std::string describe_other_migration(const RunHistory& history, std::size_t first,
+                                     std::size_t second);
+
+// For example "A1 runs CLUSTER FAILOVER". REQUIRES: an operator sends `command` at `position`.
+std::string describe_command(const RunHistory& history, std::size_t position,
+                             const std::string& command);
+
+// For example "step 4 (SETSLOT NODE on B)". REQUIRES: `op` is unfinished at `position`.
+std::string describe_next_step(const RunHistory& history, std::size_t position, std::size_t op);
+
+// For example " after step 4 (SETSLOT NODE on B)". Empty unless there is exactly one
 // operator. REQUIRES: position > 0.
 std::string describe_timing(const RunHistory& history, std::size_t position);
 
+// Blames a rule in which the checked server differs from its release.
 std::string describe_rule(protocol::Rule rule, bool is_enabled);
 
 // For example "A runs redis-7.2.11". Empty if no node has a dialect of its own.
@@ -27,8 +41,8 @@ std::string describe_versions(const RunHistory& history);
 // For example "C starts with a view in which B owns slot 7".
 std::string describe_initial_views(const RunHistory& history);
 
-// Replaces the first mention of each initial replica in `text`, as in "B's replica B1", unless it
-// is an end of the migration.
-std::string introduce_replicas(const RunHistory& history, const std::string& text);
+// Adds its initial role to the first mention of each node, as in "B's replica B1" or "the third
+// master C", unless it is an end of the migration.
+void introduce_nodes(const RunHistory& history, std::vector<std::string>& clauses);
 
 }  // namespace slotlab

@@ -20,6 +20,19 @@ std::string describe_epoch_origin(const RunHistory& history, std::size_t positio
 std::string describe_winning_claim(const RunHistory& history, std::size_t position,
                                    std::size_t node);
 
+// Says why `node` gets no new config epoch when it takes the slot at `taken`. Ends with ". ".
+// SOURCE: Redis 7.0.15, the SETSLOT NODE branch of clusterCommand in src/cluster.c.
+std::string describe_unchanged_epoch(const RunHistory& history, std::size_t taken,
+                                     std::size_t node);
+
+// Returns describe_unchanged_epoch() if that is why `node` loses the slot at `position`, or "".
+std::string describe_missing_bump(const RunHistory& history, std::size_t position,
+                                  std::size_t node);
+
+// Explains how two masters have each yielded the slot to the other before `end`. Empty unless that
+// has ended the last two claims, and both reasons are known.
+std::string describe_crossed_claims(const RunHistory& history, std::size_t end);
+
 // Explains why `node` no longer lists `owner` for the slot at `end`. Empty if it never has.
 std::string describe_reverted_view(const RunHistory& history, std::size_t end, std::size_t node,
                                    std::size_t owner);

@@ -85,8 +85,8 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
   return fixes;
 }
 
-std::string qualify_pass(const CheckTarget& target, const CheckResult& result,
-                         SearchOptions options) {
+std::string qualify_pass(const CheckTarget& target, const SearchOptions& options,
+                         CheckResult& result) {
   if (!target.scenario || result.status != Status::passed ||
       !scenario::has_default_checks(*target.scenario) || find_reported_property(result)) {
     return {};
@@ -101,10 +101,11 @@ std::string qualify_pass(const CheckTarget& target, const CheckResult& result,
     const CheckResult found = check_target(other, limit_variant_search(options));
     const auto property = find_reported_property(found);
     if (found.status == Status::failed && property) {
-      return fmt::format(
-          "But this depends on the config epochs that the masters start with: in reverse order, "
-          "{}. Add --all-orders to see that run.",
-          summarize_outcome(other, *property, found.search.properties[*property]).text);
+      const std::string warning =
+          "depends on the config epochs that the masters start with: in reverse order, " +
+          summarize_outcome(other, *property, found.search.properties[*property]).text;
+      result.assumptions.push_back({kEpochOrderAssumption, "the pass " + warning});
+      return "But this " + warning + ". Add --all-orders to see that run.";
     }
   }
   return "This is for one order of the masters' config epochs; --all-orders checks all.";

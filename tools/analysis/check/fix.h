@@ -16,9 +16,13 @@ namespace slotlab {
 std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
                                     std::size_t property, SearchOptions options);
 
+// The name of the assumption that a pass is known to depend on.
+inline constexpr const char* kEpochOrderAssumption = "epoch-order";
+
 // Returns what a pass under the default properties leaves open about the initial config epochs, or
-// "" if the scenario sets them. After a small search, also checks them in reverse order.
-std::string qualify_pass(const CheckTarget& target, const CheckResult& result,
-                         SearchOptions options);
+// "" if the scenario sets them. After a small search, also checks them in reverse order. If that
+// fails, adds the assumption kEpochOrderAssumption to `result`.
+std::string qualify_pass(const CheckTarget& target, const SearchOptions& options,
+                         CheckResult& result);
 
 }  // namespace slotlab

@@ -2,110 +2,88 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <optional>
-#include <string_view>
-#include <vector>
-
-#include "sim/base/text.h"
+#include "tools/analysis/check/cause_text.h"
+#include "tools/analysis/check/continuation.h"
 
 namespace slotlab {
 namespace {
 
-// Returns the parts of `text` that stand for each "{}" of `pattern`.
-std::optional<std::vector<std::string>> match_problem(std::string_view text,
-                                                      std::string_view pattern) {
-  std::vector<std::string> parts;
-  for (bool is_first = true;; is_first = false) {
-    const std::size_t gap = pattern.find("{}");
-    const std::string_view literal = pattern.substr(0, gap);
-    const bool is_last = gap == std::string_view::npos;
-    if (is_last ? !text.ends_with(literal) : is_first && !text.starts_with(literal)) return {};
-    const std::size_t at = is_last ? text.size() - literal.size() : text.find(literal);
-    if (at == std::string_view::npos) return {};
-    if (!is_first) parts.emplace_back(text.substr(0, at));
-    if (is_last) return parts;
-    text.remove_prefix(at + literal.size());
-    pattern.remove_prefix(gap + 2);
-  }
+using DamageKind = properties::Damage::Kind;
+
+bool has_scope(const sim::Property& property, properties::Scope scope) {
+  const properties::PropertyInfo* const info = properties::find_property(property.name);
+  return info != nullptr && info->scope == scope;
 }
 
-// `copies` is "no copy", or a list such as "v0 on A, v0 on B (permanently down)".
-std::string describe_unreadable_key(const std::string& key, const std::string& value,
-                                    const std::string& copies) {
-  if (copies == "no copy") return fmt::format("the key {} is lost", key);
-  const std::vector<std::string_view> list = split(copies, ',');
-  const auto is_current = [&](std::string_view copy) {
-    return copy.substr(copy.starts_with(' ') ? 1 : 0).starts_with(value + " on ");
-  };
-  if (!std::ranges::all_of(list, is_current)) {
-    return fmt::format("the key {} has lost its value {} (found {})", key, value, copies);
-  }
-  if (list.size() > 1) return fmt::format("clients cannot read the key {}", key);
-  if (copies.ends_with("(permanently down)")) return fmt::format("the key {} is lost", key);
-  return fmt::format("the key {} is stranded{}, where clients cannot read it", key,
-                     copies.substr(value.size()));
-}
-
-std::string describe_wrong_reply(const std::string& command, const std::string& key,
-                                 const std::string& reply, const std::string& expected) {
-  if (!command.ends_with("GET")) {
-    return fmt::format("a client's {} {} returns {} instead of {}", command, key, reply, expected);
-  }
-  if (reply == "nothing") return fmt::format("a client reads nil for the existing key {}", key);
-  if (expected == "nothing") return fmt::format("a client reads the deleted key {}", key);
-  return fmt::format("a client reads an outdated value of the key {}", key);
-}
-
-}  // namespace
-
-std::string reword_problem(const std::string& text) {
-  if (const auto p = match_problem(text, "the failover from {} to {} is undone: {}")) {
-    return fmt::format("the failover from {0} to {1} is undone, and the writes to {1} are lost",
-                       (*p)[0], (*p)[1]);
-  }
-  if (const auto p =
-          match_problem(text, "{}: expected {} to be readable from its master, found {}")) {
-    return describe_unreadable_key((*p)[0], (*p)[1], (*p)[2]);
-  }
-  if (const auto p = match_problem(text, "{} {} by {} returned {}, expected {}")) {
-    return describe_wrong_reply((*p)[0], (*p)[1], (*p)[3], (*p)[4]);
-  }
-  if (const auto p = match_problem(text, "a command from {} redirection limit of {}")) {
-    return fmt::format("a client is redirected too often (limit: {})", (*p)[1]);
-  }
-  if (const auto p = match_problem(text, "{} exceeded the MOVED limit of {}")) {
-    return fmt::format("a client gets too many MOVED replies (limit: {})", (*p)[1]);
-  }
-  if (const auto p = match_problem(text, "{} stores {} but does not own {}")) {
-    return fmt::format("{} keeps an orphaned copy of the key {}, without owning {}", (*p)[0],
-                       (*p)[1], (*p)[2]);
-  }
-  if (const auto p = match_problem(text, "the redirections for {} form a loop")) {
-    return fmt::format("clients of {} are redirected in an endless loop", (*p)[0]);
-  }
-  if (const auto p = match_problem(text, "{}: unassigned on {}")) {
-    return fmt::format("{}: {} lists no owner", (*p)[0], (*p)[1]);
-  }
-  // The cause names the fault.
-  for (const char* pattern :
-       {"{}, because a fault interrupted the operation", "{}, because a partition never heals",
-        "{}, because {} crashed permanently, and no replica has {}"}) {
-    if (const auto p = match_problem(text, pattern)) return p->front();
-  }
-  return text.ends_with(" is lost") ? "the key " + text : text;
+// Returns the property's own description of the state after `events` events of `run`, or "".
+std::string explain_state(Classifier& classifier, const sim::Property& property,
+                          const Classification& run, std::size_t events) {
+  if (!property.explain) return {};
+  Continuation& continuation = classifier.continuation();
+  continuation.restart();
+  for (std::size_t i = 0; i < events; ++i) continuation.take(run.actions[i]);
+  std::string text;
+  continuation.space().visit_state(continuation.state().components,
+                                   [&](const auto& view) { text = property.explain(view); });
+  return text.empty() || !property.name.ends_with("no-key-loss") ? text : "the key " + text;
 }
 
 std::string describe_hang(const RunHistory& history) {
-  const auto parts = match_problem(history.run().outcome, "{} is still at step {}");
-  if (!parts) return {};
   for (std::size_t node = 0; node < history.node_count(); ++node) {
     const RunHistory::NodeState& state = history.state(history.size(), node);
     if (state.is_live() && state.is_blocked) {
       return fmt::format("MIGRATE blocks {} until it times out", history.name(node));
     }
   }
-  return "the procedure never gets past step " + parts->back();
+  const auto op = history.find_unfinished_operator(history.size());
+  return op ? "the procedure never gets past " + describe_next_step(history, history.size(), *op)
+            : history.run().outcome;
+}
+
+}  // namespace
+
+bool is_hang(const Classification& run, const sim::Property& property) {
+  return !run.damage && !run.recovery && property.name.ends_with("procedure-terminates");
+}
+
+std::string describe_outcome(Classifier& classifier, const sim::Property& property,
+                             const Classification& run) {
+  if (run.damage == DamageKind::views) return "the nodes never agree on " + run.outcome;
+  const bool is_transient = run.severity == sim::Severity::transient;
+  if ((!is_transient && run.damage != DamageKind::documented_data) ||
+      property.modality == sim::Modality::leads_to) {
+    return run.outcome;
+  }
+  const std::string first = explain_state(classifier, property, run, run.first_violation);
+  if (first.empty()) return run.outcome;
+  if (!is_transient) return first + ": " + run.outcome;
+  return (has_scope(property, properties::Scope::history) ? "" : "for a while, ") + first +
+         ", but nothing is lost";
+}
+
+std::string make_headline(const RunHistory& history, Classifier& classifier,
+                          const sim::Property& property) {
+  const Classification& run = history.run();
+  if (is_hang(run, property)) return describe_hang(history);
+  const bool is_lasting = run.severity != sim::Severity::transient &&
+                          (!run.damage || run.damage == DamageKind::documented_slot);
+  const bool is_about_views = property.name.ends_with("views-agree");
+  const bool is_about_owner =
+      run.damage == DamageKind::unowned_slot ||
+      (is_lasting && (run.damage || is_about_views || property.name.ends_with("slot-has-owner")));
+  if (is_about_owner && !history.has_owner(history.size(), history.slot())) {
+    const bool is_one = history.target().roles->slots.size(history.slot()) == 1;
+    return history.slot_name() + (is_one ? " is" : " are") + " left without an owner";
+  }
+  std::string text;
+  if (is_lasting && !has_scope(property, properties::Scope::history)) {
+    text = explain_state(classifier, property, run, run.actions.size());
+    if (is_about_views && !text.empty()) text.insert(0, "the nodes never agree on ");
+  } else if (run.damage == DamageKind::documented_data &&
+             has_scope(property, properties::Scope::data)) {
+    text = explain_state(classifier, property, run, run.first_violation);
+  }
+  return text.empty() ? describe_outcome(classifier, property, run) : text;
 }
 
 }  // namespace slotlab

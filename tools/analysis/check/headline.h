@@ -1,5 +1,4 @@
-// Turns the explanations of the properties into the words of an operator. Internal to
-// tools/analysis/check.
+// States the outcome of a violating run in one clause. Internal to tools/analysis/check.
 #pragma once
 
 #include <string>
@@ -8,12 +7,16 @@
 
 namespace slotlab {
 
-// For example "a client reads an outdated value of the key k" for "GET k by c returned v0, expected
-// v1". Returns any text that it does not know unchanged.
-std::string reword_problem(const std::string& text);
+// For example "the key k is lost: B crashed and does not persist k". Includes the fact that makes a
+// loss documented. REQUIRES: `run` is a result of `classifier`, and violates `property`.
+std::string describe_outcome(Classifier& classifier, const sim::Property& property,
+                             const Classification& run);
 
-// For example "MIGRATE on A blocks until it times out". Empty unless the outcome of the run is a
-// procedure that does not terminate.
-std::string describe_hang(const RunHistory& history);
+// Like describe_outcome(), but leaves all reasons to the cause that follows it.
+std::string make_headline(const RunHistory& history, Classifier& classifier,
+                          const sim::Property& property);
+
+// Whether the outcome of `run` is a procedure that does not terminate.
+bool is_hang(const Classification& run, const sim::Property& property);
 
 }  // namespace slotlab

@@ -35,11 +35,13 @@ class KeyTracer {
         holder = node;
       }
     }
+    for (std::size_t node = 0; clauses.empty() && node < history_.node_count(); ++node) {
+      add(describe_stray_keys(history_, node));
+    }
     add(describe_timeout());
     add(write == 0 ? "" : describe_write(write, writer));
     if (write > 0 && server && writer != server && value(end_, writer) == value(write, writer)) {
-      add(fmt::format("the write reaches only {}, but {} serves the key", history_.name(writer),
-                      history_.name(*server)));
+      add(describe_missed_write(write, writer, *server));
     } else if (holder) {
       add(describe_misplaced_key(*holder, *server));
     } else {
@@ -53,11 +55,15 @@ class KeyTracer {
       return {timeout, "nothing deletes that copy"};
     }
     for (std::size_t node = 0; node < history_.node_count(); ++node) {
-      const std::size_t loss = find_lost_claim(history_.size(), node);
+      const std::size_t loss = history_.find_lost_claim(history_.size(), node);
       if (loss == 0 || !has_key(history_.size(), node)) continue;
-      return {fmt::format("{} loses {} to {}{}, and does not delete its keys", history_.name(node),
-                          history_.slot_name(), history_.name(at(loss, node).config.owner[slot_]),
-                          at(loss, node).has_job ? " after it has aborted the migration" : "")};
+      const std::string heir = history_.name(at(loss, node).config.owner[slot_]);
+      return {had_job(loss, node)
+                  ? fmt::format("{0} has aborted the migration by the time it hears that {1} has "
+                                "completed it, and so does not delete its keys",
+                                history_.name(node), heir)
+                  : fmt::format("{} loses {} to {}, and does not delete its keys",
+                                history_.name(node), history_.slot_name(), heir)};
     }
     return {};
   }
@@ -77,16 +83,19 @@ class KeyTracer {
     return value(position, node) && at(position, node).status != sim::Status::permanently_down;
   }
 
-  std::size_t find_lost_claim(std::size_t end, std::size_t node) const {
-    return RunHistory::find_last(end, [&](std::size_t p) {
-      return at(p - 1, node).claims(slot_) && !at(p, node).claims(slot_);
-    });
+  bool had_job(std::size_t end, std::size_t node) const {
+    return RunHistory::find_last(end, [&](std::size_t p) { return at(p, node).has_job; }) > 0;
+  }
+
+  bool had_key(std::size_t end, std::size_t node) const {
+    return has_key(0, node) ||
+           RunHistory::find_last(end, [&](std::size_t p) { return has_key(p, node); }) > 0;
   }
 
   // Returns the first read of the key that a node answers after the violation, or 0.
   std::size_t find_wrong_read() const {
     const Classification& run = history_.run();
-    if (run.outcome.find(" returned ") == std::string::npos) return 0;
+    if (!history_.has_wrong_reply()) return 0;
     for (std::size_t p = std::max<std::size_t>(run.first_violation, 1); p <= history_.size(); ++p) {
       const RunHistory::Event& event = history_.event(p);
       const std::string& command = event.label.description;
@@ -149,11 +158,36 @@ class KeyTracer {
         return fmt::format("{} has queued a write, and EXEC runs it although {} now owns the slot",
                            history_.name(writer), history_.name(node));
       }
-      return fmt::format("{} acknowledges a write {} {} {} the slot", history_.name(writer),
-                         state.claims(slot_) ? "while" : "although", history_.name(node),
-                         state.claims(slot_) ? "also claims" : "already owns");
+      const std::string &name = history_.name(writer), &other = history_.name(node);
+      if (!state.claims(slot_)) {
+        return fmt::format("{} acknowledges a write although {} already owns the slot", name,
+                           other);
+      }
+      return history_.find_new_claim(write, writer) > history_.find_new_claim(write, node)
+                 ? fmt::format(
+                       "{} takes the slot and acknowledges a write while {} still claims it", name,
+                       other)
+                 : fmt::format(
+                       "{} has taken the slot, but {} still claims it and acknowledges a write",
+                       other, name);
     }
     return {};
+  }
+
+  // REQUIRES: `server` does not have the write.
+  std::string describe_missed_write(std::size_t write, std::size_t writer,
+                                    std::size_t server) const {
+    const std::string &name = history_.name(writer), &other = history_.name(server);
+    if (!history_.is_client(write) && had_job(write, writer) &&
+        history_.find_new_claim(end_, server) > write && had_job(end_, server)) {
+      return fmt::format(
+          "{} ends its write pause and acknowledges a write, but {} then completes the import "
+          "without it",
+          name, other);
+    }
+    return fmt::format("the client's {} reaches only {}, but {}",
+                       value(write, writer) ? "write" : "deletion", name,
+                       read_ > 0 ? "the read goes to " + other : other + " serves the key");
   }
 
   // SOURCE: Redis 7.0.15, getNodeByQuery in src/cluster.c.
@@ -170,6 +204,21 @@ class KeyTracer {
     }
     if (at(end_, holder).config.importing_from[slot_] == protocol::kNoNode ||
         state.is_open(slot_)) {
+      const protocol::NodeId master = at(0, holder).self().master;
+      const std::string reverted =
+          master == protocol::kNoNode
+              ? ""
+              : describe_reverted_view(history_, end_, holder, history_.to_node(master));
+      if (!reverted.empty()) return reverted + ", so it is promoted with the key but not the slot";
+      const std::size_t taken = history_.find_new_claim(end_, server);
+      const protocol::NodeId source = at(taken == 0 ? 0 : taken - 1, server).config.owner[slot_];
+      if (taken > 0 && at(taken - 1, server).has_job && source != protocol::kNoNode &&
+          !had_key(taken, history_.to_node(source))) {
+        return fmt::format(
+            "{0} takes the slot without the key, and {1} then imports the empty slot from {0} "
+            "instead of {2}",
+            history_.name(source), name, history_.name(holder));
+      }
       return fmt::format("{} serves {}, but never receives the key from {}", name,
                          history_.slot_name(), history_.name(holder));
     }
@@ -193,8 +242,24 @@ class KeyTracer {
     const std::string& name = history_.name(node);
     if (has_key(position, node) || !value(position, master)) return {};
     if (!has_key(position - 1, node)) {
-      return fmt::format("{} is promoted before it has received the key from {}", name,
-                         history_.name(master));
+      const node::NodeRecord& initial = at(0, node).self();
+      const bool is_commanded = RunHistory::find_last(position, [&](std::size_t p) {
+                                  return history_.find_operator(p) &&
+                                         history_.event(p).label.to == name &&
+                                         history_.command_name(p) == "REPLICATE";
+                                }) > 0;
+      const bool has_migrated =
+          initial.replica && !is_commanded && initial.master != protocol::kNoNode &&
+          initial.master != at(0, master).config.me && at(0, master).is_master();
+      return fmt::format(
+          "{}{} is promoted {} {}",
+          has_migrated
+              ? fmt::format("replica migration moves {} to {}. ", name, history_.name(master))
+              : "",
+          name,
+          at(position - 1, node).is_synced ? "before it has received the key from"
+                                           : "without the key, as it is not in sync with",
+          history_.name(master));
     }
     std::string reason = describe_reverted_view(history_, position - 1, node, master);
     if (reason.empty()) {
@@ -222,6 +287,11 @@ class KeyTracer {
                  : fmt::format("{} loses the key in the crash", name);
     }
     if (!state.is_master()) {
+      const auto [promotion, successor] = history_.find_successor(position, node);
+      if (promotion > 0 && state.self().master == at(0, successor).config.me) {
+        return fmt::format("replaced by its replica {}, {} discards its own data",
+                           history_.name(successor), name);
+      }
       return fmt::format("{} becomes a replica of {} and discards its own data", name,
                          history_.name(state.self().master));
     }
@@ -229,19 +299,21 @@ class KeyTracer {
       return fmt::format("{} deletes the key on {}", history_.command_name(position), name);
     }
     const protocol::NodeId owner = state.config.owner[slot_];
-    if (find_lost_claim(position, node) == position && owner != protocol::kNoNode) {
+    if (history_.find_lost_claim(position, node) == position && owner != protocol::kNoNode) {
+      const std::size_t heir = history_.to_node(owner);
       return fmt::format("{}, so {} gives it up and deletes {}",
                          describe_winning_claim(history_, position, node), name,
-                         value(position, history_.to_node(owner))
+                         value(position, heir)
                              ? "its copy"
-                             : "the key, which " + history_.name(owner) + " lacks");
+                             : fmt::format("the key, which {} {}", history_.name(heir),
+                                           had_key(position, heir) ? "no longer has" : "lacks"));
     }
     if (const protocol::NodeId to = state.config.migrating_to[slot_]; to != protocol::kNoNode) {
       return fmt::format("MIGRATE moves the key to {}", history_.name(to));
     }
     const RunHistory::Event& event = history_.event(position);
     if (event.action.kind() != sim::ActionKind::deliver) return name + " deletes the key";
-    return state.has_job
+    return state.has_job || at(position - 1, node).has_job
                ? name + " abandons its import and deletes its copy"
                : fmt::format("{} deletes the key on a message from {}", name, event.label.from);
   }
@@ -284,6 +356,17 @@ std::vector<std::string> describe_key_loss(const RunHistory& history) {
 
 std::vector<std::string> describe_orphaned_key(const RunHistory& history) {
   return KeyTracer(history).describe_orphan();
+}
+
+std::string describe_stray_keys(const RunHistory& history, std::size_t node) {
+  const RunHistory::NodeState& state = history.state(0, node);
+  const protocol::SlotClass slot = history.slot();
+  if (!state.is_master() || state.keys[slot].empty() || state.claims(slot) || state.is_open(slot) ||
+      state.config.owner[slot] == protocol::kNoNode) {
+    return {};
+  }
+  return fmt::format("{} has leftover keys of {}'s {} from the start", history.name(node),
+                     history.name(state.config.owner[slot]), history.slot_name());
 }
 
 }  // namespace slotlab

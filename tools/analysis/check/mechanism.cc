@@ -10,6 +10,7 @@
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/headline.h"
 #include "tools/analysis/check/key_mechanism.h"
+#include "tools/analysis/check/redirection_text.h"
 
 namespace slotlab {
 namespace {
@@ -39,14 +40,14 @@ class MechanismFinder {
     } else if (damage == Kind::data || damage == Kind::documented_data ||
                (!damage && is_about_data)) {
       clauses = describe_key_loss(history_);
-    } else if (!describe_hang(history_).empty()) {
+    } else if (is_hang(history_.run(), property)) {
       clauses = describe_blocked_nodes();
     } else if (is_about("no-open-slots") || is_about("migration-peers-are-masters")) {
       clauses = describe_open_slot();
     } else if (!history_.has_owner(end_, slot_)) {
       clauses = describe_unowned_slot();
     } else if (info != nullptr && info->scope == properties::Scope::history) {
-      clauses = describe_redirections();
+      clauses = describe_redirections(history_);
     } else {
       clauses = describe_disagreement();
     }
@@ -80,31 +81,12 @@ class MechanismFinder {
     return {};
   }
 
-  // Returns "" unless `node` loses the slot at `position` because it took it without a new epoch.
-  // SOURCE: Redis 7.0.15, the SETSLOT NODE branch of clusterCommand in src/cluster.c.
-  std::string describe_missing_bump(std::size_t position, std::size_t node) const {
-    const std::size_t taken = find_last(position, [&](std::size_t p) {
-      return at(p, node).claims(slot_) && !at(p - 1, node).claims(slot_);
-    });
-    const std::size_t winner = history_.to_node(at(position, node).config.owner[slot_]);
-    if (taken == 0 ||
-        (history_.find_operator(taken) && history_.command_name(taken) != "SETSLOT NODE") ||
-        !at(position, winner).claims(slot_) || history_.find_new_epoch(position, node) >= taken ||
-        history_.find_new_epoch(position, winner) > taken) {
-      return {};
-    }
-    return describe_unchanged_epoch(taken, node);
-  }
-
-  std::string describe_unchanged_epoch(std::size_t taken, std::size_t node) const {
-    return fmt::format("{}{} takes the slot without a new config epoch. ", history_.name(node),
-                       at(taken - 1, node).is_open(slot_) ? "" : ", not importing,");
-  }
-
   // Says why `heir` has no claim although another node has assigned the slot to it.
-  std::string describe_missing_claim(std::size_t heir) const {
+  std::string describe_missing_claim(std::size_t position, std::size_t heir) const {
     const std::string& name = history_.name(heir);
-    std::string text = fmt::format(", but {} has not taken it", name);
+    std::string text = fmt::format(
+        ", but {} {}", name,
+        at(position, heir).is_live() ? "has not taken it" : "is down and has not taken it");
     const std::size_t abort = find_last(end_, [&](std::size_t p) {
       return history_.find_operator(p) && at(p - 1, heir).is_open(slot_) &&
              !at(p, heir).is_open(slot_);
@@ -139,33 +121,37 @@ class MechanismFinder {
     if (is_command) {
       const std::string command = history_.command_name(position);
       return has_claimed(end_, heir)
-                 ? fmt::format("{} makes {} give up its {}claim", command, name,
-                               is_last ? "own " : "")
+                 ? fmt::format("{} makes {} give up the slot{}", command, name,
+                               is_last ? " too" : "")
                  : fmt::format("{} makes {} give {} to {}{}", command, name, slot,
-                               history_.name(heir), describe_missing_claim(heir));
+                               history_.name(heir), describe_missing_claim(position, heir));
     }
     // The slot has left this node as intended, and is lost later.
     if (!is_last && at(position, heir).claims(slot_) && !at(0, heir).claims(slot_)) {
       return fmt::format("{} has taken {} from {}", history_.name(heir), slot, name);
     }
-    return fmt::format("{}{}, so {} gives it up{}", describe_missing_bump(position, node),
+    return fmt::format("{}{}, so {} gives it up{}", describe_missing_bump(history_, position, node),
                        describe_winning_claim(history_, position, node), name,
                        has_claimed(end_, heir)
-                           ? ""
+                           ? (at(position, heir).claims(slot_) ? "" : " too")
                            : fmt::format(", although {} never claims it", history_.name(heir)));
   }
 
-  // Only masters with slots vote.
-  bool has_live_majority() const {
-    int balance = 0;
+  // Only masters with slots vote. Returns "" if the live ones are a majority.
+  std::string describe_missing_majority() const {
+    std::size_t voters = 0, live = 0;
     for (std::size_t node = 0; node < history_.node_count(); ++node) {
       for (std::size_t slot = 0; slot < history_.target().roles->slots.count(); ++slot) {
         if (!at(end_, node).claims(static_cast<protocol::SlotClass>(slot))) continue;
-        balance += at(end_, node).is_live() ? 1 : -1;
+        ++voters;
+        if (at(end_, node).is_live()) ++live;
         break;
       }
     }
-    return balance > 0;
+    if (2 * live > voters) return {};
+    return live == 0 ? "no master is left"
+                     : fmt::format("only {} of {} masters {} left", live, voters,
+                                   live == 1 ? "is" : "are");
   }
 
   // Says why no replica of the crashed `node` is promoted.
@@ -179,9 +165,10 @@ class MechanismFinder {
           state.self().master != master.config.me || !state.is_live()) {
         continue;
       }
-      if (!has_live_majority()) {
-        return fmt::format("the remaining masters are no majority, and cannot elect the replica {}",
-                           history_.name(other));
+      if (const std::string voters = describe_missing_majority(); !voters.empty()) {
+        return fmt::format(
+            "the replica {} {}cannot win an election, as {} to vote", history_.name(other),
+            at(crash - 1, other).is_synced ? "" : "has not synced with " + name + " and ", voters);
       }
       const auto record = state.config.nodes.find(master.config.me);
       if (record != state.config.nodes.end() &&
@@ -204,6 +191,11 @@ class MechanismFinder {
   // Returns "" if a replica of the crashed `node` has taken over the slot.
   std::string describe_missed_failover(std::size_t crash, std::size_t node) const {
     const auto [promotion, successor] = history_.find_successor(history_.size(), node);
+    if (promotion > 0 && promotion < crash && at(crash, successor).is_master() &&
+        !at(crash, successor).claims(slot_)) {
+      return fmt::format("the replica {} has already replaced {}, without the slot",
+                         history_.name(successor), history_.name(node));
+    }
     if (promotion < crash) return describe_missing_promotion(crash, node);
     const std::string slot = history_.slot_name();
     if (at(promotion, successor).claims(slot_)) {
@@ -221,6 +213,9 @@ class MechanismFinder {
 
   // Says how the last two claims to the slot ended.
   Clauses describe_unowned_slot() const {
+    if (std::string crossing = describe_crossed_claims(history_, end_); !crossing.empty()) {
+      return {crossing};
+    }
     std::multimap<std::size_t, std::size_t> endings;  // nodes by position
     for (std::size_t node = 0; node < history_.node_count(); ++node) {
       const auto owns = [&](std::size_t p) {
@@ -238,7 +233,13 @@ class MechanismFinder {
                                         : describe_release(position, node, clauses.empty());
       if (!text.empty()) clauses.insert(clauses.begin(), text);
       // The clause on a stale claim also tells of the other node.
-      if (text.find(" has given up ") != std::string::npos) break;
+      const protocol::NodeId owner = state.config.owner[slot_];
+      if (history_.event(position).action.kind() != sim::ActionKind::deliver ||
+          owner == protocol::kNoNode) {
+        continue;
+      }
+      const RunHistory::NodeState& heir = at(position, history_.to_node(owner));
+      if (!heir.claims(slot_) || !heir.is_live()) break;
     }
     return clauses;
   }
@@ -259,18 +260,21 @@ class MechanismFinder {
       const protocol::Epoch elected = at(promotion, successor).self().config_epoch;
       const bool has_restarted =
           find_last(bump, [&](std::size_t p) { return !at(p, master).is_live(); }) > 0;
+      const bool is_down = !at(promotion, master).is_live() && !is_replaced && !has_restarted;
       return {
           fmt::format(
               "{}{} its replica {} replaces it, {} {}bumps its config epoch to {} without a vote",
               has_restarted ? name + " restarts. " : "",
               is_replaced ? "Unaware that" : "Just before", other, name,
-              describe_epoch_origin(history_, bump, master) == "BUMPEPOCH"
+              describe_epoch_origin(history_, bump, master).ends_with("BUMPEPOCH")
                   ? ""
                   : "completes the import and ",
               epoch),
-          epoch == elected
-              ? fmt::format("{} has the same epoch, and loses the tie by node ID", other)
-              : fmt::format("{} has epoch {}, and loses its slots to {}", other, elected, name)};
+          (is_down ? name + " restarts. " : "") +
+              (epoch == elected
+                   ? fmt::format("{} has the same epoch, and loses the tie by node ID", other)
+                   : fmt::format("{} has epoch {}, and loses its slots to {}", other, elected,
+                                 name))};
     }
     for (std::size_t p = history_.size(); p > 0; --p) {
       for (std::size_t node = 0; node < history_.node_count(); ++node) {
@@ -278,11 +282,19 @@ class MechanismFinder {
         if (!master || at(p, node).self().config_epoch > at(p, *master).self().config_epoch) {
           continue;
         }
-        return {
-            fmt::format("{0} is promoted with config epoch {1}, which does not beat the {2} of "
-                        "{3}, so {3} takes its slots back",
-                        history_.name(node), at(p, node).self().config_epoch,
-                        at(p, *master).self().config_epoch, history_.name(*master))};
+        const protocol::Epoch epoch = at(p, node).self().config_epoch;
+        const bool is_reused = find_last(p - 1, [&](std::size_t q) {
+                                 return history_.find_replaced_master(q, node) &&
+                                        at(q, node).self().config_epoch == epoch;
+                               }) > 0;
+        const std::string origin = describe_epoch_origin(history_, p, *master);
+        return {fmt::format(
+            "{0} {1} config epoch {2}, which does not beat {3}'s {4}{5}, so {3} takes its slots "
+            "back",
+            history_.name(node),
+            is_reused ? "reuses the result of its earlier election," : "is promoted with", epoch,
+            history_.name(*master), at(p, *master).self().config_epoch,
+            origin.empty() ? "" : " (from " + origin + ")")};
       }
     }
     return history_.has_owner(end_, slot_) ? Clauses{} : describe_unowned_slot();
@@ -290,12 +302,25 @@ class MechanismFinder {
 
   Clauses describe_tied_epochs() const {
     Clauses origins;
+    std::vector<std::size_t> promotions;
     for (std::size_t node = 0; node < history_.node_count(); ++node) {
       const std::string origin = describe_epoch_origin(history_, end_, node);
       if (!at(end_, node).is_live() || !at(end_, node).claims(slot_) || origin.empty()) continue;
       origins.push_back(fmt::format("{} from {}", history_.name(node), origin));
+      const std::size_t bump = history_.find_new_epoch(end_, node);
+      if (history_.find_replaced_master(bump, node)) promotions.push_back(bump);
     }
     if (origins.size() != 2) return {};
+    for (std::size_t voter = 0; promotions.size() == 2 && voter < history_.node_count(); ++voter) {
+      const auto vote = [&](std::size_t p) { return at(p, voter).config.last_vote_epoch; };
+      const std::size_t last = std::ranges::max(promotions);
+      const std::size_t loss =
+          find_last(last, [&](std::size_t p) { return vote(p) < vote(p - 1); });
+      if (loss == 0 || vote(last) != vote(loss - 1)) continue;
+      return {fmt::format(
+          "both win an election, because {} forgets its vote in the crash and votes again",
+          history_.name(voter))};
+    }
     return {"neither has heard of the other when both get that epoch: " + join_with_and(origins)};
   }
 
@@ -326,7 +351,7 @@ class MechanismFinder {
 
   // SOURCE: Redis 7.0.15, verifyClusterConfigWithData in src/cluster.c.
   Clauses describe_open_slot() const {
-    if (Clauses refusal = describe_refusal(); !refusal.empty()) return refusal;
+    Clauses refusal = describe_refusal();
     for (std::size_t node = 0; node < history_.node_count(); ++node) {
       const RunHistory::NodeState& state = at(end_, node);
       if (!state.is_live() || !state.is_open(slot_)) continue;
@@ -337,15 +362,29 @@ class MechanismFinder {
       const char* const mark = is_importing ? "importing" : "migrating";
       const std::size_t peer = history_.to_node(is_importing ? state.config.importing_from[slot_]
                                                              : state.config.migrating_to[slot_]);
+      if (!refusal.empty()) {
+        refusal.push_back(fmt::format("nothing clears the {} state of {}", mark, name));
+        return refusal;
+      }
       if (!state.is_master()) {
-        return {fmt::format("{} copies the {} state from its master, but not the end of it", name,
-                            mark)};
+        const bool was_open = opened > 0 && find_last(opened - 1, [&](std::size_t p) {
+                                              return at(p, node).is_open(slot_);
+                                            }) > 0;
+        return {was_open
+                    ? fmt::format("{} has already closed the slot, but a resync copies the old {} "
+                                  "state from its master again, and nothing clears it",
+                                  name, mark)
+                    : fmt::format("{} copies the {} state from its master, but not the end of it",
+                                  name, mark)};
       }
       if (opened > 0 && history_.is_restart(opened) && !state.keys[slot_].empty()) {
-        return {
-            fmt::format("{} finds keys of another node's slot at startup, marks the slot as "
+        Clauses clauses = {
+            fmt::format("at startup, {} finds its keys of a slot that {} owns, marks the slot as "
                         "importing, and never clears that",
-                        name)};
+                        name, history_.name(peer))};
+        const std::string origin = describe_stray_keys(history_, node);
+        if (!origin.empty()) clauses.insert(clauses.begin(), origin);
+        return clauses;
       }
       if (!at(end_, peer).is_master()) {
         return {fmt::format("the {} state on {} does not follow the failover of {}", mark, name,
@@ -363,15 +402,31 @@ class MechanismFinder {
     const std::size_t change =
         find_last(end_, [&](std::size_t p) { return view(p) != view(p - 1); });
     if (change > 0 && history_.find_operator(change)) {
-      return fmt::format("{} makes {} list {}, but {} ends up with the slot. ",
+      return fmt::format("{} tells {} {}that {} owns the slot, but {} ends up with it. ",
                          history_.command_name(change), history_.name(node),
+                         has_claimed(change, history_.to_node(view(end_))) ? "" : "too early ",
                          history_.name(view(end_)), history_.name(owner));
     }
-    const std::size_t taken = find_last(end_, [&](std::size_t p) {
-      return at(p, owner).claims(slot_) && !at(p - 1, owner).claims(slot_);
-    });
+    if (change > 0 &&
+        history_.event(change).label.description.find(" SETSLOT ") != std::string::npos) {
+      return fmt::format("{} applies a replicated SETSLOT NODE {}, but {} keeps the slot. ",
+                         history_.name(node), history_.name(view(end_)), history_.name(owner));
+    }
+    const std::size_t taken = history_.find_new_claim(end_, owner);
     if (taken == 0 || history_.find_new_epoch(end_, owner) >= taken) return {};
-    return describe_unchanged_epoch(taken, owner);
+    return describe_unchanged_epoch(history_, taken, owner);
+  }
+
+  // Returns "" unless `node` lists no owner because the last one has become a replica.
+  // SOURCE: Redis 7.0.15, the role change in clusterProcessPacket in src/cluster.c.
+  std::string describe_unassignment(std::size_t node) const {
+    const auto view = [&](std::size_t p) { return at(p, node).config.owner[slot_]; };
+    const std::size_t p = find_last(end_, [&](std::size_t q) { return view(q) != view(q - 1); });
+    if (p == 0 || view(p) != protocol::kNoNode) return {};
+    const auto former = at(p, node).config.nodes.find(view(p - 1));
+    if (former == at(p, node).config.nodes.end() || !former->second.replica) return {};
+    return fmt::format("{} hears that {} has become a replica, and unassigns its slots",
+                       history_.name(node), history_.name(former->first));
   }
 
   std::string describe_dissent(std::size_t node, std::size_t owner) const {
@@ -381,10 +436,16 @@ class MechanismFinder {
       return fmt::format("{} does not know {}, the owner, and ignores its messages", name,
                          claimant);
     }
+    const std::string unassigned = describe_unassignment(node);
     if (config.importing_from[slot_] != protocol::kNoNode) {
-      return fmt::format("{} is still importing {}, so it ignores the claim of {}", name,
-                         history_.slot_name(), claimant);
+      return fmt::format("{}{} is still importing {}, so it ignores the claim of {}",
+                         !unassigned.empty()        ? unassigned + ". "
+                         : at(0, owner).is_master() ? ""
+                                                    : claimant + " takes over, but ",
+                         name, history_.slot_name(), claimant);
     }
+    if (!unassigned.empty())
+      return fmt::format("{}, before the claim of {} arrives", unassigned, claimant);
     const auto assumed = config.nodes.find(config.owner[slot_]);
     const protocol::Epoch epoch = at(end_, owner).self().config_epoch;
     if (assumed != config.nodes.end() && assumed->second.config_epoch >= epoch) {
@@ -412,46 +473,6 @@ class MechanismFinder {
       }
     }
     return {};
-  }
-
-  // Returns "" unless `reply` redirects the client or makes it try again.
-  // SOURCE: Redis 7.0.15, getNodeByQuery in src/cluster.c.
-  std::string describe_redirection(std::size_t position, const std::string& reply) const {
-    const std::string& name = history_.event(position).label.to;
-    const std::string other = reply.substr(reply.rfind(' ') + 1);
-    if (reply.starts_with("-TRYAGAIN")) {
-      return name +
-             " replies TRYAGAIN because it lacks some keys of the command, which starts over";
-    }
-    if (reply.starts_with("-ASK")) {
-      return fmt::format("{} sends the client to {} with ASK", name, other);
-    }
-    const auto node = history_.find_node(name), peer = history_.find_node(other);
-    if (!reply.starts_with("-MOVED") || !node || !peer) return {};
-    const RunHistory::NodeState& state = at(position, *node);
-    if (at(position, *peer).config.migrating_to[slot_] != state.config.me) {
-      return fmt::format("{} sends the client to {} with MOVED", name, other);
-    }
-    return fmt::format(
-        "{} sends it back with MOVED, because {}", name,
-        state.is_open(slot_) ? "no ASKING precedes the command" : "it is not importing");
-  }
-
-  // Returns the first two kinds of redirection.
-  Clauses describe_redirections() const {
-    Clauses clauses;
-    for (std::size_t position = 1; position <= history_.size(); ++position) {
-      for (const TimelineEvent::Reply& reply : history_.event(position).replies) {
-        const std::string clause = describe_redirection(position, reply.text);
-        // After the violation, only the replies to the same command belong to it.
-        if (position > history_.run().first_violation && !reply.text.starts_with("-TRYAGAIN"))
-          continue;
-        if (!clause.empty() && clauses.size() < 2 && std::ranges::count(clauses, clause) == 0) {
-          clauses.push_back(clause);
-        }
-      }
-    }
-    return clauses;
   }
 
   const RunHistory& history_;

@@ -100,12 +100,16 @@ class MigrationComparer {
                                    destination_);
   }
 
-  // For example "step 4 (SETSLOT NODE on B)".
-  std::string format_step(std::size_t number) const {
+  // For example "SETSLOT NODE on B".
+  std::string format_command(std::size_t number) const {
     static constexpr const char* kCommands[] = {"SETSLOT IMPORTING", "SETSLOT MIGRATING", "MIGRATE",
                                                 "SETSLOT NODE", "SETSLOT NODE"};
-    return fmt::format("step {} ({} on {})", number, kCommands[number - 1],
+    return fmt::format("{} on {}", kCommands[number - 1],
                        number == 1 || number == 4 ? destination_ : source_);
+  }
+
+  std::string format_step(std::size_t number) const {
+    return fmt::format("step {} ({})", number, format_command(number));
   }
 
   PlanChange reorder(std::size_t early, std::size_t late) const {
@@ -122,7 +126,7 @@ class MigrationComparer {
 
   PlanChange insert(const std::vector<std::size_t>& numbers) const {
     PlanChange change = copy_plan(plan_);
-    std::vector<std::string> names;
+    std::vector<std::string> names, commands;
     for (const std::size_t number : numbers) {
       // After the documented steps that precede it; without any, at the start.
       std::size_t index = 0;
@@ -135,10 +139,12 @@ class MigrationComparer {
                          step);
       for (std::size_t i = index; i < change.positions.size(); ++i) ++change.positions[i];
       change.line = plan_[std::min(index, plan_.size() - 1)].label.at.line;
+      commands.push_back(format_command(number));
       names.push_back(numbers.size() == 1 ? format_step(number) : std::to_string(number));
     }
     const std::string steps = (numbers.size() == 1 ? "" : "steps ") + join_with_and(names);
-    change.difference = steps + (numbers.size() == 1 ? " is left out" : " are left out");
+    change.difference =
+        numbers.size() == 1 ? steps + " is left out" : join_with_and(commands) + " are left out";
     change.advice = "add " + steps;
     change.is_unfinished =
         std::none_of(indices_.begin() + static_cast<std::ptrdiff_t>(numbers.front()),
@@ -159,8 +165,10 @@ class MigrationComparer {
 std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
                                          const oper::Plan& plan) {
   std::map<protocol::Slot, MigrationStep> first_steps;
-  for (const oper::Step& step : plan) {
-    if (const auto parsed = parse_migration_step(step)) first_steps.emplace(parsed->slot, *parsed);
+  for (std::size_t index = 0; index < plan.size(); ++index) {
+    if (!is_documented_step(plan, index)) continue;
+    const MigrationStep step = *parse_migration_step(plan[index]);
+    first_steps.emplace(step.slot, step);
   }
   std::vector<PlanChange> changes;
   for (const auto& [slot, first] : first_steps) {
@@ -169,7 +177,14 @@ std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
   return changes;
 }
 
-bool is_documented_step(const oper::Step& step) { return parse_migration_step(step).has_value(); }
+bool is_documented_step(const oper::Plan& plan, std::size_t index) {
+  const auto step = parse_migration_step(plan[index]);
+  if (!step || step->action != "NODE") return step.has_value();
+  return std::ranges::any_of(plan, [&](const oper::Step& each) {
+    const auto other = &each == &plan[index] ? std::nullopt : parse_migration_step(each);
+    return other && other->slot == step->slot && other->destination == step->destination;
+  });
+}
 
 PlanChange drop_step(const oper::Plan& plan, std::size_t index) {
   PlanChange change = copy_plan(plan);

@@ -30,8 +30,8 @@ struct PlanChange {
 std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
                                          const oper::Plan& plan);
 
-// Whether the step is one of steps 1 to 6 for some slot.
-bool is_documented_step(const oper::Step& step);
+// Whether plan[index] is one of steps 1 to 6 for some slot. A lone SETSLOT NODE is no migration.
+bool is_documented_step(const oper::Plan& plan, std::size_t index);
 
 // Returns the plan without the step at `index`. Does not set `difference` and `advice`.
 PlanChange drop_step(const oper::Plan& plan, std::size_t index);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "models/protocol/rules.h"
 #include "sim/base/text.h"
@@ -18,6 +19,7 @@ namespace slotlab {
 namespace {
 
 constexpr std::size_t kMaxNamedCommands = 2, kMaxTestedCommands = 8;
+constexpr std::size_t kMaxCauseSize = 275;  // three lines of a report
 constexpr const char* kDelayNames[] = {"gossip", "replication", "traffic"};  // by Delay::Kind
 
 std::string describe_policy(const client::Policy& policy) {
@@ -29,6 +31,12 @@ std::string describe_policy(const client::Policy& policy) {
   if (policy.sticky) return "sends each command to the node that it used last";
   return policy.map_on_moved ? "" : "does not update its slot map on MOVED";
 }
+
+// Circumstances without which a run does not have its outcome.
+struct Conditions {
+  std::multimap<std::size_t, std::string> events;  // by position; 0 for the setup
+  std::vector<std::string> rules;
+};
 
 class ConditionFinder {
  public:
@@ -47,7 +55,7 @@ class ConditionFinder {
     scenario_.expects.clear();
   }
 
-  std::vector<std::string> find() {
+  Conditions find() {
     // A change proves nothing unless the replay reproduces the violation without it.
     if (removes({})) return {};
     const bool is_idle = test_idle_operator();
@@ -60,13 +68,14 @@ class ConditionFinder {
     test_concurrency();
     test_clients();
     test_faults();
-    if (conditions_.empty()) test_last_command();
-    if (conditions_.empty() && history_.run().first_violation == 0) {
-      conditions_.emplace_back("the scenario starts in this state");
+    auto& events = conditions_.events;
+    if (events.empty() && conditions_.rules.empty()) test_last_command();
+    if (events.empty() && history_.run().first_violation == 0) {
+      events.emplace(0, "the scenario starts in this state");
     }
     // The setting and the headline imply the others.
-    const auto is_implied = [&](const std::string& each) { return implied_.contains(each); };
-    if (!std::ranges::all_of(conditions_, is_implied)) std::erase_if(conditions_, is_implied);
+    const auto is_implied = [&](const auto& each) { return implied_.contains(each.second); };
+    if (!std::ranges::all_of(events, is_implied)) std::erase_if(events, is_implied);
     return std::move(conditions_);
   }
 
@@ -79,15 +88,15 @@ class ConditionFinder {
 
   // Records `condition` if the violation is gone without it. `advice` may be empty.
   bool test(const std::string& condition, const Counterfactual& change, std::uint32_t line = 0,
-            const std::string& advice = {}) {
+            const std::string& advice = {}, std::size_t position = 0) {
     if (!removes(change)) return false;
-    conditions_.push_back(condition);
+    conditions_.events.emplace(position, condition);
     if (summary_.line == 0) summary_.line = line;
     if (!advice.empty()) summary_.changes.push_back({advice, *change.scenario});
     return true;
   }
 
-  bool test_plan(std::size_t op, const PlanChange& change) {
+  bool test_plan(std::size_t op, const PlanChange& change, std::size_t position = 0) {
     const std::string owner =
         scenario_.operators.size() == 1 ? "" : "in " + scenario_.operators[op].name.value + ", ";
     if (change.is_unfinished) implied_.insert(change.difference);
@@ -95,23 +104,14 @@ class ConditionFinder {
                 {.scenario = change_plan(scenario_, op, change),
                  .changed_operator = op,
                  .step_positions = change.positions},
-                change.line, change.advice.empty() ? "" : owner + change.advice);
+                change.line, change.advice.empty() ? "" : owner + change.advice, position);
   }
 
   bool test_idle_operator() {
-    const auto& operators = history_.event(events_).operators;
-    const auto idle = std::ranges::find_if(
-        operators, [](const auto& op) { return !op.next_step.empty() && op.error.empty(); });
-    if (idle == operators.end()) return removes({.finishes_procedures = true});
-    const auto op = static_cast<std::size_t>(idle - operators.begin());
-    std::string text = "the operator never sends " + history_.format_step(op, idle->next_step);
-    for (const oper::Step& step : scenario_.operators[op].steps) {
-      if (step.label.value != idle->next_step) continue;
-      text += fmt::format(" ({} on {})",
-                          step.send ? abbreviate_command(step.send->command_text.value) : "MIGRATE",
-                          step.to.value);
-    }
-    return test(text, {.finishes_procedures = true});
+    const auto op = history_.find_unfinished_operator(events_);
+    if (!op) return removes({.finishes_procedures = true});
+    return test("the operator never sends " + describe_next_step(history_, events_, *op),
+                {.finishes_procedures = true});
   }
 
   void test_procedures() {
@@ -143,24 +143,26 @@ class ConditionFinder {
          "wait until the masters have distinct config epochs");
   }
 
+  // Tests each rule in which the scenario or its dialect differs from the release.
   void test_rules() {
-    for (std::size_t i = 0; i < scenario_.rules.size(); ++i) {
-      const scenario::RuleSetting& setting = scenario_.rules[i];
-      scenario::Scenario other = scenario_;
-      other.rules[i].enabled = !setting.enabled;
-      test(describe_rule(setting.rule.value, setting.enabled), {.scenario = other},
-           setting.rule.at.line);
-    }
     const std::string& name = history_.target().dialect;
     const auto actual = protocol::find_dialect(name);
     const auto release =
         protocol::find_dialect(name.substr(0, name.find_first_of("+-", name.find('-') + 1)));
     for (std::size_t i = 0; actual && release && i < protocol::kRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
-      if (actual->has(rule) == release->has(rule)) continue;
+      const auto setting = std::ranges::find_if(
+          scenario_.rules, [&](const scenario::RuleSetting& s) { return s.rule.value == rule; });
+      const bool is_set = setting != scenario_.rules.end();
+      if ((is_set ? setting->enabled : actual->has(rule)) == release->has(rule)) continue;
       scenario::Scenario other = scenario_;
-      other.dialects = {{actual->with(rule, release->has(rule)).name, {}}};
-      test(describe_rule(rule, actual->has(rule)), {.scenario = other});
+      std::erase_if(other.rules, [&](const auto& each) { return each.rule.value == rule; });
+      if (actual->has(rule) != release->has(rule)) {
+        other.dialects = {{actual->with(rule, release->has(rule)).name, {}}};
+      }
+      if (!removes({.scenario = other})) continue;
+      conditions_.rules.push_back(describe_rule(rule, !release->has(rule)));
+      if (is_set && summary_.line == 0) summary_.line = setting->rule.at.line;
     }
   }
 
@@ -193,44 +195,47 @@ class ConditionFinder {
     }
   }
 
-  // Returns the operators and steps that have changed a node up to the outcome, the latest first.
-  std::vector<std::pair<std::size_t, std::size_t>> list_executed_steps() const {
-    std::vector<std::pair<std::size_t, std::size_t>> steps;
+  struct ExecutedStep {
+    std::size_t op = 0, index = 0, position = 0;
+  };
+
+  // Returns the steps that have changed a node up to the outcome, the latest first.
+  std::vector<ExecutedStep> list_executed_steps() const {
+    std::vector<ExecutedStep> steps;
+    std::set<std::pair<std::size_t, std::size_t>> seen;
     for (std::size_t position = history_.outcome_position(); position > 0; --position) {
       const auto op = history_.find_operator(position);
-      if (!op || scenario_.operators[*op].tool) continue;
-      const std::pair<std::size_t, std::size_t> step(
-          *op, history_.event(position - 1).operators[*op].phase);
+      if (!op || scenario_.operators[*op].tool || history_.event(position).label.to.empty()) {
+        continue;
+      }
+      const std::size_t index = history_.event(position - 1).operators[*op].phase;
       const std::string& command = history_.event(position).label.description;
       const bool only_reads = command.starts_with("CLUSTER NODES") ||
-                              command.starts_with("CLUSTER INFO") || command.starts_with("WAIT");
-      if (!only_reads && std::ranges::count(steps, step) == 0) steps.push_back(step);
+                              command.starts_with("CLUSTER INFO") || command.starts_with("WAIT") ||
+                              command.starts_with("INFO");
+      if (!only_reads && seen.emplace(*op, index).second) steps.push_back({*op, index, position});
     }
     return steps;
   }
 
-  bool test_command(std::size_t op, std::size_t index) {
-    const oper::Plan& plan = scenario_.operators[op].steps;
-    const oper::Step& step = plan[index];
-    PlanChange change = drop_step(plan, index);
+  bool test_command(const ExecutedStep& executed) {
+    const oper::Plan& plan = scenario_.operators[executed.op].steps;
+    const oper::Step& step = plan[executed.index];
+    PlanChange change = drop_step(plan, executed.index);
     const std::string command = step.send ? step.send->command_text.value : "MIGRATE";
-    change.difference = command.ends_with(" STABLE")
-                            ? fmt::format("{} aborts the migration on {}", command, step.to.value)
-                            : fmt::format("{} runs {}", step.to.value, command);
+    change.difference = describe_command(history_, executed.position, command);
     if (is_atomic_migration(command)) implied_.insert(change.difference);
-    return test_plan(op, change);
+    return test_plan(executed.op, change, executed.position);
   }
 
   // Tests the commands that are not part of the documented procedure.
   void test_commands() {
-    std::size_t tested = 0;
-    const std::size_t before = conditions_.size();
-    for (const auto& [op, index] : list_executed_steps()) {
-      if (is_documented_step(scenario_.operators[op].steps[index])) continue;
-      if (++tested > kMaxTestedCommands || conditions_.size() == before + kMaxNamedCommands) break;
-      test_command(op, index);
+    std::size_t tested = 0, named = 0;
+    for (const ExecutedStep& step : list_executed_steps()) {
+      if (is_documented_step(scenario_.operators[step.op].steps, step.index)) continue;
+      if (++tested > kMaxTestedCommands || named == kMaxNamedCommands) break;
+      if (test_command(step)) ++named;
     }
-    std::reverse(conditions_.begin() + static_cast<std::ptrdiff_t>(before), conditions_.end());
     for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
       const auto& tool = scenario_.operators[op].tool;
       if (tool && tool->kind == oper::ToolKind::fix) test_tool(op);
@@ -271,8 +276,9 @@ class ConditionFinder {
         if (waits(a) || waits(b) || later.empty() || find_events(actors[first]).empty()) continue;
         scenario::Scenario sequential = scenario_;
         sequential.operators[second].wait_for = a.name;
-        if (test("two procedures run at once", {.scenario = sequential, .omitted = later},
-                 b.name.at.line,
+        std::string text = describe_other_migration(history_, first, second);
+        if (text.empty()) text = *implied_.insert("two procedures run at once").first;
+        if (test(text, {.scenario = sequential, .omitted = later}, b.name.at.line,
                  fmt::format("start '{}' only when '{}' has finished", b.name.value,
                              a.name.value))) {
           return;
@@ -306,13 +312,14 @@ class ConditionFinder {
     const std::string text =
         "a client sends a command" + describe_timing(history_, std::max<std::size_t>(last, 1));
     implied_.insert(text);
-    test(text, {.omitted = requests});
+    test(text, {.omitted = requests}, 0, {}, last);
   }
 
   // Shortens "the links between B and A+C+B1 are partitioned" if B has no link left.
   std::string reword_fault(const std::string& fault) const {
     if (fault.ends_with(" aborts")) return "the operator stops";
     const auto words = split_whitespace(fault);
+    if (fault.ends_with(" pauses")) return fmt::format("{} stalls", words.front());
     if (!fault.starts_with("the links between ") || words.size() < 8 || history_.node_count() < 3 ||
         split(words[5], '+').size() + 1 != history_.node_count()) {
       return fault;
@@ -327,7 +334,7 @@ class ConditionFinder {
       if (!sim::is_fault(event.action.kind())) continue;
       if (event.action.kind() == sim::ActionKind::drop_reply) {
         test(fmt::format("the reply of {} to {} is lost", event.label.to, event.label.description),
-             {.omitted = {position}});
+             {.omitted = {position}}, 0, {}, position);
         continue;
       }
       const bool is_abrupt = !delays_.empty() && std::ranges::all_of(delays_, [&](const Delay& d) {
@@ -342,12 +349,13 @@ class ConditionFinder {
           std::ranges::all_of(delays_, [](const Delay& d) { return d.kind == Delay::Kind::bus; });
       const std::string text = reword_fault(fault) + describe_timing(history_, position) +
                                (is_abrupt ? ", before its last messages arrive" : "");
-      if (test(text, {.omitted = {position}}) && (is_abrupt || drops_gossip)) {
+      if (test(text, {.omitted = {position}}, 0, {}, position) && (is_abrupt || drops_gossip)) {
         explains_delays = true;
       }
     }
     // find_needed_delays() has shown that the outcome differs without them.
-    if (!delays_.empty() && !explains_delays) conditions_.push_back(summarize_delays());
+    if (!delays_.empty() && !explains_delays)
+      conditions_.events.emplace(SIZE_MAX, summarize_delays());
   }
 
   std::string summarize_delays() const {
@@ -368,10 +376,10 @@ class ConditionFinder {
   // Nothing deviates from the documentation, so a command itself has this effect.
   void test_last_command() {
     std::size_t tested = 0;
-    for (const auto& [op, index] : list_executed_steps()) {
-      if (++tested > kMaxTestedCommands || test_command(op, index)) return;
+    for (const ExecutedStep& step : list_executed_steps()) {
+      if (++tested > kMaxTestedCommands || test_command(step)) return;
     }
-    for (std::size_t op = scenario_.operators.size(); conditions_.empty() && op-- > 0;) {
+    for (std::size_t op = scenario_.operators.size(); conditions_.events.empty() && op-- > 0;) {
       if (scenario_.operators[op].tool) test_tool(op);
     }
   }
@@ -384,7 +392,7 @@ class ConditionFinder {
   ViolationSummary& summary_;
   scenario::Scenario scenario_;  // in the checked dialect
   bool finishes_procedures_ = false;
-  std::vector<std::string> conditions_;
+  Conditions conditions_;
   std::set<std::string> implied_;  // conditions that are named only if there is no other
 };
 
@@ -393,24 +401,28 @@ class ConditionFinder {
 void find_run_cause(const RunHistory& history, Classifier& classifier, std::size_t property,
                     std::size_t events, const std::vector<Delay>& delays, const sim::Budget& budget,
                     ViolationSummary& summary) {
-  std::vector<std::string> conditions =
+  const Conditions conditions =
       ConditionFinder(history, classifier, property, events, delays, budget, summary).find();
-  if (conditions.empty()) return;
-  // A rule takes a long sentence, which must not displace the events.
-  const auto is_event = [](const std::string& each) { return !each.starts_with("the server "); };
-  auto first_rule = std::stable_partition(conditions.begin(), conditions.end(), is_event);
-  if (first_rule == conditions.begin()) ++first_rule;
-  const std::vector<std::string> rules(first_rule, conditions.end());
-  conditions.erase(first_rule, conditions.end());
-  if (conditions.size() > 1) conditions.back().insert(0, "and ");
-  std::string cause =
-      make_sentence(fmt::format("{}{}", describe_setting(history), fmt::join(conditions, ", ")));
-  for (const std::string& clause :
-       describe_mechanism(history, history.target().properties[property])) {
-    cause += " " + make_sentence(clause);
+  if (conditions.events.empty() && conditions.rules.empty()) return;
+  std::vector<std::string> triggers;
+  for (const auto& [position, text] : conditions.events) {
+    if (std::ranges::count(triggers, text) == 0) triggers.push_back(text);
   }
-  for (const std::string& rule : rules) cause += " " + make_sentence(rule);
-  summary.cause = introduce_replicas(history, cause);
+  if (triggers.size() > 1) triggers.back().insert(0, "and ");
+  std::vector<std::string> clauses =
+      describe_mechanism(history, history.target().properties[property]);
+  if (!triggers.empty())
+    clauses.insert(clauses.begin(), fmt::format("{}", fmt::join(triggers, ", ")));
+  if (!clauses.empty()) clauses.front().insert(0, describe_setting(history));
+  introduce_nodes(history, clauses);
+  // A rule takes a long sentence, and a report lists the modified rules anyway.
+  for (const std::string& rule : conditions.rules) {
+    if (triggers.empty() || join_with_spaces(clauses).size() + rule.size() < kMaxCauseSize) {
+      clauses.push_back(rule);
+    }
+  }
+  for (std::string& clause : clauses) clause = make_sentence(clause);
+  summary.cause = join_with_spaces(clauses);
 }
 
 std::string describe_event(const RunHistory& history, std::size_t position) {

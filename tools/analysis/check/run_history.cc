@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "models/client/client.h"
 #include "models/properties/clients.h"
 #include "models/properties/view.h"
 #include "models/protocol/node_names.h"
@@ -36,8 +37,12 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
   select_subject(world);
   // A key can be readable again in the end.
   for (const properties::KeyStatus& key : at_violation) {
-    const bool is_named = run.outcome.find(" " + key.key + " by ") != std::string::npos;
-    if (key.slot == slot_ && (is_named || (!run.damage && !key.problem.empty()))) key_ = key.key;
+    if (key.slot != slot_ || has_wrong_reply_) continue;
+    if (target.roles->clients != sim::kNoActor) {
+      const auto& clients = static_cast<const client::Clients&>(world.actor(target.roles->clients));
+      has_wrong_reply_ = clients.state().registers.at(key.key).is_violated();
+    }
+    if (has_wrong_reply_ || (!run.damage && !key.problem.empty())) key_ = key.key;
   }
 }
 
@@ -49,7 +54,8 @@ void RunHistory::record(const sim::World& world, Event event) {
                    .keys = now.keys,
                    .is_synced = now.memory.replicating_from != protocol::kNoNode,
                    .is_blocked = now.memory.migration.has_value(),
-                   .has_job = !now.jobs.list.empty()};
+                   .has_job = !now.jobs.list.empty(),
+                   .unclaimed = now.memory.not_claiming};
     std::shared_ptr<const NodeState> state;
     if (!events_.empty()) state = events_.back().nodes[event.nodes.size()];
     if (!state || *state != next) state = std::make_shared<const NodeState>(std::move(next));
@@ -79,9 +85,11 @@ void RunHistory::select_subject(const sim::World& end) {
     bool was_open = false, has_moved = false;
     for (std::size_t at = 0; at <= size(); ++at) {
       was_open = was_open || on_any_node(at, [&](const auto& node) { return node.is_open(slot); });
-      for (std::size_t node = 0; at > 0 && find_operator(at) && node < node_count(); ++node) {
-        has_moved = has_moved ||
-                    state(at, node).config.owner[slot] != state(at - 1, node).config.owner[slot];
+      for (std::size_t node = 0; at > 0 && node < node_count(); ++node) {
+        const NodeState &before = state(at - 1, node), &after = state(at, node);
+        has_moved = has_moved || (after.config.owner[slot] != before.config.owner[slot] &&
+                                  !find_replaced_master(at, node) &&
+                                  (find_operator(at) || (before.has_job && after.claims(slot))));
       }
     }
     const bool is_disputed = on_any_node(position, [&](const NodeState& one) {
@@ -138,6 +146,21 @@ std::optional<std::size_t> RunHistory::find_operator(std::size_t position) const
   const auto found = std::ranges::find(operators, static_cast<sim::ActorId>(action.a()));
   if (found == operators.end()) return std::nullopt;
   return static_cast<std::size_t>(found - operators.begin());
+}
+
+std::optional<std::size_t> RunHistory::find_unfinished_operator(std::size_t position) const {
+  const std::vector<OperatorState>& operators = events_[position].operators;
+  for (std::size_t op = 0; op < operators.size(); ++op) {
+    if (!operators[op].next_step.empty() && operators[op].error.empty()) return op;
+  }
+  return std::nullopt;
+}
+
+bool RunHistory::is_fix(std::size_t position) const {
+  const auto op = find_operator(position);
+  if (!op) return false;
+  const auto& tool = target_.scenario->operators[*op].tool;
+  return tool && tool->kind == oper::ToolKind::fix;
 }
 
 std::string RunHistory::format_step(std::size_t op, const std::string& label) const {
@@ -223,6 +246,18 @@ std::size_t RunHistory::find_new_epoch(std::size_t end, std::size_t node) const 
   return find_last(end, [&](std::size_t p) {
     return state(p, node).self().config_epoch > state(p - 1, node).self().config_epoch ||
            find_replaced_master(p, node);
+  });
+}
+
+std::size_t RunHistory::find_new_claim(std::size_t end, std::size_t node) const {
+  return find_last(end, [&](std::size_t p) {
+    return state(p, node).claims(slot_) && !state(p - 1, node).claims(slot_);
+  });
+}
+
+std::size_t RunHistory::find_lost_claim(std::size_t end, std::size_t node) const {
+  return find_last(end, [&](std::size_t p) {
+    return state(p - 1, node).claims(slot_) && !state(p, node).claims(slot_);
   });
 }
 

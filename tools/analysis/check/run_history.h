@@ -26,6 +26,7 @@ class RunHistory {
     bool is_synced = false;        // a replica that receives its master's writes
     bool is_blocked = false;       // in MIGRATE
     bool has_job = false;          // of an atomic slot migration
+    protocol::SlotSet unclaimed;   // Any claim to these slots is accepted.
     bool operator==(const NodeState&) const = default;
 
     const node::NodeRecord& self() const { return config.nodes.at(config.me); }
@@ -67,12 +68,17 @@ class RunHistory {
   protocol::SlotClass slot() const { return slot_; }
   // A key of slot() that is lost or unreadable in the end, or else any of its keys, or "".
   const std::string& key() const { return key_; }
+  // Whether a client gets a wrong reply for key().
+  bool has_wrong_reply() const { return has_wrong_reply_; }
 
   const std::string& name(std::size_t node) const;
   std::string name(protocol::NodeId id) const;  // "none" for kNoNode
   std::string slot_name() const;                // "slot 7"
   // The operator that acts in the event, as an index of Scenario::operators.
   std::optional<std::size_t> find_operator(std::size_t position) const;
+  // An operator that has steps left after the event, and has not been refused.
+  std::optional<std::size_t> find_unfinished_operator(std::size_t position) const;
+  bool is_fix(std::size_t position) const;  // redis-cli --cluster fix acts in the event.
   // For example "step 4", or "one's step 4" if there are several operators.
   std::string format_step(std::size_t op, const std::string& label) const;
   // The step of the event's operator. REQUIRES: find_operator(position) has a value.
@@ -100,6 +106,9 @@ class RunHistory {
   std::pair<std::size_t, std::size_t> find_successor(std::size_t end, std::size_t master) const;
   // Returns the last position up to `end` at which the node's config epoch grows, or 0.
   std::size_t find_new_epoch(std::size_t end, std::size_t node) const;
+  // Each returns the last position up to `end` at which the node takes or loses slot(), or 0.
+  std::size_t find_new_claim(std::size_t end, std::size_t node) const;
+  std::size_t find_lost_claim(std::size_t end, std::size_t node) const;
 
  private:
   void record(const sim::World& world, Event event);
@@ -110,6 +119,7 @@ class RunHistory {
   std::vector<Event> events_;
   protocol::SlotClass slot_ = 0;
   std::string key_;
+  bool has_wrong_reply_ = false;
 };
 
 }  // namespace slotlab

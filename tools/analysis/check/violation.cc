@@ -37,40 +37,6 @@ bool fits_scenario(const CheckTarget& target, const sim::Run& run) {
   return !world.capacity_hit();
 }
 
-// Returns the property's own description of its first violation in `run`, or "".
-std::string explain_first_violation(Classifier& classifier, const sim::Property& property,
-                                    const Classification& run) {
-  if (!property.explain || property.modality == sim::Modality::leads_to) return {};
-  Continuation& continuation = classifier.continuation();
-  continuation.restart();
-  for (std::size_t i = 0; i < run.first_violation; ++i) continuation.take(run.actions[i]);
-  std::string text;
-  continuation.space().visit_state(continuation.state().components,
-                                   [&](const auto& view) { text = property.explain(view); });
-  return text;
-}
-
-std::string make_headline(Classifier& classifier, const sim::Property& property,
-                          const Classification& run) {
-  using Kind = properties::Damage::Kind;
-  if (run.damage == Kind::views ||
-      (!run.damage && run.severity != sim::Severity::transient &&
-       property.name.ends_with("views-agree") && run.outcome.find(": ") != std::string::npos)) {
-    return "the nodes never agree on the owner of " + reword_problem(run.outcome);
-  }
-  if (run.damage == Kind::documented_data ||
-      (!run.damage && run.severity == sim::Severity::transient)) {
-    const std::string first = reword_problem(explain_first_violation(classifier, property, run));
-    if (first.empty()) return run.outcome;
-    if (run.damage) return first + ": " + run.outcome;
-    return first + (first.starts_with("a client") ? "" : " for a while") + ", but nothing is lost";
-  }
-  std::string text = reword_problem(run.outcome);
-  replace_all(text, " has no owner", " is left without an owner");
-  replace_all(text, " have no owner", " are left without an owner");
-  return text;
-}
-
 // Describes one classified run. Positions count events; position 0 is the initial state.
 class RunDescriber {
  public:
@@ -89,10 +55,9 @@ class RunDescriber {
     summary.is_violation = true;
     summary.severity = result_.severity;
     summary.outcome = result_.outcome;
-    summary.headline = make_headline(classifier_, target_.properties[property_], result_);
     summary.decisive_event = result_.onset;
     const RunHistory history(target_, classifier_, result_);
-    if (std::string hang = describe_hang(history); !hang.empty()) summary.headline = hang;
+    summary.headline = make_headline(history, classifier_, target_.properties[property_]);
     if (result_.severity == sim::Severity::transient && result_.recovery) {
       summary.outcome = fmt::format("the violation ends when {}, and nothing is lost",
                                     describe_event(history, *result_.recovery));
@@ -260,13 +225,8 @@ ToleratedViolation summarize_outcome(const CheckTarget& target, std::size_t prop
                                      const sim::PropertyResult& result) {
   Classifier classifier(target);
   const Classification outcome = classifier.evaluate(property, *result.run);
-  std::string text = make_headline(classifier, target.properties[property], outcome);
-  // No cause follows this headline.
-  const std::size_t excuse = outcome.outcome.find(", because ");
-  if (excuse != std::string::npos && text.find(", because ") == std::string::npos) {
-    text += outcome.outcome.substr(excuse);
-  }
-  return {result.name, outcome.severity, text};
+  return {result.name, outcome.severity,
+          describe_outcome(classifier, target.properties[property], outcome)};
 }
 
 void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result) {

@@ -190,9 +190,7 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
     if (!options.quiet && !options.json && reported && result.violations[*reported]) {
       answer.fixes = find_fixes(target, result, *reported, options.search);
     }
-    if (!options.quiet && !options.json) {
-      answer.qualification = qualify_pass(target, result, options.search);
-    }
+    answer.qualification = qualify_pass(target, options.search, result);
     if (options.explain || (!options.quiet && !options.json && !target.scenario)) {
       explanation =
           explain::explain_result(target, result, make_explain_options(options, trace), context);
@@ -285,6 +283,7 @@ CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options
   const AnalysisContext context = progress.make_context(test_case.file + ": ");
   CaseResult result = check_case(test_case, options.search, !options.all_nodes, context);
   explain::ExplanationReport explanation;
+  if (result.target) qualify_pass(*result.target, options.search, result.check);
   const bool has_failed = result.status != CaseStatus::passed;
   if (result.target && (options.explain || options.json || has_failed)) {
     explain_violations(*result.target, options.search.budget, result.check);

@@ -10,6 +10,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/fix.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/analysis/check/violation.h"
@@ -23,6 +24,7 @@ namespace {
 
 constexpr std::size_t kAnswerColumns = 100;
 constexpr std::size_t kMaxRunRows = 36;
+constexpr std::ptrdiff_t kMaxBannerLines = 4;
 constexpr const char* kDecisiveMark = "<- decisive";
 
 std::string format_answer_line(const char* label, const std::string& text) {
@@ -33,6 +35,29 @@ std::string format_answer_line(const char* label, const std::string& text) {
 std::string format_banner(const std::string& word, std::string (*colour)(std::string_view),
                           const std::string& text) {
   return colour(word) + wrap_text(word + "  ", text).substr(word.size());
+}
+
+// Returns "redis-7.0" for "redis-7.0-bump-on-import".
+std::string find_release_name(const std::string& dialect) {
+  return dialect.substr(0, dialect.find_first_of("+-", dialect.find('-') + 1));
+}
+
+// Returns a line for each rule in which the checked server differs from its release.
+std::vector<std::string> list_modified_rules(
+    const std::string& dialect, const std::vector<scenario::RuleSetting>& settings = {}) {
+  const auto release = protocol::find_dialect(find_release_name(dialect));
+  auto actual = protocol::find_dialect(dialect);
+  if (!release || !actual) return {};
+  for (const auto& setting : settings)
+    actual->rules[static_cast<std::size_t>(setting.rule.value)] = setting.enabled;
+  std::vector<std::string> lines;
+  for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+    if (release->rules[i] == actual->rules[i]) continue;
+    const auto rule = static_cast<protocol::Rule>(i);
+    lines.push_back(fmt::format("{} {}: \"{}\"", actual->rules[i] ? "with" : "without",
+                                protocol::rule_name(rule), protocol::rule_description(rule)));
+  }
+  return lines;
 }
 
 // Replaces the middle of a long run by one row.
@@ -96,6 +121,7 @@ class AnswerWriter {
         parts_(parts),
         properties_(result.search.properties),
         has_default_checks_(scenario::has_default_checks(*target.scenario)),
+        modified_rules_(list_modified_rules(target.dialect, target.scenario->rules)),
         reported_(find_reported_property(result)) {
     // A scenario that only asks whether something can happen is answered by a run.
     const auto is_goal = [](const auto& p) { return p.modality == sim::Modality::sometimes; };
@@ -129,6 +155,7 @@ class AnswerWriter {
     }
     text += format_other_results();
     text += format_answer_line("Scenario:", target_.title);
+    text += format_answer_line("Modified:", fmt::format("{}", fmt::join(modified_rules_, "\n")));
     if (!is_violation || result_.status == Status::inconclusive) text += format_bounds();
     if (is_violation && target_.has_expectations) {
       text += format_answer_line("Expected:", result_.status == Status::passed
@@ -145,8 +172,9 @@ class AnswerWriter {
 
  private:
   std::string format_origin(const std::string& detail = {}) const {
-    return fmt::format(" ({}{}{})", detail, detail.empty() ? "" : ", ",
-                       format_dialect(target_.dialect));
+    return fmt::format(" ({}{}{}{})", detail, detail.empty() ? "" : ", ",
+                       modified_rules_.empty() ? "" : "modified ",
+                       format_dialect(find_release_name(target_.dialect)));
   }
 
   // Returns the reasons for an exit status of 3.
@@ -213,9 +241,13 @@ class AnswerWriter {
     const sim::PropertyResult& property = properties_[index];
     std::string detail = severity_name(*property.severity);
     if (property.severity == sim::Severity::documented) detail += " risk";
-    std::string text = make_sentence(violation.headline + format_origin(detail));
-    if (!violation.cause.empty()) text += "\n" + violation.cause;
-    return format_banner("FAIL", red, text) + format_run_table(violation.table);
+    const std::string headline = make_sentence(violation.headline + format_origin(detail));
+    std::string banner = format_banner(
+        "FAIL", red, violation.cause.empty() ? headline : headline + "\n" + violation.cause);
+    if (std::ranges::count(banner, '\n') > kMaxBannerLines) {
+      banner = format_banner("FAIL", red, headline + " " + violation.cause);
+    }
+    return banner + format_run_table(violation.table);
   }
 
   std::string format_witness(std::size_t index) const {
@@ -306,7 +338,9 @@ class AnswerWriter {
       text = fmt::format("{}, {}\n{}", describe_bounded_search(*result_.bounded), limits,
                          explain_delay_bound(delays));
     }
-    for (const scenario::Assumption& each : result_.assumptions) assumptions.push_back(each.text);
+    for (const scenario::Assumption& each : result_.assumptions) {
+      if (each.name != kEpochOrderAssumption) assumptions.push_back(each.text);  // in the banner
+    }
     return format_answer_line("Checked:", text) +
            format_answer_line("Assumes:", fmt::format("{}", fmt::join(assumptions, "; ")));
   }
@@ -316,6 +350,7 @@ class AnswerWriter {
   const AnswerParts& parts_;
   const std::vector<sim::PropertyResult>& properties_;
   const bool has_default_checks_;
+  const std::vector<std::string> modified_rules_;
   std::optional<std::size_t> reported_;
 };
 
@@ -327,19 +362,15 @@ std::string format_answer(const CheckTarget& target, const CheckResult& result,
 }
 
 std::string format_dialect(const std::string& dialect) {
-  const std::size_t dash = dialect.find('-');
-  const std::size_t end = std::min(dialect.find_first_of("+-", dash + 1), dialect.size());
-  std::string text = dialect.substr(0, end);
-  const auto release = protocol::find_dialect(text), actual = protocol::find_dialect(dialect);
-  if (dash == std::string::npos || !release || !actual) return dialect;
+  std::string text = find_release_name(dialect);
+  const std::size_t dash = text.find('-');
+  if (dash == std::string::npos || !protocol::find_dialect(text) ||
+      !protocol::find_dialect(dialect)) {
+    return dialect;
+  }
   text[0] = static_cast<char>(text[0] - 'a' + 'A');
   text[dash] = ' ';
-  for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
-    if (release->rules[i] == actual->rules[i]) continue;
-    text += fmt::format(" {} {}", actual->rules[i] ? "with" : "without",
-                        protocol::rule_name(static_cast<protocol::Rule>(i)));
-  }
-  return text;
+  return list_modified_rules(dialect).empty() ? text : "modified " + text;
 }
 
 const char* explain_delay_bound(std::uint32_t max_delays) {

@@ -23,7 +23,7 @@ struct AnswerParts {
 std::string format_answer(const CheckTarget& target, const CheckResult& result,
                           const AnswerParts& parts);
 
-// Returns "Redis 7.0" for "redis-7.0", or "Redis 7.0 without bump-on-import".
+// Returns "Redis 7.0" for "redis-7.0", and "modified Redis 7.0" if a rule is added or removed.
 std::string format_dialect(const std::string& dialect);
 
 // Explains in a sentence what a bound of `max_delays` permits.

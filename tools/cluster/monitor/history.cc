@@ -255,9 +255,7 @@ void History::on_demotion(const std::string& name) {
     if (owner == nullptr || owner->id != record.view->myself().id) continue;
     if (record.replacement->was_master_of_successor && undone_failover_.empty()) {
       undone_failover_ = fmt::format(
-          "the failover from {0} to {1} is undone: {0} takes its slots back, without the writes "
-          "that {1} has acknowledged",
-          other, name);
+          "the failover from {0} to {1} is undone, and the writes to {1} are lost", other, name);
     }
     record.replacement.reset();
   }

@@ -133,9 +133,10 @@ std::string describe_unchanged_epoch(const RunHistory& history, std::size_t take
     return history.state(p, node).config.importing_from[history.slot()] != protocol::kNoNode;
   };
   if (!is_importing(taken - 1)) {
-    return fmt::format("{} is {} importing, so it takes the slot without a new config epoch. ",
+    const bool was_importing = RunHistory::find_last(taken - 1, is_importing) > 0;
+    return fmt::format("{} {}, so it takes the slot without a new config epoch. ",
                        history.name(node),
-                       RunHistory::find_last(taken - 1, is_importing) > 0 ? "no longer" : "not");
+                       was_importing ? "is no longer importing" : "never got IMPORTING");
   }
   const protocol::Epoch epoch = state.self().config_epoch;
   const auto is_lower = [&](const auto& peer) { return peer.second.config_epoch <= epoch; };

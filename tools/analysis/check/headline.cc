@@ -40,6 +40,24 @@ std::string describe_hang(const RunHistory& history) {
             : history.run().outcome;
 }
 
+// Says what ends a transient violation, such as "A gets SETSLOT NODE", or returns "".
+std::string describe_recovery(const RunHistory& history) {
+  const std::size_t position = history.run().recovery.value_or(0);
+  if (position == 0 || position > history.size()) return {};
+  const RunHistory::Event& event = history.event(position);
+  for (std::size_t node = 0; node < history.node_count(); ++node) {
+    if (history.find_replaced_master(position, node)) return history.name(node) + " is promoted";
+  }
+  if (!history.find_node(event.label.to)) return {};
+  if (history.find_operator(position)) {
+    return fmt::format("{} gets {}", event.label.to, history.command_name(position));
+  }
+  if (event.action.kind() != sim::ActionKind::deliver || !history.find_node(event.label.from)) {
+    return {};
+  }
+  return fmt::format("{} hears from {}", event.label.to, event.label.from);
+}
+
 }  // namespace
 
 bool is_hang(const Classification& run, const sim::Property& property) {
@@ -82,6 +100,11 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
   } else if (run.damage == DamageKind::documented_data &&
              has_scope(property, properties::Scope::data)) {
     text = explain_state(classifier, property, run, run.first_violation);
+  } else if (run.severity == sim::Severity::transient && run.onset == run.first_violation &&
+             property.modality == sim::Modality::always) {
+    const std::string end = describe_recovery(history);
+    if (!end.empty()) text = explain_state(classifier, property, run, run.first_violation);
+    if (!text.empty()) text += " until " + end;
   }
   return text.empty() ? describe_outcome(classifier, property, run) : text;
 }

@@ -57,7 +57,18 @@ class KeyTracer {
     for (std::size_t node = 0; node < history_.node_count(); ++node) {
       const std::size_t loss = history_.find_lost_claim(history_.size(), node);
       if (loss == 0 || !has_key(history_.size(), node)) continue;
-      const std::string heir = history_.name(at(loss, node).config.owner[slot_]);
+      const protocol::NodeId owner = at(loss, node).config.owner[slot_];
+      const std::string heir = history_.name(owner);
+      const auto is_down_with_slot = [&](std::size_t p) {
+        const RunHistory::NodeState& state = at(p, history_.to_node(owner));
+        return !state.is_live() && state.claims(slot_) && at(p - 1, node).has_job;
+      };
+      if (owner != protocol::kNoNode && RunHistory::find_last(loss, is_down_with_slot) > 0) {
+        return {
+            fmt::format("{1} has just completed the migration, but {0} sees only the lost "
+                        "connection and aborts it, so it keeps its keys when {1} returns",
+                        history_.name(node), heir)};
+      }
       return {had_job(loss, node)
                   ? fmt::format("{0} has aborted the migration by the time it hears that {1} has "
                                 "completed it, and so does not delete its keys",

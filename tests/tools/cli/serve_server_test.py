@@ -200,3 +200,14 @@ def test_session_replays_on_the_same_binary(slotlab, serve, pytestconfig, tmp_pa
             connection.close()
     slotlab.expect(0, "same replies", "show", path, "--server", pytestconfig.getoption("--server"))
     slotlab.expect_error("not on model nodes", "show", path)
+
+
+def test_delay_holds_back_replication_until_it_ends(cluster, connect):
+    master = connect("A")
+    cluster.clock("manual")
+    for command, replicas in ((["delay", "A", "A1", "300ms"], 0), (["end-delay", "A", "A1"], 1)):
+        cluster.send(*command)
+        assert cluster.read_reply()["ok"]
+        cluster.advance("2s")
+        assert master.call("SET", "{b}1", replicas) == "+OK"
+        assert master.call("WAIT", 1, 200) == replicas

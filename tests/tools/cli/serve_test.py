@@ -199,7 +199,7 @@ def test_crash_modes(cluster, connect):
         socket.create_server(("127.0.0.1", int(cluster.nodes["B"].split(":")[1])))
     cluster.restart("B")
     assert connect("B").call("PING") == "+PONG"
-    cluster.crash("B", "reset")
+    cluster.crash("B", "close")
     with pytest.raises(ConnectionError):  # the reset may arrive during connect()
         connect("B").call("PING")
     cluster.restart("B")
@@ -473,3 +473,7 @@ def test_large_value_replays(slotlab, tmp_path):
 
 def test_truncated_trace(slotlab, tmp_path):
     record_writes(slotlab, tmp_path, 13 << 20, 4, status=3)
+
+
+def test_model_nodes_refuse_a_delay(slotlab):
+    slotlab.expect(2, "needs server binaries", "serve", THREE_NODES, input="delay A B 5ms\n")

@@ -24,7 +24,9 @@ TEST(ControlSyntax, TriggersRoundTrip) {
                              "drop-reply",
                              "crash A",
                              "crash A hang",
-                             "crash A reset",
+                             "crash A close",
+                             "delay A B 50ms",
+                             "end-delay A B",
                              "midway restart B",
                              "pause A",
                              "resume A",
@@ -53,7 +55,7 @@ TEST(ControlSyntax, TriggersRoundTrip) {
 
 TEST(ControlSyntax, RejectsInvalidTriggers) {
   for (const char* text : {"", "0 abort", "1", "1 at 2 abort", "1 reset", "1 midway close",
-                           "1 midway abort after", "1 restart A hang", "1 clock"}) {
+                           "1 midway abort after", "1 restart A hang", "1 clock", "1 delay A B"}) {
     EXPECT_THROW(parse_trigger(text, kNodes), InputError) << text;
   }
 }

@@ -62,7 +62,7 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
 std::vector<std::string> list_unserved(const scenario::Scenario& scenario, bool has_binaries) {
   using enum scenario::Feature;
   std::vector honoured = {client_access, crash, power_loss, pause, partition, drop_reply, abort};
-  if (has_binaries) honoured.insert(honoured.end(), {server_options, binaries});
+  if (has_binaries) honoured.insert(honoured.end(), {server_options, binaries, delay});
   return scenario::list_unhonoured(scenario, honoured);
 }
 

@@ -6,6 +6,7 @@
 #include "models/node/served_settings.h"
 #include "models/operator/operator.h"
 #include "models/scenario/build.h"
+#include "models/scenario/fault_syntax.h"
 #include "sim/base/assert.h"
 #include "sim/drive/replay.h"
 
@@ -109,7 +110,7 @@ std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario sce
   // These concern only untimed runs.
   std::erase_if(list, [](const auto& each) {
     return each.name == "links" || each.name == "no-migrate-timeout" ||
-           each.name == "permanent-forget";
+           each.name == "permanent-forget" || each.name.ends_with("-bound");
   });
   return list;
 }
@@ -256,6 +257,9 @@ void SimulatedCluster::check_partition(const sim::Fault& fault) const {
 }
 
 void SimulatedCluster::inject(const sim::Fault& fault) {
+  if (!scenario::is_modelled(fault.kind)) {
+    throw FaultError(scenario::fault_keyword(fault) + " needs server binaries; add --server");
+  }
   reject_fault_options(fault);
   if (fault.kind == sim::FaultKind::partition) {
     check_partition(fault);

@@ -98,10 +98,11 @@ ControlRequest parse_fault(ArgReader& args) {
   sim::Fault& fault = action.fault;
   fault.actor = args.read_node();
   if (scenario::fault_syntax(fault.kind).targets_pairs()) fault.peer = args.read_node();
+  if (fault.kind == FaultKind::delay && !fault.recovery) fault.delay = args.read_duration();
   if (fault.kind != FaultKind::crash || fault.recovery || args.consume("refuse")) return action;
   if (args.consume("hang")) {
     action.port_state = PortState::open;
-  } else if (args.consume("reset")) {
+  } else if (args.consume("close")) {
     action.port_state = PortState::resetting;
   }
   return action;
@@ -192,12 +193,14 @@ constexpr ControlCommand kControlCommands[] = {
     {"settle", "", "Advance virtual time until the cluster is stable", parse_without_args<Settle>},
     {"pace", "TIME", "Set the time that elapses per command with the manual clock",
      parse_with_duration<SetPace>},
-    {"crash", "NODE [refuse | reset | hang]", "Crash a node", parse_fault},
+    {"crash", "NODE [refuse | close | hang]", "Crash a node", parse_fault},
     {"restart", "NODE", "Restart a crashed node from its persisted state", parse_fault},
     {"pause", "NODE", "Pause a node without closing its connections", parse_fault},
     {"resume", "NODE", "Resume a paused node", parse_fault},
     {"partition", "NODE NODE", "Partition two nodes from each other", parse_fault},
     {"heal", "NODE NODE", "Heal the partition between two nodes", parse_fault},
+    {"delay", "NODE NODE TIME", "Add latency between two server binaries", parse_fault},
+    {"end-delay", "NODE NODE", "Remove that latency", parse_fault},
     {"next",
      "NODE COMMAND (reply BYTES | delay TIME | hang | drop-reply | truncate-reply N) [times N]",
      "Inject a fault into the next matching command", parse_next},
@@ -239,8 +242,11 @@ struct ActionFormatter {
   Args operator()(const InjectFault& action) {
     Args args = {scenario::fault_keyword(action.fault), action.fault.actor, action.fault.peer};
     std::erase(args, "");
+    if (action.fault.kind == FaultKind::delay && !action.fault.recovery) {
+      args.push_back(sim::to_text(action.fault.delay));
+    }
     if (action.port_state != PortState::refusing) {
-      args.emplace_back(action.port_state == PortState::open ? "hang" : "reset");
+      args.emplace_back(action.port_state == PortState::open ? "hang" : "close");
     }
     return args;
   }

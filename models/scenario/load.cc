@@ -4,12 +4,14 @@
 #include <algorithm>
 #include <tuple>
 
+#include "models/scenario/default_checks.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/repetitions.h"
 #include "models/scenario/script.h"
 #include "models/scenario/short_forms.h"
 #include "models/scenario/tree.h"
 #include "sim/base/assert.h"
+#include "sim/base/text.h"
 #include "sim/bounded/summary.h"
 
 namespace slotlab::scenario {
@@ -20,6 +22,32 @@ const std::vector<std::string> kTopKeys = {
     "title",         "description", "dialect",   "rules",   "cluster", "views",
     "current-epoch", "operator",    "operators", "clients", "faults",  "network",
     "servers",       "max-delays",  "check",     "expect",  "script",  "skip-checks"};
+
+bool may_write_key(const ScriptStep& step, const std::string& key) {
+  const auto* send = std::get_if<SendAction>(&step.action);
+  if (send == nullptr) return false;
+  const std::vector<oper::CommandArg>& args = send->command.args;
+  const std::string name = to_upper(args.front().text);
+  return name != "GET" && name != "MGET" && name != "EXISTS" && name != "MIGRATE" &&
+         name != "CLUSTER" && std::ranges::count(args, key, &oper::CommandArg::text) > 0;
+}
+
+// As without a script, values are checked, unless the script may change those of the initial keys.
+void add_value_checks(Scenario& scenario) {
+  bool has_values = !scenario.clients.sessions.empty();
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const KeysInSlot& slot : node.keys) {
+      for (const auto& key : slot.names) {
+        const auto writes = [&](const ScriptStep& step) { return may_write_key(step, key.value); };
+        if (std::ranges::any_of(script_steps(scenario), writes)) return;
+        has_values = true;
+      }
+    }
+  }
+  if (has_values) add_check(scenario, sim::Modality::always, "no-lost-writes");
+  if (!scenario.clients.sessions.empty())
+    add_check(scenario, sim::Modality::always, "linearizable");
+}
 
 Scenario read_scenario(std::string_view text, const std::string& name, SchemaNode* schema,
                        bool needs_checks) {
@@ -59,6 +87,7 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   scenario.script = read_script(top, scenario);
   if ((scenario.script || !needs_checks) && !top.find("check") && !top.find("expect")) {
     add_default_script_checks(scenario);
+    if (scenario.script) add_value_checks(scenario);
     return scenario;
   }
   scenario.checks = read_checks(top, scenario);

@@ -315,7 +315,11 @@ void withdraw_uncovered(const CheckTarget& target, const sim::SearchCoverage& co
     }
   }
   for (sim::PropertyResult& property : result.properties) {
-    if (gap.empty() || property.verdict != verdict || property.run) continue;
+    // That a goal is unreachable is a claim about all runs too.
+    const bool is_unreachable = verdict == sim::Verdict::holds &&
+                                property.modality == sim::Modality::sometimes &&
+                                property.verdict == sim::Verdict::violated;
+    if (gap.empty() || (property.verdict != verdict && !is_unreachable) || property.run) continue;
     property.verdict = sim::Verdict::inconclusive;
     property.explanation = gap + scope;
   }

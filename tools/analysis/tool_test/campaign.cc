@@ -43,7 +43,17 @@ std::vector<std::string> list_untested(const ToolTestOptions& options) {
   using enum scenario::Feature;
   std::vector honoured = {client_access, clients, crash, pause, drop_reply, abort};
   if (!options.binaries.empty()) honoured.insert(honoured.end(), {server_options, binaries});
-  return scenario::list_unhonoured(options.scenario, honoured);
+  std::vector<std::string> untested = scenario::list_unhonoured(options.scenario, honoured);
+  constexpr std::string_view kChecked[] = {kSlotHasOwner, kOneOwner,         kViewsAgree,
+                                           kNoOpenSlots,  kNoOrphanedKeys,   kNoKeyLoss,
+                                           kNoLostWrites, cluster::kStateOk, "linearizable"};
+  for (const scenario::CheckSpec& check : options.scenario.checks) {
+    // The default properties have no line. A goal is about the operator, which is replaced.
+    if (check.property.at.line == 0 || check.modality == sim::Modality::sometimes) continue;
+    if (std::ranges::count(kChecked, check.name()) == 0)
+      untested.push_back("property " + check.name());
+  }
+  return untested;
 }
 
 // A run that waits leaves its core idle. Aims at a load of one half, so that the program's own

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 
@@ -136,6 +137,30 @@ std::optional<std::string> find_omitted_change(std::span<const ToolCommand> comm
     if (command.is_mutating && equals_ignore_case(command.args[0], "CLUSTER") &&
         !sent.contains(command.args)) {
       return "it never sent " + command.text();
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> find_extra_opening(std::span<const ToolCommand> commands,
+                                              const TestRun& baseline) {
+  std::map<std::pair<std::string, std::string>, const ToolCommand*> open;  // by node and slot
+  for (const ToolCommand& command : commands) {
+    const protocol::Args& args = command.args;
+    if (args.size() < 4 || to_upper(args[0] + " " + args[1]) != "CLUSTER SETSLOT") continue;
+    const std::string action = to_upper(args[3]);
+    if (action != "IMPORTING" && action != "MIGRATING") {
+      open.erase({command.node, args[2]});
+    } else if (command.error.empty()) {
+      open[{command.node, args[2]}] = &command;
+    }
+  }
+  for (const auto& entry : open) {
+    const auto is_same = [&](const ToolCommand& each) {
+      return each.is_same_request(*entry.second);
+    };
+    if (std::ranges::none_of(baseline.first_commands(), is_same)) {
+      return "it never undid " + entry.second->describe();
     }
   }
   return std::nullopt;

@@ -21,5 +21,8 @@ std::optional<std::string> find_failed_change(std::span<const ToolCommand> comma
 // Describes a mutating CLUSTER command of the fault-free run that was sent to no node.
 std::optional<std::string> find_omitted_change(std::span<const ToolCommand> commands,
                                                const TestRun& baseline);
+// Describes a command that opened a slot, unlike in the fault-free run, and was never undone.
+std::optional<std::string> find_extra_opening(std::span<const ToolCommand> commands,
+                                              const TestRun& baseline);
 
 }  // namespace slotlab::tool_test

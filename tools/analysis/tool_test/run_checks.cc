@@ -67,6 +67,7 @@ void RunChecks::record_command(std::uint64_t number, const ToolCommand& command,
   if (!command.is_mutating) return;
   position_ = {Origin::command, number};
   last_slot_ = find_command_slot(args);
+  if (!command.is_migrate() && !equals_ignore_case(args[0], "CLUSTER")) traffic_.watch_ttls();
   const bool is_empty_slot =
       last_slot_ && !std::ranges::binary_search(traffic_.key_slots(), *last_slot_);
   remaining_samples_ = is_empty_slot ? 1 : kSamplesPerMutation;
@@ -198,6 +199,13 @@ void RunChecks::check_cluster(const ClusterSnapshot& members) {
        {monitor_.check_failovers(), monitor_.check_state(members, invariants_.slots())}) {
     for (const cluster::Violation& each : results.violations) {
       run_.outcome.add({each.check, printable(each.explanation), each.severity});
+    }
+    // The others are remarks about nodes outside the cluster.
+    for (const std::string& reason : results.unchecked) {
+      if (reason.starts_with(cluster::kReplicasAgree) ||
+          reason.starts_with(cluster::kValidElections)) {
+        run_.outcome.add_inconclusive("cannot check " + reason);
+      }
     }
   }
 }

@@ -76,6 +76,8 @@ void TestRunner::check_success(const Invocation& invocation) {
 // Describes the part of its task that the program did not carry out. Call before nodes recover.
 std::optional<std::string> TestRunner::find_incomplete_work(const TestRun& baseline) {
   if (auto failure = find_failed_change(log_->commands(), baseline)) return failure;
+  auto opening = find_extra_opening(log_->commands(), baseline);
+  if (opening && checks_->find_open_slot()) return opening;
   // A command is not always needed: a node that is down can be removed without resetting it.
   auto omission = find_omitted_change(log_->commands(), baseline);
   if (omission && !checks_->find_open_slot() && !checks_->find_unmet_goal()) omission.reset();

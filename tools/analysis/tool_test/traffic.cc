@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "models/protocol/key_slot.h"
@@ -80,6 +81,7 @@ void Traffic::add_command(const protocol::Args& args) {
   for (std::size_t i = 1; i < command.size(); i += find_key_step(command)) {
     keys_.try_emplace(command[i]);
     commands_.push_back({"GET", command[i]});
+    if (!command[0].ends_with("GET")) commands_.push_back({"PTTL", command[i]});
   }
   if (!command[0].ends_with("GET")) commands_.push_back(std::move(command));
 }
@@ -93,6 +95,7 @@ void Traffic::run_round(std::optional<protocol::Slot> slot) {
   for (std::size_t count = 0; count < commands_.size(); ++count) {
     const protocol::Args& args = commands_[next_command_++ % commands_.size()];
     if (slot && protocol::key_slot(args[1]) != *slot) continue;
+    if (args[0] == "PTTL" && !watches_ttls_) continue;
     send(args);
     if (!await_reply(kReplyWait)) return;
   }
@@ -105,7 +108,9 @@ void Traffic::send(protocol::Args args) {
   is_pending_ = true;
   client_.execute(std::move(args), [this](const cluster::Exchange& exchange) {
     is_pending_ = false;
-    if (exchange.args[0] != "GET") {
+    if (exchange.args[0] == "PTTL") {
+      if (exchange.succeeded()) check_expiry(exchange.args[1], exchange.reply);
+    } else if (exchange.args[0] != "GET") {
       record_write(exchange);
     } else if (exchange.succeeded()) {
       check_read(exchange.args[1], *exchange.reply);
@@ -144,20 +149,35 @@ void Traffic::check_read(const std::string& key, const protocol::Reply& reply) {
 }
 
 // Neither the scenario nor its clients set a TTL.
-void Traffic::check_expiry(const std::string& key) {
-  const std::optional<protocol::Reply> ttl = client_.read({"PTTL", key});
-  if (!ttl || ttl->number == -1) return;
+void Traffic::check_expiry(const std::string& key, const std::optional<protocol::Reply>& ttl) {
+  if (!ttl || ttl->number < 0) return;
   const std::string text = printable(key) + " will be lost, because it has been given a TTL";
   wrong_reads_.push_back({key, position_.make_violation(kNoKeyLoss, text)});
+}
+
+// The command changes nothing, so it can be repeated like a read.
+void Traffic::check_writable(const std::string& key, const std::string& value) {
+  if (client_.read({"SET", key, value})) return;
+  const std::string text = "in the end, " + printable(key) + " can be read but not written";
+  wrong_reads_.push_back({key, position_.make_violation(kSlotsServed, text)});
 }
 
 std::optional<std::string> Traffic::read_all_keys(const ClusterSnapshot& members) {
   await_reply(kFinalReplyWait);
   std::optional<std::string> unserved;
+  const bool rewrites =
+      are_all_running(members) &&
+      std::ranges::any_of(commands_, [](const auto& args) { return args[0].ends_with("SET"); });
+  std::set<protocol::Slot> rewritten;
   for (const auto& [key, state] : keys_) {
     if (const auto reply = client_.read({"GET", key})) {
       check_read(key, *reply);
-      if (reply->type != protocol::Reply::Type::nil) check_expiry(key);
+      if (reply->type == protocol::Reply::Type::nil) continue;
+      check_expiry(key, client_.read({"PTTL", key}));
+      if (rewrites && reply->text == state.value &&
+          rewritten.insert(protocol::key_slot(key)).second) {
+        check_writable(key, reply->text);
+      }
     } else if (are_all_running(members) && !is_stored(key, members)) {
       history_.record_reply({members.nodes.front().name, {"GET", key}, protocol::Reply::nil()});
       check_read(key, protocol::Reply::nil());

@@ -33,9 +33,11 @@ class Traffic {
   // Sends each client command once, or only those for `slot`. If a node blocks a command, returns
   // without its reply; a later call continues from there.
   void run_round(std::optional<protocol::Slot> slot);
+  // From now on, a write also follows a read of the key's TTL, which the write would remove.
+  void watch_ttls() { watches_ttls_ = true; }
   // Completes the pending command, and reads all keys and their TTLs. Returns one that no node
   // serves, if any. Such a key counts as missing if all `members` run and none of the masters lists
-  // it.
+  // it. If there are writing clients and all `members` run, also rewrites one key of each slot.
   std::optional<std::string> read_all_keys(const ClusterSnapshot& members);
 
   const std::vector<protocol::Slot>& key_slots() const { return key_slots_; }  // ascending
@@ -55,19 +57,20 @@ class Traffic {
   bool await_reply(sim::Duration limit);
   void send(protocol::Args args);
   void record_write(const cluster::Exchange& exchange);
-  void check_expiry(const std::string& key);
+  void check_expiry(const std::string& key, const std::optional<protocol::Reply>& ttl);
+  void check_writable(const std::string& key, const std::string& value);
   void check_read(const std::string& key, const protocol::Reply& reply);
 
   cluster::History& history_;
   cluster::EventLoop loop_;
   cluster::RoutingClient client_;
   const RunPosition& position_;
-  std::vector<protocol::Args> commands_;  // GET, SET, MSET and DEL
+  std::vector<protocol::Args> commands_;  // GET, PTTL, SET, MSET and DEL
   std::map<std::string, KeyState> keys_;
   std::vector<protocol::Slot> key_slots_;
   std::vector<WrongRead> wrong_reads_;
   std::size_t next_command_ = 0;
-  bool is_pending_ = false;
+  bool is_pending_ = false, watches_ttls_ = false;
   std::uint64_t sent_values_ = 0, acknowledged_writes_ = 0;
 };
 

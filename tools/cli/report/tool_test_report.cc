@@ -313,6 +313,10 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options,
     out.push_back(
         fmt::format("the effect of {} (not modelled; use --server)", fmt::join(names, " and ")));
   }
+  for (const scenario::CheckSpec& check : options.scenario.checks) {
+    if (check.modality != sim::Modality::sometimes || check.name() == "procedure-done") continue;
+    out.push_back("whether a run reaches " + check.name());
+  }
   if (!options.goal) out.emplace_back("the intended result (--goal)");
   if (result.runs.empty()) {
     out.emplace_back("any fault");

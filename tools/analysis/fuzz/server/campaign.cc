@@ -144,7 +144,8 @@ class Campaign {
       if (is_generated && count >= kMaxFailedMigrations) return "no run " + goal;
     }
     if (is_generated || runs_without_verdict_ == 0) return "";
-    return format_count(runs_without_verdict_, "run") + " did not reach the final state";
+    return format_count(runs_without_verdict_, "run") +
+           " did not reach the final state or a verdict";
   }
 
   void report_failing_steps() {

@@ -125,8 +125,25 @@ PropertyChecks::Result PropertyChecks::evaluate(const scenario::CheckSpec& check
   if (check.modality != sim::Modality::leads_to) return evaluate(check.property.value, snapshot);
   const Result consequent = evaluate(check.then, snapshot);
   if (consequent.verdict != Verdict::violated) return consequent;
-  if (evaluate(check.property.value, snapshot).verdict == Verdict::holds) return consequent;
-  return {.explanation = "only the final state is known"};
+  if (awaited_.contains(check.name()) ||
+      evaluate(check.property.value, snapshot).verdict == Verdict::holds) {
+    return consequent;
+  }
+  // Only steps and faults change the actors, so their premises are never missed.
+  if (std::ranges::count(kActorProperties, check.property.value) > 0) return {Verdict::holds};
+  return {.explanation = "the premise may have held between two steps"};
+}
+
+void PropertyChecks::sample_premises() {
+  for (const scenario::CheckSpec& check : context_.scenario.checks) {
+    // A finished procedure stays finished, so the final state suffices.
+    if (check.modality != sim::Modality::leads_to || check.property.value == "procedure-done")
+      continue;
+    const ClusterSnapshot members = take_snapshot(/*is_final=*/false);
+    if (evaluate(check.property.value, members).verdict == Verdict::holds)
+      awaited_.insert(check.name());
+    if (evaluate(check.then, members).verdict == Verdict::holds) awaited_.erase(check.name());
+  }
 }
 
 void PropertyChecks::add(const std::string& check, const std::string& text,
@@ -163,9 +180,23 @@ void PropertyChecks::rate_wrong_reads() {
   }
 }
 
+// Whether a new client still gives up on one of the keys after too many redirections.
+bool PropertyChecks::has_redirection_loop() const {
+  for (const auto& entry : collect_registers(roles_, actors_)) {
+    std::optional<cluster::Exchange> last;
+    cluster::RoutingClient reader(context_.loop, [&](const cluster::Exchange& each) {
+      if (each.reply) last = each;
+    });
+    if (!reader.read({"GET", entry.first}) && last && last->redirection()) return true;
+  }
+  return false;
+}
+
 properties::Rating PropertyChecks::rate(const std::string& property,
                                         const ClusterSnapshot& members) const {
-  if (property == "bounded-redirects") return properties::classify({.has_recovered = true});
+  if (property == "bounded-redirects" && !has_redirection_loop()) {
+    return properties::classify({.has_recovered = true});
+  }
   if (property == "linearizable") {
     const auto worst = std::ranges::max_element(
         wrong_reads_, {}, [](const auto& entry) { return entry.second.severity; });
@@ -231,6 +262,14 @@ void PropertyChecks::check_properties(const ClusterSnapshot& members) {
     const Result result = reads_values ? read_client_values(rating) : evaluate(check, members);
     if (result.verdict == Verdict::inconclusive) {
       context_.outcome.unchecked.insert(name + ": " + result.explanation);
+      if (check.modality == sim::Modality::leads_to) context_.outcome.has_final_state = false;
+      // A lost slot or master explains why a key cannot be read.
+      const auto is_lasting = [](const Violation& each) {
+        return each.severity > sim::Severity::transient;
+      };
+      if (reads_values && std::ranges::any_of(violations_, is_lasting)) {
+        context_.outcome.covered.insert(make_check_goal(name));
+      }
       continue;
     }
     context_.outcome.covered.insert(make_check_goal(name));
@@ -331,6 +370,12 @@ void PropertyChecks::check_end_state() {
   for (cluster::CheckResults& results : built_in) {
     violations_.insert(violations_.end(), results.violations.begin(), results.violations.end());
     context_.outcome.unchecked.merge(results.unchecked);
+  }
+  const auto is_about_replicas = [](const auto& text) {
+    return text.starts_with(cluster::kReplicasAgree);
+  };
+  if (std::ranges::none_of(context_.outcome.unchecked, is_about_replicas)) {
+    context_.outcome.covered.insert(make_check_goal(cluster::kReplicasAgree));
   }
   if (!violations_.empty()) {
     Violation worst = *std::ranges::max_element(violations_, {}, &Violation::severity);

@@ -17,6 +17,8 @@ class PropertyChecks {
 
   // Evaluates the invariants in the middle of a run.
   void sample_invariants();
+  // Call after each step and fault. Records which `P leads to Q` properties now await Q.
+  void sample_premises();
   // Call after each reply to a client, because later failures cannot explain a wrong one.
   void rate_wrong_reads();
   // Runs the cluster until it is quiescent, and reports the first of the worst violations, because
@@ -35,6 +37,7 @@ class PropertyChecks {
   Result evaluate_on_actors(const std::string& property) const;
   properties::Rating rate(const std::string& property,
                           const properties::ClusterSnapshot& members) const;
+  bool has_redirection_loop() const;
   bool is_healthy();
   void add(const std::string& check, const std::string& text, const properties::Rating& rating);
   // Sets `rating` to that of the result, which is the worst over all keys.
@@ -50,6 +53,7 @@ class PropertyChecks {
   std::vector<protocol::Slot> key_slots_;
   std::map<std::string, std::set<cluster::KeyContent>> valid_values_;  // before the last reply
   std::map<std::string, properties::Rating> wrong_reads_;              // the first of each key
+  std::set<std::string> awaited_;  // the checks whose P has held, but whose Q has not since
   std::vector<Violation> violations_;
 };
 

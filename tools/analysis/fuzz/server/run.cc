@@ -70,7 +70,10 @@ class Execution {
         faults_(context, actors_),
         properties_(context, actors_) {
     context.on_step = [this] { on_step(); };
-    context.on_fault = [this] { actors_.update(); };
+    context.on_fault = [this] {
+      properties_.sample_premises();
+      actors_.update();
+    };
   }
 
   void run() {
@@ -99,6 +102,7 @@ class Execution {
   void on_step() {
     faults_.on_step();
     properties_.rate_wrong_reads();
+    properties_.sample_premises();
     const RunRequest& request = context_.request;
     if (request.samples_every_run || request.seed % kSeedsPerGroup == 1) {
       properties_.sample_invariants();
@@ -169,6 +173,9 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
     if (steps[i].ignores_errors) goals.push_back(make_syntax_goal(i));
   }
   goals.push_back(make_check_goal(kWorkloadValues));
+  if (std::ranges::count(scenario::skipped_checks(scenario), cluster::kReplicasAgree) == 0) {
+    goals.push_back(make_check_goal(cluster::kReplicasAgree));
+  }
   return goals;
 }
 

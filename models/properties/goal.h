@@ -1,4 +1,4 @@
-// Goal expressions: state predicates for `slotlab fuzz --goal`. Examples:
+// Goal expressions: state predicates for `slotlab check --goal`. Examples:
 //
 //   A.owner(7) = B and B.owner(7) = A             the slot's owner in a node's view
 //   B.importing(7) = A, A.migrating(7) = none     open slots
@@ -13,7 +13,7 @@
 //   owner(0-99) = B, slots(B) >= 4096             in the views of all live nodes
 //   joined(D), left(A1)                           all live nodes know D; no other knows A1
 //
-// `and` and the comma bind tighter than `or`; parentheses group. See docs/reference/fuzz.md for the
+// `and` and the comma bind tighter than `or`; parentheses group. See docs/reference/cli.md for the
 // grammar.
 #pragma once
 

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "models/scenario/budgets.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/requests.h"
@@ -124,7 +125,7 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout,
 std::vector<Assumption> assumptions(const Scenario& scenario, const std::string& dialect) {
   const SystemLayout layout =
       make_layout(scenario, dialect.empty() ? scenario.dialects.front().value : dialect, nullptr);
-  const node::NodeSettings settings = make_node_settings(layout);
+  node::NodeSettings settings = make_node_settings(layout);
   std::vector<Assumption> list;
   if (!layout.version_note.empty()) list.push_back({"approximate-version", layout.version_note});
   if (!layout.version_note.starts_with(layout.dialect.name)) {
@@ -182,6 +183,9 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (const auto ignored = list_unhonoured(scenario, kModelFeatures); !ignored.empty()) {
     list.push_back(
         {"server-only", fmt::format("ignored by the model: {}", fmt::join(ignored, ", "))});
+  }
+  for (const sim::StepBudget& budget : make_budgets(scenario, settings)) {
+    if (const auto assumption = describe_budget(budget)) list.push_back(*assumption);
   }
   return list;
 }

@@ -10,6 +10,7 @@
 #include "models/node/node.h"
 #include "models/operator/operator.h"
 #include "models/protocol/packet.h"
+#include "models/scenario/budgets.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 
@@ -262,31 +263,6 @@ oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
     tool.nodes.push_back({identity.name, identity.id});
   }
   return tool;
-}
-
-// Returns the step budgets. Nodes refer to them by index, so the failover budgets must come first
-// and in this order.
-std::vector<sim::StepBudget> make_budgets(const Scenario& scenario, node::NodeSettings& settings) {
-  const ServerSpec& servers = scenario.servers;
-  const bool elections =
-      has_failure_detection(scenario) || sends_command(scenario, {"CLUSTER", "FAILOVER"});
-  std::vector<sim::StepBudget> budgets;
-  if (elections) {
-    budgets = {{.name = "false suspicion", .max_count = servers.max_false_suspicions},
-               {.name = "election", .max_count = compute_max_elections(scenario)}};
-  }
-  if (servers.max_migrate_timeouts > 0) {
-    settings.migrate_timeout_budget = static_cast<std::uint8_t>(budgets.size());
-    budgets.push_back({.name = "MIGRATE timeout", .max_count = servers.max_migrate_timeouts});
-  }
-  const bool has_replicas = std::ranges::any_of(
-      scenario.nodes, [](const NodeSpec& node) { return node.replica_of.has_value(); });
-  if (has_replicas && !settings.timed_guards &&
-      sends_command(scenario, {"CLUSTER", "MIGRATION", "IMPORT"})) {
-    settings.import_retry_budget = static_cast<std::uint8_t>(budgets.size());
-    budgets.push_back({.name = "further import attempt", .max_count = 1});
-  }
-  return budgets;
 }
 
 std::shared_ptr<const oper::Operator> make_operator(const SystemLayout& layout,

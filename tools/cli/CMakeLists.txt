@@ -26,6 +26,8 @@ set(portable_sources
   report/output.cc
   report/progress.cc
   report/check_report.cc
+  report/check_summary.cc
+  report/report.cc
   report/suite_report.cc
   report/wrap.cc
   program.cc

@@ -5,6 +5,7 @@
 
 import json
 import random
+import re
 import sys
 
 import pytest
@@ -265,18 +266,37 @@ def generate_procedure(generator, dialect):
     )
 
 
+def list_end_states(slotlab, path, text):
+    """Returns those of crash-points after the last step. A restart of C stands for no fault."""
+    crashes = [("C", "restart")]
+    if fault := re.search(r"crash: (\w)", text):
+        crashes.append((fault[1], "permanent" if "never" in text else "restart"))
+    ends = []
+    for process, kind in crashes:
+        args = [path, "--process", process, "--repair", "none"]
+        rows = report_of(slotlab, "crash-points", *args)["rows"]
+        (row,) = [row for row in rows if (row["when"], row["crash"]) == ("after", kind)]
+        ends += row["end_states"]
+    return ends
+
+
 def test_generated_procedures(slotlab, on_server, live_options, write_file, pytestconfig):
     """`check` is exhaustive, so no run is worse. Both samplers find what needs no delay."""
     for index in range(count_samples(pytestconfig, 4)):
         name, text = generate_procedure(random.Random(f"{SEED}/{index}"), live_options.dialect)
         path = write_file(text)
-        (result,) = report_of(slotlab, "check", path)["properties"]
+        server = ["--server", live_options.server, "--dialect", live_options.dialect]
+        (result,) = report_of(slotlab, "check", path, *server)["properties"]  # confirmed, or 3
         model = ORDER.index(result["severity"])
         sampled = ORDER.index(rate_by_fuzz(slotlab, path, name, "--runs", 100))
         binary = ORDER.index(worst(on_server(path, runs=8), name))
         assert max(sampled, binary) <= model, text
         if model > 1 and not result["delays"] and "faults: []" in text:
             assert sampled == binary == model, text
+        # An end state has the severity of its worst damage, whichever property that violates.
+        ends = list_end_states(slotlab, path, text)
+        assert model > 1 or all(end["before_repair"]["properties"][name] for end in ends), text
+        assert model <= max(1, *(ORDER.index(end["severity"]) for end in ends)), text
 
 
 LOSSES = [

@@ -66,17 +66,17 @@ def stream(host, offset, keys):
 @pytest.mark.parametrize(
     "replies, status, kinds",
     [
-        (stream(1, 900, 5) + stream(4, 900, 4), "problem", "stale-replica"),
-        (stream(1, 900, 5) + stream(4, 800, 4), "ok", ""),
+        (stream(1, 900, 5) + stream(4, 900, 4), "failed", "stale-replica"),
+        (stream(1, 900, 5) + stream(4, 800, 4), "passed", ""),
         (info(1, 5) + info(4, 0), "inconclusive", "stale-replica"),
         (
             info(4, master_host="10.9.9.9", master_port=6379, master_link_status="down"),
-            "problem",
+            "failed",
             "stale-replica",
         ),
         (
             info(4, master_host="10.0.0.1", master_port=6379, master_link_status="down"),
-            "ok",
+            "passed",
             "failed-replica",
         ),
     ],
@@ -141,7 +141,7 @@ def test_line_breaks_removed(slotlab, tmp_path, separator):
         views = (format_view(id, **options).strip() for id in (A, B, C))
         return "".join(view.replace("\n", separator) + "\n" for view in views)
 
-    assert diagnose(slotlab, join())["status"] == "ok"
+    assert diagnose(slotlab, join())["status"] == "passed"
     lines = {id: LINES[id] for id in (R, A, B, C)}
     assert diagnose(slotlab, join(lines=lines, open_slots={B: HALF[B]}))["kinds"] == "slot-state"
 

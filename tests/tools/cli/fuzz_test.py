@@ -161,7 +161,7 @@ def test_generated_scenarios_are_reproducible_at_any_thread_count(slotlab):
 def test_invalid_options(slotlab):
     slotlab.expect_error("unknown dialect 'redis-1'", "fuzz", "--dialect", "redis-1")
     slotlab.expect_error("nowhere", "fuzz", "--known", "nowhere")
-    slotlab.expect_error("--goal requires FILE", "fuzz", "--goal", "unowned")
+    slotlab.expect_error("--trace requires FILE", "fuzz", "--trace", "a.trace")
     slotlab.expect_error("--count", "fuzz", RIGHT_ORDER, "--count", "1")
     slotlab.expect_error("--runs", "fuzz", RIGHT_ORDER, "--runs", "0")
 
@@ -185,29 +185,7 @@ def test_shrinks_a_trace(slotlab, tmp_path):
     slotlab.output("fuzz", big, "--trace", small)
     assert small.read_bytes() == first
     slotlab.expect_error("violates no property", "fuzz", save_passing_trace(slotlab, tmp_path))
-    slotlab.expect_error("can only be shrunk", "fuzz", big, "--goal", "unowned")
-
-
-@pytest.mark.no_sanitize
-def test_goal_is_reached_or_proved_unreachable(slotlab, tmp_path):
-    goal = "A.owner(7) = B and B.state = permanently-down"
-    saved = tmp_path / "goal.trace"
-    report = slotlab.json("fuzz", WRONG_ORDER, "--goal", goal, "--trace", saved)
-    assert (report["status"], len(report["findings"][0]["events"])) == ("passed", 5)
-    assert slotlab.json("fuzz", saved)["goal"] == goal
-    report = slotlab.json("fuzz", WRONG_ORDER, "--goal", goal, "--runs", "1000")
-    assert (report["status"], len(report["findings"][0]["events"])) == ("passed", 5)
-    assert slotlab.json("fuzz", RIGHT_ORDER, "--goal", "unowned")["findings"] == []
-    slotlab.output("fuzz", RIGHT_ORDER, "--goal", "unowned", "--max-depth", "2", status=3)
-    slotlab.output("fuzz", RIGHT_ORDER, "--goal", "unowned", "--runs", "10", status=3)
-    slotlab.expect_error("--goal:1:3", "fuzz", RIGHT_ORDER, "--goal", "A.ower(7) = B")
-    slotlab.expect_error("--goal:1:14", "fuzz", RIGHT_ORDER, "--goal", "A.owner(7) = D")
-    slotlab.expect_error("--goal:1:9", "fuzz", RIGHT_ORDER, "--goal", "A.owner(99) = B")
-    slotlab.expect_error("end of input", "fuzz", RIGHT_ORDER, "--goal", "not (unowned")
-    slotlab.expect_error(
-        "longer than 4096 bytes", "fuzz", RIGHT_ORDER, "--goal", "not " * 22000 + "crashed"
-    )
-    slotlab.expect_error("control character 0x0a", "fuzz", RIGHT_ORDER, "--goal", "A.owner(7)\n= B")
+    slotlab.expect_error("can only be shrunk", "fuzz", big, "--runs", 2)
 
 
 @pytest.mark.parametrize(
@@ -215,20 +193,16 @@ def test_goal_is_reached_or_proved_unreachable(slotlab, tmp_path):
     [
         ((WRONG_ORDER, "--runs", 200), 1, "failure"),
         ((RIGHT_ORDER, "--runs", 2), 0, "system-out"),
-        ((WRONG_ORDER, "--goal", "A.owner(7) = B"), 0, "system-out"),
-        ((RIGHT_ORDER, "--goal", "unowned", "--runs", 2), 3, "error"),
+        ((None, "--runs", 2), 3, "error"),
     ],
 )
-def test_json_and_junit_agree_with_exit_status(slotlab, tmp_path, args, status, element):
-    junit = tmp_path / "junit.xml"
-    report = slotlab.json("fuzz", *args, "--junit", junit, status=status)
+def test_json_and_junit_agree_with_exit_status(slotlab, write_file, args, status, element):
+    path = args[0] or write_file(UNREACHABLE_STEP)
+    junit = write_file("", "junit.xml")
+    report = slotlab.json("fuzz", path, *args[1:], "--junit", junit, status=status)
     assert list(report)[:5] == ["format", "status", "findings", "unchecked", "assumptions"]
     assert report["status"] == {0: "passed", 1: "failed", 3: "inconclusive"}[status]
     assert [each.tag for each in xml.parse(junit).find(".//testcase")] == [element]
-
-
-def test_unreachable_fault(slotlab, write_file):
-    slotlab.expect(3, "no run reaches", "fuzz", write_file(UNREACHABLE_FAULT), "--goal", "unowned")
 
 
 def test_uncompleted_step_is_inconclusive(slotlab, write_file):
@@ -245,7 +219,7 @@ def test_uninjected_fault_is_inconclusive(slotlab, write_file):
     assert slotlab.json("fuzz", path, "--runs", 30)["unchecked"] == []
 
 
-@pytest.mark.parametrize("args", (("--runs", 20), ("--goal", "not (linearizable)")))
+@pytest.mark.parametrize("args", (("fuzz", "--runs", 20), ("check", "--goal", "not linearizable")))
 @pytest.mark.parametrize("pairs, status", ((1, 0), (8, 3)))
 def test_history_above_capacity_is_inconclusive(slotlab, write_file, args, pairs, status):
     path = write_file(
@@ -253,7 +227,8 @@ def test_history_above_capacity_is_inconclusive(slotlab, write_file, args, pairs
         "clients: {sessions: {c: {program: [[" + "SET b 1, DEL b, " * pairs + "GET b]]}}}\n"
         "check: {always: [linearizable]}\nexpect: {linearizable: holds}\n"
     )
-    assert ("too ambiguous" in slotlab.output("fuzz", path, *args, status=status)) == (status == 3)
+    status = status or int("--goal" in args)  # the goal is unreachable
+    assert ("too ambiguous" in slotlab.output(*args, path, status=status)) == (status == 3)
 
 
 @pytest.mark.no_sanitize
@@ -270,13 +245,6 @@ def test_shrinking_times_out(slotlab, tmp_path):
     trace = tmp_path / "run.trace"
     slotlab.run("show", WRONG_ORDER, "--seed", 32, "--trace", trace)
     slotlab.expect(3, "shrinking stopped early", "fuzz", trace, "--max-time", "1ms")
-
-
-def test_goal_on_the_clients_is_an_input_error(slotlab):
-    slotlab.expect_error(
-        "expected the name of a node or of an operator",
-        *("fuzz", "scenarios/findings/fix-under-traffic.yaml", "--goal", "clients.state = done"),
-    )
 
 
 def test_counterexample_names_its_cause_and_delays(slotlab):

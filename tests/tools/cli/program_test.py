@@ -83,7 +83,7 @@ def test_json_output_has_a_format_version(slotlab, tmp_path):
         (["fuzz", RIGHT_ORDER, "--fail-on", "mild"], "{transient,documented,permanent}"),
         (["show", RIGHT_ORDER, "--seed", "18446744073709551616"], "--seed"),
         (["show", RIGHT_ORDER, "--events", "3"], "--events requires --seed"),
-        (["fuzz", RIGHT_ORDER, "--max-states", "3"], "--max-states requires --goal"),
+        (["fuzz", RIGHT_ORDER, "--against", "old"], "--against requires --server"),
         (["show", SMALL_MODEL], "textbook model"),
         (["list", "faults", "dialects"], "unexpected argument"),
         (["check", "textbook:two-phase-comit/3"], "two-phase-commit"),
@@ -237,7 +237,7 @@ def test_builtin_scenarios(slotlab, tmp_path):
         ("crash-points", RIGHT_ORDER, "--process", "operator"),
         ("show", RIGHT_ORDER),
         ("crash-points", RIGHT_ORDER, "--orders", "--keep", "1<2<3<4<5<6"),
-        ("fuzz", RIGHT_ORDER, "--goal", "unowned"),
+        ("fuzz", RIGHT_ORDER, "--runs", 2),
     ),
 )
 def test_assumptions_are_printed(slotlab, args):

@@ -67,6 +67,8 @@ def test_asks_saves_and_verifies(repair, tmp_path):
     before = repair("--dry-run", "--yes")
     status, report = repair(reply=b"no\n")
     assert (status, report["outcome"], report["journal"]) == (1, "declined", "")
+    assert list(report)[:5] == ["format", "status", "findings", "unchecked", "assumptions"]
+    assert report["status"] == "failed"
     assert repair("--dry-run") == before and before[0] == 1
     status, report = repair(reply=b"yes\n")
     assert (status, report["keys_before"], report["keys_after"]) == (0, 4, 3)

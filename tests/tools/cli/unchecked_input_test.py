@@ -24,7 +24,7 @@ SEARCHES = [
     ["check", "--delays", 1],
     ["check", "--all-orders"],
     ["fuzz", "--runs", 20],
-    ["fuzz", "--goal", "unowned"],
+    ["check", "--goal", "procedure-done"],
     ["show"],
     ["show", "--seed", 1],
     ["show", "--format", "dot"],

@@ -8,6 +8,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "models/scenario/budgets.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/statespace/system_space.h"
@@ -139,15 +140,19 @@ std::optional<CheckResult> validate_reduced_result(const CheckTarget& target, Ch
   return result;
 }
 
-// System::bounds() lists the step budgets after the faults.
-bool has_hit_budget(const CheckTarget& target, const sim::ExploreResult& result,
-                    std::string_view name) {
+// Returns the target's assumptions, except for the budgets that have excluded no run.
+std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
+                                                     const sim::ExploreResult& result) {
+  std::vector<scenario::Assumption> list = target.assumptions;
+  if (!target.system) return list;
   const sim::SystemSpec& spec = target.system->spec();
-  const auto budget = std::ranges::find(spec.step_budgets, name, &sim::StepBudget::name);
-  const std::size_t bound =
-      spec.faults.size() + static_cast<std::size_t>(budget - spec.step_budgets.begin());
-  return budget != spec.step_budgets.end() && bound < result.bounds.size() &&
-         result.bounds[bound].hit;
+  for (std::size_t i = 0; i < spec.step_budgets.size(); ++i) {
+    const std::size_t bound = spec.faults.size() + i;  // the order of System::bounds()
+    const auto unused = scenario::describe_budget(spec.step_budgets[i]);
+    if (!unused || (bound < result.bounds.size() && result.bounds[bound].hit)) continue;
+    std::erase_if(list, [&](const auto& each) { return each.name == unused->name; });
+  }
+  return list;
 }
 
 // Returns the restrictions that only the search reveals.
@@ -160,14 +165,6 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
   // System::bounds() lists the link capacity last.
   if (target.system->link_count() > 0 && !result.bounds.empty() && result.bounds.back().hit) {
     list.push_back({"link-capacity", "at most " + result.bounds.back().name});
-  }
-  if (has_hit_budget(target, result, "further import attempt"))
-    list.push_back({"import-bound", "at most 3 attempts of an atomic import"});
-  if (has_hit_budget(target, result, "election")) {
-    list.push_back(
-        {"election-bound",
-         "at most " + format_count(scenario::compute_max_elections(*target.scenario), "election") +
-             " per run"});
   }
   if (!check.unreached_step.empty()) list.push_back({"unreached-steps", check.unreached_step});
   const auto is_bounded_liveness = [](const sim::PropertyResult& property) {
@@ -249,7 +246,7 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   if (choose_stop_severity(target)) tolerate_mild_violations(target, result);
   // Ranks would see a budget run out at different points, and then disagree about the runs.
   summarize_violations(target, context.communicator ? sim::Budget{} : options.budget, result);
-  result.assumptions = target.assumptions;
+  result.assumptions = select_assumptions(target, result.search);
   std::ranges::move(find_restrictions(target, result), std::back_inserter(result.assumptions));
   add_option_bounds(options, default_max_states, result.search);
   result.initial_states = target.space->initial().size();

@@ -175,17 +175,20 @@ void set_properties(std::vector<sim::Property> properties, CheckTarget& target) 
 }
 
 void set_reachability_goal(const std::string& goal, CheckTarget& target) {
-  const sim::Predicate reached =
-      properties::parse_goal(goal, target.roles, target.system->spec().names);
-  sim::Property never{.name = kGoal,
-                      .modality = sim::Modality::always,
-                      .holds = [reached](const sim::SystemView& view) { return !reached(view); },
-                      .then = nullptr,
-                      .explain = nullptr};
+  if (!target.scenario) throw InputError("--goal: a textbook model has no nodes; omit the option");
+  sim::Property reached{
+      .name = goal,
+      .modality = sim::Modality::sometimes,
+      .holds = properties::parse_goal(goal, target.roles, target.system->spec().names),
+      .then = nullptr,
+      .explain = nullptr};
   if (const auto* property = find_approximate_property(goal)) {
-    never.describe_approximation = property->describe_approximation;
+    reached.describe_approximation = property->describe_approximation;
   }
-  set_properties({never}, target);
+  set_properties({reached}, target);
+  target.scenario->checks.clear();
+  target.scenario->expects.clear();
+  target.has_expectations = false;
 }
 
 void prune_bystanders(CheckTarget& target) {

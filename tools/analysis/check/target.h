@@ -61,11 +61,11 @@ void prune_bystanders(CheckTarget& target);
 // Replaces a scenario's properties, and its state space with a reduced one that evaluates them.
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target);
 
-// Replaces a scenario's properties with the invariant "not `goal`", so that a counterexample is a
-// run that reaches the goal. The grammar is in models/properties/goal.h.
-// ERRORS: throws InputError for an invalid goal.
+// Replaces a scenario's properties and expectations with a `sometimes` property that is named
+// `goal`. The grammar is in models/properties/goal.h.
+// ERRORS: throws InputError for an invalid goal or a textbook model.
 void set_reachability_goal(const std::string& goal, CheckTarget& target);
-inline constexpr const char* kGoal = "goal";  // Name of that invariant and of its trace setting.
+inline constexpr const char* kGoal = "goal";  // Names an invariant that has no severity.
 
 // Loads a scenario file or textbook:SPEC. `search` defaults to exact for scenarios, and to full for
 // textbook models so that their state counts match the published ones.

@@ -311,6 +311,11 @@ std::vector<std::string> list_unchecked(const scenario::Scenario& original,
         fmt::format("crash-points ignores the scenario's {}; use check for those, or remove them",
                     fmt::join(ignored, ", ")));
   }
+  if (std::ranges::any_of(original.faults, [](const auto& fault) { return fault.max_count > 1; })) {
+    unchecked.emplace_back(
+        "crash-points injects one failure per run, but the scenario has a fault with a greater "
+        "'max'; use check for that, or remove it");
+  }
   for (const CrashResult& result : results) {
     if (result.unchecked.empty() || std::ranges::count(unchecked, result.unchecked) > 0) continue;
     unchecked.push_back(result.unchecked);
@@ -340,12 +345,6 @@ std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& targ
   scenario::Scenario scenario = add_any_crash(target.scenario, crashes);
   if (target.runs_fix) scenario.operators.emplace_back().tool.emplace().kind = oper::ToolKind::fix;
   auto list = scenario::assumptions(scenario, target.dialect);
-  if (scenario.max_delays.value_or(0) > 0 && scenario::has_failure_detection(scenario)) {
-    list.push_back(
-        {"election-bound", "at most " +
-                               format_count(scenario::compute_max_elections(scenario), "election") +
-                               " per run"});
-  }
   list.push_back({"single-crash", "one crash, no clients"});
   return list;
 }

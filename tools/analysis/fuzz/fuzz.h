@@ -16,17 +16,17 @@
 
 namespace slotlab::fuzz {
 
-// A counterexample or, if the search has a goal, a run that reaches it.
+// A counterexample.
 struct Finding {
-  std::string property;                          // The violated property, or kGoal.
-  std::optional<Classification> classification;  // Unset for a goal or a textbook model.
+  std::string property;                          // The violated property.
+  std::optional<Classification> classification;  // Unset for a textbook model.
   // As in ViolationSummary. Valid if there is a classification.
   std::string cause;
   std::vector<std::string> delays;
   Timeline timeline;
   sim::Trace trace;
-  std::optional<std::uint64_t> seed;    // Set if a random search found the run.
-  std::optional<ShrinkSummary> shrunk;  // Unset if an exhaustive search found the run.
+  std::optional<std::uint64_t> seed;  // Set if a random search found the run.
+  std::optional<ShrinkSummary> shrunk;
 
   // The remaining members are set only by fuzz_generated_scenarios().
   FailureSignature signature;
@@ -38,28 +38,25 @@ struct Finding {
 
 struct FuzzResult {
   // Failed if the search found a new violation. Passed if it used its run or time budget without
-  // one and has no coverage gap, decided the goal, or shrank the trace. Otherwise inconclusive.
+  // one and has no coverage gap, or shrank the trace. Otherwise inconclusive.
   Status status = Status::inconclusive;
   // Why random runs without a finding do not pass: a step that never completed, a fault that was
   // never injected, or a property that could not be evaluated exactly. Otherwise empty.
   std::string coverage_gap;
   std::string title;
-  std::string dialect;  // Empty for the trace of a textbook model.
-  std::optional<std::string> goal;
+  std::string dialect;            // Empty for the trace of a textbook model.
   std::vector<Finding> findings;  // At most one, unless the scenarios are generated.
   std::vector<ToleratedViolation> tolerated;
-  std::optional<RunStatistics> statistics;   // Set by a random search.
-  std::optional<sim::ExploreResult> search;  // Set by an exhaustive search.
+  std::optional<RunStatistics> statistics;  // Set by a random search.
   std::optional<sim::StopCause> stopped_by;
   std::vector<scenario::Assumption> assumptions;
 };
 
-// Executes random runs until one violates a property or, if `goal` is set, reaches the goal. The
-// grammar of goals is in models/properties/goal.h.
-// REQUIRES: `target` is a scenario; `goal` and options.property are not both set.
-// ERRORS: throws InputError for an invalid goal, or if no run can violate a selected property.
-FuzzResult fuzz_scenario(CheckTarget target, const std::optional<std::string>& goal,
-                         const RunOptions& options, const AnalysisContext& context = {});
+// Executes random runs until one violates a property.
+// REQUIRES: `target` is a scenario.
+// ERRORS: throws InputError if no run can violate a selected property.
+FuzzResult fuzz_scenario(const CheckTarget& target, const RunOptions& options,
+                         const AnalysisContext& context = {});
 
 struct GeneratorOptions {
   std::string dialect = "redis-7.0";
@@ -76,15 +73,8 @@ struct GeneratorOptions {
 FuzzResult fuzz_generated_scenarios(const GeneratorOptions& generator, const RunOptions& options,
                                     const AnalysisContext& context = {});
 
-// Searches exhaustively for a shortest run that reaches `goal`. A passed result without a finding
-// means that the goal is unreachable.
-// REQUIRES: `target` is a scenario.
-// ERRORS: throws InputError for an invalid goal.
-FuzzResult search_for_goal(CheckTarget target, const std::string& goal,
-                           const SearchOptions& options, const AnalysisContext& context = {});
-
-// Shrinks a recorded counterexample, or a recorded run that reaches a goal.
-// ERRORS: throws InputError that names `path` if the trace is neither, or does not replay.
+// Shrinks a recorded counterexample.
+// ERRORS: throws InputError that names `path` if the trace is none, or does not replay.
 FuzzResult shrink_trace(const sim::Trace& trace, const std::string& path, const sim::Budget& budget,
                         const AnalysisContext& context = {});
 

@@ -12,7 +12,7 @@ FuzzResult make_result(const CheckTarget& target);
 Finding make_finding(const CheckTarget& target, const sim::Run& run, std::size_t property);
 
 // Adds the statistics and the assumptions of a random search, and sets the status.
-// REQUIRES: result.goal and result.findings are final.
+// REQUIRES: result.findings is final.
 void finish_random_search(const SeedResults& seeds, const RunOptions& options, FuzzResult& result);
 
 }  // namespace slotlab::fuzz

@@ -162,6 +162,9 @@ FuzzResult make_generator_result(const std::string& dialect) {
   // The generator varies the order of the epochs.
   std::erase_if(result.assumptions,
                 [](const auto& assumption) { return assumption.name == "initial-order"; });
+  for (scenario::Assumption& assumption : result.assumptions) {
+    if (assumption.name == "election-bound") assumption.text = "a few elections per run";
+  }
   result.assumptions.push_back({"generated", "at most 4 masters, 3 operations and 1 fault"});
   return result;
 }

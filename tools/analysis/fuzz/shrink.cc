@@ -54,7 +54,7 @@ class RunShrinker {
       context.on_progress(fmt::format("shrinking: {}, {}", format_count(cost.faults, "fault"),
                                       format_count(cost.events, "event")));
     };
-    if (!has_severity(target, property)) return;
+    if (!target.system) return;  // A textbook model has no severities.
     const sim::Property& violated = target.properties[property];
     const sim::RunClassifier classify = make_bounded_model(target).make_classifier();
     options_.accept = [&violated, classify, severity = classify(violated, original)](
@@ -82,10 +82,6 @@ class RunShrinker {
 };
 
 }  // namespace
-
-bool has_severity(const CheckTarget& target, std::size_t property) {
-  return target.system != nullptr && target.properties[property].name != kGoal;
-}
 
 ShrinkResult shrink_locally(const CheckTarget& target, const sim::Run& run, std::size_t property,
                             const sim::Budget& budget, const AnalysisContext& context) {

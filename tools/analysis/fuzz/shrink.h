@@ -24,9 +24,6 @@ struct ShrinkResult {
   ShrinkSummary summary;
 };
 
-// Returns false for a goal, and for the properties of a textbook model.
-bool has_severity(const CheckTarget& target, std::size_t property);
-
 // Applies shrink_locally(), then searches exhaustively for a minimal counterexample if the property
 // is an invariant and the state space is small.
 // REQUIRES: `run` is a path in the target's unreduced state space and violates the property.

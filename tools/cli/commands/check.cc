@@ -19,9 +19,9 @@
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/check_report.h"
+#include "tools/cli/report/check_summary.h"
 #include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/initial_orders_report.h"
-#include "tools/cli/report/json_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
@@ -39,6 +39,7 @@ struct CheckOptions {
   std::optional<std::string> dialect;       // Overrides the scenario's dialects.
   std::optional<std::string> trace;         // Output path for the trace.
   std::optional<std::string> property;      // Property whose trace to report.
+  std::optional<std::string> goal;          // Replaces the properties.
   std::optional<std::string> junit, sarif;  // Output paths.
   bool explain = false;
   bool all_orders = false;
@@ -56,6 +57,7 @@ std::string make_check_command(const CheckOptions& options) {
   std::string text = "slotlab check " + shell_quote(options.paths.front());
   if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
   if (options.property) text += " --property " + shell_quote(*options.property);
+  if (options.goal) text += " --goal " + shell_quote(*options.goal);
   if (options.search.max_delays) text += fmt::format(" --delays {}", *options.search.max_delays);
   if (options.all_orders) text += " --all-orders";
   if (options.all_nodes) text += " --all-nodes";
@@ -118,6 +120,7 @@ void save_reported_trace(const std::string& path, const CheckTarget& target,
 std::optional<std::size_t> select_checked_property(const CheckOptions& options,
                                                    const CheckTarget& target,
                                                    const sim::Trace* trace) {
+  if (options.goal) return 0;
   std::optional<std::size_t> index;
   if (options.property) index = find_property_index(*target.space, *options.property, "--property");
   if (trace != nullptr) {
@@ -141,7 +144,7 @@ ServerReport replay_counterexamples(const CheckOptions& options, const CheckTarg
 ExitStatus replay_trace_and_report(const CheckOptions& options) {
   const Interrupt interrupt;
   const CaseReport report = options.server->replay_trace(options.paths.front());
-  write_out(options.json ? format_json(report.json)
+  write_out(options.json ? format_json(report_to_json(*report.result))
                          : report.details + (options.quiet ? "" : report.server->method));
   return to_exit_status(report.status);
 }
@@ -204,11 +207,10 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
   if (options.trace) save_reported_trace(*options.trace, target, result);
   const ServerReport server = replay_counterexamples(options, target, result);
   if (options.json) {
-    Json json = check_result_to_json(target, result);
-    if (options.server) json["server"] = server.json;
-    if (!server.problem.empty()) json["status"] = result_status_name(Status::inconclusive);
-    if (options.explain) json["explanation"] = explanation_to_json(target, explanation);
-    write_out(format_json(json));
+    Report report = summarize_check(target, result);
+    if (options.server) add_server_result(report, server);
+    if (options.explain) report.details["explanation"] = explanation_to_json(target, explanation);
+    write_out(format_json(report_to_json(report)));
   } else if (options.quiet) {
     write_out(format_verdicts(target, result) + server.verdicts);
   } else {
@@ -233,7 +235,7 @@ ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarge
   if (!options.quiet || options.json) explain_violations(target, options.search.budget, result);
   if (options.trace) save_reported_trace(*options.trace, target, result);
   if (options.json) {
-    write_out(format_json(initial_orders_to_json(orders, check_result_to_json(target, result))));
+    write_out(format_json(report_to_json(summarize_initial_orders(orders))));
   } else if (options.quiet || !find_reported_property(result)) {
     write_out(format_initial_orders(orders) + "\n" + format_verdicts(target, result));
   } else {
@@ -253,7 +255,7 @@ ExitStatus check_one(const CheckOptions& options) {
   std::optional<std::string> path;
   if (!options.paths.empty()) path = options.paths.front();
   const bool is_trace = path && is_trace_file(*path);
-  if (is_trace && (options.variation != Variation{} || options.out)) {
+  if (is_trace && (options.variation != Variation{} || options.out || options.goal)) {
     throw InputError("a trace records its scenario; omit the options that vary or save it");
   }
   if (options.server && is_trace) return replay_trace_and_report(options);
@@ -275,7 +277,9 @@ ExitStatus check_one(const CheckOptions& options) {
       load_varied_target(path, options.variation, options.dialect, options.search.kind);
   save_scenario(options.out, target);
   if (options.all_orders) return check_orders_and_report(options, target);
-  if (!options.all_nodes) prune_bystanders(target);
+  // A goal may name any node.
+  if (options.goal) set_reachability_goal(*options.goal, target);
+  if (!options.all_nodes && !options.goal) prune_bystanders(target);
   return check_and_report(options, std::move(target), nullptr);
 }
 
@@ -335,7 +339,8 @@ void validate_suite_options(const CheckOptions& options) {
   }
   for (const auto& [flag, given] :
        {std::pair("--trace", options.trace), std::pair("--property", options.property),
-        std::pair("--checkpoint", search.checkpoint), std::pair("--resume", search.resume)}) {
+        std::pair("--goal", options.goal), std::pair("--checkpoint", search.checkpoint),
+        std::pair("--resume", search.resume)}) {
     if (!given) continue;
     throw InputError(
         fmt::format("check: {} requires a single scenario file and cannot be combined with "
@@ -359,24 +364,17 @@ ExitStatus check_all(const CheckOptions& options) {
   for (const SuiteCase& test_case : suite.cases) columns = std::max(columns, test_case.file.size());
 
   std::vector<CaseReport> reports;
-  CaseStatus worst = CaseStatus::passed;
   for (const SuiteCase& test_case : suite.cases) {
     const CaseReport& report = reports.emplace_back(run_suite_case(test_case, options));
-    worst = std::max(worst, report.status);
     const bool should_print = !options.quiet || report.status != CaseStatus::passed;
     if (should_print && !options.json) write_out(format_case_report(report, columns));
   }
   const std::vector<TestReportCase> cases = to_test_cases(reports);
   if (options.junit) write_file("--junit", *options.junit, format_junit_xml(cases));
   if (options.sarif) write_file("--sarif", *options.sarif, format_json(make_sarif_report(cases)));
-  write_out(options.json ? format_json(suite_to_json(suite, reports))
+  write_out(options.json ? format_json(report_to_json(summarize_suite(suite, reports)))
                          : format_suite_totals(suite, reports));
-  // A known violation in one case must not hide that another one was not confirmed.
-  const bool has_unconfirmed = std::ranges::any_of(reports, [](const CaseReport& report) {
-    return report.server && !report.server->problem.empty();
-  });
-  if (has_unconfirmed && worst == CaseStatus::failed) worst = CaseStatus::inconclusive;
-  return to_exit_status(worst);
+  return to_exit_status(combine_case_statuses(reports));
 }
 
 void validate_server_options(const CheckOptions& options, bool is_single) {
@@ -459,8 +457,9 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_threads(command, options.search.threads);
   add_limits(command, options.search);
   add_checkpoints(command, options.search);
-  mark_as_expert(command, {"--explain", "--property", "--junit", "--sarif", "--all-orders",
-                           "--all-nodes", "--stop-at"});
+  add_goal(command, options.goal);
+  mark_as_expert(command, {"--explain", "--property", "--goal", "--junit", "--sarif",
+                           "--all-orders", "--all-nodes", "--stop-at"});
 }
 
 }  // namespace

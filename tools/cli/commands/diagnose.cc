@@ -55,9 +55,9 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
   const repair::RepairPlans plans =
       repair::plan_repairs(evidence, diagnosis, {.unsafe_actions = true, .budget = budget},
                            ProgressLine(true).make_context());
-  write_out(options.json
-                ? format_json(diagnosis_to_json(evidence, diagnosis, plans, options.explain))
-                : format_diagnosis(evidence, diagnosis, plans, options.explain));
+  write_out(options.json ? format_json(report_to_json(
+                               summarize_diagnosis(evidence, diagnosis, plans, options.explain)))
+                         : format_diagnosis(evidence, diagnosis, plans, options.explain));
   return to_exit_status(diagnosis.status());
 } catch (const InputError& error) {
   throw InputError(printable(error.what()));

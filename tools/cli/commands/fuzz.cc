@@ -1,5 +1,4 @@
-// `slotlab fuzz`: searches random runs of a scenario or of generated scenarios, searches for a
-// goal, or shrinks a trace.
+// `slotlab fuzz`: searches random runs of a scenario or of generated scenarios, or shrinks a trace.
 #include "tools/analysis/fuzz/fuzz.h"
 
 #include <fmt/format.h>
@@ -32,7 +31,7 @@ constexpr std::uint64_t kEventsPerGeneratedRun = 200;
 
 struct FuzzOptions {
   std::optional<std::string> file;  // A scenario or a trace. If unset, scenarios are generated.
-  std::optional<std::string> goal, property, dialect, fail_on;
+  std::optional<std::string> property, dialect, fail_on;
   std::optional<std::uint64_t> runs, seed, events, count;
   std::vector<std::string> known;      // Scenario files and directories.
   std::optional<std::string> trace;    // Output file.
@@ -40,14 +39,15 @@ struct FuzzOptions {
   std::vector<std::string> servers;    // If not empty, binaries run instead of the model.
   std::optional<std::string> against;  // A binary whose violations are only counted.
   std::optional<std::size_t> stop_at;  // 1-based number of an event.
-  SearchOptions search;
+  unsigned threads = 1;
+  sim::Budget budget;
   ReportOptions report;
 
   bool has_random_options() const { return runs || seed || events || fail_on; }
 };
 
 fuzz::RunOptions make_fuzz_run_options(const FuzzOptions& options) {
-  fuzz::RunOptions run{.threads = options.search.threads, .budget = options.search.budget};
+  fuzz::RunOptions run{.threads = options.threads, .budget = options.budget};
   run.seed = options.seed.value_or(run.seed);
   run.runs = options.runs.value_or(options.file ? run.runs : kRunsPerGeneratedScenario);
   run.max_events = options.events.value_or(options.file ? run.max_events : kEventsPerGeneratedRun);
@@ -97,15 +97,15 @@ fuzz::FuzzResult fuzz_without_file(const FuzzOptions& options, const AnalysisCon
 }
 
 fuzz::FuzzResult shrink_trace_file(const FuzzOptions& options, const AnalysisContext& context) {
-  if (options.goal || options.dialect || options.has_random_options()) {
+  if (options.dialect || options.has_random_options()) {
     throw InputError(
-        fmt::format("fuzz: '{}' is a trace, which can only be shrunk; --goal, --dialect and "
+        fmt::format("fuzz: '{}' is a trace, which can only be shrunk; --dialect and "
                     "the random search options require a scenario file",
                     *options.file));
   }
   sim::Trace trace = read_trace_file(*options.file);
   if (options.property) trace.property = *options.property;
-  return fuzz::shrink_trace(trace, *options.file, options.search.budget, context);
+  return fuzz::shrink_trace(trace, *options.file, options.budget, context);
 }
 
 fuzz::FuzzResult fuzz_scenario_file(const FuzzOptions& options, const AnalysisContext& context) {
@@ -113,15 +113,12 @@ fuzz::FuzzResult fuzz_scenario_file(const FuzzOptions& options, const AnalysisCo
     throw InputError(
         fmt::format("fuzz: '{}' is a textbook model, expected a scenario file", *options.file));
   }
-  CheckTarget target = load_target(*options.file, options.dialect, SearchKind::exact);
-  if (options.goal && !options.has_random_options()) {
-    return fuzz::search_for_goal(std::move(target), *options.goal, options.search, context);
-  }
+  const CheckTarget target = load_target(*options.file, options.dialect, SearchKind::exact);
   fuzz::RunOptions run = make_fuzz_run_options(options);
   if (options.property) {
     run.property = find_property_index(*target.space, *options.property, "--property");
   }
-  return fuzz::fuzz_scenario(std::move(target), options.goal, run, context);
+  return fuzz::fuzz_scenario(target, run, context);
 }
 
 fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options) {
@@ -143,7 +140,6 @@ std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) 
   if (options.runs) text += fmt::format(" --runs {}", *options.runs);
   if (options.events) text += fmt::format(" --events {}", *options.events);
   if (options.fail_on) text += " --fail-on " + *options.fail_on;
-  if (options.goal) text += " --goal " + shell_quote(*options.goal);
   if (options.property) text += " --property " + shell_quote(*options.property);
   if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
   return text;
@@ -178,15 +174,15 @@ fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) 
     campaign.old_binaries[""] = cluster::validate_server(*options.against, &Interrupt::flag());
   }
   campaign.seed = options.seed.value_or(campaign.seed);
-  const bool has_time_limit = options.search.budget.max_seconds > 0;
+  const bool has_time_limit = options.budget.max_seconds > 0;
   campaign.runs = options.runs.value_or(has_time_limit ? UINT64_MAX : campaign.runs);
   if (options.fail_on) campaign.fail_on = *sim::parse_severity(*options.fail_on);
   if (options.stop_at) {
     if (options.runs != 1u) throw InputError("fuzz: --stop-at requires --runs 1");
     campaign.breakpoint = {*options.stop_at, std::bind_front(wait_for_debugger, *options.stop_at)};
   }
-  campaign.threads = options.search.threads;
-  campaign.budget = options.search.budget;
+  campaign.threads = options.threads;
+  campaign.budget = options.budget;
   return campaign;
 }
 
@@ -266,7 +262,7 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
                       options.report);
 }
 
-std::vector<CLI::Option*> declare_random_search_options(CLI::App& command, FuzzOptions& options) {
+void declare_random_search_options(CLI::App& command, FuzzOptions& options) {
   const std::vector<CLI::Option*> flags = {
       command
           .add_option("--runs", options.runs,
@@ -289,7 +285,6 @@ std::vector<CLI::Option*> declare_random_search_options(CLI::App& command, FuzzO
           ->check(CLI::IsMember(
               std::vector<std::string>(sim::kSeverityNames.begin(), sim::kSeverityNames.end())))};
   for (CLI::Option* const flag : flags) flag->group("Random search");
-  return flags;
 }
 
 void declare_generator_options(CLI::App& command, FuzzOptions& options) {
@@ -315,7 +310,7 @@ void declare_server_options(CLI::App& command, FuzzOptions& options) {
       add_server(command, options.servers, "Run this server binary instead of the model")
           ->group("Server binaries");
   for (const char* flag :
-       {"--goal", "--property", "--dialect", "--trace", "--events", "--count", "--known"}) {
+       {"--property", "--dialect", "--trace", "--events", "--count", "--known"}) {
     server->excludes(flag);
   }
   command
@@ -331,13 +326,7 @@ void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
   command.add_option("FILE", options.file,
                      "Scenario to search, or trace to shrink (default: generate scenarios with "
                      "concurrent operations)");
-  command
-      .add_option("--goal", options.goal,
-                  "Search for a state, such as 'A.owner(7) = B and B.state = down'; exhaustive "
-                  "unless a random search option is given")
-      ->type_name("GOAL");
   add_property(command, "--property", options.property, "Check only this property");
-  command.get_option("--property")->excludes("--goal");
   add_dialect(command, options.dialect);
   command.get_option("--dialect")
       ->description("Server version to model (default: from the scenario, or redis-7.0)");
@@ -345,18 +334,14 @@ void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
   add_json(command, options.report.json);
   command.add_option("--junit", options.report.junit, "Write the results to FILE as JUnit XML")
       ->type_name("FILE");
-  for (const char* const flag : {"--goal", "--property", "--trace"}) {
+  for (const char* const flag : {"--property", "--trace"}) {
     command.get_option(flag)->needs("FILE");
   }
-  const std::vector<CLI::Option*> random_flags = declare_random_search_options(command, options);
+  declare_random_search_options(command, options);
   declare_generator_options(command, options);
   declare_server_options(command, options);
-  add_threads(command, options.search.threads);
-  add_limits(command, options.search);
-  for (const char* const limit : {"--max-depth", "--max-states", "--max-memory"}) {
-    command.get_option(limit)->needs("--goal");
-    for (CLI::Option* const flag : random_flags) command.get_option(limit)->excludes(flag);
-  }
+  add_threads(command, options.threads);
+  add_time(command, options.budget);
 }
 
 }  // namespace
@@ -366,7 +351,6 @@ void add_fuzz(Program& program) {
                .group = kExploreGroup,
                .description = "Search random schedules and concurrent operations for violations",
                .examples = "  slotlab fuzz manual/wrong-order\n"
-                           "  slotlab fuzz manual/wrong-order --goal 'A.owner(7) = B'\n"
                            "  slotlab fuzz --dialect redis-8 --count 10 --out violations\n"
                            "  slotlab fuzz --server redis-server --runs 10 --out violations\n"
                            "  slotlab fuzz big.trace --trace small.trace"},

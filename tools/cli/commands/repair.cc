@@ -133,10 +133,10 @@ ExitStatus show_plans(const RepairArguments& arguments, const repair::RepairOpti
   repair::Diagnosis diagnosis = repair::diagnose(evidence);
   const repair::RepairPlans plans =
       repair::plan_repairs(evidence, diagnosis, options.plan, ProgressLine(true).make_context());
-  write_out(arguments.json
-                ? format_json(diagnosis_to_json(evidence, diagnosis, plans, arguments.explain))
-                : format_diagnosis(evidence, diagnosis, plans, arguments.explain) +
-                      "\nDry run: nothing was changed.\n");
+  write_out(arguments.json ? format_json(report_to_json(summarize_diagnosis(
+                                 evidence, diagnosis, plans, arguments.explain)))
+                           : format_diagnosis(evidence, diagnosis, plans, arguments.explain) +
+                                 "\nDry run: nothing was changed.\n");
   return to_exit_status(diagnosis.status());
 }
 
@@ -159,11 +159,7 @@ ExitStatus run_repair(const RepairArguments& arguments) try {
     console.print_assessment(last);
   console.print(format_repair_result(result, journal));
   if (arguments.json) {
-    Json json = repair_result_to_json(result, journal);
-    json["diagnosis"] =
-        is_final ? diagnosis_to_json(last.evidence, last.diagnosis, last.plans, arguments.explain)
-                 : Json();
-    write_out(format_json(json));
+    write_out(format_json(report_to_json(summarize_repair(result, journal, arguments.explain))));
   }
   return to_exit_status(result.status());
 } catch (const InputError& error) {

@@ -61,7 +61,13 @@ class BinaryCheck final : public ServerCheck {
           fmt::format("'{}' violated on {}", result.confirmation.property, binary_.description());
     }
     report.statistics = format_count(trace.events.size(), "event");
-    report.json = make_json_header(target, "slotlab-replay/1");
+    Report& summary = report.result.emplace(make_target_report(
+        target, "slotlab-replay/1", result.as_expected ? Status::passed : Status::failed));
+    summary.assumptions = {{"one-run", "only the recorded run"}};
+    if (result.confirmation.is_counterexample) {
+      summary.findings.push_back({.property = result.confirmation.property,
+                                  .details = {{"expected", result.as_expected}}});
+    }
     add_server_report(report, make_server_report(binary_, replay_.named_binaries, target,
                                                  {result.confirmation}, {}));
     return report;

@@ -26,7 +26,7 @@ class ServerCheck {
   virtual const std::string& dialect() const = 0;
   virtual ServerReport replay_counterexamples(const CheckTarget& target,
                                               const CheckResult& result) const = 0;
-  // In the result, `json` is a "slotlab-replay/1" object.
+  // In the result, `result` is a "slotlab-replay/1" report.
   virtual CaseReport replay_trace(const std::string& path) const = 0;
 };
 

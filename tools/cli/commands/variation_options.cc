@@ -49,6 +49,19 @@ void add_scenario_options(CLI::App& command, Variation& variation,
       ->group(group);
 }
 
+void add_goal(CLI::App& command, std::optional<std::string>& goal) {
+  CLI::Option* const option =
+      command
+          .add_option("--goal", goal,
+                      "Instead of checking the properties, find a run that reaches a state, such "
+                      "as 'A.owner(7) = B and B.state = down'")
+          ->type_name("GOAL");
+  for (const char* flag :
+       {"--explain", "--property", "--all-orders", "--out", "--checkpoint", "--resume"}) {
+    option->excludes(flag);
+  }
+}
+
 void save_scenario(const std::optional<std::string>& out, const CheckTarget& target) {
   if (!out) return;
   if (!target.scenario) throw InputError("--out: a textbook model has no scenario");

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "tools/cli/report/json_report.h"
+#include "tools/cli/report/report.h"
 
 namespace slotlab::cli {
 namespace {
@@ -90,7 +90,9 @@ std::string format_conformance_totals(const conformance::ConformReport& report) 
 }
 
 Json conformance_to_json(const conformance::ConformReport& report) {
-  Json out = {{"format", "slotlab-conform/2"}, {"status", result_status_name(report.status())}};
+  Report summary{.format = "slotlab-conform/2", .status = report.status()};
+  if (report.interrupted) summary.unchecked.emplace_back("the remaining transcripts: interrupted");
+  Json& out = summary.details;
   out["passed"] = report.count(conformance::Verdict::passed);
   out["differ"] = report.count(conformance::Verdict::differs);
   out["not_run"] = report.count(conformance::Verdict::not_run);
@@ -111,8 +113,14 @@ Json conformance_to_json(const conformance::ConformReport& report) {
       }
     }
     transcripts.push_back(std::move(entry));
+    if (outcome.verdict == conformance::Verdict::differs) {
+      summary.findings.push_back(
+          {.property = "conformance", .outcome = "differs", .details = {{"file", outcome.file}}});
+    } else if (outcome.verdict == conformance::Verdict::not_run) {
+      summary.unchecked.push_back(outcome.file + ": incomplete");
+    }
   }
-  return out;
+  return report_to_json(summary);
 }
 
 }  // namespace slotlab::cli

@@ -8,6 +8,7 @@
 #include "sim/base/quantities.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/assumptions.h"
+#include "tools/cli/report/report.h"
 #include "tools/cli/report/table.h"
 #include "tools/cli/report/wrap.h"
 
@@ -239,6 +240,37 @@ Json crash_row_to_json(const CrashAnalysis& analysis, const CrashSpec& crash,
   return json;
 }
 
+// Adds the worst end state of a row, unless all are healthy.
+void add_crash_finding(const Json& row, const std::vector<CrashOutcome>& outcomes, Report& report) {
+  const auto worst = std::ranges::max_element(
+      outcomes, {}, [](const CrashOutcome& each) { return std::pair(each.severity, each.result); });
+  if (worst == outcomes.end() || !worst->severity) return;
+  ReportedFinding finding{.property = "no-lost-writes",
+                          .severity = worst->severity,
+                          .outcome = format_end_state(worst->summary, worst->violated)};
+  if (!worst->violated.empty()) finding.property = worst->violated.front();
+  if (worst->result == crash_points::EndResult::undone_failover) {
+    finding.property = "no-undone-failover";
+    finding.outcome = worst->undone_failover;
+  }
+  for (const char* key : {"process", "crash", "when", "step"}) finding.details[key] = row[key];
+  report.findings.push_back(std::move(finding));
+}
+
+std::vector<std::string> list_crash_gaps(const CrashAnalysis& analysis) {
+  std::vector<std::string> gaps = analysis.unchecked;
+  for (const CrashResult& result : analysis.crashes) {
+    if (result.complete && !result.has_blocked_states) continue;
+    gaps.push_back(format_crash(result.crash) +
+                   (result.complete ? ": some runs need more elections or timeouts than allowed"
+                                    : ": the search stopped early"));
+  }
+  if (analysis.max_delays && !analysis.is_bound_requested) {
+    gaps.emplace_back("runs with delays; pass --delays 0 to accept this bound");
+  }
+  return gaps;
+}
+
 }  // namespace
 
 std::string format_crash_report(const CheckTarget& target, const CrashAnalysis& analysis,
@@ -273,22 +305,23 @@ std::string format_crash_report(const CheckTarget& target, const CrashAnalysis& 
 }
 
 Json crash_analysis_to_json(const CheckTarget& target, const CrashAnalysis& analysis) {
-  Json json = make_json_header(target, "slotlab-crash-points/1");
-  json["status"] = result_status_name(analysis.status);
+  Report report = make_target_report(target, "slotlab-crash-points/1", analysis.status);
+  report.unchecked = list_crash_gaps(analysis);
+  report.assumptions = analysis.assumptions;
+  Json& json = report.details;
   json["repair"] = repair_name(analysis.repair);
   json["complete"] = analysis.status == Status::passed;
   json["max_delays"] = analysis.max_delays ? Json(*analysis.max_delays) : Json();
-  json["unchecked"] = analysis.unchecked;
   json["warnings"] = analysis.warnings;
-  json["assumptions"] = assumptions_to_json(analysis.assumptions);
   json["rows"] = Json::array();
   for (const CrashResult& result : analysis.crashes) {
     for (const auto& [point, outcomes] : result.rows) {
       json["rows"].push_back(crash_row_to_json(analysis, result.crash, point, outcomes));
       json["rows"].back()["max_delays"] = result.max_delays ? Json(*result.max_delays) : Json();
+      add_crash_finding(json["rows"].back(), outcomes, report);
     }
   }
-  return json;
+  return report_to_json(report);
 }
 
 }  // namespace slotlab::cli

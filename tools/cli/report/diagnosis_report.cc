@@ -231,39 +231,47 @@ std::string format_diagnosis(const Evidence& evidence, const Diagnosis& diagnosi
   text += "\n" + format_section_items("Unknown:", diagnosis.list_unknown());
   text += format_section("To see more:", suggest_more_evidence(evidence, diagnosis));
   text += format_section("Evidence:", describe_evidence(evidence, diagnosis));
+  std::vector<std::string> assumptions;
+  for (const scenario::Assumption& each : plans.assumptions) assumptions.push_back(each.text);
   return text +
          format_section("Not checked:",
                         fmt::format("{}.", fmt::join(list_unchecked(evidence, diagnosis), ", "))) +
-         format_section_items("Assumptions:", plans.assumptions);
+         format_section_items("Assumptions:", assumptions);
 }
 
-Json diagnosis_to_json(const Evidence& evidence, const Diagnosis& diagnosis,
-                       const repair::RepairPlans& plans, bool explain) {
-  const Status status = diagnosis.status();
-  Json findings = Json::array(), warnings = Json::array();
+Report summarize_diagnosis(const Evidence& evidence, const Diagnosis& diagnosis,
+                           const repair::RepairPlans& plans, bool explain) {
+  Report report{.format = "slotlab-diagnosis/5",
+                .status = diagnosis.status(),
+                .unchecked = diagnosis.list_unknown(),
+                .assumptions = plans.assumptions};
+  for (const std::string& item : list_unchecked(evidence, diagnosis))
+    report.unchecked.push_back(item);
+  Json warnings = Json::array();
   for (std::size_t i = 0; i < diagnosis.findings.size(); ++i) {
     const Finding& finding = diagnosis.findings[i];
-    Json json = finding_to_json(finding);
-    add_repair_json({evidence, diagnosis.topology, finding, plans.repairs[i], explain}, json);
-    (finding.warning ? warnings : findings).push_back(std::move(json));
+    ReportedFinding reported{.property = std::string(repair::finding_kind_name(finding.kind)),
+                             .outcome = finding.problem,
+                             .details = finding_to_json(finding)};
+    add_repair_json({evidence, diagnosis.topology, finding, plans.repairs[i], explain},
+                    reported.details);
+    if (finding.warning) {
+      warnings.push_back(reported_finding_to_json(reported));
+    } else {
+      report.findings.push_back(std::move(reported));
+    }
   }
-  return {{"format", "slotlab-diagnosis/4"},
-          {"status", status == Status::passed   ? "ok"
-                     : status == Status::failed ? "problem"
-                                                : "inconclusive"},
-          {"impact", describe_impact(evidence, diagnosis)},
-          {"unserved_slots", std::max<std::uint64_t>(diagnosis.impact.unserved.count(),
-                                                     diagnosis.impact.reported_unserved)},
-          {"refusing_clients", diagnosis.impact.refusing},
-          {"findings", findings},
-          {"warnings", warnings},
-          {"missing_nodes", diagnosis.missing},
-          {"migrations_unknown_at", diagnosis.migrations_unknown_at},
-          {"unknown", diagnosis.list_unknown()},
-          {"next_step", suggest_more_evidence(evidence, diagnosis)},
-          {"versions", evidence.versions},
-          {"not_checked", list_unchecked(evidence, diagnosis)},
-          {"assumptions", plans.assumptions}};
+  report.details = {{"impact", describe_impact(evidence, diagnosis)},
+                    {"unserved_slots", std::max<std::uint64_t>(diagnosis.impact.unserved.count(),
+                                                               diagnosis.impact.reported_unserved)},
+                    {"refusing_clients", diagnosis.impact.refusing},
+                    {"warnings", warnings},
+                    {"missing_nodes", diagnosis.missing},
+                    {"migrations_unknown_at", diagnosis.migrations_unknown_at},
+                    {"unknown", diagnosis.list_unknown()},
+                    {"next_step", suggest_more_evidence(evidence, diagnosis)},
+                    {"versions", evidence.versions}};
+  return report;
 }
 
 }  // namespace slotlab::cli

@@ -83,25 +83,18 @@ std::string format_found_verdict(const fuzz::FuzzResult& result) {
   const std::size_t events = finding.timeline.events.size();
   const std::string when =
       events == 0 ? "in the initial state" : "after " + format_count(events, "event");
-  if (!result.goal) return fmt::format("{}: {}, {}", red("VIOLATED"), finding.property, when);
-  return fmt::format("{} {}{}", green("REACHED"), when, result.search ? " (shortest witness)" : "");
+  return fmt::format("{}: {}, {}", red("VIOLATED"), finding.property, when);
 }
 
 std::string format_fuzz_verdict(const fuzz::FuzzResult& result) {
   if (count_new_findings(result) > 0) return format_found_verdict(result);
-  const bool passed = result.status == Status::passed;
-  if (result.goal && passed) return green("UNREACHABLE") + ": no state satisfies the goal";
-  std::string text = "the goal was not reached";
-  if (!result.goal) text = result.findings.empty() ? "no violation" : "no new violation";
+  std::string text = result.findings.empty() ? "no violation" : "no new violation";
   if (!result.tolerated.empty()) {
     const auto worst = std::ranges::max(result.tolerated, {}, &fuzz::ToleratedViolation::severity);
     text += fmt::format(" worse than {}", sim::severity_name(worst.severity));
   }
   if (result.statistics) text += " in " + format_count(result.statistics->runs, "run");
   if (!result.coverage_gap.empty()) text += ", but " + result.coverage_gap;
-  if (result.search && result.search->complete) {
-    text += ", but " + result.search->properties.front().explanation;
-  }
   return fmt::format("{}: {}", format_fuzz_status(result.status), text);
 }
 
@@ -126,16 +119,6 @@ std::string format_run_statistics(const fuzz::RunStatistics& statistics, bool fo
   return text + warnings;
 }
 
-std::string format_goal_search(const sim::ExploreResult& search) {
-  std::vector<std::string> bounds;
-  for (const sim::Bound& bound : search.bounds) {
-    bounds.push_back(bound.name + (bound.hit ? " (reached)" : ""));
-  }
-  return fmt::format("Explored:   {}, {}\n{}", format_count(search.states, "state"),
-                     format_count(search.transitions, "transition"),
-                     wrap_list("Bounds:     ", bounds));
-}
-
 Json run_cost_to_json(const sim::RunCost& cost) {
   return {{"faults", cost.faults}, {"events", cost.events}, {"switches", cost.switches}};
 }
@@ -148,17 +131,6 @@ Json run_statistics_to_json(const fuzz::RunStatistics& statistics) {
             {"faults", Json::array()}};
   for (const fuzz::FaultCount& fault : statistics.faults) {
     json["faults"].push_back({{"name", fault.name}, {"injected", fault.injected}});
-  }
-  return json;
-}
-
-Json goal_search_to_json(const sim::ExploreResult& search) {
-  Json json{{"states", search.states},
-            {"transitions", search.transitions},
-            {"complete", search.complete},
-            {"bounds", Json::array()}};
-  for (const sim::Bound& bound : search.bounds) {
-    json["bounds"].push_back({{"name", bound.name}, {"hit", bound.hit}});
   }
   return json;
 }
@@ -208,7 +180,6 @@ std::string format_fuzz_scope(const fuzz::FuzzResult& result) {
   }
   const bool found = count_new_findings(result) > 0;
   if (result.statistics) text += format_run_statistics(*result.statistics, found);
-  if (result.search && !found) text += format_goal_search(*result.search);
   return text + format_assumptions(result.assumptions);
 }
 
@@ -217,12 +188,11 @@ std::string format_fuzz_scope(const fuzz::FuzzResult& result) {
 Report make_fuzz_report(const std::optional<std::string>& file, const fuzz::FuzzResult& result,
                         const std::vector<FindingCommands>& commands) {
   Report report{
-      .format = "slotlab-fuzz/2", .status = result.status, .assumptions = result.assumptions};
+      .format = "slotlab-fuzz/3", .status = result.status, .assumptions = result.assumptions};
   if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
   const std::string verdict = format_fuzz_verdict(result) + format_early_stop(result.stopped_by);
-  report.text = fmt::format("{}{}\n{}\n{}\n\n", result.title,
-                            result.dialect.empty() ? "" : ", " + result.dialect,
-                            result.goal ? "Goal: " + *result.goal + "\n" : "", verdict);
+  report.text = fmt::format("{}{}\n\n{}\n\n", result.title,
+                            result.dialect.empty() ? "" : ", " + result.dialect, verdict);
   std::vector<std::string> checks;
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     const ReportedFinding& finding =
@@ -244,15 +214,9 @@ Report make_fuzz_report(const std::optional<std::string>& file, const fuzz::Fuzz
   json["target"] = value_or_null(file);
   json["title"] = result.title;
   json["dialect"] = text_or_null(result.dialect);
-  json["goal"] = value_or_null(result.goal);
   json["stopped_by"] = result.stopped_by ? Json(sim::to_text(*result.stopped_by)) : Json();
   json["statistics"] = result.statistics ? run_statistics_to_json(*result.statistics) : Json();
-  json["search"] = result.search ? goal_search_to_json(*result.search) : Json();
-  json["tolerated"] = Json::array();
-  for (const fuzz::ToleratedViolation& violation : result.tolerated) {
-    json["tolerated"].push_back(
-        {{"property", violation.property}, {"severity", sim::severity_name(violation.severity)}});
-  }
+  json["tolerated"] = tolerated_to_json(result.tolerated);
   return report;
 }
 

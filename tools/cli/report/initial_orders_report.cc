@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "models/scenario/default_checks.h"
 #include "tools/cli/report/table.h"
 
@@ -33,6 +35,28 @@ TableRow make_orders_row(const InitialOrdersResult& result, std::size_t index) {
   return {property.name, name_combined_verdict(combined.verdict, property.modality), text};
 }
 
+void add_combined_result(const InitialOrdersResult& result, std::size_t index,
+                         const Report& example, Report& report) {
+  const PropertyOverOrders& combined = result.properties[index];
+  const std::string& name = result.example_target.properties[index].name;
+  const std::string text = fmt::format("{} in {} of {} orders", verdict_name(combined.verdict),
+                                       combined.orders, result.orders);
+  if (combined.verdict == sim::Verdict::inconclusive ||
+      (combined.verdict == sim::Verdict::bounded && result.status == Status::inconclusive)) {
+    report.unchecked.push_back(name + " is " + text);
+  } else if (combined.verdict == sim::Verdict::violated ||
+             (combined.verdict == sim::Verdict::holds &&
+              combined.expected == sim::Verdict::violated)) {
+    ReportedFinding finding{.property = name, .severity = combined.severity, .outcome = text};
+    const auto shown = std::ranges::find(example.findings, name, &ReportedFinding::property);
+    if (shown != example.findings.end() && shown->severity == combined.severity) {
+      finding.outcome = shown->outcome;
+      finding.cause = shown->cause;
+    }
+    report.findings.push_back(std::move(finding));
+  }
+}
+
 }  // namespace
 
 std::string format_initial_orders(const InitialOrdersResult& result) {
@@ -56,10 +80,21 @@ std::string format_initial_orders(const InitialOrdersResult& result) {
                      fmt::join(epochs, ", "), fmt::join(result.example_order.ids, " < "));
 }
 
-Json initial_orders_to_json(const InitialOrdersResult& result, Json example) {
+Report summarize_initial_orders(const InitialOrdersResult& result) {
+  const Report example = summarize_check(result.example_target, result.example);
+  Report report{.format = "slotlab-initial-orders/1",
+                .status = result.status,
+                .assumptions = example.assumptions};
+  std::erase_if(report.assumptions, [](const auto& each) { return each.name == "initial-order"; });
+  if (result.checked_orders < result.orders) {
+    report.unchecked.push_back(
+        fmt::format("{} of {} orders", result.orders - result.checked_orders, result.orders));
+  }
+  if (!result.example.unchecked().empty()) report.unchecked.push_back(result.example.unchecked());
   Json properties = Json::array();
   for (std::size_t i = 0; i < result.properties.size(); ++i) {
     const PropertyOverOrders& combined = result.properties[i];
+    add_combined_result(result, i, example, report);
     properties.push_back(
         {{"name", result.example_target.properties[i].name},
          {"verdict", verdict_name(combined.verdict)},
@@ -68,16 +103,15 @@ Json initial_orders_to_json(const InitialOrdersResult& result, Json example) {
   }
   Json epochs = Json::object();
   for (const auto& [epoch, name] : result.example_order.epochs) epochs[name] = epoch;
-  return {{"format", "slotlab-initial-orders/1"},
-          {"status", result_status_name(result.status)},
-          {"passed", result.status == Status::passed},
-          {"properties", std::move(properties)},
-          {"orders", result.orders},
-          {"checked_orders", result.checked_orders},
-          {"permutes_epochs", result.permutes_epochs},
-          {"example_epochs", std::move(epochs)},
-          {"example_ids", result.example_order.ids},
-          {"example", std::move(example)}};
+  report.details = {{"passed", result.status == Status::passed},
+                    {"properties", std::move(properties)},
+                    {"orders", result.orders},
+                    {"checked_orders", result.checked_orders},
+                    {"permutes_epochs", result.permutes_epochs},
+                    {"example_epochs", std::move(epochs)},
+                    {"example_ids", result.example_order.ids},
+                    {"example", report_to_json(example)}};
+  return report;
 }
 
 }  // namespace slotlab::cli

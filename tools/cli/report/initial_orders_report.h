@@ -4,12 +4,11 @@
 #include <string>
 
 #include "tools/analysis/check/initial_orders.h"
-#include "tools/cli/report/json_report.h"
+#include "tools/cli/report/check_summary.h"
 
 namespace slotlab::cli {
 
 std::string format_initial_orders(const InitialOrdersResult& result);
-// `example` is the JSON report of `result.example`.
-Json initial_orders_to_json(const InitialOrdersResult& result, Json example);
+Report summarize_initial_orders(const InitialOrdersResult& result);
 
 }  // namespace slotlab::cli

@@ -1,62 +1,6 @@
 #include "tools/cli/report/json_report.h"
 
-#include <cmath>
-
-#include "tools/analysis/check/verdict_text.h"
-#include "tools/cli/report/assumptions.h"
-
 namespace slotlab::cli {
-namespace {
-
-const char* search_stage_name(sim::SearchStage stage) {
-  if (stage == sim::SearchStage::exhaustive) return "exhaustive";
-  return stage == sim::SearchStage::level ? "level" : "walk";
-}
-
-Json bounded_search_to_json(const CheckResult& result) {
-  if (!result.bounded) return Json();
-  const std::vector<std::uint64_t>& levels = result.bounded->level_states;
-  return {{"requested_delays", result.max_delays ? Json(*result.max_delays) : Json()},
-          {"completed_delays", levels.empty() ? Json() : Json(levels.size() - 1)},
-          {"level_states", levels},
-          {"walks", result.bounded->walks}};
-}
-
-Json property_result_to_json(const CheckTarget& target, const CheckResult& result,
-                             std::size_t index) {
-  const sim::PropertyResult& property = result.search.properties[index];
-  Json json;
-  json["name"] = property.name;
-  json["modality"] = modality_name(property.modality);
-  json["verdict"] = verdict_name(property.verdict);
-  json["expected"] = target.has_expectations ? Json(verdict_name(target.expected[index])) : Json();
-  const bool expects_severity = target.has_expectations && target.expected_severity[index];
-  json["expected_severity"] = expects_severity ? Json(describe_expectation(target, index)) : Json();
-  const bool is_counted = property.verdict != sim::Verdict::inconclusive &&
-                          property.verdict != sim::Verdict::bounded &&
-                          property.found_by == sim::SearchStage::exhaustive;
-  json["states"] = is_counted ? Json(property.states) : Json();
-  json["found_by"] = property.run ? Json(search_stage_name(property.found_by)) : Json();
-  json["depth"] = property.depth ? Json(*property.depth) : Json();
-  json["explanation"] = property.explanation;
-  const std::optional<ViolationSummary>& violation = result.violations[index];
-  const bool may_be_worse = violation && property.severity != sim::Severity::permanent;
-  json["severity"] = violation ? Json(severity_name(*property.severity)) : Json();
-  json["severity_search"] = may_be_worse ? Json(describe_severity_search(result)) : Json();
-  json["outcome"] = violation ? Json(violation->outcome) : Json();
-  json["cause"] = violation && !violation->cause.empty() ? Json(violation->cause) : Json();
-  json["delays"] = violation ? Json(violation->delays) : Json();
-  json["trace"] =
-      result.timelines[index] ? Json(format_event_labels(*result.timelines[index])) : Json();
-  const bool lasso = result.timelines[index] && result.timelines[index]->cycle_start;
-  json["cycle_start"] = lasso ? Json(*result.timelines[index]->cycle_start) : Json();
-  return json;
-}
-
-double round_to_microseconds(double seconds) { return std::round(seconds * 1e6) / 1e6; }
-
-}  // namespace
-
 Json timeline_to_json(const Timeline& timeline) {
   Json events = Json::array();
   for (const TimelineEvent& event : timeline.events) {
@@ -82,57 +26,6 @@ Json make_json_header(const CheckTarget& target, const char* format) {
           {"target", target.name},
           {"title", target.title},
           {"dialect", target.dialect.empty() ? Json() : Json(target.dialect)}};
-}
-
-Json check_result_to_json(const CheckTarget& target, const CheckResult& result) {
-  const sim::ExploreResult& search = result.search;
-  Json json = make_json_header(target, "slotlab-check/3");
-  json["status"] = result_status_name(result.status);
-  json["verdict"] = verdict_name(result.verdict);
-  json["as_expected"] = result.as_expected ? Json(*result.as_expected) : Json();
-  json["properties"] = Json::array();
-  for (std::size_t i = 0; i < search.properties.size(); ++i) {
-    json["properties"].push_back(property_result_to_json(target, result, i));
-  }
-  json["unchecked"] =
-      result.unchecked().empty() ? Json::array() : Json::array({result.unchecked()});
-  json["assumptions"] = assumptions_to_json(result.assumptions);
-  json["bounded"] = bounded_search_to_json(result);
-  json["states"] = search.states;
-  json["transitions"] = search.transitions;
-  json["states_generated"] = search.transitions + result.initial_states;
-  json["depth"] = search.depth;
-  json["levels"] = search.states > 0 ? search.depth + 1 : 0;
-  json["rounds"] = search.rounds;
-  json["complete"] = search.complete;
-  json["stopped_by"] = search.stopped_by ? Json(sim::to_text(*search.stopped_by)) : Json();
-  json["frontier_size"] = search.frontier_size;
-  json["states_left_estimate"] =
-      search.estimated_states_left ? Json(*search.estimated_states_left) : Json();
-  json["bounds_hit"] = Json::array();
-  json["bounds"] = Json::array();
-  for (const sim::Bound& bound : search.bounds) {
-    if (bound.hit) json["bounds_hit"].push_back(bound.name);
-    json["bounds"].push_back({{"name", bound.name}, {"hit", bound.hit}});
-  }
-  json["pruned_nodes"] = target.pruned_nodes;
-  json["settings"] = Json::object();
-  for (const auto& [name, value] : target.settings) json["settings"][name] = value;
-  json["statistics"] = Json::object();
-  for (const sim::Space::Statistic& statistic : search.statistics) {
-    json["statistics"][statistic.name] = statistic.value;
-  }
-  json["collision_probability"] = search.collision_probability;
-  const auto reported = find_reported_property(result);
-  json["trace"] = reported ? Json(format_event_labels(*result.timelines[*reported])) : Json();
-  json["seconds"] = round_to_microseconds(search.seconds);
-  json["cpu_seconds"] = round_to_microseconds(search.cpu_seconds);
-  json["peak_memory_bytes"] = search.peak_memory_bytes;
-  json["visited_bytes"] = search.visited_bytes;
-  json["states_bytes"] = search.states_bytes;
-  json["tables_bytes"] = search.tables_bytes;
-  json["sent_bytes"] = search.sent_bytes;
-  return json;
 }
 
 std::string format_json(const Json& json) {

@@ -14,8 +14,6 @@ using Json = nlohmann::ordered_json;
 const char* result_status_name(Status status);
 // Returns an object with the common keys: format, target, title and dialect.
 Json make_json_header(const CheckTarget& target, const char* format);
-// Returns a "slotlab-check/3" object.
-Json check_result_to_json(const CheckTarget& target, const CheckResult& result);
 // Returns one object per event, with the key `text` and, where present, `at_us`, `gained`, `lost`,
 // `notes` and `replies`.
 Json timeline_to_json(const Timeline& timeline);

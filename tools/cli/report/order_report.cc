@@ -10,6 +10,7 @@
 #include "sim/base/quantities.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/report.h"
 #include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
@@ -138,20 +139,30 @@ std::string format_order_report(const CheckTarget& target, const OrderAnalysis& 
 }
 
 Json order_analysis_to_json(const CheckTarget& target, const OrderAnalysis& analysis) {
-  Json json = make_json_header(target, "slotlab-orders/2");
-  json["status"] = result_status_name(analysis.status);
+  Report report = make_target_report(target, "slotlab-orders/2", analysis.status);
+  report.assumptions = target.assumptions;
+  if (analysis.status != Status::passed) {
+    report.unchecked.push_back(analysis.coverage_gap.empty() ? "not every order was fully checked"
+                                                             : analysis.coverage_gap);
+  }
+  Json& json = report.details;
   json["max_delays"] = analysis.max_delays ? Json(*analysis.max_delays) : Json();
   json["total_orders"] = analysis.order_count;
   json["complete"] = analysis.status == Status::passed;
   json["coverage_gap"] = analysis.coverage_gap.empty() ? Json() : Json(analysis.coverage_gap);
-  json["assumptions"] = assumptions_to_json(target.assumptions);
   json["necessary"] = constraints_to_json(analysis.necessary);
   json["sufficient"] = constraints_to_json(analysis.sufficient);
   json["orders"] = Json::array();
   for (const OrderResult& order : analysis.orders) {
     json["orders"].push_back(order_to_json(target, order));
+    for (std::size_t i = 0; i < order.verdicts.size(); ++i) {
+      const sim::Property& property = target.properties[i];
+      if (order.verdicts[i] != sim::Verdict::violated) continue;
+      if (property.modality == sim::Modality::sometimes) continue;
+      report.findings.push_back({.property = property.name, .details = {{"steps", order.steps}}});
+    }
   }
-  return json;
+  return report_to_json(report);
 }
 
 }  // namespace slotlab::cli

@@ -9,6 +9,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/diagnosis_report.h"
 #include "tools/cli/report/plan_report.h"
 #include "tools/cli/report/wrap.h"
 
@@ -18,6 +19,7 @@ namespace {
 using repair::RepairOutcome;
 using repair::RepairResult;
 
+constexpr const char* kRepairFormat = "slotlab-repair/1";
 constexpr const char* kDuplicatesSuffix = ".duplicates";
 
 // Indexed by RepairOutcome.
@@ -92,6 +94,19 @@ std::string describe_key_counts(const RepairResult& result) {
                          : " Clients wrote or keys expired meanwhile, and no node was flushed.");
 }
 
+Json repair_result_to_json(const RepairResult& result, const RepairJournal& journal) {
+  return {{"format", kRepairFormat},
+          {"outcome", kOutcomeNames[static_cast<std::size_t>(result.outcome)]},
+          {"reason", result.reason},
+          {"commands", result.commands},
+          {"slots", result.slots.count()},
+          {"keys_before", result.keys_before},
+          {"keys_after", result.keys_after ? Json(*result.keys_after) : Json()},
+          {"duplicates", result.duplicates},
+          {"duplicates_file", printable(journal.duplicates_path())},
+          {"journal", printable(journal.path())}};
+}
+
 }  // namespace
 
 void RepairJournal::record(const char* event, const Json& fields) try {
@@ -151,17 +166,26 @@ std::string format_repair_result(const RepairResult& result, const RepairJournal
          format_section("Next step:", next_step);
 }
 
-Json repair_result_to_json(const RepairResult& result, const RepairJournal& journal) {
-  return {{"format", "slotlab-repair/1"},
-          {"outcome", kOutcomeNames[static_cast<std::size_t>(result.outcome)]},
-          {"reason", result.reason},
-          {"commands", result.commands},
-          {"slots", result.slots.count()},
-          {"keys_before", result.keys_before},
-          {"keys_after", result.keys_after ? Json(*result.keys_after) : Json()},
-          {"duplicates", result.duplicates},
-          {"duplicates_file", printable(journal.duplicates_path())},
-          {"journal", printable(journal.path())}};
+Report summarize_repair(const RepairResult& result, const RepairJournal& journal, bool explain) {
+  Report report;
+  Json diagnosis;
+  if (result.outcome <= RepairOutcome::unrepaired) {
+    const repair::Assessment& last = result.last;
+    report = summarize_diagnosis(last.evidence, last.diagnosis, last.plans, explain);
+    diagnosis = report_to_json(report);
+  } else {
+    report.unchecked.emplace_back("the final state, because the repair stopped early");
+  }
+  report.format = kRepairFormat;
+  report.status = result.status();
+  if (result.outcome == RepairOutcome::keys_lost) {
+    report.findings.push_back({.property = "no-key-loss", .outcome = result.reason});
+  } else if (result.outcome == RepairOutcome::unverified && !result.reason.empty()) {
+    report.unchecked.insert(report.unchecked.begin(), result.reason);
+  }
+  report.details = repair_result_to_json(result, journal);
+  report.details["diagnosis"] = std::move(diagnosis);
+  return report;
 }
 
 }  // namespace slotlab::cli

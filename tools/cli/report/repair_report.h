@@ -6,7 +6,7 @@
 
 #include "sim/os/append_file.h"
 #include "tools/analysis/repair/execute/executor.h"
-#include "tools/cli/report/json_report.h"
+#include "tools/cli/report/report.h"
 
 namespace slotlab::cli {
 
@@ -31,6 +31,8 @@ class RepairJournal {
 };
 
 std::string format_repair_result(const repair::RepairResult& result, const RepairJournal& journal);
-Json repair_result_to_json(const repair::RepairResult& result, const RepairJournal& journal);
+// The findings are those that remain. `explain` is as for summarize_diagnosis().
+Report summarize_repair(const repair::RepairResult& result, const RepairJournal& journal,
+                        bool explain);
 
 }  // namespace slotlab::cli

@@ -14,6 +14,12 @@ void ReportOptions::check_files() const {
   if (sarif) require_writable("--sarif", *sarif);
 }
 
+Report make_target_report(const CheckTarget& target, const char* format, Status status) {
+  Report report{.format = format, .status = status, .details = make_json_header(target, format)};
+  report.details.erase("format");
+  return report;
+}
+
 Json text_or_null(const std::string& text) { return text.empty() ? Json() : Json(text); }
 
 std::string format_finding_lines(const ReportedFinding& finding, const std::string& details) {
@@ -58,6 +64,18 @@ void add_check_cases(Report& report, const std::vector<std::string>& checks,
   }
 }
 
+Json reported_finding_to_json(const ReportedFinding& finding) {
+  Json json = {
+      {"property", finding.property},
+      {"severity", finding.severity ? Json(sim::severity_name(*finding.severity)) : Json()},
+      {"outcome", text_or_null(finding.outcome)},
+      {"cause", text_or_null(finding.cause)},
+      {"seed", value_or_null(finding.seed)},
+      {"reproduce", text_or_null(finding.commands.reproduce)}};
+  json.update(finding.details);
+  return json;
+}
+
 Json report_to_json(const Report& report) {
   Json json = {{"format", report.format},
                {"status", result_status_name(report.status)},
@@ -65,14 +83,7 @@ Json report_to_json(const Report& report) {
                {"unchecked", report.unchecked},
                {"assumptions", assumptions_to_json(report.assumptions)}};
   for (const ReportedFinding& finding : report.findings) {
-    json["findings"].push_back(
-        {{"property", finding.property},
-         {"severity", finding.severity ? Json(sim::severity_name(*finding.severity)) : Json()},
-         {"outcome", text_or_null(finding.outcome)},
-         {"cause", text_or_null(finding.cause)},
-         {"seed", value_or_null(finding.seed)},
-         {"reproduce", text_or_null(finding.commands.reproduce)}});
-    json["findings"].back().update(finding.details);
+    json["findings"].push_back(reported_finding_to_json(finding));
   }
   json.update(report.details);
   return json;

@@ -1,5 +1,5 @@
-// The result of `fuzz`, `fuzz --server` and `test` in the form that all their outputs share. Each
-// command adds its own details.
+// The result of a command that judges something, in the form that all such commands share. Each
+// adds its own details.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ struct FindingCommands {
 
 struct ReportedFinding {
   std::string property = {};
-  std::optional<sim::Severity> severity = {};  // Unset for a goal or a textbook model.
+  std::optional<sim::Severity> severity = {};  // Unset unless a run of a cluster was rated.
   std::string outcome = {};                    // The damage that remains.
   std::string cause = {};                      // Empty if it is unknown.
   std::optional<std::uint64_t> seed = {};
@@ -48,11 +48,24 @@ struct ReportOptions {
   void check_files() const;
 };
 
+// Returns a report whose details are the keys target, title and dialect.
+Report make_target_report(const CheckTarget& target, const char* format, Status status);
+
 // Returns null for an empty text.
 Json text_or_null(const std::string& text);
 template <class Value>
 Json value_or_null(const std::optional<Value>& value) {
   return value ? Json(*value) : Json();
+}
+
+// Lists the violations that are too mild to be findings.
+template <class Violation>
+Json tolerated_to_json(const std::vector<Violation>& violations) {
+  Json json = Json::array();
+  for (const Violation& each : violations) {
+    json.push_back({{"property", each.property}, {"severity", sim::severity_name(each.severity)}});
+  }
+  return json;
 }
 
 // Returns the lines "Severity:" and "Cause:", then `details`, then the finding's commands.
@@ -66,6 +79,7 @@ std::string format_early_stop(std::optional<sim::StopCause> cause);
 void add_check_cases(Report& report, const std::vector<std::string>& checks,
                      const TestReportCase& common);
 
+Json reported_finding_to_json(const ReportedFinding& finding);
 // Returns an object with the keys format, status, findings, unchecked and assumptions, followed by
 // the details.
 Json report_to_json(const Report& report);

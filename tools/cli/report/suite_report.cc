@@ -88,6 +88,26 @@ std::optional<ServerReport> count_replays(const std::vector<CaseReport>& reports
   return total;
 }
 
+Status to_status(CaseStatus status) {
+  if (status == CaseStatus::passed) return Status::passed;
+  return status == CaseStatus::inconclusive ? Status::inconclusive : Status::failed;
+}
+
+// The suite has the findings of the cases that fail, and the reasons of the undecided ones.
+void add_case_result(const CaseReport& report, Report& summary) {
+  if (report.status == CaseStatus::passed) return;
+  const SuiteCase& test_case = report.test_case;
+  if (report.status != CaseStatus::failed) {
+    summary.unchecked.push_back(test_case.file + ": " + report.summary);
+    return;
+  }
+  for (ReportedFinding finding : report.result->findings) {
+    finding.details["file"] = test_case.file;
+    finding.details["dialect"] = value_or_null(test_case.dialect);
+    summary.findings.push_back(std::move(finding));
+  }
+}
+
 }  // namespace
 
 void add_server_report(CaseReport& report, ServerReport server) {
@@ -97,7 +117,7 @@ void add_server_report(CaseReport& report, ServerReport server) {
   }
   report.details.insert(0, server.verdicts);
   report.note += strip_colours(server.verdicts);
-  report.json["server"] = server.json;
+  add_server_result(*report.result, server);
   report.server = std::move(server);
 }
 
@@ -116,8 +136,10 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   const CheckResult& check = result.check;
   report.statistics =
       format_count(check.search.states, "state") + ", " + format_seconds(check.search.seconds);
-  report.json = check_result_to_json(target, check);
-  if (explain_in_full) report.json["explanation"] = explanation_to_json(target, explanation);
+  report.result = summarize_check(target, check);
+  if (explain_in_full) {
+    report.result->details["explanation"] = explanation_to_json(target, explanation);
+  }
   const bool passed = result.status == CaseStatus::passed;
   if (depends_on_bounded_search(check)) {
     report.note = "bounded: " + describe_bounded_search(*check.bounded);
@@ -183,9 +205,23 @@ std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport
   return text + "\n";
 }
 
-Json suite_to_json(const Suite& suite, const std::vector<CaseReport>& reports) {
-  Json json;
-  json["format"] = "slotlab-suite/2";
+CaseStatus combine_case_statuses(const std::vector<CaseReport>& reports) {
+  CaseStatus worst = CaseStatus::passed;
+  for (const CaseReport& report : reports) worst = std::max(worst, report.status);
+  // A known violation in one case must not hide that another one was not confirmed.
+  const bool has_unconfirmed = std::ranges::any_of(reports, [](const CaseReport& report) {
+    return report.server && !report.server->problem.empty();
+  });
+  return has_unconfirmed && worst == CaseStatus::failed ? CaseStatus::inconclusive : worst;
+}
+
+Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports) {
+  Report summary{.format = "slotlab-suite/3",
+                 .status = to_status(combine_case_statuses(reports)),
+                 .assumptions = {{"cases", "those of each case"}}};
+  for (const CaseReport& report : reports) add_case_result(report, summary);
+  for (const std::string& file : suite.omitted) summary.unchecked.push_back(file + ": too large");
+  Json& json = summary.details;
   json["as_expected"] = count_cases(reports, CaseStatus::passed) == reports.size();
   json["totals"] = {{"passed", count_cases(reports, CaseStatus::passed)},
                     {"failed", count_cases(reports, CaseStatus::failed)},
@@ -196,7 +232,6 @@ Json suite_to_json(const Suite& suite, const std::vector<CaseReport>& reports) {
                        {"diverged", replays->diverged},
                        {"inconclusive", replays->inconclusive}};
   }
-  json["not_checked"] = suite.omitted;
   json["cases"] = Json::array();
   for (const CaseReport& report : reports) {
     json["cases"].push_back(
@@ -204,9 +239,9 @@ Json suite_to_json(const Suite& suite, const std::vector<CaseReport>& reports) {
          {"dialect", report.test_case.dialect ? Json(*report.test_case.dialect) : Json()},
          {"status", case_label(report)},
          {"error", report.status == CaseStatus::bad_input ? Json(report.summary) : Json()},
-         {"check", report.json}});
+         {"check", report.result ? report_to_json(*report.result) : Json()}});
   }
-  return json;
+  return summary;
 }
 
 std::vector<TestReportCase> to_test_cases(const std::vector<CaseReport>& reports) {

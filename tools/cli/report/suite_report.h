@@ -7,8 +7,7 @@
 
 #include "tools/analysis/check/suite.h"
 #include "tools/analysis/explain/explanation.h"
-#include "tools/cli/report/server_report.h"
-#include "tools/cli/report/test_reports.h"
+#include "tools/cli/report/check_summary.h"
 
 namespace slotlab::cli {
 
@@ -16,12 +15,12 @@ namespace slotlab::cli {
 struct CaseReport {
   SuiteCase test_case;
   CaseStatus status = CaseStatus::inconclusive;
-  std::string summary;     // One-line description of the failure, if any.
-  std::string note;        // The extent of a delay-bounded search, and expected violations.
-  std::string statistics;  // State count and time; empty if no search ran.
-  std::string details;     // Assumptions; on failure also verdicts and counterexample.
-  std::uint32_t line = 0;  // Source line of the failure; 0 if unknown.
-  Json json;               // The result of the check; null if no search ran.
+  std::string summary;           // One-line description of the failure, if any.
+  std::string note;              // The extent of a delay-bounded search, and expected violations.
+  std::string statistics;        // State count and time; empty if no search ran.
+  std::string details;           // Assumptions; on failure also verdicts and counterexample.
+  std::uint32_t line = 0;        // Source line of the failure; 0 if unknown.
+  std::optional<Report> result;  // Unset if no search ran.
   std::optional<sim::Severity> severity;  // Of the violation that fails the case, if any.
 
   std::optional<ServerReport> server;  // Set by add_server_report().
@@ -38,7 +37,9 @@ void add_server_report(CaseReport& report, ServerReport server);
 std::string format_case_report(const CaseReport& report, std::size_t file_columns);
 // Formats the omitted files and the number of cases with each status.
 std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport>& reports);
-Json suite_to_json(const Suite& suite, const std::vector<CaseReport>& reports);
+// Returns the status of the whole suite.
+CaseStatus combine_case_statuses(const std::vector<CaseReport>& reports);
+Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports);
 // Converts to the input of the JUnit and SARIF reports.
 std::vector<TestReportCase> to_test_cases(const std::vector<CaseReport>& reports);
 ExitStatus to_exit_status(CaseStatus status);

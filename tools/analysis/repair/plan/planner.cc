@@ -319,34 +319,39 @@ class FindingPlanner {
   std::uint64_t states_ = 0;
 };
 
-std::vector<std::string> list_assumptions(const Evidence& evidence, const Topology& topology) {
+std::vector<scenario::Assumption> list_assumptions(const Evidence& evidence,
+                                                   const Topology& topology) {
   const Names volatile_masters =
       find_active_migrations(evidence.jobs).empty() ? list_volatile_masters(topology) : Names();
-  std::vector<std::string> assumptions = {
-      "the model has one slot with sample keys in database 0, the masters involved (plus "
-      "others, to make three), and one synchronized replica of each that has any",
-      fmt::format("no clients, pauses, partitions or MIGRATE timeouts; default server settings; "
-                  "{}; bounded message queues",
-                  volatile_masters.empty() ? "keys survive a restart"
-                                           : "a crash loses the node's keys (no append-only file "
-                                             "on " +
-                                                 format_names(volatile_masters) + ")")};
+  std::vector<scenario::Assumption> assumptions = {
+      {"one-slot",
+       "the model has one slot with sample keys in database 0, the masters involved (plus "
+       "others, to make three), and one synchronized replica of each that has any"},
+      {"single-crash",
+       fmt::format("no clients, pauses, partitions or MIGRATE timeouts; default server settings; "
+                   "{}; bounded message queues",
+                   volatile_masters.empty() ? "keys survive a restart"
+                                            : "a crash loses the node's keys (no append-only file "
+                                              "on " +
+                                                  format_names(volatile_masters) + ")")}};
   const std::string& dialect = evidence.dialect;
   if (evidence.dialect_guessed) {
-    assumptions.push_back("server version unknown: checked as " + dialect +
-                          " (set it with --dialect)");
+    assumptions.push_back(
+        {"version", "server version unknown: checked as " + dialect + " (set it with --dialect)"});
   } else if (!evidence.versions.empty() && evidence.versions != std::set{dialect}) {
-    assumptions.push_back(fmt::format("the nodes run {}, but all were checked as {}",
-                                      fmt::join(evidence.versions, " and "), dialect));
+    assumptions.push_back({"version", fmt::format("the nodes run {}, but all were checked as {}",
+                                                  fmt::join(evidence.versions, " and "), dialect)});
   }
   if (std::string note = protocol::describe_approximation(dialect); !note.empty()) {
-    assumptions.push_back(std::move(note));
+    assumptions.push_back({"approximate-version", std::move(note)});
   }
   Names retired;
   for (const auto& [name, member] : topology.members) {
     if (member.is_retired() && !member.line.replica) retired.insert(name);
   }
-  if (!retired.empty()) assumptions.push_back("failed masters stay down: " + format_names(retired));
+  if (!retired.empty()) {
+    assumptions.push_back({"failed-masters", "failed masters stay down: " + format_names(retired)});
+  }
   return assumptions;
 }
 
@@ -369,7 +374,9 @@ void add_unsafe_actions(const Evidence& evidence, Diagnosis& diagnosis, const Pl
     FindingPlanner planner(evidence, diagnosis, options, finding, plans.repairs[i]);
     complete = ++checked <= kMaxFindings && planner.check_unsafe_actions() && complete;
   }
-  if (!complete) plans.assumptions.emplace_back("the search for unsafe actions was truncated");
+  if (!complete) {
+    plans.assumptions.push_back({"truncated", "the search for unsafe actions was truncated"});
+  }
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "models/scenario/assumptions.h"
 #include "tools/analysis/context.h"
 #include "tools/analysis/repair/findings/diagnosis.h"
 #include "tools/analysis/repair/plan/verification.h"
@@ -37,9 +38,9 @@ struct Repair {
 };
 
 struct RepairPlans {
-  std::vector<Repair> repairs;           // indexed like Diagnosis::findings
-  std::vector<std::string> assumptions;  // of the model checks; no final period
-  std::optional<std::size_t> next;       // the repair to execute first
+  std::vector<Repair> repairs;                    // indexed like Diagnosis::findings
+  std::vector<scenario::Assumption> assumptions;  // of the model checks
+  std::optional<std::size_t> next;                // the repair to execute first
 };
 
 struct PlanOptions {

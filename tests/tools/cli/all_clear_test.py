@@ -1,0 +1,136 @@
+"""Inputs that must not pass, although no key or slot is missing at the end."""
+
+import pytest
+
+CLUSTER = """title: t
+cluster:
+  A: {slots: [0-5460], keys: {3300: [b]}}
+  B: {slots: [5461-10922]}
+  C: {slots: [10923-16383]}
+  B1: {replica-of: B}
+servers: {node-timeout-ms: 1000}
+"""
+ANCHORS = """title: t
+cluster: {A: {slots: [3300, anchor]}, B: {slots: [anchor]}, C: {slots: [anchor]}}
+servers: {node-timeout-ms: 1000}
+"""
+OPEN_AND_CLOSE = """operator:
+  fair: true
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 3300 IMPORTING A}
+    - {step: 2, to: B, send: CLUSTER SETSLOT 3300 STABLE}
+"""
+STEAL = """
+  - {to: B, send: CLUSTER SETSLOT 3300 IMPORTING A}
+  - {to: B, send: CLUSTER SETSLOT 3300 NODE B}
+"""
+BREAK_REPLICATION = ["CONFIG SET masterauth wrong masteruser unknown", "CLIENT KILL TYPE master"]
+
+
+@pytest.fixture
+def fuzz(slotlab, live_options, write_file):
+    def run(text, status):
+        args = [write_file(text), "--server", live_options.server, "--runs", 1, "--seed", 2]
+        return slotlab.json("fuzz", *args, "--threads", 1, status=status)
+
+    return run
+
+
+@pytest.mark.parametrize(
+    "text, name",
+    [
+        (
+            ANCHORS + "check: {leads-to: [{crashed: no-open-slots}]}\nscript:\n"
+            "  - {to: B, send: CLUSTER SETSLOT 3300 IMPORTING A}\n  - {crash: C, for: 100ms}\n",
+            "crashed leads to no-open-slots",
+        ),
+        (
+            ANCHORS + "views: {A: {migrating: {3300: B}}}\n"
+            "clients: {sessions: {c: {program: [SET b 1]}}}\ncheck: {always: [bounded-redirects]}",
+            "bounded-redirects",
+        ),
+        (
+            ANCHORS + "clients: {sessions: {c: {program: [SET b 1]}}}\nscript:\n"
+            "  - {to: A, send: GET b, assert: is 1, within: 10s}" + STEAL,
+            "no-lost-writes",
+        ),
+        (
+            CLUSTER + "script:\n  - {migrate: 3300, to: B, last-step: 3}\n"
+            "  - {to: [A, B], send: CLUSTER SETSLOT 3300 STABLE}\n",
+            "no-lost-writes",
+        ),
+    ],
+    ids=["passing premise", "redirection loop", "script with a client", "stranded key"],
+)
+def test_lasting_violation_on_a_binary(fuzz, text, name):
+    (finding,) = fuzz(text, 1)["findings"]
+    assert (finding["property"], finding["severity"]) == (name, "permanent")
+
+
+def test_premise_that_was_not_seen(fuzz):
+    text = ANCHORS + "script: [{to: B, send: CLUSTER SETSLOT 3300 IMPORTING A}]\n"
+    text += "check: {leads-to: [{%s: no-open-slots}]}\n"
+    assert fuzz(text % "crashed", 0)["unchecked"] == []
+    assert "premise" in fuzz(text % "unowned", 3)["unchecked"][-1]
+
+
+def test_replica_that_never_syncs_is_inconclusive(fuzz):
+    steps = "".join(f"  - {{to: B1, send: {command}}}\n" for command in BREAK_REPLICATION)
+    assert fuzz(f"{CLUSTER}script:\n{steps}", 3)["unchecked"][0].endswith("replicas-agree")
+
+
+def send(node, command):
+    return f"redis-cli -e -u redis://{{{node}}} {command}"
+
+
+MOVE = [
+    send("B", "CLUSTER SETSLOT 3300 IMPORTING {A.id}"),
+    send("A", "CLUSTER SETSLOT 3300 MIGRATING {B.id}"),
+    send("A", "MIGRATE {B.host} {B.port} '' 0 5000 KEYS b '{{b}}:new'"),
+    send("B", "CLUSTER SETSLOT 3300 NODE {B.id}"),
+    send("A", "CLUSTER SETSLOT 3300 NODE {B.id}"),
+]
+
+
+@pytest.fixture
+def expect_tool(slotlab, write_file):
+    def run(status, message, commands, *options, text=CLUSTER):
+        args = [write_file(text), "--seeds", 1, "--timeout", "500s", *options]
+        slotlab.expect(status, message, "test", *args, "--", "sh", "-c", " && ".join(commands))
+
+    return run
+
+
+@pytest.mark.parametrize(
+    "commands, status, message",
+    [
+        ([send("B", "PING")], 0, "PASSED"),
+        ([send("B", "PEXPIRE b 3600000"), send("B", "PING")], 1, "has been given a TTL"),
+        ([send("B", "CONFIG SET min-replicas-to-write 5")], 1, "can be read but not written"),
+        ([send("B1", command) for command in BREAK_REPLICATION], 3, "replica is not in sync"),
+    ],
+    ids=["control", "ttl", "no writes", "no replication"],
+)
+def test_tool_with_traffic(expect_tool, live_options, commands, status, message):
+    options = ["--server", live_options.server, "--faults", 0, "--traffic"]
+    expect_tool(status, message, MOVE + commands, *options)
+
+
+def test_tool_opens_a_slot_on_its_error_path(expect_tool):
+    rollback = f"({send('C', 'PING')} || {send('A', 'CLUSTER SETSLOT 3300 IMPORTING {B.id}')})"
+    expect_tool(1, "it never undid", [*MOVE, rollback], "--inject", "6 close")
+
+
+def test_ignored_properties_are_named(slotlab, expect_tool, write_file):
+    text = CLUSTER + "check: {always: [one-owner%s], sometimes: [demoted]}\n"
+    expect_tool(0, "whether a run reaches demoted", MOVE, "--faults", 0, text=text % "")
+    expect_tool(3, "property unique-epochs", MOVE, "--faults", 0, text=text % ", unique-epochs")
+    path = write_file(text % "" + OPEN_AND_CLOSE)
+    assert "demoted" in slotlab.json("fuzz", path, "--runs", 20)["assumptions"]["goals-ignored"]
+
+
+def test_crash_points_shows_an_outage_and_an_ignored_count(slotlab, write_file):
+    args = ["--process", "C", "--delays", 0]
+    slotlab.expect(0, "damaged", "crash-points", write_file(ANCHORS + OPEN_AND_CLOSE), *args)
+    path = write_file(ANCHORS + OPEN_AND_CLOSE + "faults: [{crash: any, max: 2}]\n")
+    slotlab.expect(3, "one failure per run", "crash-points", path, *args)

@@ -133,6 +133,7 @@ def test_violation_in_another_order_fails_and_replays(slotlab, write_file, tmp_p
 
 def test_all_orders_passes_only_if_every_search_is_complete(slotlab):
     args = ("check", "scenarios/manual/right-order-without-faults.yaml", "--all-orders")
+    assert slotlab.output(*args).startswith("PASS")
     slotlab.expect(0, "in 36 of 36 orders", *args)
     slotlab.expect(3, "bounded in 36 of 36 orders", *args, "--max-states", 10)
     slotlab.expect(3, "inconclusive", *args, "--max-depth", 2)

@@ -235,7 +235,8 @@ ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarge
   if (options.json) {
     write_out(format_json(report_to_json(summarize_initial_orders(orders))));
   } else if (options.quiet || !find_reported_property(result)) {
-    write_out(format_initial_orders(orders) + "\n" + format_verdicts(target, result));
+    write_out((options.quiet ? "" : format_initial_orders_answer(orders)) +
+              format_initial_orders(orders) + "\n" + format_verdicts(target, result));
   } else {
     const std::string report = format_text_report(options, target, result, {}, {});
     // The example is the answer only if it has the status of the whole check.

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "models/scenario/default_checks.h"
+#include "tools/cli/report/colour.h"
 #include "tools/cli/report/table.h"
 
 namespace slotlab::cli {
@@ -58,6 +59,14 @@ void add_combined_result(const InitialOrdersResult& result, std::size_t index,
 }
 
 }  // namespace
+
+std::string format_initial_orders_answer(const InitialOrdersResult& result) {
+  if (result.status == Status::passed) {
+    return green("PASS") + "  The check passes in every order of config epochs and node IDs.\n\n";
+  }
+  if (result.status == Status::failed) return red("FAIL") + "  An expectation is not met.\n\n";
+  return yellow("INCONCLUSIVE") + "  Some orders were not decided within the limits.\n\n";
+}
 
 std::string format_initial_orders(const InitialOrdersResult& result) {
   std::vector<TableRow> rows;

@@ -8,6 +8,8 @@
 
 namespace slotlab::cli {
 
+// The first line, for a result without a counterexample.
+std::string format_initial_orders_answer(const InitialOrdersResult& result);
 std::string format_initial_orders(const InitialOrdersResult& result);
 Report summarize_initial_orders(const InitialOrdersResult& result);
 

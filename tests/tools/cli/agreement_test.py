@@ -70,6 +70,7 @@ def setslot(*steps):
         ("copy-on-replica", "no-key-loss", "permanent"),
         ("no-replica", "slot-has-owner", "documented"),
         ("open-slot", "no-open-slots", "documented"),
+        ("excuse-and-lost-slot", "no-key-loss", "permanent"),
     ],
 )
 def test_model_and_binary_agree(slotlab, on_server, file, name, severity):

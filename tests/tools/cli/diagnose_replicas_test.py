@@ -86,14 +86,14 @@ def test_stale_replica(slotlab, replies, status, kinds):
     assert (report["status"], report["kinds"]) == (status, kinds)
 
 
-@pytest.mark.parametrize("offset, status", [(900, "ok"), (914, "ok"), (7000, "problem")])
+@pytest.mark.parametrize("offset, status", [(900, "passed"), (914, "passed"), (7000, "failed")])
 def test_replica_is_ahead_of_a_restarted_master(slotlab, offset, status):
     master = info(1, 5, master_replid="b", master_replid2="a", second_repl_offset=901)
     report = diagnose(slotlab, format_views() + master + replica(4, "a", offset, 5))
     assert report["status"] == status
 
 
-@pytest.mark.parametrize("failed, status", [(0, "inconclusive"), (1, "ok")])
+@pytest.mark.parametrize("failed, status", [(0, "inconclusive"), (1, "passed")])
 def test_only_failed_setslots_explain_rejected_commands(slotlab, failed, status):
     calls = {"cmdstat_cluster|setslot": f"calls=3,usec=9,rejected_calls=0,failed_calls={failed}"}
     replies = info(4, unexpected_error_replies=1, **calls)

@@ -280,8 +280,30 @@ void PropertyChecks::check_properties(const ClusterSnapshot& members) {
     context_.outcome.covered.insert(make_check_goal(name));
     if (result.verdict != Verdict::violated) continue;
     if (!reads_values) rating = rate(check.then.empty() ? name : check.then, members);
-    add(name, result.explanation, rating);
+    const std::optional<std::string> damage =
+        rating.excuse.empty() ? std::nullopt : find_unchecked_damage(members, rating);
+    add(name, damage.value_or(result.explanation), rating);
   }
+}
+
+// As in the model, permanent damage that has no verdict of its own outweighs an excuse. Scripts and
+// initial views can cause such damage on purpose.
+std::optional<std::string> PropertyChecks::find_unchecked_damage(const ClusterSnapshot& members,
+                                                                 properties::Rating& rating) {
+  const scenario::Scenario& scenario = context_.scenario;
+  if (scenario.script || !scenario.views.empty()) return std::nullopt;
+  for (const std::string name : {"no-lost-writes", "slot-has-owner", "views-agree"}) {
+    if (std::ranges::count(scenario.checks, name, &scenario::CheckSpec::name) > 0) continue;
+    properties::Rating other;
+    const bool reads_values = name == "no-lost-writes";
+    const Result result = reads_values ? read_client_values(other) : evaluate(name, members);
+    if (result.verdict != Verdict::violated) continue;
+    if (!reads_values) other = rate(name, members);
+    if (other.severity <= rating.severity) continue;
+    rating = other;
+    return result.explanation;
+  }
+  return std::nullopt;
 }
 
 void PropertyChecks::check_workloads() {

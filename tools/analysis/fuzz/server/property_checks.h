@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -43,6 +44,9 @@ class PropertyChecks {
   // Sets `rating` to that of the result, which is the worst over all keys.
   Result read_client_values(properties::Rating& rating);
   void check_properties(const properties::ClusterSnapshot& members);
+  // Returns the description of worse damage, if any, and sets `rating` to that of the damage.
+  std::optional<std::string> find_unchecked_damage(const properties::ClusterSnapshot& members,
+                                                   properties::Rating& rating);
   void check_workloads();
   void check_left_open_slots(const properties::ClusterSnapshot& members);
   std::vector<Violation> check_topology(const properties::ClusterSnapshot& members);

@@ -298,9 +298,24 @@ std::size_t BusProxy::collect(const Activation& activation) {
     for (const BusPacket& sent : std::exchange(links_[{activation.node, peer}].unpaired, {})) {
       if (!is_heartbeat(sent.type) && !unlinked.contains(peer))
         throw make_divergence(activation.node, peer, nullptr, &sent);
+      drop(activation.node, peer, sent);
     }
   }
   return count;
+}
+
+void BusProxy::drop(ActorId from, ActorId to, const BusPacket& packet) {
+  if (packet.type == PacketType::ping || packet.type == PacketType::meet) return;
+  dropped_[{from, to}].insert(format_bus_packet(packet, model_.settings().directory));
+}
+
+void BusProxy::drop_packets(ActorId node) {
+  poll(node);
+  for (const ActorId peer : model_.nodes()) {
+    for (const BusPacket& sent : std::exchange(links_[{node, peer}].unpaired, {})) {
+      drop(node, peer, sent);
+    }
+  }
 }
 
 void BusProxy::deliver(const Activation& activation, const protocol::Packet& packet) {

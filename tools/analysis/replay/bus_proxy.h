@@ -6,6 +6,8 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "tools/analysis/replay/bus_packet.h"
@@ -22,6 +24,12 @@ class BusProxy {
   // Pairs the packets of an activation that the server has executed, and returns their number.
   // ERRORS: throws Divergence.
   std::size_t collect(const Activation& activation);
+  // Drops all packets that the server has sent since it was last polled.
+  void drop_packets(ActorId node);
+  // Returns a description of the packets that were dropped since the last call, by sender and
+  // receiver. It omits PINGs, because a server sends them to random peers.
+  using DroppedPackets = std::map<std::pair<ActorId, ActorId>, std::set<std::string>>;
+  DroppedPackets take_dropped() { return std::exchange(dropped_, {}); }
   // Delivers the counterpart of the packet that the model node receives.
   void deliver(const Activation& activation, const protocol::Packet& packet);
 
@@ -56,6 +64,7 @@ class BusProxy {
   };
 
   void poll(ActorId node);
+  void drop(ActorId from, ActorId to, const BusPacket& packet);
   std::vector<BusPacket> read_packets(Socket& socket);
   void send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes);
   BusPacket pair_packet(const Activation& activation, std::size_t output, const BusPacket& wanted);
@@ -71,6 +80,7 @@ class BusProxy {
   ServerGroup& servers_;
   std::map<std::pair<ActorId, ActorId>, Link> links_;  // by server and peer
   std::map<ActorId, Socket> probes_;
+  DroppedPackets dropped_;
   std::map<MessageKey, BusPacket> in_flight_;
   std::vector<BusPacket> earlier_samples_;  // heartbeats from before the current activation
   // A packet's sender's Activation::number, and its index in the outputs.

@@ -91,6 +91,17 @@ void describe_replication(const Reply& info, const Inspection& inspection, Field
   }
 }
 
+// Describes atomic migrations. Their names are random, and their times depend on the clock.
+void describe_jobs(const Reply& reply, Fields& fields) {
+  for (std::size_t i = 0; i < reply.items.size(); ++i) {
+    for (const char* name : {"operation", "state", "slots", "slot_ranges", "retries"}) {
+      const Reply value = find_map_value(reply.items[i], name);
+      if (value.type == Reply::Type::nil) continue;
+      fields[fmt::format("atomic migration {}: {}", i + 1, name)] = protocol::to_text(value);
+    }
+  }
+}
+
 // Returns a key that does not exist, in the slot of `key`.
 std::string make_absent_key(const std::string& key) {
   const std::size_t open = key.find('{'), close = key.find('}', open);
@@ -195,6 +206,10 @@ Fields inspect_server(const Inspection& inspection) {
   });
   pipeline.add({"INFO", "replication"},
                [&](const Reply& reply) { describe_replication(reply, inspection, fields); });
+  for (const Args& command :
+       {Args{"CLUSTER", "GETSLOTMIGRATIONS"}, Args{"CLUSTER", "MIGRATION", "STATUS", "ALL"}}) {
+    pipeline.add(command, [&](const Reply& reply) { describe_jobs(reply, fields); });
+  }
   for (const std::string& id : inspection.peer_ids) {
     pipeline.add({"CLUSTER", "COUNT-FAILURE-REPORTS", id}, [&](const Reply& reply) {
       if (reply.is_error()) return;
@@ -236,12 +251,16 @@ void ReplayObserver::observe(std::size_t event, ActorId node) {
     inspection.peer_ids.push_back(servers_.to_server_ids(id));
   }
   log_.update(event, model_.name(node), "replies", inspect_server(inspection));
+  read_files(event, node);
+}
+
+void ReplayObserver::read_files(std::size_t event, ActorId node) {
+  const NodeNamer name_of = std::bind_front(&ServerGroup::name_of, &servers_);
   for (const bool is_synced : {false, true}) {
     const std::string text = servers_.read_nodes_conf(node, is_synced);
     if (std::exchange(nodes_confs_[{node, is_synced}], text) == text) continue;
     const std::string prefix = is_synced ? "nodes.conf after a power loss: " : "nodes.conf: ";
-    log_.update(event, model_.name(node), prefix,
-                describe_nodes_conf(text, prefix, inspection.name_of));
+    log_.update(event, model_.name(node), prefix, describe_nodes_conf(text, prefix, name_of));
   }
 }
 

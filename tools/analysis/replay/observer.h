@@ -51,7 +51,9 @@ class ReplayObserver {
 
   // REQUIRES: the server is neither down nor blocked. ERRORS: throws Divergence if it crashes.
   void observe(std::size_t event, ActorId node);
+  void read_files(std::size_t event, ActorId node);  // a part of observe()
   void read_logs(std::size_t event);
+  void add(Observation observation) { log_.add(std::move(observation)); }
   std::vector<Observation> take_observations() { return log_.take(); }
   std::vector<Observation> take_logs() { return std::move(output_); }
 

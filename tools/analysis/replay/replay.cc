@@ -1,5 +1,8 @@
 #include "tools/analysis/replay/replay.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "models/node/failover/manual.h"
@@ -34,7 +37,10 @@ class Replayer {
       for (const sim::Action action : actions) {
         if (result_.event < options_.last_event) take(action);
       }
-      if (options_.last_event >= actions.size()) complete_comparisons();
+      if (options_.last_event >= actions.size()) {
+        complete_comparisons();
+        if (options_.observes) observe_idle_servers();
+      }
       result_.status = ReplayStatus::confirmed;
     } catch (const Divergence& found) {
       result_.status = ReplayStatus::diverged;
@@ -71,8 +77,8 @@ class Replayer {
   }
 
   void start_cluster() {
+    servers_.start_all();
     for (const ActorId node : model_.nodes()) {
-      servers_.start(node);
       timers_.warm_up(node, model_.state(node), kWritableDelay);
       bus_.set_initial_epochs(node);
     }
@@ -87,7 +93,37 @@ class Replayer {
       if (!model_.is_alive(node) || is_blocked(model_.state(node))) continue;
       observer_.observe(result_.event, node);
     }
+    for (const auto& [link, packets] : bus_.take_dropped()) {
+      observer_.add({result_.event, model_.name(link.first),
+                     "packet to " + model_.name(link.second),
+                     fmt::format("{}", fmt::join(packets, "; "))});
+    }
     observer_.read_logs(result_.event);
+  }
+
+  // Whether the node responds while its timers run. A postponed MIGRATE would block it.
+  bool can_idle(ActorId node) const {
+    const node::NodeState& state = model_.state(node);
+    return model_.is_alive(node) && !is_blocked(state) && state.memory.waiting.empty();
+  }
+
+  // A replay fires only the timers of the model, which hides a server that would do more. The first
+  // wait exceeds the election delay of rank 0, but not that of rank 1. The second one exceeds the
+  // time limits of a manual failover and the delay of replica migration.
+  // SOURCE: Redis 7.0.15, clusterHandleSlaveFailover and CLUSTER_MF_TIMEOUT in src/cluster.h.
+  void observe_idle_servers() {
+    chooses_orphan_ = false;
+    for (const WallTime time : {1200, 5000}) {
+      start_event({.description = fmt::format("{} ms pass, and no message arrives", time),
+                   .id = {.args = {"idle"}}});
+      for (const ActorId node : model_.nodes()) {
+        if (!can_idle(node)) continue;
+        timers_.run_freely(node, time);
+        bus_.drop_packets(node);
+        observer_.read_files(result_.event, node);
+      }
+      observe({});
+    }
   }
 
   void attach_replicas(ActorId master) {
@@ -142,13 +178,17 @@ class Replayer {
     if (!acknowledges_later) data_.acknowledge_snapshot(replica, master);
   }
 
-  void take(sim::Action action) {
+  void start_event(sim::EventLabel label) {
     ++result_.event;
-    result_.label = model_.world().describe(action);
+    result_.label = std::move(label);
     result_.labels.push_back(result_.label);
     if (options_.stop_at == result_.event) {
       options_.on_stop(result_.label, servers_.list_debug_targets());
     }
+  }
+
+  void take(sim::Action action) {
+    start_event(model_.world().describe(action));
     std::set<ActorId> affected;
     for (const Activation& activation : model_.take(action)) {
       execute(activation);

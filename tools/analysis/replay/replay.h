@@ -5,6 +5,8 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -63,6 +65,11 @@ struct DebugTarget {
   std::vector<std::string> command;  // attaches gdb to the node's process
 };
 
+// Keeps a snapshot of the latest servers of each binary, by its path. Starting them takes longer
+// than most replays. Only the thread that created the cache may use it.
+struct StartedServers;
+using ServerCache = std::map<std::string, std::shared_ptr<StartedServers>>;
+
 struct ReplayOptions {
   std::uint64_t seed = 1;                       // of the servers' entropy
   cluster::ServerBinaries named_binaries = {};  // for the nodes that have a dialect of their own
@@ -70,8 +77,10 @@ struct ReplayOptions {
   // Calls `on_stop` before the event with this 1-based number. The servers wait until it returns.
   std::optional<std::size_t> stop_at = {};
   std::function<void(const sim::EventLabel&, const std::vector<DebugTarget>&)> on_stop = {};
-  bool observes = false;              // see observer.h
+  // See observer.h. Further events at the end of the run then let the servers' own timers fire.
+  bool observes = false;
   std::size_t last_event = SIZE_MAX;  // later events affect only the plan of the clocks
+  ServerCache* cache = nullptr;       // does not change the result
 };
 
 // Replays any run of `system` on one process of `binary` per node. The result is deterministic. It

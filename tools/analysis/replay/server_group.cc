@@ -10,6 +10,16 @@
 #include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::replay {
+
+struct StartedServers {
+  explicit StartedServers(const sim::process::SimulationOptions& options) : simulation(options) {}
+
+  sim::process::Simulation simulation;
+  std::string key;  // all that the servers depend on; empty if they are not cached
+  std::shared_ptr<const sim::process::Simulation::Snapshot> snapshot;  // null until they run
+  std::vector<ReplayedServer> servers;                                 // as of the snapshot
+};
+
 namespace {
 
 // Keeps periodic work and timeouts from happening between the model's events.
@@ -32,29 +42,80 @@ std::string describe_termination(const sim::process::Termination& end) {
                                   : fmt::format("exited with status {}", end.code);
 }
 
+cluster::ServerBinaries bind_binaries(const cluster::ServerBinary& binary,
+                                      cluster::ServerBinaries named) {
+  named[""] = binary;
+  return named;
+}
+
+std::vector<ReplayedServer> list_replayed_servers(const scenario::Scenario& scenario,
+                                                  const cluster::ServerBinaries& binaries) {
+  std::vector<ReplayedServer> servers;
+  for (cluster::ServerSetup& setup :
+       cluster::make_server_setups(scenario, binaries, make_replay_config())) {
+    servers.push_back({.setup = std::move(setup)});
+  }
+  return servers;
+}
+
+std::shared_ptr<StartedServers> find_started_servers(const std::vector<ReplayedServer>& servers,
+                                                     const cluster::ServerBinaries& binaries,
+                                                     const ReplayOptions& options) {
+  const sim::process::SimulationOptions settings{.seed = options.seed,
+                                                 .debuggable = options.stop_at.has_value(),
+                                                 .interrupt = options.interrupt};
+  if (options.cache == nullptr || settings.debuggable) {
+    return std::make_shared<StartedServers>(settings);
+  }
+  std::string key = std::to_string(options.seed);
+  for (const ReplayedServer& server : servers) {
+    const cluster::ServerSetup& setup = server.setup;
+    const sim::process::Program program =
+        cluster::make_server_program(cluster::find_binary(binaries, setup.binary), setup);
+    key += fmt::format("\n{} {} {}", program.path, program.input, setup.upgrade);
+    for (const auto& [path, contents] : setup.files) key += path + contents;
+    for (const Args& command : setup.commands) key += protocol::format_quoted(command);
+  }
+  std::shared_ptr<StartedServers>& cached = (*options.cache)[binaries.at("").path];
+  if (!cached || !cached->snapshot || cached->key != key) {
+    cached = std::make_shared<StartedServers>(settings);
+    cached->key = std::move(key);
+  }
+  return cached;
+}
+
 }  // namespace
 
 ServerGroup::ServerGroup(const scenario::Scenario& scenario, const ModelRun& model,
                          const cluster::ServerBinary& binary, const ReplayOptions& options)
     : model_(model),
-      binaries_(options.named_binaries),
-      simulation_({.seed = options.seed,
-                   .debuggable = options.stop_at.has_value(),
-                   .interrupt = options.interrupt}) {
-  binaries_[""] = binary;
+      binaries_(bind_binaries(binary, options.named_binaries)),
+      servers_(list_replayed_servers(scenario, binaries_)),
+      started_(find_started_servers(servers_, binaries_, options)),
+      simulation_(started_->simulation) {
+  if (options.stop_at) simulation_.set_hang_cpu_time(sim::seconds(3600));  // for single-stepping
+}
+
+void ServerGroup::start_all() {
+  if (started_->snapshot) {
+    simulation_.restore(*started_->snapshot);
+    servers_ = started_->servers;
+    return;
+  }
   simulation_.set_directed(true);
   simulation_.set_intercepting(true);
-  if (options.stop_at) simulation_.set_hang_cpu_time(sim::seconds(3600));  // for single-stepping
-  for (cluster::ServerSetup& setup :
-       cluster::make_server_setups(scenario, binaries_, make_replay_config())) {
-    const auto node = static_cast<ActorId>(servers_.size());
-    Server& server = servers_.emplace_back(Server{.setup = std::move(setup)});
+  for (const ActorId node : model_.nodes()) {
+    Server& server = at(node);
     server.host =
         simulation_.add_host({port_number(node, Port::client), port_number(node, Port::bus)});
     for (const auto& [path, contents] : server.setup.files) {
       simulation_.write_file(server.host, path, contents);
     }
   }
+  for (const ActorId node : model_.nodes()) start(node);
+  if (started_->key.empty()) return;
+  started_->snapshot = simulation_.save();
+  started_->servers = servers_;
 }
 
 std::uint16_t ServerGroup::port_number(ActorId node, Port port) const {

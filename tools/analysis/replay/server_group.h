@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -47,12 +48,21 @@ struct InterceptedConnection {
   ActorId destination;  // kNoActor if no node has that address
 };
 
+struct ReplayedServer {
+  cluster::ServerSetup setup;
+  sim::process::HostId host = 0;
+  Socket control = {};
+  bool has_started = false;
+  WallTime wall_clock{};
+};
+
 // ERRORS: functions that run a server throw Divergence if it crashes, exits or hangs.
 class ServerGroup {
  public:
   ServerGroup(const scenario::Scenario& scenario, const ModelRun& model,
               const cluster::ServerBinary& binary, const ReplayOptions& options);
 
+  void start_all();  // call this first
   void start(ActorId node);
   void crash(ActorId node, sim::CrashKind kind);
   const std::string& log(ActorId node) const { return simulation_.output(at(node).host); }
@@ -96,13 +106,7 @@ class ServerGroup {
   std::string name_of(const std::string& id) const;
 
  private:
-  struct Server {
-    cluster::ServerSetup setup;
-    sim::process::HostId host = 0;
-    Socket control = {};
-    bool has_started = false;
-    WallTime wall_clock{};
-  };
+  using Server = ReplayedServer;
   Server& at(ActorId node) { return servers_[index(node)]; }
   const Server& at(ActorId node) const { return servers_[index(node)]; }
   void remove_data_files(ActorId node);
@@ -110,8 +114,9 @@ class ServerGroup {
 
   const ModelRun& model_;
   cluster::ServerBinaries binaries_;
-  sim::process::Simulation simulation_;
   std::vector<Server> servers_;
+  std::shared_ptr<StartedServers> started_;
+  sim::process::Simulation& simulation_;  // in `started_`
   std::map<Port, std::vector<InterceptedConnection>> intercepted_;
   std::map<std::string, std::string> server_ids_;  // by model ID
 };

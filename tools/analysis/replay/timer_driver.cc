@@ -397,6 +397,14 @@ void TimerDriver::fail_migrate(const Activation& activation) {
     data_.reset_migrate(activation.node, migration.target);  // the server retries once
 }
 
+void TimerDriver::run_freely(ActorId node, WallTime time) {
+  hold_election(node, model_.state(node), false);
+  hold_replica_migration(node, false);
+  servers_.advance(node);  // starts the timers
+  servers_.set_wall_clock(node, servers_.wall_clock(node) + time);
+  servers_.advance(node);
+}
+
 void TimerDriver::fire(const Activation& activation) {
   switch (node::step_kind(activation.step)) {
     // The proxies reproduce these steps from their outputs, and prepare() from the state.

@@ -32,6 +32,9 @@ class TimerDriver {
   void finish(const Activation& activation);
   // Fires the timer that corresponds to a step. ERRORS: throws UnsupportedEvent.
   void fire(const Activation& activation);
+  // Stops holding back elections and replica migration, and runs the server for `time` ms. It no
+  // longer follows the model afterwards. REQUIRES: it is neither down nor blocked.
+  void run_freely(ActorId node, WallTime time);
 
  private:
   // What the driver has changed on a server since it started.

@@ -31,7 +31,7 @@ else()
     COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DOUTPUT=${builtin_transcripts}
             -P ${CMAKE_CURRENT_SOURCE_DIR}/analysis/conformance/embed_transcripts.cmake
     DEPENDS analysis/conformance/embed_transcripts.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake
-            ${transcripts}
+            ${transcripts} ${PROJECT_SOURCE_DIR}/tests/data/suite/generated.json
     VERBATIM)
   slotlab_library(slotlab_analysis COLD
     SOURCES analysis/*.cc EXCLUDE ${portable} analysis/repair/*.cc analysis/slotlab.cc

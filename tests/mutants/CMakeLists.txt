@@ -7,7 +7,7 @@ set(mutated ${CMAKE_CURRENT_BINARY_DIR}/mutated)
 list(TRANSFORM sources PREPEND ${mutated}/ OUTPUT_VARIABLE mutated_sources)
 list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE own_sources)
 add_custom_command(
-  OUTPUT ${mutated_sources} ${mutated}/mutants.json
+  OUTPUT ${mutated_sources} ${mutated}/mutants.json ${mutated}/branches.json
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/mutate.py ${PROJECT_SOURCE_DIR} ${mutated}
           ${sources}
   DEPENDS mutate.py ${own_sources}
@@ -23,8 +23,9 @@ target_compile_options(slotlab_mutated_node PRIVATE
 
 # Needs python3-clang-19.
 slotlab_pytest(mutate_test LABELS mutants)
+slotlab_pytest(suite_test)
 
 # All tests of the node in one program. The mutated objects take precedence over the library.
-add_executable(slotlab_mutants EXCLUDE_FROM_ALL runner.cc $<TARGET_OBJECTS:slotlab_mutated_node>
-  $<TARGET_OBJECTS:node_tests>)
+add_executable(slotlab_mutants EXCLUDE_FROM_ALL runner.cc generator.cc script_model.cc
+  script_variator.cc $<TARGET_OBJECTS:slotlab_mutated_node> $<TARGET_OBJECTS:node_tests>)
 target_link_libraries(slotlab_mutants PRIVATE slotlab_cli rapidcheck GTest::gtest)

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Measures the mutation score of models/node; see docs/internals/mutation-testing.md.
 
-Exit status: 0 if the whole sample was measured, whatever the score; 1 if reasons.toml is stale;
-2 if the measurement failed; 3 if --minutes ran out first.
+Exit status: 0 if the whole sample was measured, whatever the score; 1 if reasons.toml is stale,
+or if --branches finds a branch without a run; 2 if the measurement failed; 3 if --minutes ran out.
 """
 
 import argparse
@@ -20,12 +20,13 @@ import sys
 import time
 import tomllib
 
+import suite
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 REASONS = pathlib.Path(__file__).with_name("reasons.toml")
 SLOW_UNIT_TESTS = "*FailoverInEachDialect*"  # timed simulations of a whole cluster
 KINDS = ("unit tests", "transcripts", "scenarios")
-KILLED = tuple(f"killed by {kind}" for kind in (*KINDS, "walks"))
-FIRST_WALK = 3_000_000  # seed
+KILLED = tuple(f"killed by {kind}" for kind in (*KINDS, "replays"))
 
 
 class Runner:
@@ -51,17 +52,16 @@ class Runner:
         while not self.idle.empty():
             self.idle.get().communicate()
 
-    def run(self, number, kind, tests):
+    def send(self, request):
         process = self.idle.get()
         try:
-            print(
-                json.dumps({"mutant": number, "kind": kind, "tests": tests}),
-                file=process.stdin,
-                flush=True,
-            )
+            print(json.dumps(request), file=process.stdin, flush=True)
             return json.loads(process.stdout.readline())
         finally:
             self.idle.put(process)
+
+    def run(self, number, kind, tests):
+        return self.send({"mutant": number, "kind": kind, "tests": tests})
 
     def list_tests(self):
         listing = subprocess.check_output(
@@ -107,68 +107,66 @@ class Runner:
                 (test for test in coverage if number in coverage[test]),
                 key=lambda test: len(coverage[test]),
             )  # most specific first
-            result = self.run(number, kind, tests)["result"]
+            result = self.run(number, kind, tests)["result"] if tests else "passed"
             if result != "passed":
                 return f"killed by {kind}" if result == "failed" else result
         return "survived"
 
 
-class WalkRunner(Runner):
-    """Uses only the random walks of `slotlab compare` as tests."""
+class SuiteRunner(Runner):
+    """Uses only the suite of `slotlab compare` as tests. Real servers are the oracle."""
 
     def __init__(self, program, options):
         super().__init__(program, options.jobs)
         self.options = options
-        self.walks = []  # those that agree without a mutant: (test, server, hash, mutant numbers)
+        self.runs = []  # that `compare` replays: (test, server, hash, mutant numbers)
 
-    def run_walk(self, number, test, **more):
-        return self.run(number, "walks", [{**test, **more}])
+    def replay(self, number, test, **more):
+        return self.run(number, "replays", [{**test, **more}])
 
     def measure_dialect(self, server):
-        command = [self.program, "compare", server, "--against", "model", "--only", "probe"]
-        command.append("--json")
+        command = [self.program, "compare", server, "--against", "model", "--json"]
+        command += ["--only", "probe/bump-on-import"]
         probes = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE)
         if probes.returncode not in (1, 3):  # an undecided rule is assumed from the version
             probes.check_returncode()
         return json.loads(probes.stdout)["new"]["dialect"]
 
     def measure_coverage(self, pool):
-        """Replays every walk of the original code. Omits those that do not agree."""
+        """Executes every run on the original model."""
 
-        def measure_walk(each):
+        def measure_run(each):
             test, server = each
-            replay = self.run_walk(0, test, server=server)
-            if replay["result"] != "passed":
-                raise ValueError(f"walk {test} {replay['result']} without any mutant")
-            if replay["walk"]["status"] != "confirmed":
-                return None
-            model = self.run_walk(0, test)
-            return test, server, model["walk"]["hash"], frozenset(model["reached"])
+            reply = self.replay(0, test)
+            if reply["result"] != "passed":
+                raise ValueError(f"{test} {reply['result']} without any mutant")
+            return test, server, reply["replay"]["hash"], frozenset(reply["reached"])
 
-        # The servers take turns, each with seeds of its own, so that the scenarios differ.
-        servers = [(path, self.measure_dialect(path)) for path in self.options.server]
-        tests = [
-            ({"seed": seed, "dialect": dialect}, path)
-            for seed, (path, dialect) in enumerate(servers * self.options.walks, FIRST_WALK)
-        ]
-        self.walks = [walk for walk in pool.map(measure_walk, tests) if walk]
-        for path, dialect in servers:
-            agreed = sum(walk[1] == path for walk in self.walks)
-            if agreed == 0:
-                raise ValueError(f"no walk agrees with {path} without any mutant")
-            print(f"{dialect}: {agreed} of {self.options.walks} walks agree; the rest are omitted")
-        reached = frozenset().union(*(walk[3] for walk in self.walks))
-        print(f"the walks reach {len(reached)} mutants", flush=True)
+        tests, transcripts = [], set()
+        for server in self.options.server:
+            dialect = self.measure_dialect(server)
+            for name in self.send({"kind": "suite", "dialect": dialect}):
+                if name.startswith("transcript/"):
+                    transcripts.add(f"tests/data/{name.replace('/', 's/')}.json")
+                else:
+                    tests.append(({"run": name, "dialect": dialect}, server))
+        self.runs = list(pool.map(measure_run, tests))
+        for path in sorted(transcripts):
+            reply = self.run(0, "transcripts", [path])
+            if reply["result"] != "passed":
+                raise ValueError(f"{path} {reply['result']} without any mutant")
+            self.coverage["transcripts"][path] = frozenset(reply["reached"])
+        print(f"{len(self.runs)} runs to replay, {len(transcripts)} transcripts", flush=True)
 
     def attribute(self, number, test, server, diverged):
         """Decides whether the mutant caused a divergence, by a replay of the original code.
 
-        The mutant takes its own walk, which can meet a divergence that the original code has too.
-        A replay depends on later events, so the mutant also repeats the truncated walk.
+        The mutant takes its own run, which can meet a divergence that the original code has too.
+        A replay depends on later events, so the mutant also repeats the truncated run.
         """
         actions = diverged["actions"][: diverged["event"]]
         mutated, original = (
-            self.run_walk(each, test, server=server, actions=actions).get("walk", {})
+            self.replay(each, test, server=server, actions=actions).get("replay", {})
             for each in (number, 0)
         )
         if original.get("status") == "diverged":
@@ -178,30 +176,33 @@ class WalkRunner(Runner):
         # If the original code does not allow an action, only that action can be attributed.
         allowed = len(original["actions"])
         is_comparable = allowed == len(actions) or mutated["event"] <= allowed + 1 == len(actions)
-        return "killed by walks" if is_comparable else "inconclusive"
+        return "killed by replays" if is_comparable else "inconclusive"
 
     def classify(self, number):
-        """Returns the outcome of a mutant. Replays only the walks that it changes."""
-        walks = [walk for walk in self.walks if number in walk[3]]
+        """Returns the outcome of a mutant. Replays only the runs that it changes."""
+        recorded = super().classify(number)
+        if recorded != "survived":
+            return recorded
+        runs = [run for run in self.runs if number in run[3]]
         outcomes = []  # of the replays
-        for test, server, original_hash, _ in walks:
-            reply = self.run_walk(number, test)
+        for test, server, original_hash, _ in runs:
+            reply = self.replay(number, test)
             if reply["result"] == "passed":
-                if reply["walk"]["hash"] == original_hash:
+                if reply["replay"]["hash"] == original_hash:
                     continue
                 if len(outcomes) == self.options.replays:
                     return "replay limit reached"
-                reply = self.run_walk(number, test, server=server)
+                reply = self.replay(number, test, server=server)
             if reply["result"] != "passed":
                 return reply["result"]
-            outcome = reply["walk"]["status"]
+            outcome = reply["replay"]["status"]
             if outcome == "diverged":
-                outcome = self.attribute(number, test, server, reply["walk"])
+                outcome = self.attribute(number, test, server, reply["replay"])
             if outcome in KILLED:
                 return outcome
             outcomes.append(outcome)
         if not outcomes:
-            return "changed no walk" if walks else "not reached"
+            return "changed no run" if runs else "not reached"
         return "inconclusive" if "inconclusive" in outcomes else "survived"
 
 
@@ -262,7 +263,7 @@ def measure(options):
     print(f"{len(sample)} of {len(mutants)} mutants, seed {options.seed}", flush=True)
 
     program = options.build.resolve() / "slotlab_mutants"
-    runner = WalkRunner(program, options) if options.server else Runner(program, options.jobs)
+    runner = SuiteRunner(program, options) if options.server else Runner(program, options.jobs)
 
     def classify(mutant):
         return runner.classify(mutant["number"]) if time.monotonic() < deadline else None
@@ -315,14 +316,22 @@ def main():
         "--server",
         action="append",
         metavar="PATH",
-        help="use only random walks on this binary as tests; may be repeated",
+        help="use only the suite of `compare` on this binary as tests; may be repeated",
     )
-    parser.add_argument("--walks", type=int, default=300, help="number of walks per server")
     parser.add_argument("--replays", type=int, default=40, help="limit of replays per mutant")
     parser.add_argument("--minutes", type=float, default=math.inf, help="wall clock limit")
     parser.add_argument("--jobs", type=int, default=2, help="number of parallel processes")
+    group = parser.add_argument_group("the suite of `compare` (docs/internals/suite.md)")
+    group.add_argument("--branches", action="store_true", help="list the branches without a run")
+    group.add_argument("--generate", action="store_true", help="generate runs for each --server")
+    group.add_argument("--attempts", type=int, default=12000, help="of --generate, per server")
+    options = parser.parse_args()
+    if options.generate and not options.server:
+        parser.error("--generate needs --server")
     try:
-        return measure(parser.parse_args())
+        if options.generate:
+            return suite.generate(options.build, options.server, options.attempts, options.seed)
+        return suite.check_branches(options.build) if options.branches else measure(options)
     except (OSError, ValueError, subprocess.CalledProcessError) as error:
         print(f"mutants.py: error: {error}", file=sys.stderr)
         return 2

@@ -3,6 +3,8 @@
 
 A mutant replaces a condition by true or false, shifts a comparison by one, or deletes an expression
 statement. Mutants are numbered from 1 and listed in OUTPUT/mutants.json; mutation.h selects one.
+The copy also records its branches: the entry of a function, a case label, and each value of each
+operand of a condition. They are numbered from 1 and listed in OUTPUT/branches.json.
 Trace notes, the FORMATTERS, assertions and the headers of for loops are not mutated.
 Needs Debian's python3-clang-19. Usage: mutate.py ROOT OUTPUT SOURCE...
 """
@@ -31,7 +33,8 @@ FUNCTIONS = (
     CursorKind.FUNCTION_TEMPLATE,
     CursorKind.DESTRUCTOR,
 )
-BLOCKS = (CursorKind.COMPOUND_STMT, CursorKind.CASE_STMT, CursorKind.DEFAULT_STMT)
+LABELS = (CursorKind.CASE_STMT, CursorKind.DEFAULT_STMT)
+BLOCKS = (CursorKind.COMPOUND_STMT, *LABELS)
 # Functions that only format event labels or server output.
 FORMATTERS = re.compile(
     r"format_(\w+_step|\w+_info|nodes|nodes_conf|ranges|setslot_timeout|unknown_node)"
@@ -45,24 +48,40 @@ EXEMPT = re.compile(
 class Source:
     """A source file and its pending edits."""
 
-    def __init__(self, name, text, mutants):
-        self.name, self.text, self.mutants = name, text, mutants
+    def __init__(self, name, text, mutants, branches):
+        self.name, self.text, self.mutants, self.branches = name, text, mutants, branches
         self.edits = []  # (offset, 0 closes or 1 opens, order, text, characters replaced)
         self.function = ""
 
     def read_text(self, node):
         return self.text[node.extent.start.offset : node.extent.end.offset].decode()
 
-    def add_mutant(self, node, change):
-        self.mutants.append(
-            {
-                "file": self.name,
-                "line": node.extent.start.line,
-                "function": self.function,
-                "change": re.sub(r"\s+", " ", change),
-            }
-        )
+    def describe(self, node, change):
+        return {
+            "file": self.name,
+            "line": node.extent.start.line,
+            "function": self.function,
+            "change": re.sub(r"\s+", " ", change),
+        }
+
+    def add_mutant(self, node, change, branch=0):
+        """The mutant has no effect on a run that does not take `branch`, unless that is 0."""
+        self.mutants.append({**self.describe(node, change), "branch": branch})
         return len(self.mutants)
+
+    def add_branch(self, node, change):
+        self.branches.append(self.describe(node, change))
+        return len(self.branches)
+
+    def add_condition(self, node):
+        """Returns the branch on which the condition is false. On the next one, it is true."""
+        first = self.add_branch(node, f"{self.read_text(node)} is false")
+        self.add_branch(node, f"{self.read_text(node)} is true")
+        return first
+
+    def mark_branch(self, node, offset, change):
+        text = f" ::slotlab::mutation::take({self.add_branch(node, change)}); "
+        self.edits.append((offset, 1, len(self.edits), text, 0))
 
     def wrap(self, start, end, before, after):
         order = len(self.edits)
@@ -141,12 +160,16 @@ def mutate_condition(source, node, values=("true", "false")):
             mutate_condition(source, inside[0], values)
             return
     text = source.read_text(node)
+    branch = 0 if text in OPPOSITE else source.add_condition(node)
     before = "("
     for value in values:
         if value != text:
-            n = source.add_mutant(node, f"{text} becomes {value}")
+            other = branch and branch + (value == "false")
+            n = source.add_mutant(node, f"{text} becomes {value}", other)
             before += f"::slotlab::mutation::active({n}) ? {value} : "
-    source.wrap_node(node, before + "static_cast<bool>(", "))")
+    if branch:
+        before += f"::slotlab::mutation::decide({branch}, "
+    source.wrap_node(node, before + "static_cast<bool>(", ")))" if branch else "))")
     mutate_comparison(source, node)
     for child in inside:
         visit(source, child)
@@ -204,13 +227,17 @@ def mutate_if(source, node):
 
 
 def mutate_value(source, node):
-    n = source.add_mutant(node, f"{source.read_text(node)} becomes nothing")
-    source.wrap_node(node, f"::slotlab::mutation::value({n}, ", ")")
+    branch = source.add_condition(node)
+    n = source.add_mutant(node, f"{source.read_text(node)} becomes nothing", branch + 1)
+    source.wrap_node(node, f"::slotlab::mutation::value({n}, {branch}, ", ")")
     visit(source, node)
 
 
 def visit(source, node):
     inside = children(node)
+    if node.kind in LABELS and inside[-1].kind not in LABELS:
+        label = source.read_text(inside[0]) if len(inside) > 1 else "default"
+        source.mark_branch(node, inside[-1].extent.start.offset, f"case {label}")
     if node.kind in BLOCKS:
         for child in inside if node.kind == CursorKind.COMPOUND_STMT else inside[-1:]:
             mutate_statement(source, child)
@@ -284,15 +311,16 @@ def visit_functions(sources, root, node):
                 continue
             source.function = child.spelling
             for body in bodies:
+                source.mark_branch(body, body.extent.start.offset + 1, "is called")
                 visit(source, body)
 
 
 def mutate(root, names, output):
-    mutants = []
+    mutants, branches = [], []
     for first in range(0, len(names), BATCH):
         batch = names[first : first + BATCH]
         sources = {
-            (root / name).as_posix(): Source(name, (root / name).read_bytes(), mutants)
+            (root / name).as_posix(): Source(name, (root / name).read_bytes(), mutants, branches)
             for name in batch
         }
         unit = Index.create().parse(
@@ -310,7 +338,8 @@ def mutate(root, names, output):
             path = output / source.name
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(source.render())
-    (output / "mutants.json").write_text(json.dumps(mutants, indent=0) + "\n")
+    for name, entries in (("mutants.json", mutants), ("branches.json", branches)):
+        (output / name).write_text(json.dumps(entries, indent=0) + "\n")
 
 
 if __name__ == "__main__":

@@ -66,6 +66,12 @@ def test_each_number_selects_its_mutant(tmp_path):
             status = subprocess.run([program], env={"SLOTLAB_MUTANT": str(number)})
             found[f"{mutant['function']}: {mutant['change']}"] = status.returncode != 0
     assert found == KILLED
+    branches = json.loads((root / "mutated" / "branches.json").read_text())
+    assert [each["change"] for each in branches if each["function"] == "greatest"] == [
+        "is called",
+        "a > b is false",
+        "a > b is true",
+    ]
 
 
 def test_crashes_timeouts_and_survivors_are_not_kills():
@@ -86,58 +92,58 @@ def test_interval_matches_the_published_one():
 
 
 def replay(status, actions=0, event=0):
-    walk = {"status": status, "actions": list(range(actions)), "event": event}
-    return {"result": "passed", "walk": walk}
+    result = {"status": status, "actions": list(range(actions)), "event": event}
+    return {"result": "passed", "replay": result}
 
 
-def classify_walks(mutated, original=None, *, truncated=None, number=1, run_hash=8, count=1):
-    """Classifies a mutant on `count` walks with the hash 7 that reach mutant 1.
+def classify_runs(mutated, original=None, *, truncated=None, number=1, run_hash=8, count=1):
+    """Classifies a mutant on `count` runs with the hash 7 that reach mutant 1.
 
     `mutated` and `original` are the replies to the replays with and without the mutant.
-    `truncated` replaces `mutated` for the walk up to the divergence.
+    `truncated` replaces `mutated` for the run up to the divergence.
     """
 
-    def run_walk(selected, test, server=None, actions=None):
+    def run_replay(selected, test, server=None, actions=None):
         if server is None:
-            return {"result": "passed", "walk": {"hash": run_hash}}
+            return {"result": "passed", "replay": {"hash": run_hash}}
         if actions is None:
             return mutated
-        assert actions == mutated["walk"]["actions"][: mutated["walk"]["event"]]
+        assert actions == mutated["replay"]["actions"][: mutated["replay"]["event"]]
         return (truncated or mutated) if selected else original
 
-    runner = mutants.WalkRunner(None, types.SimpleNamespace(jobs=0, replays=2))
-    runner.walks = [({}, "server", 7, {1})] * count
-    runner.run_walk = run_walk
+    runner = mutants.SuiteRunner(None, types.SimpleNamespace(jobs=0, replays=2))
+    runner.runs = [({}, "server", 7, {1})] * count
+    runner.replay = run_replay
     return runner.classify(number)
 
 
 @pytest.mark.parametrize(
     ("event", "original", "outcome"),
     [
-        (10, replay("confirmed", 10), "killed by walks"),
-        (10, replay("confirmed", 9), "killed by walks"),  # only the mutant allows event 10
+        (10, replay("confirmed", 10), "killed by replays"),
+        (10, replay("confirmed", 9), "killed by replays"),  # only the mutant allows event 10
         (10, replay("confirmed", 8), "inconclusive"),  # the original cannot get that far
         (10, replay("diverged", 10), "survived"),
         (10, replay("diverged", 9), "survived"),
         (10, replay("inconclusive", 10), "inconclusive"),
         (10, {"result": "timed out"}, "inconclusive"),
-        (82, replay("confirmed", 80), "killed by walks"),  # a postponed comparison
+        (82, replay("confirmed", 80), "killed by replays"),  # a postponed comparison
         (82, replay("confirmed", 79), "inconclusive"),
     ],
 )
 def test_a_divergence_kills_only_if_the_original_code_agrees(event, original, outcome):
-    assert classify_walks(replay("diverged", 80, event), original) == outcome
+    assert classify_runs(replay("diverged", 80, event), original) == outcome
 
 
 def test_a_divergence_that_needs_later_events_does_not_kill():
     agrees = replay("confirmed", 10)
-    assert classify_walks(replay("diverged", 80, 10), agrees, truncated=agrees) == "inconclusive"
+    assert classify_runs(replay("diverged", 80, 10), agrees, truncated=agrees) == "inconclusive"
 
 
-def test_walks_without_a_divergence_do_not_kill():
-    assert classify_walks(None, number=2) == "not reached"
-    assert classify_walks(None, run_hash=7) == "changed no walk"
-    assert classify_walks(replay("confirmed"), count=2) == "survived"
-    assert classify_walks(replay("confirmed"), count=3) == "replay limit reached"
-    assert classify_walks(replay("inconclusive")) == "inconclusive"
-    assert classify_walks({"result": "crashed"}) == "crashed"
+def test_runs_without_a_divergence_do_not_kill():
+    assert classify_runs(None, number=2) == "not reached"
+    assert classify_runs(None, run_hash=7) == "changed no run"
+    assert classify_runs(replay("confirmed"), count=2) == "survived"
+    assert classify_runs(replay("confirmed"), count=3) == "replay limit reached"
+    assert classify_runs(replay("inconclusive")) == "inconclusive"
+    assert classify_runs({"result": "crashed"}) == "crashed"

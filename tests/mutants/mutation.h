@@ -1,5 +1,6 @@
 // Run-time support for the sources that mutate.py writes. SLOTLAB_MUTANT selects one mutant by its
-// number; 0 is the original code. Each run also records which mutants it reaches.
+// number; 0 is the original code. Each run also records which mutants it reaches, and which
+// branches it takes.
 #pragma once
 
 #include <array>
@@ -9,11 +10,12 @@
 
 namespace slotlab::mutation {
 
-inline constexpr int kMaxMutants = 8192;
+inline constexpr int kMaxMutants = 8192, kMaxBranches = 12288;
 
 struct Run {
   int selected = from_environment();
   std::array<std::atomic<bool>, kMaxMutants> reached{};
+  std::array<std::atomic<bool>, kMaxBranches> taken{};
 
   static int from_environment() {
     const char* text = std::getenv("SLOTLAB_MUTANT");
@@ -22,11 +24,22 @@ struct Run {
 };
 inline Run run;
 
-// Returns whether mutant `n` is selected. Writes its flag only once, to avoid contention.
+// Writes the flag only once, to avoid contention.
+inline void set_flag(std::atomic<bool>& flag) {
+  if (!flag.load(std::memory_order_relaxed)) flag.store(true, std::memory_order_relaxed);
+}
+
+// Returns whether mutant `n` is selected.
 inline bool active(int n) {
-  std::atomic<bool>& reached = run.reached[static_cast<std::size_t>(n)];
-  if (!reached.load(std::memory_order_relaxed)) reached.store(true, std::memory_order_relaxed);
+  set_flag(run.reached[static_cast<std::size_t>(n)]);
   return run.selected == n;
+}
+
+inline void take(int branch) { set_flag(run.taken[static_cast<std::size_t>(branch)]); }
+// Takes `branch` if the condition is false, and otherwise the next one.
+inline bool decide(int branch, bool condition) {
+  take(condition ? branch + 1 : branch);
+  return condition;
 }
 
 // Mutates a comparison operator, for example a < b to a <= b.
@@ -49,7 +62,8 @@ bool is_positive(int n, const A& a) {
 }
 // Mutates an optional or pointer that is declared in a condition to be empty.
 template <class T>
-T value(int n, T original) {
+T value(int n, int branch, T original) {
+  decide(branch, static_cast<bool>(original));
   return active(n) ? T{} : original;
 }
 

@@ -1,11 +1,13 @@
-// Runs unit tests, transcripts, scenarios and walks against mutants for mutants.py. Each request
-// runs in a child process, so that a crash or an endless loop does not affect the next one.
+// Runs unit tests, transcripts, scenarios and the suite of `compare` against mutants for
+// mutants.py. Each request runs in a child process, so that a crash or an endless loop does not
+// affect the next.
 //
 // Reads one JSON request per line, {"mutant", "kind", "tests"}, and replies with {"result",
 // "test"}: "passed", or "failed", "crashed" or "timed out" with the first test that did not pass.
 // Mutant 0 is the original code: its reply can be "inconclusive" and lists the mutants that were
-// "reached". A walk that does not crash has "passed"; the reply has its "walk" (see run_walk()).
-// With command line arguments this is `slotlab` with the mutant SLOTLAB_MUTANT.
+// "reached". A replay that does not crash has "passed"; the reply has its "replay" (see
+// run_replay()). The kinds "suite", "branches" and "generate" are requests for list_runs() and
+// generator.h. With command line arguments this is `slotlab` with the mutant SLOTLAB_MUTANT.
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/mman.h>
@@ -20,9 +22,10 @@
 #include <nlohmann/json.hpp>
 
 #include "sim/os/pinned_workers.h"
+#include "tests/mutants/generator.h"
 #include "tests/mutants/mutation.h"
 #include "tools/analysis/conformance/conform.h"
-#include "tools/analysis/conformance/walk_generator.h"
+#include "tools/analysis/conformance/suite.h"
 #include "tools/analysis/replay/model_run.h"
 #include "tools/analysis/replay/replay.h"
 #include "tools/cli/program.h"
@@ -42,7 +45,7 @@ enum Result { kPassed, kFailed, kInconclusive, kCrashed };
 struct Progress {
   std::size_t test;
   std::array<bool, mutation::kMaxMutants> reached;
-  std::array<char, 65536> walk;  // JSON text
+  std::array<char, 65536> replay;  // JSON text
 };
 
 const conformance::Transcript& load_cached(const std::string& file) {
@@ -64,10 +67,10 @@ Result run_scenario(const std::string& file) {
 }
 
 // Returns a hash of the actions, and of the states and outputs of the nodes after each.
-std::size_t hash_run(const conformance::Walk& walk) {
-  replay::ModelRun run(*walk.target.system);
+std::size_t hash_run(const sim::System& system, const std::vector<sim::Action>& actions) {
+  replay::ModelRun run(system);
   sim::Encoder out;
-  for (const sim::Action action : walk.actions) {
+  for (const sim::Action action : actions) {
     out.number(action.bits);
     for (const replay::Activation& activation : run.take(action)) {
       sim::encode(out, activation.after);
@@ -80,37 +83,60 @@ std::size_t hash_run(const conformance::Walk& walk) {
   return std::hash<std::string>()(out.str());
 }
 
-// Takes the walk of "seed" and "dialect", or as many of "actions" as its scenario allows. Without a
-// "server", returns its "hash". With one, returns the "actions" and the "status" and last "event"
-// of their replay.
-Json run_walk(const Json& test) {
-  const bool has_actions = test.contains("actions");
-  conformance::Walk walk = conformance::generate_walk(test.at("seed"), test.at("dialect"),
-                                                      has_actions ? 0 : conformance::kWalkEvents);
-  if (has_actions) {
-    sim::World world(walk.target.system);
+// Returns the runs that `compare` replays, or only the one that the request names.
+std::vector<conformance::TestRunPtr> list_runs(const Json& request) {
+  const conformance::SuiteOptions options{.dialect = request.at("dialect"),
+                                          .only = request.value("run", "")};
+  std::vector<conformance::TestRunPtr> runs = conformance::make_probe_runs(options);
+  std::ranges::move(conformance::make_directed_runs(options), std::back_inserter(runs));
+  for (const std::uint64_t seed : conformance::select_walks(options, runs)) {
+    runs.push_back(std::make_shared<conformance::ReplayedRun>(seed, options.dialect));
+  }
+  return runs;
+}
+
+// Returns the names of these runs, and of the transcripts of the suite.
+Json list_run_names(const Json& request) {
+  Json names = Json::array();
+  const conformance::SuiteOptions timed{.dialect = request.at("dialect"), .only = "transcript"};
+  for (const auto& runs : {list_runs(request), conformance::make_timed_runs(timed)}) {
+    for (const conformance::TestRunPtr& run : runs) names.push_back(run->name);
+  }
+  return names;
+}
+
+// Takes the "run" of "dialect", or as many of "actions" as its scenario allows. Without a "server",
+// returns its "hash". With one, returns the "actions" and the "status" and last "event" of their
+// replay.
+Json run_replay(const Json& test) {
+  const conformance::TestRunPtr found = list_runs(test).at(0);
+  const auto& run = dynamic_cast<const conformance::ReplayedRun&>(*found);
+  std::vector<sim::Action> actions = run.actions();
+  if (test.contains("actions")) {
+    actions.clear();
+    sim::World world(std::shared_ptr<const sim::System>(found, &run.system()));
     for (const std::uint64_t bits : test.at("actions")) {
       if (std::ranges::count(world.enabled_actions(), sim::Action{bits}) == 0) break;
-      world.take(walk.actions.emplace_back(bits), sim::TraceLevel::none);
+      world.take(actions.emplace_back(bits), sim::TraceLevel::none);
     }
   }
-  if (!test.contains("server")) return {{"hash", hash_run(walk)}};
+  if (!test.contains("server")) return {{"hash", hash_run(run.system(), actions)}};
   replay::ReplayResult replay;
   os::run_pinned_workers(1, [&](unsigned) {
-    replay = replay::replay_on_servers(*walk.target.scenario, *walk.target.system, walk.actions,
+    replay = replay::replay_on_servers(run.scenario(), run.system(), actions,
                                        cluster::identify_server(test.at("server")));
   });
   constexpr const char* kNames[] = {"confirmed", "diverged", "inconclusive"};
-  Json actions = Json::array();
-  for (const sim::Action action : walk.actions) actions.push_back(action.bits);
+  Json bits = Json::array();
+  for (const sim::Action action : actions) bits.push_back(action.bits);
   return {{"status", kNames[static_cast<int>(replay.status)]},
           {"event", replay.event},
-          {"actions", actions}};
+          {"actions", bits}};
 }
 
 Result run_test(const std::string& kind, const Json& test, Progress& progress) {
-  if (kind == "walks") {
-    run_walk(test).dump().copy(progress.walk.data(), progress.walk.size() - 1);
+  if (kind == "replays") {
+    run_replay(test).dump().copy(progress.replay.data(), progress.replay.size() - 1);
     return kPassed;
   }
   if (kind == "scenarios") return run_scenario(test);
@@ -155,6 +181,9 @@ const char* describe(int wait_status) {
 }
 
 Json handle(const Json& request, Progress& progress) {
+  if (request.at("kind") == "suite") return list_run_names(request);
+  if (request.at("kind") == "branches") return generator::list_suite_branches(request);
+  if (request.at("kind") == "generate") return generator::generate_runs(request);
   progress = {};
   if (request.at("kind") == "transcripts") {
     for (const std::string test : request.at("tests")) load_cached(test);
@@ -172,7 +201,7 @@ Json handle(const Json& request, Progress& progress) {
   if (waitpid(child, &status, 0) != child) throw std::runtime_error("cannot wait for the child");
   Json reply = {{"result", describe(status)},
                 {"test", status == 0 ? Json() : request.at("tests").at(progress.test)}};
-  if (progress.walk.front() != 0) reply["walk"] = Json::parse(progress.walk.data());
+  if (progress.replay.front() != 0) reply["replay"] = Json::parse(progress.replay.data());
   if (request.at("mutant") == 0) {
     reply["reached"] = Json::array();
     for (std::size_t i = 0; i < progress.reached.size(); ++i) {

@@ -68,7 +68,7 @@ def test_bad_input(slotlab, tmp_path):
 def test_dialect_equals_itself(slotlab):
     report = slotlab.json("compare", "redis-7.0", "--against", "redis-7.0", "--walks", 1)
     assert report["status"] == "passed" and report["unchecked"] == []
-    assert set(report["runs"]) == {"probe", "directed", "transcript", "walk"}
+    assert set(report["runs"]) == {"probe", "directed", "generated", "transcript", "walk"}
 
 
 def test_rule_explains_its_runs_and_can_be_accepted(slotlab, tmp_path):

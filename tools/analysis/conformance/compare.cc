@@ -24,7 +24,6 @@ using protocol::Rule;
 // random value, the probability of that is at most 4^-seeds. A replay leaves little to chance.
 constexpr std::uint64_t kTimedSeeds = 8, kReplaySeeds = 5;
 constexpr std::uint64_t kSeedsAfterFailure = 3;  // they cannot change the exit status
-constexpr std::size_t kTimedRunsPerTask = 16;
 constexpr std::size_t kEarlyStopBatch = 16, kMaxBatch = 256;
 // The number of candidates that shrinking executes for the first changes.
 constexpr std::size_t kShrinkBudgets[] = {24, 8, 8};
@@ -58,11 +57,12 @@ class SideComparer {
       result_.is_interrupted = true;
     }
     if (!result_.is_interrupted && result_.runs.empty()) {
-      throw InputError(options_.only.empty()
-                           ? "there is nothing to compare"
-                           : "--only: " + quote_input(options_.only) +
-                                 " selects no run; expected probe, directed, transcript, walk, "
-                                 "timed (with two binaries), or a name from a report");
+      throw InputError(
+          options_.only.empty()
+              ? "there is nothing to compare"
+              : "--only: " + quote_input(options_.only) +
+                    " selects no run; expected probe, directed, generated, "
+                    "transcript, walk, timed (with two binaries), or a name from a report");
     }
     if (has_failed()) {
       result_.status = Status::failed;
@@ -89,17 +89,21 @@ class SideComparer {
                              .seed = options_.seed,
                              .walks = options_.walks,
                              .has_only_binaries = has_binaries()};
-    std::vector<TestRunPtr> replayed = make_probe_runs(suite);
-    const std::vector<RunComparison> probed = execute_runs(replayed);
-    find_changed_rules(replayed, probed);
-    attribute_runs(replayed, probed);
-    report_changed_rules(suite, replayed, probed);
+    const std::vector<TestRunPtr> probes = make_probe_runs(suite);
     const std::vector<TestRunPtr> directed = make_directed_runs(suite);
-    compare_runs(directed);
+    std::vector<TestRunPtr> replayed = probes;
+    replayed.insert(replayed.end(), directed.begin(), directed.end());
+    // Many of these have the same cluster, so one batch is faster.
+    std::vector<RunComparison> probed = execute_runs(options_.stops_early ? probes : replayed);
+    const std::vector<RunComparison> others(probed.begin() + std::ssize(probes), probed.end());
+    probed.resize(probes.size());
+    find_changed_rules(probes, probed);
+    attribute_runs(probes, probed);
+    report_changed_rules(suite, probes, probed);
+    options_.stops_early ? compare_runs(directed) : attribute_runs(directed, others);
     if (should_stop()) return;
     compare_runs(make_timed_runs(suite));
     if (should_stop()) return;
-    replayed.insert(replayed.end(), directed.begin(), directed.end());
     context_.on_progress("selecting walks");
     const std::vector<std::uint64_t> seeds = select_walks(suite, replayed);
     for (std::size_t first = 0; first < seeds.size() && !should_stop(); first += kMaxBatch) {
@@ -211,31 +215,28 @@ class SideComparer {
   }
 
   std::vector<RunComparison> execute_runs(std::span<const TestRunPtr> runs) {
-    std::vector<std::span<const TestRunPtr>> tasks;
-    for (std::size_t first = 0, end = 0; first < runs.size(); first = end) {
-      const std::size_t limit = runs[first]->is_timed() ? kTimedRunsPerTask : 1;
-      for (end = first + 1; end < std::min(first + limit, runs.size()); ++end) {
-        if (!(runs[end]->scenario() == runs[first]->scenario())) break;
-      }
-      tasks.push_back(runs.subspan(first, end - first));
-    }
+    const std::vector<std::vector<std::size_t>> tasks = group_by_cluster(runs);
     const sim::Workers workers{
         .threads = options_.threads, .ranks = context_.communicator, .is_pinned = true};
     std::vector<TaskOutput> outputs = sim::run_batch(
-        workers, tasks.size(), [&](std::size_t i) { return execute_task(tasks[i]); });
-    std::vector<RunComparison> results;
-    for (TaskOutput& output : outputs) {
+        workers, tasks.size(), [&](std::size_t i) { return execute_task(runs, tasks[i]); });
+    std::vector<RunComparison> results(runs.size());
+    for (std::size_t i = 0; i < outputs.size(); ++i) {
+      TaskOutput& output = outputs[i];
       if (!output.error.empty()) throw InputError(output.error);
       if (output.is_interrupted) throw os::Interrupted();
-      std::ranges::move(output.runs, std::back_inserter(results));
+      for (std::size_t j = 0; j < tasks[i].size(); ++j) {
+        results[tasks[i][j]] = std::move(output.runs[j]);
+      }
     }
     return results;
   }
 
-  TaskOutput execute_task(std::span<const TestRunPtr> runs) {
+  TaskOutput execute_task(std::span<const TestRunPtr> runs, const std::vector<std::size_t>& task) {
     TaskOutput output;
     ClusterCache cache;
-    for (const TestRunPtr& run : runs) {
+    for (const std::size_t i : task) {
+      const TestRunPtr& run = runs[i];
       try {
         output.runs.push_back(execute(*run, options_.seed, SIZE_MAX, cache).compare());
       } catch (const os::Interrupted&) {

@@ -126,6 +126,8 @@ std::vector<SuiteEntry> list_claims() {
        setslot("A", "8 IMPORTING B") + "gossip B A1; gossip B A; flush; gossip A B; gossip A1 B"},
       {"claim-last-slot-stays", kLastSlots + kA1 + kStays + "views: {B: {owners: {7: B}}}",
        "gossip B A1; gossip B A"},
+      {"claim-within-shard", kPair + kA1 + kA2 + "views: {A1: {owners: {3300: B, 7365: B}}}",
+       take_over("A1") + "A1: CLUSTER SETSLOT 8 NODE A1; gossip A1 A2; gossip A1 A"},
       {"source-drops-slot", kTrio + kB1,
        open_slot("7365") + "A: CLUSTER DELSLOTS 7365; gossip A B1; gossip A B; settle"},
       {"source-fails-over", kPair + kA1 + kA2,
@@ -225,6 +227,33 @@ std::vector<SuiteEntry> list_failure_detection() {
   };
 }
 
+// These end where the servers' own timers decide: see Replayer::observe_idle_servers().
+std::vector<SuiteEntry> list_idle_states() {
+  const std::string shards = kTrio + kA1 + kA2 + kB1;
+  const std::string orphan =
+      "crash B1; step A: suspect B1; step B: suspect B1; gossip A B; settle; ";
+  const std::string lag = "A: SET {b}1 x; deliver/2 A -> A2:; ";
+  const std::string failed = kDetect + "settle; ";
+  return {
+      {"orphaned-master", shards, orphan},
+      {"orphaned-master-fails", shards,
+       orphan + "crash B; step A: suspect B; step C: suspect B; gossip A C; settle"},
+      {"orphan-and-suspected-replica", shards, orphan + "step A1: suspect-reachable A2"},
+      {"orphan-without-slots", shards,
+       orphan + "A: CLUSTER SETSLOT 8 NODE A; flush; A: CLUSTER SETSLOT 16383 NODE A; flush"},
+      {"master-never-had-replica", shards, "gossip C A1"},
+      {"rank-by-offset", shards, lag + failed + "gossip A2 A1; gossip A1 A2"},
+      {"rank-rises-during-delay", shards,
+       lag + failed + "step A1: election-start; step A2: election-start; gossip A2 A1"},
+      {"rank-with-equal-offsets", shards,
+       "A: SET {b}1 x; flush; " + failed + "gossip A2 A1; gossip A1 A2"},
+      {"rank-ignores-no-failover", kTrio + kA1 + "  A2: {replica-of: A, no-failover: true}\n",
+       lag + failed + "gossip A2 A1"},
+      {"election-without-votes", shards, failed + request_votes("A1")},
+      {"manual-failover-unanswered", kPair + kA1, "A1: CLUSTER FAILOVER; deliver A1 -> A:"},
+  };
+}
+
 std::vector<SuiteEntry> list_administration() {
   const std::string meet = "A: CLUSTER MEET N; settle; gossip A N; gossip N A; gossip A N; ";
   return {
@@ -265,9 +294,9 @@ std::vector<SuiteEntry> list_administration() {
 
 std::vector<SuiteEntry> list_directed_runs() {
   std::vector<SuiteEntry> runs;
-  for (const auto list :
-       {directed::list_migrations, directed::list_claims, directed::list_elections,
-        directed::list_failure_detection, directed::list_administration}) {
+  for (const auto list : {directed::list_migrations, directed::list_claims,
+                          directed::list_elections, directed::list_failure_detection,
+                          directed::list_idle_states, directed::list_administration}) {
     for (SuiteEntry& entry : list()) runs.push_back(std::move(entry));
   }
   return runs;

@@ -11,7 +11,6 @@
 #include "models/protocol/packet.h"
 #include "models/scenario/load.h"
 #include "sim/base/text.h"
-#include "sim/system/world.h"
 #include "sim/trace/event_text.h"
 
 namespace slotlab::conformance {
@@ -90,44 +89,50 @@ scenario::Scenario add_script_commands(scenario::Scenario scenario, const EventS
   return scenario;
 }
 
+bool ScriptPlayer::take_first(const std::function<bool(sim::Action)>& matches) {
+  for (const sim::Action action : world_.enabled_actions()) {
+    if (!matches(action)) continue;
+    world_.take(action, sim::TraceLevel::none);
+    actions_.push_back(action);
+    return true;
+  }
+  return false;
+}
+
+bool ScriptPlayer::take(const std::string& prefix) {
+  return take_first([&](sim::Action action) {
+    // Formatting is slow, so the kind is compared first.
+    return (action.kind() == sim::ActionKind::deliver) == prefix.starts_with("deliver") &&
+           (action.kind() == sim::ActionKind::step) == prefix.starts_with("step") &&
+           sim::format_event_id(world_.identify(action)).starts_with(prefix);
+  });
+}
+
+void ScriptPlayer::play(const ScriptEvent& event) {
+  if (event[0] == "gossip") {
+    const std::string delivery = fmt::format("deliver {} -> {}:", event[1], event[2]);
+    while (take(delivery)) {
+    }
+    take(fmt::format("step {}: heartbeat {}", event[1], event[2]));
+    take(delivery);
+  } else if (event[0] == "flush" || event[0] == "settle") {
+    const auto is_due = [&](sim::Action action) {
+      return is_immediate(world_, action, event[0] == "settle");
+    };
+    for (std::size_t i = 0; i < kMaxSettlingEvents && take_first(is_due); ++i) {
+    }
+  } else if (find_connection(event).empty()) {
+    take(join_with_spaces(event));
+  } else {
+    take(fmt::format("step {} ", make_operator_name(event)));
+  }
+}
+
 std::vector<sim::Action> resolve_script(const EventScript& script,
                                         std::shared_ptr<const sim::System> system) {
-  sim::World world(std::move(system));
-  std::vector<sim::Action> actions;
-  const auto take_first = [&](const std::function<bool(sim::Action)>& matches) {
-    for (const sim::Action action : world.enabled_actions()) {
-      if (!matches(action)) continue;
-      world.take(action, sim::TraceLevel::none);
-      actions.push_back(action);
-      return true;
-    }
-    return false;
-  };
-  const auto take = [&](const std::string& prefix) {
-    return take_first([&](sim::Action action) {
-      return sim::format_event_id(world.identify(action)).starts_with(prefix);
-    });
-  };
-  for (const ScriptEvent& event : script) {
-    if (event[0] == "gossip") {
-      const std::string delivery = fmt::format("deliver {} -> {}:", event[1], event[2]);
-      while (take(delivery)) {
-      }
-      take(fmt::format("step {}: heartbeat {}", event[1], event[2]));
-      take(delivery);
-    } else if (event[0] == "flush" || event[0] == "settle") {
-      const auto is_due = [&](sim::Action action) {
-        return is_immediate(world, action, event[0] == "settle");
-      };
-      for (std::size_t i = 0; i < kMaxSettlingEvents && take_first(is_due); ++i) {
-      }
-    } else if (find_connection(event).empty()) {
-      take(join_with_spaces(event));
-    } else {
-      take(fmt::format("step {} ", make_operator_name(event)));
-    }
-  }
-  return actions;
+  ScriptPlayer player(std::move(system));
+  for (const ScriptEvent& event : script) player.play(event);
+  return player.actions();
 }
 
 }  // namespace slotlab::conformance

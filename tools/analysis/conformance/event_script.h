@@ -9,12 +9,13 @@
 // An event that is not enabled is skipped, so one script serves all dialects.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "models/scenario/scenario.h"
-#include "sim/system/system.h"
+#include "sim/system/world.h"
 
 namespace slotlab::conformance {
 
@@ -31,7 +32,26 @@ std::string find_receiver(const ScriptEvent& event);  // "A" in both cases
 scenario::Scenario load_script_cluster(const std::string& yaml);
 // Adds one operator for each connection.
 scenario::Scenario add_script_commands(scenario::Scenario scenario, const EventScript& script);
-// REQUIRES: `system` was built from the result of add_script_commands().
+
+// Executes a script one event at a time.
+class ScriptPlayer {
+ public:
+  // REQUIRES: `system` was built from the result of add_script_commands().
+  explicit ScriptPlayer(std::shared_ptr<const sim::System> system) : world_(std::move(system)) {}
+
+  void play(const ScriptEvent& event);
+  const sim::World& world() const { return world_; }
+  const std::vector<sim::Action>& actions() const { return actions_; }  // taken so far
+
+ private:
+  bool take_first(const std::function<bool(sim::Action)>& matches);
+  bool take(const std::string& prefix);
+
+  sim::World world_;
+  std::vector<sim::Action> actions_;
+};
+
+// Returns the actions that a ScriptPlayer takes.
 std::vector<sim::Action> resolve_script(const EventScript& script,
                                         std::shared_ptr<const sim::System> system);
 

@@ -67,12 +67,12 @@ class DialectProber {
   }
 
   replay::ReplayResult replay(const Probe& probe, const scenario::Scenario& scenario,
-                              const RuleSet& rules) const {
+                              const RuleSet& rules) {
     const auto system = scenario::build(scenario, {.dialect = format_name(rules)}).system;
     try {
       return replay::replay_on_servers(scenario, *system,
                                        resolve_script(split_script(probe.events), system), binary_,
-                                       {.interrupt = interrupt_});
+                                       {.interrupt = interrupt_, .cache = &cache_});
     } catch (const InputError& error) {  // an old server lacks one of the scenario's options
       return {.reason = error.what()};
     }
@@ -122,6 +122,7 @@ class DialectProber {
   const RuleSet table_;
   RuleSet rules_;  // the table, corrected by the probes so far
   MeasuredDialect result_;
+  replay::ServerCache cache_;
 };
 
 }  // namespace
@@ -140,10 +141,12 @@ MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
 MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const MeasuredDialect& other,
                                   const std::set<protocol::Rule>& suspects,
                                   const std::atomic<bool>* interrupt) {
-  DialectProber prober(binary, interrupt);
-  prober.inherit(other, suspects);
   MeasuredDialect result;
-  os::run_pinned_workers(1, [&](unsigned) { result = prober.run(); });
+  os::run_pinned_workers(1, [&](unsigned) {
+    DialectProber prober(binary, interrupt);
+    prober.inherit(other, suspects);
+    result = prober.run();
+  });
   return result;
 }
 

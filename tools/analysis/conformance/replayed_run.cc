@@ -147,11 +147,12 @@ ReplayedRun::ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect
 }
 
 Record ReplayedRun::execute(const cluster::ServerBinary& binary, const Execution& execution,
-                            ClusterCache& /*cache*/) const {
+                            ClusterCache& cache) const {
   replay::ReplayOptions options{.seed = execution.seed,
                                 .interrupt = execution.interrupt,
                                 .observes = execution.observes,
-                                .last_event = execution.last_event};
+                                .last_event = execution.last_event,
+                                .cache = &cache.replayed};
   if (execution.on_stop) {
     options.stop_at = std::max<std::size_t>(execution.last_event, 1);
     options.last_event = *options.stop_at;

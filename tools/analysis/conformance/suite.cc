@@ -6,17 +6,20 @@
 #include <algorithm>
 #include <map>
 #include <numeric>
+#include <tuple>
 #include <utility>
 
 #include "models/protocol/server_text.h"
 #include "models/scenario/build.h"
 #include "sim/base/text.h"
+#include "tools/analysis/conformance/json.h"
 
 namespace slotlab::conformance {
 namespace {
 
-constexpr std::size_t kCandidateWalks = 80;
-constexpr std::size_t kSelectedWalks = 12;
+constexpr std::size_t kCandidateWalks = 20;
+constexpr std::size_t kSelectedWalks = 2;
+constexpr std::size_t kMaxRunsPerStart = 32;
 
 void describe_view(const scenario::ViewSpec& view, std::vector<std::string>& parts) {
   const auto add_slots = [&](const auto& entries, const char* relation) {
@@ -45,7 +48,43 @@ void describe_view(const scenario::ViewSpec& view, std::vector<std::string>& par
   add_nodes(view.unknown, "does not know");
 }
 
+// Ignores the settings that only the model has.
+bool has_same_cluster(const TestRun& a, const TestRun& b) {
+  const auto describe = [](const scenario::Scenario& each) {
+    const scenario::ServerSpec& servers = each.servers;
+    return std::tie(each.nodes, each.views, servers.allow_replica_migration, servers.persist_keys,
+                    servers.reads_when_down, servers.node_timeout_ms, servers.options);
+  };
+  return describe(a.scenario()) == describe(b.scenario());
+}
+
+void insert_by_cluster(std::vector<TestRunPtr>& runs, TestRunPtr run) {
+  const auto similar = std::find_if(runs.rbegin(), runs.rend(), [&](const TestRunPtr& other) {
+    return has_same_cluster(*other, *run);
+  });
+  runs.insert(similar == runs.rend() ? runs.end() : similar.base(), std::move(run));
+}
+
+// The runs of a product's latest release serve all its releases. The others add to those.
+bool suits_dialect(const std::string& generated_for, const protocol::Dialect& dialect) {
+  using enum protocol::Release;
+  const protocol::Release release = protocol::find_dialect(generated_for)->release;
+  return release == dialect.release ||
+         release == (dialect.descends_from(valkey_8_0) ? valkey_9 : redis_8);
+}
+
 }  // namespace
+
+std::vector<std::vector<std::size_t>> group_by_cluster(std::span<const TestRunPtr> runs) {
+  std::vector<std::vector<std::size_t>> groups;
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    const auto group = std::ranges::find_if(groups, [&](const std::vector<std::size_t>& each) {
+      return each.size() < kMaxRunsPerStart && has_same_cluster(*runs[each.front()], *runs[i]);
+    });
+    (group == groups.end() ? groups.emplace_back() : *group).push_back(i);
+  }
+  return groups;
+}
 
 bool SuiteOptions::selects(const std::string& name) const {
   return only.empty() || name == only || name.starts_with(only + "/");
@@ -56,27 +95,41 @@ std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options, const std::
   for (const Probe& probe : list_probes()) {
     const std::string name = fmt::format("probe/{}{}", rule_name(probe.rule), suffix);
     if (!options.selects(name)) continue;
-    runs.push_back(std::make_shared<ReplayedRun>(
-        name, options.dialect, load_script_cluster(probe.scenario), split_script(probe.events)));
+    insert_by_cluster(runs, std::make_shared<ReplayedRun>(name, options.dialect,
+                                                          load_script_cluster(probe.scenario),
+                                                          split_script(probe.events)));
   }
   return runs;
 }
 
-std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options) {
+scenario::Scenario load_directed_cluster(const std::string& yaml) {
   constexpr std::uint8_t kMaxRepeats = 8;
+  scenario::Scenario cluster = load_script_cluster(yaml);
+  scenario::FaultSpec& crash = cluster.faults.emplace_back();
+  crash.any = true;
+  crash.max_count = kMaxRepeats;
+  cluster.servers.max_elections = kMaxRepeats;
+  cluster.servers.max_false_suspicions = kMaxRepeats;
+  cluster.servers.max_migrate_timeouts = kMaxRepeats;
+  return cluster;
+}
+
+std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options) {
   std::vector<TestRunPtr> runs;
-  for (const SuiteEntry& entry : list_directed_runs()) {
-    const std::string name = "directed/" + entry.name;
-    if (!options.selects(name)) continue;
-    scenario::Scenario cluster = load_script_cluster(entry.cluster);
-    scenario::FaultSpec& crash = cluster.faults.emplace_back();
-    crash.any = true;
-    crash.max_count = kMaxRepeats;
-    cluster.servers.max_elections = kMaxRepeats;
-    cluster.servers.max_false_suspicions = kMaxRepeats;
-    cluster.servers.max_migrate_timeouts = kMaxRepeats;
-    runs.push_back(std::make_shared<ReplayedRun>(name, options.dialect, std::move(cluster),
-                                                 split_script(entry.events)));
+  const auto add = [&](const std::string& group, const SuiteEntry& entry) {
+    const std::string name = group + "/" + entry.name;
+    if (!options.selects(name)) return;
+    insert_by_cluster(runs, std::make_shared<ReplayedRun>(name, options.dialect,
+                                                          load_directed_cluster(entry.cluster),
+                                                          split_script(entry.events)));
+  };
+  for (const SuiteEntry& entry : list_directed_runs()) add("directed", entry);
+  const protocol::Dialect dialect = *protocol::find_dialect(options.dialect);
+  const Json generated = Json::parse(read_generated_runs());
+  for (const Json& run : generated.at("runs")) {
+    const auto text = [&](const char* key) { return run.at(key).get<std::string>(); };
+    if (!suits_dialect(text("dialect"), dialect)) continue;
+    add("generated", {text("name"), text("cluster"), text("events")});
   }
   return runs;
 }
@@ -86,11 +139,7 @@ std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options) {
   const auto add = [&](const std::string& group, Transcript transcript) {
     const std::string name = group + "/" + transcript.name;
     if (!options.selects(name)) return;
-    const auto similar = std::find_if(runs.rbegin(), runs.rend(), [&](const TestRunPtr& run) {
-      return run->scenario() == transcript.cluster;
-    });
-    runs.insert(similar == runs.rend() ? runs.end() : similar.base(),
-                make_timed_run(name, options.dialect, std::move(transcript)));
+    insert_by_cluster(runs, make_timed_run(name, options.dialect, std::move(transcript)));
   };
   for (const SuiteEntry& entry : list_timed_runs()) {
     if (options.has_only_binaries) add("timed", make_timed_transcript(entry));

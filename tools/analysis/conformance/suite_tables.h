@@ -14,8 +14,8 @@ struct SuiteEntry {
   std::string events;
 };
 
-// Runs of the model that take both sides of each condition in the handlers of a node. The notation
-// is that of event_script.h. Any node may crash, and may suspect any other.
+// Runs of the model through migrations, claims, elections and failure detection. The notation is
+// that of event_script.h. Any node may crash, and may suspect any other.
 std::vector<SuiteEntry> list_directed_runs();
 
 // Runs in virtual time, for the length of timers and for commands that the model lacks:
@@ -32,5 +32,8 @@ std::vector<SuiteEntry> list_timed_runs();
 
 // The JSON text of recorded transcripts; see embed_transcripts.cmake.
 std::span<const char* const> list_builtin_transcripts();
+// The text of tests/data/suite/generated.json, which `./dev mutants --generate` writes. Its runs
+// extend the directed ones to the remaining branches of the node. See docs/internals/suite.md.
+const char* read_generated_runs();
 
 }  // namespace slotlab::conformance

@@ -35,7 +35,7 @@ struct Record {
   std::string expected = {};  // the value with which it would have continued
 };
 
-// Keeps the latest cluster of each binary, so that timed runs share the cost of starting it. Only
+// Keeps the latest cluster of each binary, so that runs share the cost of starting it. Only
 // the thread that created it may use it.
 struct ClusterCache {
   struct Entry {
@@ -46,6 +46,7 @@ struct ClusterCache {
     std::shared_ptr<const cluster::ProcessCluster::SavedState> start;
   };
   std::map<std::string, Entry> entries;  // by the path of the binary
+  replay::ServerCache replayed;
 };
 
 struct Execution {
@@ -123,6 +124,8 @@ class ReplayedRun final : public TestRun {
   std::vector<std::size_t> list_idle_events() const override;
   std::string format_trace() const override;
 
+  const sim::System& system() const { return *system_; }
+  const std::vector<sim::Action>& actions() const { return actions_; }
   // Returns the kinds of transition that the nodes take: which input changes which parts of a
   // node's state, and causes which kinds of message.
   std::set<std::string> list_transitions() const;

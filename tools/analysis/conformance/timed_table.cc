@@ -16,6 +16,7 @@ cluster:
       "B: CLUSTER SETSLOT 3300 IMPORTING @A; A: CLUSTER SETSLOT 3300 MIGRATING @B; ";
   const std::string migrate = "A: MIGRATE %B.ip %B.port '' 0 1000 KEYS ";
   const std::string finish = "B: CLUSTER SETSLOT 3300 NODE @B; A: CLUSTER SETSLOT 3300 NODE @B; ";
+  const std::string stats = "A: CLUSTER SLOT-STATS SLOTSRANGE 3300 3300; ";
   const auto restore = [](const std::string& ttl, const std::string& options) {
     return "A: EVAL return(redis.pcall('restore',KEYS[2],ARGV[1],redis.call('dump',KEYS[1]),"
            "unpack(ARGV,2))) 2 {b}1 {b}2 " +
@@ -41,6 +42,8 @@ cluster:
       {"stale-replica", four,
        "A1: CONFIG SET cluster-replica-validity-factor 1; partition A A1; sleep 3000; kill A; "
        "sleep 3200; look A1; A1: CLUSTER FAILOVER FORCE; wait 2 A1 is master"},
+      {"election-times-out", four,
+       "kill A; wait 3 A1 sees A fail; partition A1 B C; sleep 3500; look A1; sleep 3200; look A1"},
       {"setslot-times-out", four,
        "pause A1; A/&1: CLUSTER SETSLOT 3300 MIGRATING @B; "
        "A/&2: CLUSTER SETSLOT 7 MIGRATING @B TIMEOUT 500; sleep 900; reply &1; reply &2; "
@@ -55,6 +58,34 @@ cluster:
        "A: RPUSH {b}l 1 2; A: HSET {b}h f v; A: ZADD {b}z 1 m; A: EXPIRE {b}1 9000; " + open +
            migrate + "{b}1 {b}l {b}h {b}z; " + finish +
            "B: LRANGE {b}l 0 -1; B: HGETALL {b}h; B: ZSCORE {b}z m; sleep 100; look"},
+      {"migrate-retries", four,
+       "A: SET {b}2 x; " + open +
+           "pause B; A/&1: MIGRATE %B.ip %B.port {b}1 0 300; sleep 450; "
+           "reply &1; resume B; sleep 100; " +
+           migrate + "{b}2; kill B; restart B; " + migrate + "{b}1"},
+      {"atomic-migration", four,
+       "A: RPUSH {b}l 1 2; A: EXPIRE {b}1 9000; B: CLUSTER MIGRATION IMPORT 3300 3301; "
+       "A: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3301 NODE @B; sleep 2500; B: LRANGE {b}l 0 -1; "
+       "look"},
+      {"open-slots-in-snapshots", four,
+       open + "A: DEBUG RELOAD; look A; A: SAVE; A: CLUSTER SETSLOT 3300 STABLE; "
+              "A: DEBUG RELOAD NOSAVE; look A; B: BGREWRITEAOF; sleep 300; "
+              "B: CLUSTER SETSLOT 3300 STABLE; kill B; restart B; sleep 2500; look B"},
+      {"scripts-in-open-slot", four,
+       open + "A: EVAL return(redis.call('get',KEYS[1])) 1 {b}1; A: EVAL return(1) 1 {b}2; "
+              "A: EVAL return(redis.pcall('get','{b}2')) 1 {b}1; B: ASKING; "
+              "B: EVAL return(redis.call('set',KEYS[1],1)) 1 {b}2; "
+              "A: EVAL return(redis.pcall('get','foo')) 0"},
+      {"keys-by-pattern", four,
+       "A: SET b x; A: SET {}b x; A: SET x{b} x; A: RPUSH {b}l 1; A: KEYS {b}1*; A: KEYS *{b}; "
+       "A: KEYS {}*; A: KEYS {?}1; A: KEYS b; A: SCAN 0 MATCH {b}1* COUNT 9; "
+       "A: SORT {b}l BY {b}* GET {b}*; A: SORT {b}l BY {c}*; A: SORT {b}l GET *"},
+      {"slot-statistics", four,
+       "A: CONFIG SET cluster-slot-stats-enabled yes; " + stats +
+           "A: GET {b}1; A: SPUBLISH {b}c x; " + stats +
+           "A: CLUSTER DELSLOTS 3300; "
+           "A: CLUSTER ADDSLOTS 3300; " +
+           stats + "A: CLUSTER SLOT-STATS ORDERBY KEY-COUNT LIMIT 1"},
       {"restore", four,
        restore("9000000", "") + "look A A1; " + restore("0", "") +
            restore("0", "REPLACE IDLETIME 500") + "A: OBJECT IDLETIME {b}2; look A; " +

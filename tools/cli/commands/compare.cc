@@ -160,14 +160,15 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
       command.add_flag("--fail-fast", args.fails_fast, "Stop at the first difference"),
       command
           .add_option("--only", args.only,
-                      "Execute one run, or one group: probe, directed, timed, transcript or walk")
+                      "Execute one run, or one group: probe, directed, generated, timed, "
+                      "transcript or walk")
           ->type_name("RUN"),
       command.add_flag("--debug", args.debugs,
                        "Pause NEW before the first difference, and print the commands that attach "
                        "gdb"),
       command
           .add_option("--walks", args.walks,
-                      "Number of random walks (default: the 12 of 80 that cover most)")
+                      "Number of random walks (default: the 2 of 20 that cover most)")
           ->type_name("N")
           ->transform(count_validator(0, 1'000'000)),
       command.add_option("--junit", args.junit, "Write the results to FILE as JUnit XML")

@@ -222,7 +222,10 @@ faults: [{delay: [[A, B], C], max-delay-ms: 5}, {reset: [A, B]}, {crash: A, rest
 )");
   EXPECT_TRUE(scenario::load_text(scenario::to_yaml(loaded), "copy.yaml") == loaded);
   EXPECT_EQ(scenario::build(loaded).system->spec().faults.size(), 1u);
-  EXPECT_EQ(scenario::assumptions(loaded, "").back().text,
+  const std::vector<scenario::Assumption> list = scenario::assumptions(loaded, "");
+  const auto ignored = std::ranges::find(list, "server-only", &scenario::Assumption::name);
+  ASSERT_NE(ignored, list.end());
+  EXPECT_EQ(ignored->text,
             "ignored by the model: binary old, connection reset between A and B, "
             "delay between A+B and C, option hz, option save");
 }

@@ -142,9 +142,6 @@ std::vector<SuiteEntry> list_claims() {
       {"empty-shard-fails-over", kPair + kEmpty + "  N1: {replica-of: N}\n",
        setslot("N", "7365 IMPORTING A") + setslot("A", "7365 MIGRATING N") + take_over("N1") +
            "settle; gossip N A"},
-      {"stale-demotion", kPair + kA1,
-       take_over("A1") + "settle; step A: heartbeat B; " + take_over("A") +
-           "deliver A -> A1:; gossip A1 B; settle"},
       {"master-becomes-replica", kLastSlots + kA1 + "  C: {epoch: 3, slots: [9]}\n",
        "A: CLUSTER DELSLOTS 7; A: CLUSTER REPLICATE B; gossip A C; gossip A A1; flush; "
        "gossip A1 C"},

@@ -208,6 +208,7 @@ Json finding_to_json(const Finding& finding) {
           {"keys_unknown_at", list_uncounted_nodes(finding)},
           {"data_at_risk", finding.data_at_risk},
           {"self_healing", finding.self_healing},
+          {"heals", finding.self_healing},  // the former name, which scripts still read
           {"start_first", finding.start_first},
           {"next_step", finding.next_step}};
 }

@@ -16,7 +16,7 @@ const CRASH_RESULTS = {
   KEYS: ["bad", "Keys are lost, or no client can read them."],
   LOST: ["bad", "The slot is left without an owner."],
 };
-const CRASH_CAPTION = "Point at a result to see what it means. Click to replay it.";
+const CRASH_CAPTION = "Point for the meaning; click to replay.";
 const crashMaps = new Map(); // by request: {rows, isRunning}
 
 function makeCrashRequest() {

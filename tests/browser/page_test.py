@@ -203,8 +203,9 @@ def test_a_cell_of_the_crash_map_replays_its_run(each_engine):
     go_to(page, level=8, do=f"{STEP_4}\ncrash B\nsettle\nA> CLUSTER SETSLOT 749 NODE B")
     link = page.current_url
     page.click("#map-crashes")
-    page.wait_for_text("#crash-caption", "click to replay")
-    assert len(page.find_all("#crashes tr")) == 6 and page.evaluate(CLIPPED) == []
+    # The pointer may rest on a cell, whose meaning then replaces the usual caption.
+    page.wait(lambda: len(page.find_all("#crashes tr")) == 6)
+    assert page.evaluate(CLIPPED) == []
     cell = '[data-key="crash B crashes before step 5"]'
     assert page.text(cell) == "LOST"
     page.click(cell)

@@ -150,8 +150,11 @@ void QuiescenceSearch::classify(const properties::DamageMonitor& monitor,
     const sim::Severity severity = monitor.rate_lasting_violation(property, end).severity;
     out.severity = std::max(out.severity, std::optional(severity));
   }
-  // For example, all nodes agree but refuse clients.
-  if (out.result == EndResult::ok && !out.violated.empty()) out.result = EndResult::documented_loss;
+  // For example, all nodes agree but refuse clients. A surplus copy of a key loses nothing.
+  const auto is_damage = [](const std::string& name) { return name != "no-orphaned-keys"; };
+  if (out.result == EndResult::ok && std::ranges::any_of(out.violated, is_damage)) {
+    out.result = EndResult::documented_loss;
+  }
 }
 
 QuiescentState QuiescenceSearch::capture_state(std::uint32_t state) const {

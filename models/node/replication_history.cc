@@ -9,7 +9,7 @@ namespace slotlab::node {
 namespace {
 
 // A server's default backlog of 1 MB holds this many commands of 256 bytes.
-constexpr std::ptrdiff_t kBacklogLength = 4096;
+constexpr std::size_t kBacklogLength = 4096;
 
 protocol::ReplicationId allocate_replication_id(NodeState& state) {
   return {.creator = state.config.me, .number = ++state.histories_started};
@@ -54,9 +54,7 @@ void adopt_history(NodeState& state, protocol::ReplicationId id) {
 void append_to_backlog(Context& context, sim::MessagePtr message) {
   if (!context.settings.partial_resync) return;
   auto& backlog = context.memory().history.backlog;
-  if (std::ssize(backlog) == 2 * kBacklogLength) {
-    backlog.erase(backlog.begin(), backlog.begin() + kBacklogLength);
-  }
+  if (backlog.size() == 2 * kBacklogLength) backlog.keep_last(kBacklogLength);
   backlog.push_back({std::move(message)});
 }
 
@@ -71,9 +69,9 @@ std::optional<std::vector<protocol::StreamEntry>> read_backlog(
       request.offset == history.previous_end) {
     return std::nullopt;
   }
-  const auto missed = static_cast<std::ptrdiff_t>(state.memory.offset - request.offset);
-  if (missed > std::ssize(history.backlog)) return std::nullopt;
-  return std::vector<protocol::StreamEntry>(history.backlog.end() - missed, history.backlog.end());
+  const std::uint64_t missed = state.memory.offset - request.offset;
+  if (missed > history.backlog.size()) return std::nullopt;
+  return history.backlog.read_last(static_cast<std::size_t>(missed));
 }
 
 void save_dump(NodeState& state, const NodeSettings& settings) {

@@ -5,9 +5,9 @@
 #include <map>
 #include <string>
 #include <tuple>
-#include <vector>
 
 #include "models/node/client_state.h"
+#include "models/protocol/backlog.h"
 #include "models/protocol/replication.h"
 
 namespace slotlab::node {
@@ -19,7 +19,7 @@ struct History {
   protocol::ReplicationId previous_id = {};  // the ID before the last failover
   std::uint64_t previous_end = 0;            // the last offset under `previous_id`
   // The latest commands. The last one has the node's offset.
-  std::vector<protocol::StreamEntry> backlog = {};
+  protocol::Backlog backlog = {};
   bool from_disk = false;  // loaded from dump.rdb, and not resumed since
   auto members() const { return std::tie(id, previous_id, previous_end, backlog, from_disk); }
   bool operator==(const History&) const = default;

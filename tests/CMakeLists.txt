@@ -108,7 +108,7 @@ slotlab_gtest(ownership_test properties_test SlotOwnership.*
   LABELS slow ENVIRONMENT SLOTLAB_CASES=200)
 slotlab_gtest(ownership_controls_test properties_test OwnershipControls.* LABELS slow)
 slotlab_gtest(soundness_test properties_test -*Ownership*:*Huge*
-  LABELS slow ENVIRONMENT SLOTLAB_CASES=40)
+  LABELS slow long ENVIRONMENT SLOTLAB_CASES=40)
 slotlab_gtest(soundness_huge_test properties_test Searches.*:*Huge*
   LABELS slow huge ENVIRONMENT SLOTLAB_CASES=100)
 

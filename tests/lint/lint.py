@@ -21,6 +21,7 @@ MAX_LINES = 500
 MARKER = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 MACHINE_PATH = re.compile(r"(?<![\w.:~$}/])/(?:work|tmp|home|root|Users)/\w")
 TERM = re.compile(r"\b(?:" + "|".join(f"({term})" for term in rules.VOCABULARY) + r")\b")
+ANY_TERM = re.compile(r"\b(?:" + "|".join(rules.VOCABULARY) + r")\b")  # much faster than TERM
 # The first group is kept: include directives, and numbers, which may contain digit separators.
 LEXEME = re.compile(r'''(\#\s*include\s+\S+|\b\d[\w']*)|//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\2"'''
                     r'''|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])+\'''', re.S)
@@ -151,11 +152,17 @@ def check_text(root, name, lines):
         yield len(lines) - 1, "empty last line"
 
 
+def split_words(text):
+    """Returns `text` in lower case, with spaces between the words of its identifiers."""
+    return re.sub(r"([A-Z])(?<=[a-z].)", r" \1", text).replace("_", " ").replace("-", " ").lower()
+
+
 def check_vocabulary(name, lines):
     replacements = list(rules.VOCABULARY.values())
+    if not ANY_TERM.search(split_words("\n".join([name, *lines]))):
+        return
     for number, line in [(1, name), *enumerate(lines, 1)]:
-        words = re.sub(r"[_-]|(?<=[a-z])(?=[A-Z])", " ", line).lower()
-        if rules.VOCABULARY_MARKER not in line and (match := TERM.search(words)):
+        if rules.VOCABULARY_MARKER not in line and (match := TERM.search(split_words(line))):
             yield number, f"nonstandard term '{match[0]}'; use: {replacements[match.lastindex - 1]}"
 
 

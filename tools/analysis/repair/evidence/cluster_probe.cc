@@ -308,7 +308,7 @@ class ClusterProbe {
       if (bytes > kMaxKeyNameBytes || budget_.exhausted()) return;
       if (!session) session = transport_.connect(view.reached_at);
       query_key_names(*session, slot, keys);
-      for (const std::string& name : keys.names) bytes += sizeof name + name.size();
+      for (const std::string& name : keys.names) bytes += sizeof(std::string) + name.size();
     }
   }
 

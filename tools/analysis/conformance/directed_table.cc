@@ -145,6 +145,8 @@ std::vector<SuiteEntry> list_claims() {
       {"master-becomes-replica", kLastSlots + kA1 + "  C: {epoch: 3, slots: [9]}\n",
        "A: CLUSTER DELSLOTS 7; A: CLUSTER REPLICATE B; gossip A C; gossip A A1; flush; "
        "gossip A1 C"},
+      {"importing-master-becomes-replica", kLastSlots + kEmpty,
+       setslot("N", "7 IMPORTING A") + "N: CLUSTER REPLICATE B; flush"},
   };
 }
 

@@ -22,6 +22,11 @@ cluster:
            "unpack(ARGV,2))) 2 {b}1 {b}2 " +
            ttl + " " + options + "; ";
   };
+  const auto read_info = [](const std::string& node, const std::string& field) {
+    return node + ": EVAL return(redis.call('info'):match('" + field + ":[0-9]+')) 0; ";
+  };
+  const std::string copy = "A: MIGRATE %B.ip %B.port '' 0 1000 COPY REPLACE ";
+  const std::string last_logged = "A: EVAL return(redis.call('slowlog','get',1)[1][4]) 0; ";
   return {
       {"failure-detection", four,
        "kill A; sleep 700; look B; wait 2 A1 sees A fail; sleep 300; look A1; "
@@ -39,6 +44,9 @@ cluster:
       {"manual-failover-times-out", four,
        "partition A1 B C; A1: CLUSTER FAILOVER; sleep 100; A/&1: SET {b}1 x; A: GET {b}1; "
        "sleep 4300; reply &1; sleep 1300; reply &1"},
+      {"manual-failover-repeated", four,
+       "partition A1 B C; A1: CLUSTER FAILOVER; sleep 3500; partition A1 A; A1: CLUSTER FAILOVER; "
+       "heal A1 B C; sleep 1500; look A1"},
       {"stale-replica", four,
        "A1: CONFIG SET cluster-replica-validity-factor 1; partition A A1; sleep 3000; kill A; "
        "sleep 3200; look A1; A1: CLUSTER FAILOVER FORCE; wait 2 A1 is master"},
@@ -63,6 +71,17 @@ cluster:
            "pause B; A/&1: MIGRATE %B.ip %B.port {b}1 0 300; sleep 450; "
            "reply &1; resume B; sleep 100; " +
            migrate + "{b}2; kill B; restart B; " + migrate + "{b}1"},
+      {"migrate-connections", four,
+       open +
+           "partition A B; A/&1: MIGRATE %B.ip %B.port {b}1 0 300; sleep 450; reply &1; "
+           "heal A B; sleep 300; " +
+           copy + "KEYS {b}1; sleep 8000; " + read_info("A", "migrate_cached_sockets") +
+           "sleep 5000; " + read_info("A", "migrate_cached_sockets") +
+           read_info("B", "connected_clients")},
+      {"migrate-passwords", four,
+       open + "A: CONFIG SET slowlog-log-slower-than 0; " + copy + "AUTH secret KEYS {b}1; " +
+           last_logged + "B: ACL SETUSER u on >secret ~* +@all; " + copy +
+           "AUTH2 u secret KEYS {b}1; " + last_logged + "look A B"},
       {"atomic-migration", four,
        "A: RPUSH {b}l 1 2; A: EXPIRE {b}1 9000; B: CLUSTER MIGRATION IMPORT 3300 3301; "
        "A: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3301 NODE @B; sleep 2500; B: LRANGE {b}l 0 -1; "
@@ -77,15 +96,18 @@ cluster:
               "B: EVAL return(redis.call('set',KEYS[1],1)) 1 {b}2; "
               "A: EVAL return(redis.pcall('get','foo')) 0"},
       {"keys-by-pattern", four,
-       "A: SET b x; A: SET {}b x; A: SET x{b} x; A: RPUSH {b}l 1; A: KEYS {b}1*; A: KEYS *{b}; "
-       "A: KEYS {}*; A: KEYS {?}1; A: KEYS b; A: SCAN 0 MATCH {b}1* COUNT 9; "
+       "A: SET b x; A: SET {}c x; A: SET x{b} x; A: RPUSH {b}l 1; A: KEYS {b}1*; A: KEYS *{b}; "
+       "A: KEYS {}*; A: KEYS {}c; A: KEYS [{]b}1; "
+       "A: KEYS {?}1; A: KEYS b; A: SCAN 0 MATCH {b}1* COUNT 9; "
        "A: SORT {b}l BY {b}* GET {b}*; A: SORT {b}l BY {c}*; A: SORT {b}l GET *"},
       {"slot-statistics", four,
        "A: CONFIG SET cluster-slot-stats-enabled yes; " + stats +
            "A: GET {b}1; A: SPUBLISH {b}c x; " + stats +
            "A: CLUSTER DELSLOTS 3300; "
            "A: CLUSTER ADDSLOTS 3300; " +
-           stats + "A: CLUSTER SLOT-STATS ORDERBY KEY-COUNT LIMIT 1"},
+           stats +
+           "A: CLUSTER SLOT-STATS ORDERBY KEY-COUNT LIMIT 1; A1: CLUSTER SLOT-STATS ORDERBY "
+           "KEY-COUNT LIMIT 1"},
       {"restore", four,
        restore("9000000", "") + "look A A1; " + restore("0", "") +
            restore("0", "REPLACE IDLETIME 500") + "A: OBJECT IDLETIME {b}2; look A; " +

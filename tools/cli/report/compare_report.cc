@@ -44,7 +44,10 @@ std::vector<std::string> list_rule_switches(const MeasuredDialect& dialect, Pred
 }
 
 std::string describe_side(const conformance::Side& side) {
-  if (!side.binary) return "the model of " + side.dialect;
+  if (!side.binary) {
+    const std::string note = protocol::describe_approximation(side.dialect);
+    return "the model of " + side.dialect + (note.empty() ? "" : " (" + note + ")");
+  }
   if (side.binary->patch != 255) return side.binary->description();
   return fmt::format("a development build, taken for {} {}.{}", side.binary->product,
                      side.binary->major, side.binary->minor);
@@ -174,7 +177,7 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   std::vector<std::string> names;
   for (const auto& entry : result.lost) names.push_back(entry.first);
   text += wrap_text("Incomplete: ",
-                    fmt::format("{} ended early, but not because the sides differ: {}",
+                    fmt::format("{} ended early on both sides, which is tolerated up to 10 %: {}",
                                 format_count(names.size(), "run"), fmt::join(names, ", ")));
   // The reasons matter only if they decide the result.
   names.resize(result.status == Status::inconclusive ? std::min(names.size(), kMaxListedLostRuns)

@@ -34,7 +34,10 @@ Line parse_redis_command(const std::string& target, std::string_view text,
     std::vector<std::string> known;
     for (const std::string& each : list_redis_commands()) known.push_back(to_lower(each));
     for (const ControlHelp& control : list_controls()) known.emplace_back(control.name);
-    const std::string hint = did_you_mean(name, known);
+    const std::string hint =
+        std::ranges::count(node::command_specs(), "cluster|" + name, &node::CommandSpec::name) > 0
+            ? fmt::format("; did you mean 'CLUSTER {}'?", to_upper(name))
+            : did_you_mean(name, known);
     throw InputError(fmt::format("unknown command {}{}", quote_input(name),
                                  hint.empty() ? "; 'help' lists the commands" : hint));
   }

@@ -153,7 +153,10 @@ std::string Repl::format_properties() const {
                                    : explains ? "false: " + property.explain(world)
                                               : "false"});
   }
-  return format_table(rows, 2);
+  const bool can_restart = std::ranges::count(world.environment().status, sim::Status::down) > 0;
+  return format_table(rows, 2) +
+         (can_restart ? "  A crashed node still counts with its slots and keys: it can restart.\n"
+                      : "");
 }
 
 std::string Repl::run_session_line(const std::string& text) {

@@ -129,6 +129,13 @@ void DamageMonitor::observe_failover(NodeHistory& master, const NodeHistory& suc
       master.contested.insert(slot);
     }
   }
+  for (auto& [write, facts] : unprotected_writes_) {
+    const auto copy = successor.values.find(write.first);
+    if (facts.was_volatile && facts.holder == name(master) && copy != successor.values.end() &&
+        copy->second.back() == write.second) {
+      facts.was_served_later = true;
+    }
+  }
   for (const auto& [key, values] : master.values) {
     const auto copy = successor.values.find(key);
     const Value replicated = copy == successor.values.end() ? Value() : copy->second.back();
@@ -275,11 +282,24 @@ Rating DamageMonitor::rate_slot(protocol::SlotClass slot, bool is_unowned,
   return rate_gone_owner(slot);
 }
 
+// Whether the live nodes have given a slot to another node than `former_owner`.
+bool DamageMonitor::is_reassigned(protocol::SlotClass slot, protocol::NodeId former_owner) const {
+  bool has_owner = false;
+  for (const NodeHistory& node : nodes_) {
+    if (node.status > sim::Status::paused) continue;
+    const protocol::NodeId owner = node.state->config.owner[slot];
+    if (owner == former_owner) return false;
+    has_owner = has_owner || owner != protocol::kNoNode;
+  }
+  return has_owner;
+}
+
 // Rates a slot that only permanently down nodes claim, if any.
 Rating DamageMonitor::rate_gone_owner(protocol::SlotClass slot) const {
   for (const NodeHistory& node : nodes_) {
     if (!claims(node.state->config, slot)) continue;
     LossFacts facts = describe_holder(node, format_slot_class(roles_, slot));
+    facts.was_served_later = is_reassigned(slot, node.state->config.me);
     facts.is_only_copy = std::ranges::none_of(nodes_, [&](const NodeHistory& peer) {
       const node::DurableState& config = peer.state->config;
       return peer.status != sim::Status::permanently_down &&

@@ -96,6 +96,7 @@ class DamageMonitor {
   Rating rate_stale_copy(const KeyStatus& key, bool reads_replicas) const;
   Rating rate_slot(protocol::SlotClass slot, bool is_unowned, const sim::SystemView& view) const;
   Rating rate_gone_owner(protocol::SlotClass slot) const;
+  bool is_reassigned(protocol::SlotClass slot, protocol::NodeId former_owner) const;
   bool is_open_on_any(protocol::SlotClass slot) const;
 
   const ActorRoles& roles_;

@@ -83,6 +83,24 @@ class SnapshotState final : public sim::SystemView {
     system_ = std::make_unique<sim::System>(std::move(spec));
   }
 
+  // Copies the initial owners and the anchor slots of a scenario. Nodes are matched by name.
+  void copy_start(const ActorRoles& start) {
+    const auto find_node = [&](protocol::NodeId id) {
+      return id == protocol::kNoNode ? id : roles_.directory.by_name(start.directory[id].name);
+    };
+    roles_.initial_owner.assign(roles_.slots.count(), protocol::kNoNode);
+    for (std::size_t i = 0; i < roles_.slots.count(); ++i) {
+      const auto slot = static_cast<protocol::SlotClass>(i);
+      const auto original = start.slots.find_class(roles_.slots.range(slot).first);
+      if (!original) continue;
+      const protocol::NodeId owner = find_node(start.initial_owner[*original]);
+      roles_.initial_owner.set(slot, owner);
+      if (start.anchor_owner[*original] != sim::kNoActor && owner != protocol::kNoNode) {
+        roles_.anchor_owner[i] = roles_.directory[owner].actor;
+      }
+    }
+  }
+
   const ActorRoles& roles() const { return roles_; }
   const sim::Actor& actor(sim::ActorId id) const override {
     return *system_->spec().actors[sim::index(id)];
@@ -218,6 +236,24 @@ std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string_vi
     }
   }
   return results;
+}
+
+SnapshotResult evaluate_reachability(std::string_view property, const ClusterSnapshot& snapshot,
+                                     const ActorRoles& start) {
+  SIM_ASSERT(std::ranges::count(kSnapshotGoals, property) == 1, std::string(property));
+  const NodesById nodes = index_nodes(snapshot);
+  std::string error = describe_unknown_node(snapshot);
+  if (error.empty()) error = find_invalid_ids(nodes, snapshot);
+  if (!error.empty()) return {.explanation = error};
+  std::vector<protocol::SlotRange> slots;
+  for (std::size_t i = 0; i < start.slots.count(); ++i) {
+    slots.push_back(start.slots.range(static_cast<protocol::SlotClass>(i)));
+  }
+  if (slots.empty()) slots = {{0, protocol::kSlots - 1}};
+  SnapshotState state(nodes, /*is_complete=*/true, slots);
+  state.copy_start(start);
+  const bool holds = find_property(property)->holds(state.roles(), state);
+  return {.verdict = holds ? sim::Verdict::holds : sim::Verdict::violated};
 }
 
 SnapshotResult evaluate_goal(std::string_view text, const ClusterSnapshot& snapshot) {

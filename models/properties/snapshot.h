@@ -52,6 +52,13 @@ inline constexpr std::string_view kSnapshotProperties[] = {
     "views-agree",    "no-open-slots", "migration-peers-are-masters",
     "state-ok"};
 
+// The reachability goals that depend only on a snapshot and on the initial owners of the slots.
+inline constexpr std::string_view kSnapshotGoals[] = {
+    "owner-changed", "unowned",  "conflicting-claims",   "epoch-collision",
+    "marked-failed", "promoted", "promoted-and-unowned", "demoted"};
+
+struct ActorRoles;
+
 struct SnapshotResult {
   sim::Verdict verdict = sim::Verdict::inconclusive;
   std::string explanation = {};  // the violation or the missing information
@@ -68,6 +75,11 @@ SnapshotResult evaluate_property(std::string_view property, const ClusterSnapsho
 std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string_view>& properties,
                                                 const ClusterSnapshot& snapshot,
                                                 const std::vector<protocol::SlotRange>& slots);
+
+// Evaluates a goal in a cluster that has started as `start` describes. The verdict is
+// `inconclusive` if the state of a node is unknown. REQUIRES: `property` is in kSnapshotGoals.
+SnapshotResult evaluate_reachability(std::string_view property, const ClusterSnapshot& snapshot,
+                                     const ActorRoles& start);
 
 // Returns true for a node that has left the cluster or has not joined it: it has no slots, and
 // either the owners of slots do not list it or it does not list them.

@@ -66,6 +66,11 @@ class ScriptStepReader {
     } else {
       step.action = read_fault(value);
     }
+    for (const char* key : {"send", "cli", "assert", "replace", "with"}) {
+      if (const auto text = map_.find(key); text && text->tree().kind == Tree::Kind::scalar) {
+        check_placeholders(*text);
+      }
+    }
     if (const auto after = map_.find("after")) step.after = read_script_duration(*after);
     if (const auto flag = map_.find("background")) step.background = flag->flag();
     if (const auto policy = map_.find("on-error")) {
@@ -82,6 +87,25 @@ class ScriptStepReader {
       kinds.push_back(keys.front());
     }
     value.expected("a map with one of the keys " + format_alternatives(kinds));
+  }
+
+  // A misspelt placeholder would be sent as it is, and would satisfy any `lacks`.
+  void check_placeholders(const Value& value) const {
+    const std::string text = value.text();
+    for (const std::string_view part : split(text, '>')) {
+      const std::size_t start = part.rfind('<');
+      const std::size_t dot = part.find('.', start);
+      if (dot == part.npos || part.data() + part.size() == text.data() + text.size()) continue;
+      const std::string_view name = part.substr(start + 1, dot - start - 1);
+      const std::string_view field = part.substr(dot + 1);
+      const bool is_field =
+          field == "id" || field == "host" || field == "port" || field == "old.id";
+      if (is_field == (std::ranges::count(nodes_, name) > 0)) continue;
+      value.fail(
+          fmt::format("unknown placeholder {}; expected a node, then .id, .host, .port or "
+                      ".old.id",
+                      quote_input(std::string(part.substr(start)) + ">")));
+    }
   }
 
   std::vector<std::string> read_nodes(const Value& value) const {

@@ -59,6 +59,7 @@ struct NodeEvent {
     candidacy,  // it starts an election for `epoch`
     vote,       // it votes for `candidate_id` in `epoch`
     victory,    // it has won an election; `promotion` follows
+    last_save,  // it saves its keys before it exits
   };
   Kind kind = Kind::start;
   std::string node = {};

@@ -44,6 +44,15 @@ TEST(ServerFuzz, ReductionKeepsNeededStepsAndTheirTimes) {
   ASSERT_EQ(reduction.operations.size(), 2u);
   EXPECT_EQ(reduction.operations[0].after, sim::milliseconds(4));
   EXPECT_EQ(reduction.operations[1].after, sim::milliseconds(13));
+
+  std::uint64_t work = 500;  // of earlier runs
+  const ReductionOptions limits{
+      .max_runs = 100, .count_work = [&] { return work; }, .max_work = 25};
+  reduce_scenario(original, 1, limits, [&](const scenario::Scenario&, std::uint64_t) {
+    work += 10;
+    return false;
+  });
+  EXPECT_EQ(work, 530u);
 }
 
 properties::NodeSnapshot make_master_with_replica(const std::string& replica_flags) {

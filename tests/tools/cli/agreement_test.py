@@ -71,6 +71,7 @@ def setslot(*steps):
         ("no-replica", "slot-has-owner", "documented"),
         ("open-slot", "no-open-slots", "documented"),
         ("excuse-and-lost-slot", "no-key-loss", "permanent"),
+        ("key-lost-before-its-owner", "slot-has-owner", "permanent"),
     ],
 )
 def test_model_and_binary_agree(slotlab, on_server, file, name, severity):
@@ -108,7 +109,9 @@ def test_earlier_excuse_does_not_cover_a_later_loss(on_server, file, name):
     assert worst(on_server(DATA / f"{file}.yaml"), name) == "permanent"
 
 
-@pytest.mark.parametrize("file", ["stranded-after-failover", "stale-read-then-loss"])
+@pytest.mark.parametrize(
+    "file", ["stranded-after-failover", "stale-read-then-loss", "slot-lost-after-reassignment"]
+)
 def test_earlier_excuse_does_not_cover_a_later_loss_in_the_model(slotlab, file):
     slotlab.expect(1, "permanent", "check", DATA / f"{file}.yaml")
 
@@ -340,10 +343,13 @@ def test_generated_procedures(slotlab, on_server, live_options, write_file, pyte
         (result,) = report_of(slotlab, "check", path, *server)["properties"]  # confirmed, or 3
         model = ORDER.index(result["severity"])
         sampled = ORDER.index(rate_by_fuzz(slotlab, path, name, "--runs", 100))
-        binary = ORDER.index(worst(on_server(path, runs=8), name))
+        is_likely = model > 1 and not result["delays"]
+        for runs in (4, 64):  # only some runs have the fault
+            binary = ORDER.index(worst(on_server(path, runs=runs), name))
+            if binary >= model or not is_likely:
+                break
         assert max(sampled, binary) <= model, text
-        if model > 1 and not result["delays"] and "faults: []" in text:
-            assert sampled == binary == model, text
+        assert sampled == binary == model or not is_likely, text
         # An end state has the severity of its worst damage, whichever property that violates.
         ends = list_end_states(slotlab, path, text)
         assert model > 1 or all(end["before_repair"]["properties"][name] for end in ends), text

@@ -125,8 +125,25 @@ def test_ignored_properties_are_named(slotlab, expect_tool, write_file):
     text = CLUSTER + "check: {always: [one-owner%s], sometimes: [demoted]}\n"
     expect_tool(0, "whether a run reaches demoted", MOVE, "--faults", 0, text=text % "")
     expect_tool(3, "property unique-epochs", MOVE, "--faults", 0, text=text % ", unique-epochs")
-    path = write_file(text % "" + OPEN_AND_CLOSE)
-    assert "demoted" in slotlab.json("fuzz", path, "--runs", 20)["assumptions"]["goals-ignored"]
+
+
+@pytest.mark.parametrize(
+    "goal, expectation, status, message",
+    [
+        ("demoted", "reached", 3, "the goal 'demoted'"),
+        ("demoted", "unreachable", 0, "PASS"),
+        ("owner-changed", "reached", 0, "PASS"),
+        ("owner-changed", "unreachable", 3, "should be unreachable"),
+    ],
+)
+def test_random_runs_evaluate_goals(
+    slotlab, live_options, write_file, goal, expectation, status, message
+):
+    move = OPEN_AND_CLOSE.replace("STABLE", "NODE B")
+    path = write_file(f"{ANCHORS}{move}check: {{always: [one-owner], sometimes: [{goal}]}}\n"
+                      f"expect: {{one-owner: holds, {goal}: {expectation}}}\n")
+    slotlab.expect(status, message, "fuzz", path, "--runs", 20)
+    slotlab.expect(status, message, "fuzz", path, "--runs", 2, "--server", live_options.server)
 
 
 def test_crash_points_shows_an_outage_and_an_ignored_count(slotlab, write_file):

@@ -176,3 +176,57 @@ def test_signatures_of_known_mechanisms_are_on_the_campaign_page():
 def test_invalid_step(slotlab, live_options, write_file, step, message):
     path = write_file(f"{CLUSTER}script: [{step}]\n")
     slotlab.expect_error(message, "fuzz", path, "--server", live_options.server)
+
+
+IMPORT = "{migrate: 3300, to: B, last-step: 3}"
+STRAND = "{to: [A, B], send: CLUSTER SETSLOT 3300 STABLE, after: 3s}"
+
+
+@pytest.mark.parametrize(
+    "step", ["{terminate: B, for: 100ms}", "{to: B, send: SHUTDOWN x, assert: contains syntax}"]
+)
+def test_shutdown_that_loses_nothing_excuses_nothing(run, step):
+    servers = "persist-keys: false, options: {shutdown-on-sigterm: save}"
+    run(IMPORT, step, STRAND, servers=servers, status=1)
+
+
+def test_dead_master_does_not_excuse_a_later_loss_of_its_slots(run):
+    steps = [
+        "{crash: C}",
+        "{to: B, send: CLUSTER DELSLOTSRANGE 10923 16383}",
+        "{to: B, send: CLUSTER ADDSLOTSRANGE 10923 16383}",
+        "{to: B, send: CLUSTER BUMPEPOCH}",
+        "{to: [A, A1], send: CLUSTER NODES, assert: owner 16000 B, within: 20s}",
+    ]
+    run(*steps)
+    run(*steps, "{to: B, send: CLUSTER SETSLOT 16000 NODE A}", status=1)
+
+
+def test_formed_cluster_must_not_split(run):
+    forget = ["{to: [B, C], send: CLUSTER FORGET A, after: 3s}"]
+    forget += [f"{{to: A, send: CLUSTER FORGET {node}}}" for node in "BC"]
+    run("{cli: create A B C}", *forget, cluster=EMPTY, status=1)
+
+
+@pytest.mark.parametrize("node, status", [("A1", 0), ("<A1.id>", 0), ("A", 1), ("<A.id>", 1)])
+def test_name_does_not_match_a_longer_one(run, node, status):
+    line = f"{{log: B, assert: 'contains Clear FAIL state for node {node}', within: 3s}}"
+    run("{crash: A1, for: 4s}", line, status=status)
+
+
+def test_lacks_is_never_vacuous(run, slotlab, live_options, write_file):
+    run("{log: B, assert: lacks FAIL}", servers="options: {loglevel: warning}", status=3)
+    run("{log: B, assert: lacks <A.old.id>}", status=3)
+    for text in ("<A.ID>", "<Z.id>"):
+        path = write_file(f"{CLUSTER}script: [{{log: B, assert: lacks {text}}}]\n")
+        slotlab.expect(2, "unknown placeholder", "fuzz", path, "--server", live_options.server)
+
+
+def test_script_that_expects_a_violation_cannot_pass(run):
+    run("{to: A, send: PING}", cluster=CLUSTER + "expect: {no-key-loss: violated}\n", status=3)
+
+
+def test_command_that_deletes_nothing_is_no_cause(run):
+    steal = [f"{{to: B, send: CLUSTER SETSLOT 3300 {rest}}}" for rest in ("IMPORTING A", "NODE B")]
+    report = run(*steal, "{to: C, send: FLUSHALL, after: 1s}", status=1)
+    assert "FLUSHALL" not in str(report["findings"][0]["cause"])

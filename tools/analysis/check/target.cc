@@ -164,6 +164,15 @@ sim::Verdict find_expected_verdict(const CheckTarget& target, std::size_t index,
   return target.has_expectations && !may_differ ? target.expected.at(index) : sim::Verdict::holds;
 }
 
+std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& scenario,
+                                                      const scenario::CheckSpec& check,
+                                                      const std::string& dialect) {
+  if (scenario.expects.empty()) return std::nullopt;
+  const std::string name =
+      is_listed_dialect(scenario, dialect) ? dialect : find_closest_release(scenario, dialect);
+  return scenario.expected(check.name(), name.empty() ? scenario.dialects.front().value : name);
+}
+
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target) {
   target.properties = std::move(properties);
   const auto make_space = [system = target.system, checked = target.properties](bool drop_inert) {

@@ -54,6 +54,13 @@ struct CheckTarget {
 sim::Verdict find_expected_verdict(const CheckTarget& target, std::size_t index,
                                    sim::Verdict found);
 
+// Returns what a scenario expects of a check in `dialect`, in the closest listed release, or else
+// in its first dialect. Returns nullopt if it has no expectations.
+// REQUIRES: `check` belongs to the scenario, and `dialect` is known.
+std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& scenario,
+                                                      const scenario::CheckSpec& check,
+                                                      const std::string& dialect);
+
 // Applies the bystander reduction: sets `target.reduced` if nodes that are uninvolved in the
 // scenario can be pruned. Has no effect on a full search or a textbook model.
 void prune_bystanders(CheckTarget& target);

@@ -9,6 +9,7 @@
 #include "sim/os/pinned_workers.h"
 #include "tools/analysis/check/continuation.h"
 #include "tools/analysis/check/make_trace.h"
+#include "tools/analysis/check/violation.h"
 #include "tools/analysis/conformance/probes.h"
 #include "tools/analysis/replay/confirmation.h"
 
@@ -30,7 +31,16 @@ bool expects_violation(const scenario::Scenario& scenario) {
   const auto is_violation = [](const scenario::ExpectSpec& each) {
     return each.expectation == scenario::Expectation::violated;
   };
-  return !scenario.script && std::ranges::any_of(scenario.expects, is_violation);
+  return std::ranges::any_of(scenario.expects, is_violation);
+}
+
+bool can_replay(const scenario::Scenario& scenario) {
+  try {
+    if (!scenario.script) replay::require_replayable(make_target(scenario));
+    return !scenario.script;
+  } catch (const InputError&) {
+    return false;
+  }
 }
 
 CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::Run& run,
@@ -79,10 +89,14 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
                                         const cluster::ServerBinaries& binaries,
                                         const AnalysisContext& context) {
   if (!expects_violation(*options.scenario)) return {};
-  try {
-    replay::require_replayable(make_target(*options.scenario));
-  } catch (const InputError&) {
-    return {};  // it is a scenario for binaries only
+  if (!can_replay(*options.scenario)) {
+    for (const scenario::CheckSpec& check : options.scenario->checks) {
+      if (find_expectation(*options.scenario, check, binaries.at("").dialect) ==
+          scenario::Expectation::violated) {
+        return {Status::inconclusive, "nothing, because the model cannot run this scenario"};
+      }
+    }
+    return {};
   }
   const std::atomic<bool>* interrupt = options.budget.interrupt;
   context.on_progress("measuring the rules of " + binaries.at("").description());
@@ -95,7 +109,7 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
   search.allow_bounded = true;
   AnalysisContext quiet = context;
   quiet.on_violation = [](const sim::PropertyResult&) {};
-  const CheckResult checked = check_target(target, search, quiet);
+  CheckResult checked = check_target(target, search, quiet);
   CounterexampleTest test{
       .text = fmt::format("with the binary's rules ({}), the model has no {} counterexample",
                           target.dialect, sim::severity_name(options.fail_on))};
@@ -113,7 +127,11 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
     if (test.status != Status::failed) continue;
     test.finding.signature = {property.name, severity, "counterexample of the model", {}};
     test.finding.scenario = *options.scenario;
-    if (checked.violations[i]) test.finding.explanation = checked.violations[i]->outcome;
+    explain_violations(target, options.budget, checked);
+    if (const std::optional<ViolationSummary>& summary = checked.violations[i]) {
+      test.finding.explanation = summary->outcome;
+      test.finding.cause = {.text = summary->cause, .entry = "the scenario expects a violation"};
+    }
     test.finding.trace = make_trace(target, "exhaustive", *checked.timelines[i]);
     test.finding.trace.property = property.name;
     break;
@@ -141,7 +159,9 @@ CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_
   if (test.status == Status::failed) remaining.runs = 0;
   CampaignResult result = fuzz::server::fuzz_servers(remaining, context);
   if (!is_replay_first && result.status == Status::passed) test = test_new_binary(options, context);
-  result.counterexample = test.text;
+  if (test.status != Status::inconclusive || result.findings.empty()) {
+    result.counterexample = test.text;
+  }
   if (test.status == Status::failed) {
     result.findings.push_back(std::move(test.finding));
     result.status = Status::failed;

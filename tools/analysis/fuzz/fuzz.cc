@@ -1,7 +1,6 @@
 #include "tools/analysis/fuzz/fuzz.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -35,6 +34,20 @@ std::string describe_untested_part(const CheckTarget& target, const SeedResults&
   if (!step.empty()) return step;
   for (const FaultCount& fault : seeds.statistics.faults) {
     if (fault.injected == 0) return fmt::format("no run injects the fault '{}'", fault.name);
+  }
+  return {};
+}
+
+// Describes a `sometimes` property that the runs do not confirm, or returns an empty string.
+std::string describe_unexpected_goal(const CheckTarget& target, const SeedResults& seeds) {
+  for (std::size_t i = 0; i < target.properties.size(); ++i) {
+    if (target.properties[i].modality != sim::Modality::sometimes) continue;
+    const bool is_reached = std::ranges::count(seeds.reached_goals, i) > 0;
+    const sim::Verdict found = is_reached ? sim::Verdict::holds : sim::Verdict::violated;
+    if (found == find_expected_verdict(target, i, found)) continue;
+    const std::string& name = target.properties[i].name;
+    return is_reached ? fmt::format("a run reaches '{}', which should be unreachable", name)
+                      : fmt::format("no run reaches the goal '{}'", name);
   }
   return {};
 }
@@ -95,14 +108,6 @@ void finish_random_search(const SeedResults& seeds, const RunOptions& options, F
 FuzzResult fuzz_scenario(const CheckTarget& target, const RunOptions& options,
                          const AnalysisContext& context) {
   FuzzResult result = make_result(target);
-  std::vector<std::string> goals;
-  for (const sim::Property& property : target.properties) {
-    if (property.modality == sim::Modality::sometimes) goals.push_back(property.name);
-  }
-  if (!goals.empty() && !options.property) {
-    result.assumptions.push_back(
-        {"goals-ignored", fmt::format("not checked: 'sometimes' ({})", fmt::join(goals, ", "))});
-  }
   if (options.property) {
     const std::string name = target.space->property_name(*options.property);
     result.assumptions.push_back({"one-property", fmt::format("only {} is checked", name)});
@@ -117,6 +122,9 @@ FuzzResult fuzz_scenario(const CheckTarget& target, const RunOptions& options,
     result.findings.push_back(std::move(finding));
   } else if (seeds.statistics.runs > 0) {
     result.coverage_gap = describe_untested_part(target, seeds);
+    if (result.coverage_gap.empty() && !options.property) {
+      result.coverage_gap = describe_unexpected_goal(target, seeds);
+    }
   }
   finish_random_search(seeds, options, result);
   return result;

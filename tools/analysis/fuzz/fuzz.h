@@ -41,7 +41,8 @@ struct FuzzResult {
   // one and has no coverage gap, or shrank the trace. Otherwise inconclusive.
   Status status = Status::inconclusive;
   // Why random runs without a finding do not pass: a step that never completed, a fault that was
-  // never injected, or a property that could not be evaluated exactly. Otherwise empty.
+  // never injected, a goal that was never reached, or a property that could not be evaluated
+  // exactly. Otherwise empty.
   std::string coverage_gap;
   std::string title;
   std::string dialect;            // Empty for the trace of a textbook model.

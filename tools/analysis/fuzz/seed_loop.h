@@ -65,6 +65,7 @@ struct SeedResults {
   std::vector<ToleratedViolation> tolerated;
   std::optional<sim::StopCause> stopped_by;    // Set if the budget cancelled any work.
   std::vector<std::uint32_t> completed_steps;  // By operator: the maximum over all runs.
+  std::vector<std::size_t> reached_goals;      // Indices of `sometimes` properties. Not merged.
   std::string approximation;  // Why a run may have missed a violation; see sim::Property.
   std::string unchecked;      // See CheckResult::unchecked().
 

@@ -10,14 +10,16 @@
 namespace slotlab::fuzz {
 namespace {
 
-// Returns the indices of the selected properties that a single run can violate.
-std::vector<std::size_t> select_refutable(const CheckTarget& target, const RunOptions& options) {
+// ERRORS: throws InputError unless a single run can violate a selected property.
+std::vector<std::size_t> select_properties(const CheckTarget& target, const RunOptions& options) {
   std::vector<std::size_t> indices;
+  bool is_refutable = false;
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     if (options.property && i != *options.property) continue;
-    if (target.properties[i].modality != sim::Modality::sometimes) indices.push_back(i);
+    indices.push_back(i);
+    is_refutable = is_refutable || target.properties[i].modality != sim::Modality::sometimes;
   }
-  if (!indices.empty()) return indices;
+  if (is_refutable) return indices;
   throw InputError(
       fmt::format("'{}': no selected property can be violated by a run, expected an "
                   "'always', 'eventually-always' or 'leads-to' check",
@@ -48,7 +50,7 @@ SeedResults summarize_walks(const CheckTarget& target, const CheckResult& walked
 
 SeedResults search_seeds(const CheckTarget& target, const RunOptions& options,
                          const AnalysisContext& context) {
-  const std::vector<std::size_t> indices = select_refutable(target, options);
+  const std::vector<std::size_t> indices = select_properties(target, options);
   const sim::BoundedOptions walks{.max_level_work = 0,
                                   .max_total_work = UINT64_MAX,
                                   .max_walks = options.runs,
@@ -65,6 +67,10 @@ SeedResults search_seeds(const CheckTarget& target, const RunOptions& options,
   SeedResults results = summarize_walks(target, walked);
   for (std::size_t i = 0; i < indices.size(); ++i) {
     const sim::PropertyResult& property = walked.search.properties[i];
+    if (property.modality == sim::Modality::sometimes) {
+      if (property.run) results.reached_goals.push_back(indices[i]);
+      continue;
+    }
     const bool has_gap = !walked.gaps[i].empty();
     if (has_gap) results.approximation = walked.gaps[i];
     if (has_gap && !property.severity) continue;

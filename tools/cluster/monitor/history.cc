@@ -148,10 +148,21 @@ void History::observe(const std::string& name, const std::vector<std::string>& k
         if (!stale->holds(key, element)) add_risk(key, element, record.replacement->facts);
       }
     }
-    if (!risks_.contains(key) || !is_healthy_owner(name, key)) continue;
-    for (auto& [content, facts] : risks_.at(key)) {
-      if (record.holds(key, content)) facts.was_served_later = true;
-    }
+    update_risks(name, key);
+  }
+}
+
+// A crash has destroyed nothing that the node, or its successor, still has as a master.
+void History::update_risks(const std::string& name, const std::string& key) {
+  if (!risks_.contains(key)) return;
+  const NodeRecord& record = nodes_.at(name);
+  for (auto& [content, facts] : risks_.at(key)) {
+    if (!record.holds(key, content)) continue;
+    const std::optional<Replacement>& replacement = nodes_.at(facts.holder).replacement;
+    const bool has_survived =
+        facts.was_volatile && record.is_master && !record.is_stale() && content &&
+        (facts.holder == name || (replacement && replacement->facts.successor == name));
+    if (has_survived || is_healthy_owner(name, key)) facts.was_served_later = true;
   }
 }
 
@@ -198,7 +209,8 @@ void History::observe_persistence(const std::string& name) {
 
 void History::on_crash(const std::string& name, bool is_power_loss) {
   const NodeRecord& record = nodes_.at(name);
-  const bool is_durable = record.has_aof && (record.syncs_aof || !is_power_loss);
+  const bool is_durable =
+      record.has_saved || (record.has_aof && (record.syncs_aof || !is_power_loss));
   if (is_durable || !record.is_master || record.is_stale()) return;
   for (const std::string& key : keys_) {
     for (const KeyContent& content : record.list_contents(key)) {
@@ -208,6 +220,7 @@ void History::on_crash(const std::string& name, bool is_power_loss) {
 }
 
 void History::record_deletion(const std::string& node) {
+  nodes_.at(node).has_saved = false;
   const bool had_aof = std::exchange(nodes_.at(node).has_aof, false);
   on_crash(node, /*is_power_loss=*/false);
   nodes_.at(node).has_aof = had_aof;
@@ -267,6 +280,7 @@ void History::on_promotion(const std::string& name) {
     const auto slot = find_common_slot(record.view->myself(), promoted.view->myself());
     if (slot) replace(other, name, *slot);
   }
+  for (const std::string& key : keys_) update_risks(name, key);
   promoted.is_forcing_failover = false;
 }
 
@@ -289,8 +303,11 @@ void History::on_event(const NodeEvent& event) {
   using Kind = NodeEvent::Kind;
   if (!nodes_.contains(event.node)) return;
   if (event.kind == Kind::start) {
-    nodes_.at(event.node).is_forcing_failover = false;
+    nodes_.at(event.node).is_forcing_failover = nodes_.at(event.node).has_saved = false;
     observe(event.node, keys_);
+  } else if (event.kind == Kind::last_save) {
+    nodes_.at(event.node).has_saved = true;
+    for (const std::string& key : keys_) update_risks(event.node, key);
   } else if (event.kind == Kind::promotion) {
     on_promotion(event.node);
   } else if (event.kind != Kind::follow) {

@@ -72,6 +72,7 @@ class History final : private ClusterListener {
     std::map<std::string, Elements> keys = {};
     std::set<std::string> unreadable = {};  // these keys may have other elements
     bool is_master = true, has_aof = true, syncs_aof = true;
+    bool has_saved = false;  // its keys, in the course of a shutdown
     bool had_fault = false, is_forcing_failover = false;
     std::optional<Replacement> replacement = {};  // until its own promotion
 
@@ -91,6 +92,7 @@ class History final : private ClusterListener {
 
   void observe(const std::string& name, const std::vector<std::string>& keys);
   void observe_risks();
+  void update_risks(const std::string& name, const std::string& key);
   bool is_healthy_owner(const std::string& name, const std::string& key) const;
   void observe_persistence(const std::string& name);
   void update_key(const std::string& name, const std::string& key, const StoredKey* stored);

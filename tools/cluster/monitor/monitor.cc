@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "models/protocol/key_slot.h"
 #include "models/scenario/script.h"
@@ -64,6 +65,19 @@ bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& me
     return peer.view->myself().master_id == id ||
            (last_seen != nullptr && last_seen->master_id == id);
   });
+}
+
+// Returns the slots that the live nodes list only under other nodes than `former_owner`.
+SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const ClusterSnapshot& members) {
+  SlotRanges own, others;
+  for (const NodeSnapshot& node : members.nodes) {
+    if (!node.view || node.status >= sim::Status::down) continue;
+    for (const protocol::NodeLine& line : node.view->nodes) {
+      SlotRanges& ranges = line.id == former_owner.view->myself().id ? own : others;
+      ranges.insert(ranges.end(), line.slots.begin(), line.slots.end());
+    }
+  }
+  return subtract_ranges(std::move(others), own);
 }
 
 }  // namespace
@@ -161,6 +175,13 @@ Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
       if (first != all.nodes.end() && node.name != first->name) unjoined_.insert(node.name);
     }
   }
+  for (std::size_t before = 0; std::exchange(before, unjoined_.size()) != unjoined_.size();) {
+    for (const std::vector<std::string>& nodes : links_) {
+      const auto is_unjoined = [&](const std::string& node) { return unjoined_.contains(node); };
+      if (std::ranges::all_of(nodes, is_unjoined)) continue;
+      for (const std::string& node : nodes) unjoined_.erase(node);
+    }
+  }
   options.node_timeout = sim::milliseconds(scenario_.servers.node_timeout_ms);
   options.was_disrupted = history_.was_disrupted();
   options.has_forgotten_node = has_forgotten_node_;
@@ -222,7 +243,8 @@ properties::Rating Monitor::rate(const std::string& property, const ClusterSnaps
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !node.view) continue;
     if (property != "slot-has-owner" && property != "views-agree" && property != kStateOk) break;
-    const SlotRanges& owned = node.view->myself().slots;
+    const SlotRanges owned =
+        subtract_ranges(node.view->myself().slots, list_reassigned_slots(node, members));
     const properties::Rating rating =
         properties::classify({.subject = "its slots",
                               .holder = node.name,

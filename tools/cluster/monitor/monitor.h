@@ -4,6 +4,7 @@
 
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "tools/cluster/monitor/history.h"
@@ -41,6 +42,9 @@ class Monitor {
   // Call before an operator's command is sent. Faults need not be recorded.
   void record_command(const std::string& node, const protocol::Args& args);
   void record_removal(const std::string& node);  // by --cluster del-node
+  // Call when a command or a tool has reported that it joined these nodes. They then belong to one
+  // cluster, even if they do not know each other in the end.
+  void record_link(std::vector<std::string> nodes) { links_.push_back(std::move(nodes)); }
   // Call before the nodes.conf of a node that is down is deleted. Its present identity remains in
   // snapshots as a permanently down node.
   void record_new_identity(const std::string& node);
@@ -84,6 +88,7 @@ class Monitor {
   const scenario::Scenario& scenario_;
   History history_;
   std::set<std::string> unjoined_, removed_;
+  std::vector<std::vector<std::string>> links_;
   std::vector<properties::NodeSnapshot> old_identities_;
   bool has_forgotten_node_ = false;
 };

@@ -18,7 +18,7 @@ protocol::Epoch read_logged_epoch(std::string_view text) {
 
 // A line is "PID:ROLE DATE TIME LEVEL MESSAGE".
 // SOURCE: Redis 6.2.6 to 8.8.0 and Valkey 9.1.0, clusterHandleSlaveFailover,
-// clusterSendFailoverAuthIfNeeded, clusterCommand and replicationSetMaster.
+// clusterSendFailoverAuthIfNeeded, clusterCommand, replicationSetMaster and finishShutdown.
 void parse_log_line(const std::string& node, std::string_view line, std::vector<NodeEvent>& out) {
   using Kind = NodeEvent::Kind;
   constexpr std::string_view kVote = "Failover auth granted to ";
@@ -38,6 +38,8 @@ void parse_log_line(const std::string& node, std::string_view line, std::vector<
   } else if (text.starts_with("Failover election won")) {
     out.push_back({Kind::victory, node});
     out.push_back({Kind::promotion, node});
+  } else if (text.starts_with("Saving the final RDB snapshot")) {
+    out.push_back({Kind::last_save, node});
   } else if (text.starts_with("Taking over the ")) {
     out.push_back({Kind::promotion, node});
   }

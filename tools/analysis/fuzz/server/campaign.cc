@@ -25,6 +25,7 @@ constexpr std::uint64_t kMaxGroupsPerWorker = 4;  // per batch
 // repeat.
 constexpr std::uint64_t kServerFailureShrinkRuns = 400;
 constexpr std::uint64_t kViolationShrinkRuns = 80;
+constexpr std::uint64_t kWorkPerShrinkRun = 6000;  // somewhat more than an average run does
 // If a server failure remains larger than this, other runs with the same signature are shrunk too.
 constexpr std::size_t kTargetOperations = 6;
 constexpr std::size_t kMaxShrinkAttempts = 3;
@@ -143,7 +144,11 @@ class Campaign {
       if (!kind.ends_with("migration") || covered_.contains(goal)) continue;
       if (is_generated && count >= kMaxFailedMigrations) return "no run " + goal;
     }
-    if (is_generated || runs_without_verdict_ == 0) return "";
+    if (is_generated) return "";
+    if (runs_without_verdict_ == 0) {
+      return describe_unexpected_goal(*options_.scenario, options_.binaries.at("").dialect,
+                                      covered_);
+    }
     return format_count(runs_without_verdict_, "run") +
            " did not reach the final state or a verdict";
   }
@@ -353,9 +358,11 @@ class Campaign {
       }
       return false;
     };
-    const ReductionOptions limits{
-        .keeps_script = options_.scenario && !is_server_failure,
-        .max_runs = is_server_failure ? kServerFailureShrinkRuns : kViolationShrinkRuns};
+    const std::uint64_t runs = is_server_failure ? kServerFailureShrinkRuns : kViolationShrinkRuns;
+    const ReductionOptions limits{.keeps_script = options_.scenario && !is_server_failure,
+                                  .max_runs = runs,
+                                  .count_work = [&] { return runner.count_work(); },
+                                  .max_work = runs * kWorkPerShrinkRun};
     request.is_provisional = !is_server_failure;
     Reduction reduction = reduce_scenario(scenario, failure.seed, limits, fails);
     if (std::exchange(request.is_provisional, false) &&

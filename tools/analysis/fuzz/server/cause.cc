@@ -103,8 +103,7 @@ class CauseFinder {
   // The last change that left the key behind decides.
   Match explain_lost_key(const Damage& damage) const {
     for (const Change& change : std::views::reverse(changes_)) {
-      if (change.kind != Kind::request && std::ranges::count(change.keys, damage.key) == 0)
-        continue;
+      if (std::ranges::count(change.keys, damage.key) == 0) continue;
       if (change.kind == Kind::deletion) continue;
       for (const auto matcher : {match_mechanism, match_risk}) {
         if (const Match match = matcher(timeline_, change, damage)) return match;

@@ -172,7 +172,9 @@ class ScriptGenerator {
       add(&ScriptGenerator::make_restart, true, persists ? 40 : 10, 2);
       add(&ScriptGenerator::make_new_address, true, persists ? 20 : 5, 1);
       add(&ScriptGenerator::make_address_reuse, scenario_.node(kForeignMaster) != nullptr, 70, 2);
-      add(&ScriptGenerator::make_new_identity, has_replicas, 6, 1);
+      // On a new node, `fix` assigns all slots one by one, which costs as much as 100 runs.
+      const bool has_fix = std::ranges::count(makers, &ScriptGenerator::make_fix) > 0;
+      add(&ScriptGenerator::make_new_identity, has_replicas && !has_fix, 6, 1);
       add(&ScriptGenerator::make_partition, true, can_migrate ? 40 : 70, 2);
       add(&ScriptGenerator::make_slowdown, true, can_migrate ? 25 : 50, 2);
       add(&ScriptGenerator::make_reset, true, 20, 2);

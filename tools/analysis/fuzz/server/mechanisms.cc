@@ -289,6 +289,9 @@ class MechanismMatcher {
     if (bump->reason == Reason::collision) {
       return undo("An epoch collision undoes a failover", "", "resolved an epoch collision");
     }
+    if (find_request(change_.peer, "BUMPEPOCH") == nullptr) {
+      return undo("A new config epoch undoes a failover", "", "got a greater epoch");
+    }
     return undo("BUMPEPOCH undoes a failover", "", "executed BUMPEPOCH");
   }
 
@@ -335,6 +338,9 @@ class MechanismMatcher {
     if (bump->reason == Reason::import || bump->reason == Reason::atomic) {
       return undo("The source outranks the destination after an import", make_finding_entry(6),
                   "bumped its epoch for an import of its own");
+    }
+    if (find_request(change_.peer, "BUMPEPOCH") == nullptr) {
+      return undo("The source outranks the destination", "", "had got a new epoch");
     }
     return undo("The source outranks the destination after BUMPEPOCH", "", "executed BUMPEPOCH");
   }
@@ -443,11 +449,9 @@ class MechanismMatcher {
   }
 
   Match match_deleting_command() const {
-    const std::string name = to_upper(change_.args.front());
-    const bool deletes_key =
-        (name == "DEL" || name == "UNLINK") && std::ranges::count(change_.args, damage_.key) > 0;
-    if (damage_.key.empty() || !(deletes_key || name.starts_with("FLUSH"))) return {};
-    return make("A command deletes a key", "", "{node} received {other}.", name);
+    if (damage_.key.empty() || !has_keys()) return {};
+    return make("A command deletes a key", "", "{node} received {other}.",
+                to_upper(change_.args.front()));
   }
 
   const std::vector<Change>& changes_;

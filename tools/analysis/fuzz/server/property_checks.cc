@@ -119,6 +119,14 @@ PropertyChecks::Result PropertyChecks::evaluate_on_actors(const std::string& pro
 PropertyChecks::Result PropertyChecks::evaluate(const std::string& property,
                                                 const ClusterSnapshot& snapshot) const {
   if (std::ranges::count(kActorProperties, property) > 0) return evaluate_on_actors(property);
+  if (std::ranges::count(properties::kSnapshotGoals, property) > 0) {
+    return properties::evaluate_reachability(property, snapshot, roles_);
+  }
+  if (property == "partitioned") {
+    const auto count =
+        std::ranges::count(context_.active_faults(), sim::FaultKind::partition, &sim::Fault::kind);
+    return {count > 0 ? Verdict::holds : Verdict::violated};
+  }
   return context_.monitor.evaluate(property, snapshot, list_checked_slots(context_, snapshot));
 }
 
@@ -137,7 +145,26 @@ PropertyChecks::Result PropertyChecks::evaluate(const scenario::CheckSpec& check
   return {.explanation = "the premise may have held between two steps"};
 }
 
+void PropertyChecks::sample_goals() {
+  std::optional<ClusterSnapshot> members;
+  for (const scenario::CheckSpec& check : context_.scenario.checks) {
+    const std::string goal = make_reachability_goal(check.name());
+    if (check.modality != sim::Modality::sometimes || context_.outcome.covered.contains(goal)) {
+      continue;
+    }
+    const bool needs_nodes = std::ranges::count(kActorProperties, check.name()) == 0;
+    if (needs_nodes && !members) members = take_snapshot(/*is_final=*/false);
+    const Result result =
+        needs_nodes ? evaluate(check.name(), *members) : evaluate_on_actors(check.name());
+    if (result.verdict == Verdict::holds) context_.outcome.covered.insert(goal);
+    if (result.verdict != Verdict::inconclusive) {
+      context_.outcome.covered.insert(make_check_goal(check.name()));
+    }
+  }
+}
+
 void PropertyChecks::sample_premises() {
+  sample_goals();
   for (const scenario::CheckSpec& check : context_.scenario.checks) {
     // A finished procedure stays finished, so the final state suffices.
     if (check.modality != sim::Modality::leads_to || check.property.value == "procedure-done")
@@ -238,16 +265,24 @@ PropertyChecks::Result PropertyChecks::read_client_values(properties::Rating& ra
       if (rating.excuse.empty()) break;
     }
     if (!history.is_exact()) note_unknown("a key's history is too ambiguous");
-    const auto reply = reader.read({"GET", key});
-    if (!reply) {
-      note_unknown("no node serves a key");
-      continue;
-    }
-    client::RegisterValue value;
-    if (reply->type != protocol::Reply::Type::nil) value = reply->text;
     const std::set<client::RegisterValue> valid =
         history.is_violated() ? properties::list_final_values(get_clients(roles_, actors_), key)
                               : history.possible_values();
+    const auto reply = reader.read({"GET", key});
+    if (!reply) {
+      note_unknown("no node serves a key");
+      // The loss of its owner must not hide that the key was already gone.
+      const properties::Rating loss =
+          run_history.rate_loss(key, cluster::kKeyExists, /*is_final=*/true);
+      if (valid.contains(std::nullopt) || !loss.excuse.empty() ||
+          cluster::has_copy(key, take_snapshot(/*is_final=*/true)) != false) {
+        continue;
+      }
+      rating = loss;
+      return {Verdict::violated, "no node lists the key " + key};
+    }
+    client::RegisterValue value;
+    if (reply->type != protocol::Reply::Type::nil) value = reply->text;
     if (valid.contains(value)) continue;
     rating = run_history.rate_wrong_read(key, valid, /*is_final=*/true);
     result = {Verdict::violated,
@@ -386,6 +421,7 @@ void PropertyChecks::check_end_state() {
     return;
   }
   context_.outcome.has_final_state = true;
+  sample_goals();
   const ClusterSnapshot members = take_snapshot(/*is_final=*/true);
   const std::vector<Violation> topology = check_topology(members);
   cluster::CheckResults built_in[] = {

@@ -18,7 +18,8 @@ class PropertyChecks {
 
   // Evaluates the invariants in the middle of a run.
   void sample_invariants();
-  // Call after each step and fault. Records which `P leads to Q` properties now await Q.
+  // Call after each step and fault. Records which `sometimes` properties are reached, and which
+  // `P leads to Q` properties now await Q.
   void sample_premises();
   // Call after each reply to a client, because later failures cannot explain a wrong one.
   void rate_wrong_reads();
@@ -38,6 +39,7 @@ class PropertyChecks {
   Result evaluate_on_actors(const std::string& property) const;
   properties::Rating rate(const std::string& property,
                           const properties::ClusterSnapshot& members) const;
+  void sample_goals();
   bool has_redirection_loop() const;
   bool is_healthy();
   void add(const std::string& check, const std::string& text, const properties::Rating& rating);

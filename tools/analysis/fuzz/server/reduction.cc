@@ -20,7 +20,8 @@ class Reducer {
       : scenario_(scenario),
         fails_(fails),
         fixed_(options.keeps_script ? scenario::script_steps(scenario).size() : 0),
-        runs_left_(options.max_runs),
+        options_(options),
+        earlier_work_(options.count_work ? options.count_work() : 0),
         best_(make_identity_reduction(scenario, seed)) {}
 
   Reduction reduce() {
@@ -40,6 +41,11 @@ class Reducer {
  private:
   std::size_t removable() const { return best_.operations.size() - fixed_; }
 
+  bool has_budget() const {
+    return runs_ < options_.max_runs &&
+           (!options_.count_work || options_.count_work() - earlier_work_ < options_.max_work);
+  }
+
   // The remaining steps keep their start times.
   static void remove_operation(Reduction& reduction, std::size_t position) {
     auto& operations = reduction.operations;
@@ -53,8 +59,8 @@ class Reducer {
     const scenario::Scenario reduced = apply_reduction(scenario_, candidate);
     const std::uint64_t group_start = best_.seed / kSeedsPerGroup * kSeedsPerGroup;
     // A pass with several seeds follows one in which the current seed has failed.
-    for (std::uint64_t i = seed_count > 1 ? 1 : 0; i < seed_count && runs_left_ > 0; ++i) {
-      --runs_left_;
+    for (std::uint64_t i = seed_count > 1 ? 1 : 0; i < seed_count && has_budget(); ++i) {
+      ++runs_;
       candidate.seed = group_start + (best_.seed + i * kProfilesPerGroup) % kSeedsPerGroup;
       if (!fails_(reduced, candidate.seed)) continue;
       best_ = std::move(candidate);
@@ -86,7 +92,7 @@ class Reducer {
 
   bool remove_pair() {
     for (std::size_t second = fixed_ + 1; second < best_.operations.size(); ++second) {
-      for (std::size_t first = fixed_; first < second && runs_left_ > 0; ++first) {
+      for (std::size_t first = fixed_; first < second && has_budget(); ++first) {
         Reduction candidate = best_;
         remove_operation(candidate, second);
         remove_operation(candidate, first);
@@ -99,7 +105,9 @@ class Reducer {
   const scenario::Scenario& scenario_;
   const Predicate& fails_;
   std::size_t fixed_;  // the number of leading operations that must remain
-  std::uint64_t runs_left_;
+  const ReductionOptions& options_;
+  const std::uint64_t earlier_work_;
+  std::uint64_t runs_ = 0;
   Reduction best_;
 };
 

@@ -29,6 +29,10 @@ struct ReductionOptions {
   // Removing a step of a hand-written procedure would make it fail for another reason.
   bool keeps_script = false;
   std::uint64_t max_runs = 0;
+  // Optional. Returns the work of all runs so far, as Runner does. A few runs cost far more than
+  // most, so the reduction also ends when its own runs have done `max_work`.
+  std::function<std::uint64_t()> count_work = {};
+  std::uint64_t max_work = 0;
 };
 
 // Returns a reduction for which `fails` holds, possibly with another seed of the same profile.

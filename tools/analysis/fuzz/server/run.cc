@@ -2,6 +2,7 @@
 
 #include "models/operator/operator.h"
 #include "models/scenario/server_options.h"
+#include "tools/analysis/check/target.h"
 #include "tools/analysis/fuzz/server/property_checks.h"
 #include "tools/analysis/fuzz/server/random_faults.h"
 #include "tools/analysis/fuzz/server/script_runner.h"
@@ -139,6 +140,9 @@ class Execution {
 }  // namespace
 
 std::string make_check_goal(const std::string& check) { return "evaluated " + check; }
+std::string make_reachability_goal(const std::string& property) {
+  return "reached the goal '" + property + "'";
+}
 std::string make_operation_goal(const std::string& kind) {
   return "completed a step of kind " + kind;
 }
@@ -157,7 +161,7 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
   for (const auto& spec : scenario.operators) goals.push_back(make_operator_goal(spec.name.value));
   for (const auto& rule : list_fault_rules(scenario)) goals.push_back(make_fault_goal(rule));
   for (const scenario::CheckSpec& check : scenario.checks) {
-    if (check.modality != sim::Modality::sometimes) goals.push_back(make_check_goal(check.name()));
+    goals.push_back(make_check_goal(check.name()));
   }
   goals.push_back(make_check_goal(kTopologyRepliesAgree));
   if (is_generated) return goals;
@@ -177,6 +181,19 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
     goals.push_back(make_check_goal(cluster::kReplicasAgree));
   }
   return goals;
+}
+
+std::string describe_unexpected_goal(const scenario::Scenario& scenario, const std::string& dialect,
+                                     const std::set<std::string>& covered) {
+  for (const scenario::CheckSpec& check : scenario.checks) {
+    if (check.modality != sim::Modality::sometimes) continue;
+    const std::string goal = make_reachability_goal(check.name());
+    const bool is_wanted =
+        find_expectation(scenario, check, dialect) != scenario::Expectation::unreachable;
+    if (covered.contains(goal) == is_wanted) continue;
+    return is_wanted ? "no run " + goal : "a run " + goal + ", which should be unreachable";
+  }
+  return {};
 }
 
 Runner::Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries& binaries,
@@ -206,6 +223,7 @@ RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& req
   cluster_.simulation().set_hang_cpu_time(sim::milliseconds(request.horizon ? 250 : 1000));
   if (request.breakpoint) cluster_.simulation().set_hang_cpu_time(sim::seconds(3600));
   if (may_idle_) cluster_.advance({profile.below(sim::milliseconds(300).us)});
+  const std::uint64_t earlier_work = cluster_.simulation().event_count();
   RunContext context(scenario, compiled_, cluster_, request);
   const auto max_pause_us = sample<std::uint64_t>(profile, {100, 500, 2000, 20'000, 500'000});
   Execution(context, sim::microseconds(max_pause_us)).run();
@@ -217,6 +235,7 @@ RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& req
   }
   context.explain_violations();
   context.outcome.duration = context.elapsed();
+  work_ += cluster_.simulation().event_count() - earlier_work;
   for (const std::string& node : scenario.node_names()) {
     if (request.records) context.outcome.logs[node] = cluster_.log(node);
   }

@@ -73,8 +73,13 @@ struct RunOutcome {
 // Returns what some run must achieve for a search to pass, such as "completed the script".
 // The steps of a generated scenario need not succeed.
 std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario, bool is_generated);
+// Describes a `sometimes` property that the runs, which have achieved `covered`, do not confirm for
+// a binary of this dialect. Returns "" if there is none.
+std::string describe_unexpected_goal(const scenario::Scenario& scenario, const std::string& dialect,
+                                     const std::set<std::string>& covered);
 inline constexpr const char* kAnyStepGoal = "completed any step of the script";
 std::string make_check_goal(const std::string& check);
+std::string make_reachability_goal(const std::string& property);
 std::string make_step_goal(std::size_t index);
 std::string make_syntax_goal(std::size_t index);  // of a step that may fail
 std::string make_operation_goal(const std::string& kind);
@@ -88,12 +93,15 @@ class Runner {
   // REQUIRES: the seed is in the group, and `scenario` differs from the constructor's at most in
   // its script and faults.
   RunOutcome run(const scenario::Scenario& scenario, const RunRequest& request);
+  // Returns the deliveries and process activations of all runs, which do not depend on the machine.
+  std::uint64_t count_work() const { return work_; }
 
  private:
   scenario::CompiledScenario compiled_;
   cluster::ProcessCluster cluster_;
   bool may_idle_ = false;  // time can pass before a run without changing the initial state
   std::shared_ptr<const cluster::ProcessCluster::SavedState> start_;
+  std::uint64_t work_ = 0;
 };
 
 }  // namespace slotlab::fuzz::server

@@ -170,6 +170,12 @@ void RunContext::observe_command(const std::string& node, const protocol::Args& 
     for (std::size_t i = 3; i < args.size(); i += 2) observe_option(to_lower(args[i - 1]), args[i]);
   }
   if (args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CLUSTER RESET") update_id(node);
+  // In the model, and so without a script, a handshake that times out joins nothing.
+  if (scenario.script && args.size() > 3 && to_upper(args[0] + " " + args[1]) == "CLUSTER MEET") {
+    for (const cluster::Endpoint& peer : cluster.endpoints()) {
+      if (peer.address() == args[2] + ":" + args[3]) monitor.record_link({node, peer.name});
+    }
+  }
 }
 
 void RunContext::update_id(const std::string& node) {

@@ -15,9 +15,7 @@ std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is
                                   kValidRedirections,       cluster::kNoUndoneFailover,
                                   cluster::kValidElections, cluster::kReplicasAgree,
                                   cluster::kStateOk,        scenario::kNoAccidentalMerge};
-  for (const scenario::CheckSpec& check : scenario.checks) {
-    if (check.modality != sim::Modality::sometimes) checks.insert(check.name());
-  }
+  for (const scenario::CheckSpec& check : scenario.checks) checks.insert(check.name());
   for (const scenario::ScriptStep& step : scenario::script_steps(scenario)) {
     const auto* send = std::get_if<scenario::SendAction>(&step.action);
     if (send != nullptr && send->assertion) checks.insert(kScriptAssertion);
@@ -47,8 +45,8 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
         {"outages-ignored", "an outage that ends is reported only with --fail-on transient"});
   }
   if (options.scenario) {
-    list.push_back({"model-settings-ignored",
-                    "'sometimes' and the model's rules and bounds do not apply to random runs"});
+    list.push_back(
+        {"model-settings-ignored", "the model's rules and bounds do not apply to random runs"});
     const bool has_keys = std::ranges::any_of(
         options.scenario->nodes, [](const scenario::NodeSpec& node) { return !node.keys.empty(); });
     const std::vector<std::string> checks = list_checks(*options.scenario, false);

@@ -1,6 +1,8 @@
 // The steps of a script that act on a node's process, address, files or log.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/excerpt.h"
 #include "tools/analysis/fuzz/server/script_runner.h"
@@ -11,6 +13,8 @@ namespace {
 constexpr sim::Duration kNodePollInterval = sim::milliseconds(1);
 // SOURCE: Kubernetes, the default of terminationGracePeriodSeconds.
 constexpr sim::Duration kGracePeriod = sim::seconds(30);
+// A longer log may have lost its beginning; see Simulation::output().
+constexpr std::size_t kMaxLogBytes = std::size_t{4} << 20;
 
 }  // namespace
 
@@ -96,6 +100,14 @@ std::map<std::string, std::size_t> ScriptRunner::measure_logs() const {
 }
 
 void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
+  if (list_patterns(log.assertion.text).empty()) return skip(task, kNoOldId);
+  for (const std::string& node : log.nodes) {
+    if (log.assertion.test != oper::Condition::Test::lacks) break;
+    const auto level = cluster::query_setting(context_.cluster, node, "loglevel");
+    if (level == "warning" || level == "nothing") {
+      return skip(task, fmt::format("the log level of {} may hide the line", node));
+    }
+  }
   task.open_parts = log.nodes.size();
   for (const std::string& node : log.nodes) {
     const std::size_t start = log_positions_.at(log.since).at(node);
@@ -106,14 +118,18 @@ void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
 void ScriptRunner::search_log(Task& task, const scenario::LogAction& log, const std::string& node,
                               std::size_t start, std::size_t next) {
   const std::string& text = context_.cluster.log(node);
+  if (text.size() >= kMaxLogBytes) return skip(task, "the log of " + node + " exceeds 4 MiB");
   const auto read = [&](std::size_t from, std::size_t to) {
     return context_.binding.replace_ids_with_names(text.substr(from, to - from));
   };
   oper::Condition condition = log.assertion;
   condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
+  const std::vector<std::string> patterns = list_patterns(log.assertion.text);
   std::optional<std::string> match;
   for (std::size_t end = 0; !match && (end = text.find('\n', next)) != text.npos; next = end + 1) {
-    if (contains_pattern(read(next, end), condition.text)) match = read(next, end);
+    const std::string_view line = std::string_view(text).substr(next, end - next);
+    const auto is_found = [&](const std::string& each) { return contains_pattern(line, each); };
+    if (std::ranges::any_of(patterns, is_found)) match = read(next, end);
   }
   const bool is_wanted = condition.test == oper::Condition::Test::contains;
   if (match && is_wanted) {

@@ -46,6 +46,11 @@ bool is_syntax_error(const std::string& error) {
       is_part);
 }
 
+bool is_name_character(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
+         c == '-';
+}
+
 std::string find_last_line(const std::string& output) {
   std::vector<std::string_view> lines = split(output, '\n');
   std::erase(lines, "");
@@ -141,6 +146,22 @@ std::string ScriptRunner::expand_placeholders(std::string text) const {
   return text;
 }
 
+std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) const {
+  const std::string literal = expand_placeholders(text);
+  if (literal.find(".old.id>") != std::string::npos) return {};
+  std::string with_ids;
+  for (std::size_t start = 0; start < literal.size();) {
+    std::size_t end = start;
+    while (end < literal.size() && is_name_character(literal[end])) ++end;
+    if (literal.compare(end, 4, ".old") == 0) end += 4;
+    const std::string word = literal.substr(start, std::max<std::size_t>(end - start, 1));
+    const protocol::NodeId node = context_.binding.nodes.by_name(word);
+    with_ids += node == protocol::kNoNode ? word : context_.binding.nodes[node].id;
+    start += word.size();
+  }
+  return {literal, with_ids};
+}
+
 void ScriptRunner::execute(Task& task, const scenario::SendAction& send) {
   count(classify_command(send.command));
   task.open_parts = send.nodes.size();
@@ -169,9 +190,18 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
   if (!send.assertion) return finish_part(task, result.status == Status::ok ? "" : outcome);
   oper::Condition condition = *send.assertion;
   condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
-  const bool matches = oper::matches(result, condition, epochs_);
-  // A redirection or a rejected command would satisfy any negative condition.
   using Test = oper::Condition::Test;
+  bool matches = oper::matches(result, condition, epochs_);
+  // The name A is a part of A1 and A.old, so a search for it needs the IDs.
+  if (reply && (condition.test == Test::contains || condition.test == Test::lacks)) {
+    const std::vector<std::string> patterns = list_patterns(send.assertion->text);
+    if (patterns.empty()) return skip(task, kNoOldId);
+    const auto is_found = [text = oper::flatten_reply(*reply)](const std::string& pattern) {
+      return text.find(pattern) != std::string::npos;
+    };
+    matches = std::ranges::any_of(patterns, is_found) == (condition.test == Test::contains);
+  }
+  // A redirection or a rejected command would satisfy any negative condition.
   const bool is_vacuous = result.status == Status::error &&
                           (condition.test == Test::lacks || condition.test == Test::is_not);
   if (matches && !is_vacuous) return finish_part(task);
@@ -189,7 +219,7 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
 
 void ScriptRunner::fail_assertion(Task& task, const std::string& assertion,
                                   const std::string& outcome) {
-  context_.report({kScriptAssertion, assertion,
+  context_.report({kScriptAssertion, task.name + ", " + assertion,
                    fmt::format("{} asserts '{}', but {}", task.name, assertion, outcome)});
   finish_part(task, "its assertion failed");
 }
@@ -249,11 +279,10 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
       if (moves_slots(tool->args.front())) task.is_undisturbed = other.is_undisturbed = false;
     }
   }
-  std::vector<std::string> nodes;
   for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
-    if (std::ranges::count(args, node.address()) > 0) nodes.push_back(node.name);
+    if (std::ranges::count(args, node.address()) > 0) task.nodes.push_back(node.name);
   }
-  context_.timeline.record_tool_start(subcommand, nodes);
+  context_.timeline.record_tool_start(subcommand, task.nodes);
   args.emplace_back("--cluster-yes");
   count(subcommand.ends_with("-node") ? "membership" : subcommand);
   context_.record({.kind = sim::EventKind::step, .actor = task.name, .args = args},
@@ -313,6 +342,9 @@ void ScriptRunner::wait_for_tool(Task& task) {
   const std::string& subcommand =
       std::get<scenario::CliAction>(steps_[task.index].action).args.front();
   context_.timeline.record_tool_end(subcommand);
+  if (status.exit_status == 0 && (subcommand == "create" || subcommand == "add-node")) {
+    context_.monitor.record_link(task.nodes);
+  }
   if (status.exit_status == 0) note_open_slots(task, subcommand, status.output);
   finish_part(task, status.exit_status == 0 ? "" : outcome);
 }

@@ -10,6 +10,7 @@
 namespace slotlab::fuzz::server {
 
 inline constexpr const char* kScriptGoal = "completed the script";
+inline constexpr const char* kNoOldId = "the node has no previous ID";
 
 class ScriptRunner {
  public:
@@ -30,7 +31,9 @@ class ScriptRunner {
     std::size_t open_parts = 1;
     std::string error = {};
     std::unique_ptr<ActorGroup> procedure = {};
-    // For a tool: the slots that it need not close, and whether it could have done its work alone.
+    // For a tool: the nodes that it is given, the slots that it need not close, and whether it
+    // could have done its work alone.
+    std::vector<std::string> nodes = {};
     std::set<protocol::Slot> foreign_slots = {};
     bool is_undisturbed = true;
   };
@@ -70,6 +73,10 @@ class ScriptRunner {
   // Counts an atomic migration as completed once the destination's shard claims the slot.
   void watch_migration(const Task& task, const scenario::MigrateAction& migrate);
   std::string expand_placeholders(std::string text) const;
+  // Returns the texts that `contains TEXT` looks for in a server's output: TEXT as written, and
+  // with the ID of each node that it names. Returns none if it has the old ID of a node that has
+  // none.
+  std::vector<std::string> list_patterns(const std::string& text) const;
 
   RunContext& context_;
   const std::vector<scenario::ScriptStep>& steps_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "models/protocol/key_slot.h"
@@ -67,19 +68,6 @@ const char* describe_reason(Change::Reason reason) {
 }
 
 }  // namespace
-
-bool contains_slot(const SlotRanges& slots, protocol::Slot slot) {
-  return std::ranges::any_of(
-      slots, [&](protocol::SlotRange range) { return range.first <= slot && slot <= range.last; });
-}
-
-bool contains_slot(const std::vector<protocol::OpenSlot>& slots, protocol::Slot slot) {
-  return std::ranges::count(slots, slot, &protocol::OpenSlot::slot) > 0;
-}
-
-bool is_claimed(const SharedView& view, protocol::Slot slot) {
-  return view && contains_slot(view->myself().slots, slot);
-}
 
 Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
                    const std::vector<std::string>& keys)
@@ -159,7 +147,16 @@ void Timeline::join_clusters(const Node& a, const Node& b) {
 
 void Timeline::record_request(const std::string& name, const protocol::Args& args) {
   Node& node = *find_node(name);
-  add(node, {.kind = Change::Kind::request, .args = args});
+  const std::string command = to_upper(args[0]);
+  const bool is_flush = command.starts_with("FLUSH");
+  std::vector<std::string> keys;
+  if (is_flush || command == "DEL" || command == "UNLINK") {
+    observe_keys(node, kEverySlot);
+    std::ranges::copy_if(node.keys, std::back_inserter(keys), [&](const std::string& key) {
+      return is_flush || std::ranges::count(args, key) > 0;
+    });
+  }
+  add(node, {.kind = Change::Kind::request, .keys = keys, .args = args});
   if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
   node.requests.push_back(to_upper(args[1]));
   if (node.requests.back() != "MEET" || args.size() < 4) return;

@@ -3,6 +3,7 @@
 // rewrites with each change, so a node need not reply. Valkey saves SETSLOT slightly later.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -17,10 +18,19 @@ namespace slotlab::fuzz::server {
 using cluster::SlotRanges;
 using SharedView = std::shared_ptr<const properties::LocalView>;
 
-bool contains_slot(const SlotRanges& slots, protocol::Slot slot);
-bool contains_slot(const std::vector<protocol::OpenSlot>& slots, protocol::Slot slot);
+inline bool contains_slot(const SlotRanges& slots, protocol::Slot slot) {
+  return std::ranges::any_of(
+      slots, [&](protocol::SlotRange range) { return range.first <= slot && slot <= range.last; });
+}
+
+inline bool contains_slot(const std::vector<protocol::OpenSlot>& slots, protocol::Slot slot) {
+  return std::ranges::count(slots, slot, &protocol::OpenSlot::slot) > 0;
+}
+
 // Returns true if the view's own node claims the slot. `view` may be null.
-bool is_claimed(const SharedView& view, protocol::Slot slot);
+inline bool is_claimed(const SharedView& view, protocol::Slot slot) {
+  return view && contains_slot(view->myself().slots, slot);
+}
 
 struct Change {
   enum class Kind : std::uint8_t {
@@ -67,7 +77,7 @@ struct Change {
   Reason reason = Reason::other;
   std::string text = {};  // for the trace; empty if another event shows the change
   // For a promotion, the keys that only `peer` stores. For a release, a closure or a follow, those
-  // of `slots` that `node` has stored and `peer` does not.
+  // of `slots` that `node` has stored and `peer` does not. For a request, those that it deletes.
   std::vector<std::string> keys = {};
   protocol::Args args = {};
   // At the time of the change:

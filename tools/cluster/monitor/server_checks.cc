@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "models/properties/violation.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/script.h"
 #include "sim/base/text.h"
@@ -78,6 +79,7 @@ struct TopologyComparison {
   const properties::NodeSnapshot& node;
   const char* command;
   std::optional<Violation> violation = {};
+  std::optional<Violation> lost_shard = {};  // a difference in a shard without a running node
 
   void compare(const char* aspect, const std::string& id, const std::string& actual,
                const std::string& expected) {
@@ -105,11 +107,13 @@ void compare_shard(TopologyComparison& comparison, const Reply& shard,
     actual.emplace(to_slot_number(bounds[i]), to_slot_number(bounds[i + 1]));
   }
   std::vector<std::string> members;
+  bool is_lost = true;
   for (const Reply& member : find_field(shard, "nodes").items) {
     const protocol::NodeLine* line = comparison.find_node(find_field(member, "id").text);
     if (line == nullptr) return;
     members.push_back(line->id);
     listed.insert(line->id);
+    is_lost = is_lost && line->fail;
     expected.merge(to_reported_ranges(*line));
     comparison.compare("role", line->id, "role " + find_field(member, "role").text,
                        line->replica ? "role replica" : "role master");
@@ -117,7 +121,21 @@ void compare_shard(TopologyComparison& comparison, const Reply& shard,
     comparison.compare("health", line->id, is_failed ? "a failure" : "no failure",
                        line->fail ? "a failure" : "no failure");
   }
-  comparison.compare_slots("the shard [" + join_with_spaces(members) + "]", actual, expected);
+  const std::string name = "the shard [" + join_with_spaces(members) + "]";
+  if (!is_lost || !actual.empty() || expected.empty()) {
+    return comparison.compare_slots(name, actual, expected);
+  }
+  // No client can use these slots anyway. SOURCE: Redis 8.8.0, clusterGetMasterFromShard.
+  TopologyComparison lost{comparison.node, comparison.command};
+  lost.compare_slots(name, actual, expected);
+  const properties::Rating rating = properties::classify({.subject = "its slots",
+                                                          .holder = members.front(),
+                                                          .holder_was_master = true,
+                                                          .holder_is_gone = true,
+                                                          .is_only_copy = true});
+  comparison.lost_shard = lost.violation;
+  comparison.lost_shard->explanation += ", because " + rating.excuse;
+  comparison.lost_shard->severity = rating.severity;
 }
 
 using NodesById = std::map<std::string, const properties::NodeSnapshot*>;
@@ -203,7 +221,7 @@ std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node
   for (const protocol::NodeLine& line : node.view->nodes) {
     if (!listed.contains(line.id)) comparison.compare_slots(line.id, {}, to_reported_ranges(line));
   }
-  return comparison.violation;
+  return comparison.violation ? comparison.violation : comparison.lost_shard;
 }
 
 std::optional<Violation> check_failure_flags(const properties::ClusterSnapshot& snapshot) {

@@ -244,7 +244,10 @@ bool PropertyChecks::is_healthy() {
     if (evaluate(check, members).verdict != Verdict::violated) continue;
     if (check.name() != "no-key-loss" || rate(check.name(), members).excuse.empty()) return false;
   }
-  return check_topology(members).empty() &&
+  const auto is_permanent = [](const Violation& each) {
+    return each.severity == sim::Severity::permanent;
+  };
+  return std::ranges::none_of(check_topology(members), is_permanent) &&
          context_.monitor.check_state(members, list_checked_slots(context_, members))
              .violations.empty();
 }

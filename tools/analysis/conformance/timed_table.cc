@@ -50,6 +50,10 @@ cluster:
       {"stale-replica", four,
        "A1: CONFIG SET cluster-replica-validity-factor 1; partition A A1; sleep 3000; kill A; "
        "sleep 3200; look A1; A1: CLUSTER FAILOVER FORCE; wait 2 A1 is master"},
+      {"failover-disabled", four,
+       "A1: CONFIG SET cluster-replica-no-failover yes; sleep 1200; look B; kill A; sleep 3200; "
+       "look A1; A1: CONFIG SET cluster-replica-no-failover no; wait 4 A1 is master; sleep 1200; "
+       "look A1 B"},
       {"election-times-out", four,
        "kill A; wait 3 A1 sees A fail; partition A1 B C; sleep 3500; look A1; sleep 3200; look A1"},
       {"setslot-times-out", four,
@@ -78,6 +82,11 @@ cluster:
            copy + "KEYS {b}1; sleep 8000; " + read_info("A", "migrate_cached_sockets") +
            "sleep 5000; " + read_info("A", "migrate_cached_sockets") +
            read_info("B", "connected_clients")},
+      {"migrate-connection-fails", four,
+       open + copy + "KEYS {b}1; " + read_info("B", "connected_clients") +
+           "pause B; A/&1: MIGRATE %B.ip %B.port {b}1 0 300; sleep 450; reply &1; resume B; "
+           "sleep 300; " +
+           read_info("A", "migrate_cached_sockets") + read_info("B", "connected_clients")},
       {"migrate-passwords", four,
        open + "A: CONFIG SET slowlog-log-slower-than 0; " + copy + "AUTH secret KEYS {b}1; " +
            last_logged + "B: ACL SETUSER u on >secret ~* +@all; " + copy +

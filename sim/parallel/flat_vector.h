@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstring>
 #include <memory>
 #include <type_traits>
 
@@ -49,7 +50,7 @@ class FlatVector {
  private:
   __attribute__((noinline)) void reserve(std::size_t capacity) {
     auto larger = std::make_unique_for_overwrite<T[]>(capacity);
-    std::copy(begin(), end(), larger.get());
+    if (size_ > 0) std::memcpy(larger.get(), data_.get(), size_ * sizeof(T));
     data_ = std::move(larger);
     capacity_ = capacity;
   }

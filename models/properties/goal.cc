@@ -30,8 +30,7 @@ struct Token {
 };
 
 bool is_word_char(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-         c == '-' || c == '\'' || c == ':' || c == '{' || c == '}';
+  return is_name_character(c) || c == '\'' || c == ':' || c == '{' || c == '}';
 }
 
 std::vector<Token> tokenize(std::string_view text) {

@@ -270,9 +270,7 @@ SlotRange read_range(const Value& value, const std::string& token) {
 Sourced<std::string> read_name(const Key& key, const MapReader& map, std::size_t i) {
   const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
   bool valid = !key.text.empty() && key.text.size() <= 16 && is_letter(key.text[0]);
-  for (char c : key.text) {
-    valid = valid && (is_letter(c) || (c >= '0' && c <= '9') || c == '-' || c == '_');
-  }
+  valid = valid && std::ranges::all_of(key.text, is_name_character);
   // Scenarios from `diagnose` name their nodes HOST:PORT.
   if (const auto colon = key.text.rfind(':'); colon != std::string::npos) {
     valid = protocol::is_host(key.text) && read_number<std::uint16_t>(key.text.substr(colon + 1));

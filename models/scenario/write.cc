@@ -12,13 +12,13 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/script.h"
+#include "sim/base/text.h"
 
 namespace slotlab::scenario {
 
 std::string format_scalar(const std::string& text) {
   const bool is_plain = std::all_of(text.begin(), text.end(), [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == ' ' ||
-           c == '-' || c == '_' || c == '.';
+    return is_name_character(c) || c == ' ' || c == '.';
   });
   const bool edge = text.empty() || text.front() == ' ' || text.front() == '-' ||
                     text.front() == '.' || text.back() == ' ';

@@ -87,6 +87,11 @@ void replace_all(std::string& text, std::string_view from, std::string_view to) 
   }
 }
 
+bool is_name_character(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
+         c == '-';
+}
+
 bool is_control(char c) {
   const auto byte = static_cast<std::uint8_t>(c);
   return byte < 0x20 || byte == 0x7f;

@@ -53,6 +53,8 @@ std::vector<std::string_view> split_whitespace(std::string_view text);
 // Replaces each occurrence of `from`, left to right. REQUIRES: `from` is not empty.
 void replace_all(std::string& text, std::string_view from, std::string_view to);
 
+// Whether the byte is an ASCII letter, a digit, '_' or '-', as in the name of a node.
+bool is_name_character(char c);
 // Whether the byte is an ASCII control character: 0x00 to 0x1f, or 0x7f.
 bool is_control(char c);
 

@@ -17,6 +17,11 @@ const std::vector<ServerFailure>& Cluster::failures() {
   return kNoFailures;
 }
 
+std::string Cluster::find_name(const std::string& address) const {
+  const auto it = std::ranges::find(endpoints(), address, &Endpoint::address);
+  return it == endpoints().end() ? "" : it->name;
+}
+
 std::size_t Cluster::find_fault_target(const std::string& node) const {
   const auto it = std::ranges::find(endpoints(), node, &Endpoint::name);
   if (it == endpoints().end()) throw FaultError("unknown node '" + node + "'");

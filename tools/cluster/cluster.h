@@ -173,6 +173,8 @@ class Cluster {
   // timeout; to judge a run, use await_quiescence().
   virtual bool wait_until_stable(sim::Duration limit) = 0;
 
+  // Returns the name of the node that now has the address "IP:PORT", or "" if there is none.
+  std::string find_name(const std::string& address) const;
   // Returns the position of a node in endpoints(). ERRORS: throws FaultError if there is none.
   std::size_t find_fault_target(const std::string& node) const;
 };

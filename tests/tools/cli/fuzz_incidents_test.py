@@ -216,6 +216,9 @@ def test_name_does_not_match_a_longer_one(run, node, status):
 
 def test_lacks_is_never_vacuous(run, slotlab, live_options, write_file):
     run("{log: B, assert: lacks FAIL}", servers="options: {loglevel: warning}", status=3)
+    levels = [f"{{to: B, send: CONFIG SET loglevel {level}}}" for level in ("warning", "notice")]
+    run(*levels, "{log: B, assert: lacks FAIL}", status=3)
+    run(levels[0], "{crash: B}", "{log: B, assert: lacks FAIL}", "{restart: B}", status=3)
     run("{log: B, assert: lacks <A.old.id>}", status=3)
     for text in ("<A.ID>", "<Z.id>"):
         path = write_file(f"{CLUSTER}script: [{{log: B, assert: lacks {text}}}]\n")
@@ -230,3 +233,20 @@ def test_command_that_deletes_nothing_is_no_cause(run):
     steal = [f"{{to: B, send: CLUSTER SETSLOT 3300 {rest}}}" for rest in ("IMPORTING A", "NODE B")]
     report = run(*steal, "{to: C, send: FLUSHALL, after: 1s}", status=1)
     assert "FLUSHALL" not in str(report["findings"][0]["cause"])
+
+
+def test_refused_removal_leaves_the_node_a_member(run):
+    cluster = "title: t\ncluster:\n  A: {slots: [0-16383], keys: {3300: [b]}}\n  X: {epoch: 0}\n"
+    refused = "{cli: del-node A <A.id>, on-error: continue}"
+    run("{cli: del-node A <X.id>}", refused, "{to: X, send: CLUSTER ADDSLOTS 0}", cluster=cluster)
+
+
+def test_keys_that_were_migrated_are_not_missing_writes_of_a_replica(run):
+    steps = ["{migrate: 3300, to: B, last-step: 3}", "{to: A1, send: CLUSTER FAILOVER, after: 1s}"]
+    report = run(*steps, "{to: B, send: FLUSHALL, after: 1s}", status=1)
+    assert report["findings"][0]["cause"] == "B received FLUSHALL."
+
+
+def test_master_without_a_replica_may_be_lost(run):
+    """Redis 8.8.0 then omits its slots from CLUSTER SHARDS."""
+    run("{crash: B}")

@@ -21,6 +21,11 @@ using properties::SnapshotResult;
 
 constexpr const char* kUnknownKeys = "the keys of a node are unknown";
 
+bool hides_notices(std::string_view option, std::string_view value) {
+  return equals_ignore_case(option, "loglevel") &&
+         (equals_ignore_case(value, "warning") || equals_ignore_case(value, "nothing"));
+}
+
 bool is_member(const std::string& name, const ClusterSnapshot& members) {
   return std::ranges::count(members.nodes, name, &NodeSnapshot::name) > 0;
 }
@@ -115,6 +120,12 @@ Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario)
     : cluster_(cluster), scenario_(scenario), history_(cluster, scenario) {
   for (const scenario::NodeSpec& node : scenario.nodes) {
     if (!node.joined) unjoined_.insert(node.name.value);
+    for (const auto* options : {&scenario.servers.options, &node.options}) {
+      for (const scenario::ServerOption& option : *options) {
+        if (hides_notices(option.name.value, option.value))
+          incomplete_logs_.insert(node.name.value);
+      }
+    }
   }
   if (unjoined_.size() == scenario.nodes.size()) unjoined_.clear();
 }
@@ -123,7 +134,17 @@ void Monitor::record_command(const std::string& node, const protocol::Args& args
   if (args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CLUSTER FORGET") {
     has_forgotten_node_ = true;
   }
+  if (args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CONFIG SET") {
+    for (std::size_t i = 3; i < args.size(); i += 2) {
+      if (hides_notices(args[i - 1], args[i])) incomplete_logs_.insert(node);
+    }
+  }
   history_.record_command(node, args);
+}
+
+bool Monitor::has_incomplete_log(const std::string& node) {
+  return incomplete_logs_.contains(node) ||
+         hides_notices("loglevel", query_setting(cluster_, node, "loglevel").value_or(""));
 }
 
 void Monitor::record_removal(const std::string& node) {
@@ -352,8 +373,7 @@ CheckResults Monitor::check_failovers() {
   CheckResults results;
   add(results, kNoUndoneFailover, history_.undone_failover());
   for (const Endpoint& node : cluster_.endpoints()) {
-    const auto level = query_setting(cluster_, node.name, "loglevel");
-    if (level != "warning" && level != "nothing") continue;
+    if (!has_incomplete_log(node.name)) continue;
     results.unchecked.insert(
         fmt::format("{} and {}: the log level is too high", kValidElections, kNoUndoneFailover));
     return results;

@@ -48,6 +48,8 @@ class Monitor {
   // Call before the nodes.conf of a node that is down is deleted. Its present identity remains in
   // snapshots as a permanently down node.
   void record_new_identity(const std::string& node);
+  // Whether the log level of the node has at any time been too high for notices.
+  bool has_incomplete_log(const std::string& node);
   History& history() { return history_; }
   const History& history() const { return history_; }
 
@@ -87,7 +89,7 @@ class Monitor {
   Cluster& cluster_;
   const scenario::Scenario& scenario_;
   History history_;
-  std::set<std::string> unjoined_, removed_;
+  std::set<std::string> unjoined_, removed_, incomplete_logs_;
   std::vector<std::vector<std::string>> links_;
   std::vector<properties::NodeSnapshot> old_identities_;
   bool has_forgotten_node_ = false;

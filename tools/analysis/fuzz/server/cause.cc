@@ -14,9 +14,6 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-// The reply to a write can arrive this much later than the change that loses it.
-constexpr sim::Duration kMaxReplyLatency = sim::milliseconds(60);
-
 class CauseFinder {
  public:
   using Kind = Change::Kind;
@@ -191,6 +188,15 @@ class CauseFinder {
                  "A node does not learn the new address of another", ""};
   }
 
+  bool has_running_majority(const properties::LocalView& view) const {
+    int balance = 0;
+    for (const protocol::NodeLine& line : view.nodes) {
+      if (line.slots.empty()) continue;
+      balance += std::ranges::count(running_, timeline_.find_name(line.id), &Node::name) ? 1 : -1;
+    }
+    return balance > 0;
+  }
+
   Match explain_missing_failover(protocol::Slot slot) const {
     for (const Node* replica : running_) {
       const protocol::NodeLine* const owner = replica->view->find_owner(slot);
@@ -209,6 +215,10 @@ class CauseFinder {
       if (!owner->fail) {
         return make("no majority of the masters reports the failure",
                     "A failure is not confirmed by a majority", "");
+      }
+      if (!has_running_majority(*replica->view)) {
+        return make("no majority of the masters is running to elect it",
+                    "A failover lacks a majority", "");
       }
       if (replica->sync != Change::Sync::done) {
         return make("it has not synced since its restart or its change of master",
@@ -332,14 +342,17 @@ class CauseFinder {
   // The assertion or the function identifies such a failure. This adds what led to it.
   Match explain_server_failure() const {
     const std::string node = violation_.explanation.substr(0, violation_.explanation.find(':'));
+    std::vector<std::string> events;  // the last ones, oldest first
     for (const Change& change : std::views::reverse(changes_)) {
       if (change.node != node || (change.text.empty() && change.args.empty())) continue;
-      const std::string text =
-          change.text.empty() ? fmt::format("{} receives {}", node, join_with_spaces(change.args))
-                              : change.text;
-      return Cause{fmt::format("The last event on {} is: {}.", node, text), "", ""};
+      events.insert(events.begin(),
+                    change.text.empty()
+                        ? fmt::format("{} receives {}", node, join_with_spaces(change.args))
+                        : change.text.substr(0, change.text.find_last_not_of('.') + 1));
+      if (events.size() == 3) break;
     }
-    return {};
+    if (events.empty()) return {};
+    return Cause{fmt::format("Just before, {}.", fmt::join(events, "; ")), "", ""};
   }
 
   const Timeline& timeline_;

@@ -82,12 +82,13 @@ class MechanismMatcher {
   const Change* find_last(const std::string& node, Kind kind) const {
     return find_last([&](const Change& each) { return each.kind == kind && each.node == node; });
   }
+  bool is_claim(const Change& change, const std::string& node) const {
+    return (change.kind == Kind::gain || change.kind == Kind::promotion) && change.node == node &&
+           contains_slot(change.slots, slot_);
+  }
   // Returns the change by which a node last came to claim the slot.
   const Change* find_claim(const std::string& node) const {
-    return find_last([&](const Change& each) {
-      return (each.kind == Kind::gain || each.kind == Kind::promotion) && each.node == node &&
-             contains_slot(each.slots, slot_);
-    });
+    return find_last([&](const Change& each) { return is_claim(each, node); });
   }
   const Change* find_last_gain() const {
     return find_last([&](const Change& each) {
@@ -105,12 +106,21 @@ class MechanismMatcher {
   }
   static protocol::Epoch get_epoch(const Change& change) { return change.after->myself().epoch; }
   bool has_keys() const {
+    // A change of owner cannot lose a write that is made later.
+    if (damage_.write && damage_.write->time > change_.time + kMaxReplyLatency &&
+        (change_.kind == Kind::release || change_.kind == Kind::promotion)) {
+      return false;
+    }
     return std::ranges::any_of(change_.keys, [&](const std::string& key) {
       return damage_.key.empty() ? protocol::key_slot(key) == slot_ : key == damage_.key;
     });
   }
+  // Whether the node acknowledged the lost write, and did so before it claimed the slot again.
   bool has_acknowledged(const std::string& node) const {
-    return damage_.write && damage_.write->node == node;
+    return damage_.write && damage_.write->node == node &&
+           std::none_of(&change_ + 1, changes_.data() + changes_.size(), [&](const Change& each) {
+             return is_claim(each, node) && each.time <= damage_.write->time;
+           });
   }
 
   Match match_promotion() const {
@@ -283,8 +293,8 @@ class MechanismMatcher {
       return undo("The end of an import undoes a failover", make_finding_entry(7),
                   "completed an import and bumped its epoch");
     }
-    if (bump->kind == Kind::promotion) {
-      return undo("An election and a takeover choose the same epoch", "", "was itself promoted");
+    if (bump->kind == Kind::promotion || bump->reason == Reason::takeover) {
+      return undo("A promotion of the old master undoes a failover", "", "was itself promoted");
     }
     if (bump->reason == Reason::collision) {
       return undo("An epoch collision undoes a failover", "", "resolved an epoch collision");
@@ -307,7 +317,8 @@ class MechanismMatcher {
                   std::to_string(epoch));
     }
     const protocol::NodeLine* const source = change_.after->find_owner(slot_);
-    if (source->epoch <= epoch && is_after(find_request(change_.node, "MIGRATESLOTS"), &gain)) {
+    if (source != nullptr && source->epoch <= epoch &&
+        is_after(find_request(change_.node, "MIGRATESLOTS"), &gain)) {
       return make("A stale heartbeat ends a handoff", make_finding_entry(18),
                   "{node} was migrating slot {slot} back to {peer}, and took an old heartbeat for "
                   "the takeover. It deleted the keys, and {peer} never took the slot.");

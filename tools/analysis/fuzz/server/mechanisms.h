@@ -15,6 +15,9 @@ using cluster::Cause;
 inline constexpr const char* kCampaignEntry = "docs/campaign.md";
 std::string make_finding_entry(int number);
 
+// The reply to a write can arrive this much later than the change that loses it.
+inline constexpr sim::Duration kMaxReplyLatency = sim::milliseconds(60);
+
 // The object of a violation, as far as it is known.
 struct Damage {
   protocol::Slot slot = 0;

@@ -45,8 +45,21 @@ sim::process::LatencyProfile sample_latency(sim::Random& random) {
   return profile;
 }
 
+// SOURCE: Redis 8.8.0, clusterHandleSlaveMigration, with the default cluster-migration-barrier.
+bool may_migrate_replica(const scenario::Scenario& scenario) {
+  bool has_orphan = false, has_spare = false;
+  for (const scenario::NodeSpec& master : scenario.nodes) {
+    const auto replicas = std::ranges::count_if(scenario.nodes, [&](const auto& node) {
+      return node.replica_of && node.replica_of->value == master.name.value;
+    });
+    has_orphan = has_orphan || (replicas == 0 && !master.slots.empty());
+    has_spare = has_spare || replicas > 1;
+  }
+  return has_orphan && has_spare;
+}
+
 bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& cluster) {
-  return scenario.views.empty() &&
+  return scenario.views.empty() && !may_migrate_replica(scenario) &&
          properties::evaluate_property("unique-epochs", cluster.snapshot()).verdict ==
              sim::Verdict::holds;
 }

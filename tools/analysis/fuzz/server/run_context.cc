@@ -172,9 +172,8 @@ void RunContext::observe_command(const std::string& node, const protocol::Args& 
   if (args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CLUSTER RESET") update_id(node);
   // In the model, and so without a script, a handshake that times out joins nothing.
   if (scenario.script && args.size() > 3 && to_upper(args[0] + " " + args[1]) == "CLUSTER MEET") {
-    for (const cluster::Endpoint& peer : cluster.endpoints()) {
-      if (peer.address() == args[2] + ":" + args[3]) monitor.record_link({node, peer.name});
-    }
+    const std::string peer = cluster.find_name(args[2] + ":" + args[3]);
+    if (!peer.empty()) monitor.record_link({node, peer});
   }
 }
 

@@ -103,8 +103,7 @@ void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
   if (list_patterns(log.assertion.text).empty()) return skip(task, kNoOldId);
   for (const std::string& node : log.nodes) {
     if (log.assertion.test != oper::Condition::Test::lacks) break;
-    const auto level = cluster::query_setting(context_.cluster, node, "loglevel");
-    if (level == "warning" || level == "nothing") {
+    if (context_.monitor.has_incomplete_log(node)) {
       return skip(task, fmt::format("the log level of {} may hide the line", node));
     }
   }

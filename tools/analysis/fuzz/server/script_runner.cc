@@ -46,11 +46,6 @@ bool is_syntax_error(const std::string& error) {
       is_part);
 }
 
-bool is_name_character(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-         c == '-';
-}
-
 std::string find_last_line(const std::string& output) {
   std::vector<std::string_view> lines = split(output, '\n');
   std::erase(lines, "");
@@ -264,8 +259,7 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
   const std::string& subcommand = cli.args.front();
   if (subcommand == "del-node") {
     const protocol::NodeId removed = context_.binding.nodes.by_id(args.back());
-    context_.monitor.record_removal(
-        removed == protocol::kNoNode ? "" : context_.binding.nodes[removed].name);
+    if (removed != protocol::kNoNode) task.removed_node = context_.binding.nodes[removed].name;
   } else {
     context_.monitor.history().observe_all();
   }
@@ -342,6 +336,10 @@ void ScriptRunner::wait_for_tool(Task& task) {
   const std::string& subcommand =
       std::get<scenario::CliAction>(steps_[task.index].action).args.front();
   context_.timeline.record_tool_end(subcommand);
+  // The tool refuses an unknown node, and one that has slots, before it changes anything.
+  const bool is_refused =
+      status.exit_status == 1 && status.output.find("FORGET") == std::string::npos;
+  if (subcommand == "del-node" && !is_refused) context_.monitor.record_removal(task.removed_node);
   if (status.exit_status == 0 && (subcommand == "create" || subcommand == "add-node")) {
     context_.monitor.record_link(task.nodes);
   }

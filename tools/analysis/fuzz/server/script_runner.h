@@ -36,6 +36,7 @@ class ScriptRunner {
     std::vector<std::string> nodes = {};
     std::set<protocol::Slot> foreign_slots = {};
     bool is_undisturbed = true;
+    std::string removed_node = {};  // of del-node
   };
 
   void schedule_step(std::size_t index);

@@ -7,13 +7,10 @@
 #include <utility>
 
 #include "models/protocol/key_slot.h"
-#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
 namespace slotlab::fuzz::server {
 namespace {
-
-const SlotRanges kEverySlot = {{0, protocol::kSlots - 1}};
 
 SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b) {
   return cluster::subtract_ranges(a, cluster::subtract_ranges(a, b));
@@ -160,12 +157,15 @@ void Timeline::record_request(const std::string& name, const protocol::Args& arg
   if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
   node.requests.push_back(to_upper(args[1]));
   if (node.requests.back() != "MEET" || args.size() < 4) return;
-  for (const cluster::Endpoint& peer : cluster_.endpoints()) {
-    if (peer.address() == args[2] + ":" + args[3]) join_clusters(node, *find_node(peer.name));
+  if (const Node* const peer = find_node(cluster_.find_name(args[2] + ":" + args[3]))) {
+    join_clusters(node, *peer);
   }
 }
 
 void Timeline::record_reply(const std::string& name, const protocol::Args& args) {
+  if (args.size() > 3 && equals_ignore_case(args[0], "MIGRATE")) {
+    record_moved_keys(*find_node(name), args);
+  }
   if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
   std::vector<std::string>& requests = find_node(name)->requests;
   const auto request = std::ranges::find(requests, to_upper(args[1]));
@@ -186,62 +186,6 @@ void Timeline::record_tool_start(const std::string& subcommand,
 
 void Timeline::record_tool_end(const std::string& subcommand) {
   if (subcommand == "fix") --running_fixes_;
-}
-
-void Timeline::read_log(Node& node) {
-  const std::string_view log = cluster_.simulation().output(node.host);
-  // A query can append to the log, so the lines are copied first.
-  const std::size_t start = std::min(node.log_offset, log.size());  // a long log is truncated
-  const std::size_t end = log.rfind('\n') + 1;
-  node.log_offset = std::max(start, end);
-  if (end <= start) return;
-  const std::string lines(log.substr(start, end - start));
-  for (const std::string_view line : split(lines, '\n')) {
-    const std::size_t level = std::min(line.find(" * "), line.find(" # "));
-    if (level != std::string_view::npos) read_log_line(node, line.substr(level + 3));
-  }
-}
-
-// SOURCE: the messages of Redis 6.2.6 to 8.8.0, and of Valkey 9.0.3 and 9.1.0.
-void Timeline::read_log_line(Node& node, std::string_view line) {
-  using enum Change::Reason;
-  const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
-  const auto quote = [&](Change::Kind kind) {
-    add(node, {.kind = kind, .text = "logs: " + std::string(line)});
-  };
-  if (has("Ready to accept connections")) {
-    node.sync = Change::Sync::restarted;
-    node.failover = election;
-    node.has_candidacy = false;
-    add(node, {.kind = Change::Kind::start});
-    observe_keys(node, kEverySlot, restart);
-  } else if (has("sync: Finished with success") || has("Successful partial resync")) {
-    node.sync = Change::Sync::done;
-    add(node, {.text = has("partial") ? "continues to replicate" : "completes a full sync"});
-    observe_keys(node, kEverySlot);
-  } else if (has("failover") && has(" request accepted")) {
-    node.failover = has("Forced") ? forced : manual;
-  } else if (has("Manual failover timed out")) {
-    node.failover = election;
-  } else if (has("Starting a failover election")) {
-    node.has_candidacy = true;
-    quote(Change::Kind::remark);
-  } else if (has("Failover election won")) {
-    node.promotion = node.has_candidacy ? node.failover : old_votes;
-  } else if (has("Taking over the ")) {
-    node.promotion = takeover;
-  } else if (has("configEpoch collision")) {
-    node.has_collision = true;
-  } else if (has("is ready to takeover slots") || has("completed successfully. This node")) {
-    node.has_atomic_import = true;
-  } else if (has("Write pause timeout") || has("Write loss risk")) {
-    quote(Change::Kind::pause_timeout);
-  } else if (has("payload version or checksum are wrong")) {
-    quote(Change::Kind::rejected_payload);
-  } else if (has("Failover auth granted") || has("as failing (quorum") || has("Sending MEET") ||
-             has("Ignore stale message") || has("Address updated for node")) {
-    quote(Change::Kind::remark);
-  }
 }
 
 SharedView Timeline::read_view(Node& node) {
@@ -376,6 +320,8 @@ void Timeline::add_epoch(Node& node, const SharedView& before, Change::Reason ga
   const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
   if (!old.master || !myself.master || old.epoch == myself.epoch) return;
   Change::Reason reason = gain != Change::Reason::other ? gain : find_reason(node, {"BUMPEPOCH"});
+  // A master can be demoted and take over again between two saves.
+  if (node.promotion) reason = *std::exchange(node.promotion, std::nullopt);
   if (node.has_collision && gain == Change::Reason::other) reason = Change::Reason::collision;
   add(node,
       {.kind = Change::Kind::epoch,
@@ -423,22 +369,39 @@ void Timeline::add_open_slots(Node& node, const SharedView& before) {
   add_new(Change::Kind::migration, old.migrating, myself.migrating, "migrates slot {} to {}");
   for (const protocol::OpenSlot& open : old.importing) {
     if (contains_slot(myself.importing, open.slot) || is_claimed(node.view, open.slot)) continue;
-    const SlotRanges slots = {{open.slot, open.slot}};
-    add(node,
-        {Change::Kind::closure,
-         {},
-         find_name(open.id),
-         slots,
-         find_reason(node, {"SETSLOT"}),
-         fmt::format("stops importing slot {}", open.slot)},
-        before);
-    compare_keys(node, find_node(find_name(open.id)), slots);
+    add_closure(node, before, open);
   }
+}
+
+void Timeline::add_closure(Node& node, const SharedView& before, const protocol::OpenSlot& open) {
+  using enum Change::Kind;
+  const SlotRanges slots = {{open.slot, open.slot}};
+  const std::string source = find_name(open.id), slot = describe_ranges(slots);
+  const Change::Reason reason = find_reason(node, {"SETSLOT"});
+  const auto last_setslot =
+      std::find_if(changes_.rbegin(), changes_.rend(), [&](const Change& each) {
+        return each.node == node.name && each.args.size() > 3 &&
+               equals_ignore_case(each.args[1], "SETSLOT") &&
+               protocol::parse_slot(each.args[2]) == open.slot;
+      });
+  const protocol::NodeLine* const owner = node.view->find_owner(open.slot);
+  // Valkey can take a slot and lose it again between two saves.
+  if (reason == Change::Reason::command && last_setslot != changes_.rend() &&
+      last_setslot->args.back() == node.view->myself().id && owner && owner->id == open.id) {
+    add(node,
+        {gain, {}, source, slots, Change::Reason::import, "takes " + slot + " from " + source},
+        before);
+    add(node, {release, {}, source, slots, {}, "gives up " + slot + " to " + source}, before);
+  } else {
+    add(node, {closure, {}, source, slots, reason, "stops importing " + slot}, before);
+  }
+  compare_keys(node, find_node(source), slots);
 }
 
 void Timeline::add_follow(Node& node, const SharedView& before) {
   const std::string& id = node.view->myself().master_id;
   if (id.empty() || id == before->myself().master_id) return;
+  if (before->myself().master) node.has_candidacy = false;
   const std::string name = find_name(id);
   const SlotRanges importing = to_ranges(before->myself().importing);
   Node* const master = find_node(name);
@@ -457,39 +420,6 @@ void Timeline::add_follow(Node& node, const SharedView& before) {
     node.sync = Change::Sync::new_shard;
   } else if (before->myself().master) {
     node.sync = Change::Sync::demoted;
-  }
-}
-
-void Timeline::observe_keys(Node& node, const SlotRanges& slots, Change::Reason reason) {
-  std::vector<std::string> keys, deleted;
-  for (const std::string& key : keys_) {
-    if (contains_slot(slots, protocol::key_slot(key))) keys.push_back(key);
-  }
-  const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node.name, keys);
-  if (!stored) return;
-  for (const std::string& key : keys) {
-    if (stored->contains(key)) {
-      node.keys.insert(key);
-    } else if (node.keys.erase(key) > 0) {
-      deleted.push_back(key);
-    }
-  }
-  if (deleted.empty()) return;
-  std::string text = "no longer stores " + deleted.front();
-  if (deleted.size() > 1) text += " and " + format_count(deleted.size() - 1, "other key");
-  const protocol::Slot slot = protocol::key_slot(deleted.front());
-  add(node, {Change::Kind::deletion, {}, {}, {{slot, slot}}, reason, text, deleted});
-}
-
-void Timeline::compare_keys(Node& holder, Node* other, const SlotRanges& slots) {
-  const std::size_t index = changes_.size() - 1;
-  std::set<std::string> keys = holder.keys;
-  observe_keys(holder, slots);
-  if (other != nullptr) observe_keys(*other, slots);
-  keys.insert(holder.keys.begin(), holder.keys.end());
-  for (const std::string& key : keys) {
-    if (!contains_slot(slots, protocol::key_slot(key))) continue;
-    if (other == nullptr || !other->keys.contains(key)) changes_[index].keys.push_back(key);
   }
 }
 

@@ -18,6 +18,8 @@ namespace slotlab::fuzz::server {
 using cluster::SlotRanges;
 using SharedView = std::shared_ptr<const properties::LocalView>;
 
+inline const SlotRanges kEverySlot = {{0, protocol::kSlots - 1}};
+
 inline bool contains_slot(const SlotRanges& slots, protocol::Slot slot) {
   return std::ranges::any_of(
       slots, [&](protocol::SlotRange range) { return range.first <= slot && slot <= range.last; });
@@ -153,9 +155,11 @@ class Timeline {
   void add_epoch(Node& node, const SharedView& before, Change::Reason gain);
   void add_releases(Node& node, const SharedView& before);
   void add_open_slots(Node& node, const SharedView& before);
+  void add_closure(Node& node, const SharedView& before, const protocol::OpenSlot& open);
   void add_follow(Node& node, const SharedView& before);
 
   void observe_keys(Node& node, const SlotRanges& slots, Change::Reason reason = {});
+  void record_moved_keys(Node& source, const protocol::Args& migrate);
   // Sets the keys of the last change to those of `slots` that only `holder` has stored.
   void compare_keys(Node& holder, Node* other, const SlotRanges& slots);
 

@@ -242,8 +242,9 @@ def test_refused_removal_leaves_the_node_a_member(run):
 
 
 def test_keys_that_were_migrated_are_not_missing_writes_of_a_replica(run):
-    steps = ["{migrate: 3300, to: B, last-step: 3}", "{to: A1, send: CLUSTER FAILOVER, after: 1s}"]
-    report = run(*steps, "{to: B, send: FLUSHALL, after: 1s}", status=1)
+    """The failover comes last, so that it would be blamed if A still counted as having the key."""
+    steps = ["{migrate: 3300, to: B, last-step: 3}", "{to: B, send: FLUSHALL, after: 1s}"]
+    report = run(*steps, "{to: A1, send: CLUSTER FAILOVER, after: 1s}", status=1)
     assert report["findings"][0]["cause"] == "B received FLUSHALL."
 
 

@@ -200,12 +200,8 @@ void RunChecks::check_cluster(const ClusterSnapshot& members) {
     for (const cluster::Violation& each : results.violations) {
       run_.outcome.add({each.check, printable(each.explanation), each.severity});
     }
-    // The others are remarks about nodes outside the cluster.
-    for (const std::string& reason : results.unchecked) {
-      if (reason.starts_with(cluster::kReplicasAgree) ||
-          reason.starts_with(cluster::kValidElections)) {
-        run_.outcome.add_inconclusive("cannot check " + reason);
-      }
+    for (const auto& [check, reason] : results.incomplete) {
+      run_.outcome.add_inconclusive(fmt::format("cannot check {}: {}", check, reason));
     }
   }
 }

@@ -299,6 +299,11 @@ void Monitor::add(CheckResults& results, const char* check, const std::string& v
   results.violations.push_back({check, "", violation});
 }
 
+void Monitor::add_incomplete(CheckResults& results, const char* check, const char* reason) const {
+  if (std::ranges::count(scenario::skipped_checks(scenario_), check)) return;
+  results.incomplete.emplace(check, reason);
+}
+
 // Whether all slots that the servers require have running owners that can reach each other.
 bool Monitor::should_serve(const ClusterSnapshot& members, const SlotRanges& slots) {
   ClusterSnapshot running = members;
@@ -325,7 +330,7 @@ void Monitor::check_replica(const std::string& replica, const std::string& maste
   const auto copy = cluster_.query(replica, {"DEBUG", "DIGEST"});
   const auto original = cluster_.query(master, {"DEBUG", "DIGEST"});
   if (!copy || !original || copy->is_error() || original->is_error()) {
-    results.unchecked.insert(fmt::format("{}: DEBUG DIGEST failed", kReplicasAgree));
+    add_incomplete(results, kReplicasAgree, "DEBUG DIGEST failed");
     return;
   }
   if (copy->text == original->text) return;
@@ -356,15 +361,13 @@ CheckResults Monitor::check_state(const ClusterSnapshot& members, const SlotRang
       if (replica.in_sync == true) {
         check_replica(replica.name, master.name, results);
       } else {
-        results.unchecked.insert(fmt::format("{}: a replica is not in sync", kReplicasAgree));
+        add_incomplete(results, kReplicasAgree, "a replica is not in sync");
       }
     }
   }
   for (const std::string& name : unjoined_) {
     const auto view = is_member(name, members) ? std::nullopt : cluster_.snapshot_node(name).view;
-    if (view && !view->myself().slots.empty()) {
-      results.unchecked.insert(name + ", which belongs to another cluster");
-    }
+    if (view && !view->myself().slots.empty()) results.foreign_nodes.insert(name);
   }
   return results;
 }
@@ -374,8 +377,9 @@ CheckResults Monitor::check_failovers() {
   add(results, kNoUndoneFailover, history_.undone_failover());
   for (const Endpoint& node : cluster_.endpoints()) {
     if (!has_incomplete_log(node.name)) continue;
-    results.unchecked.insert(
-        fmt::format("{} and {}: the log level is too high", kValidElections, kNoUndoneFailover));
+    for (const char* check : {kValidElections, kNoUndoneFailover}) {
+      add_incomplete(results, check, "the log level is too high");
+    }
     return results;
   }
   add(results, kValidElections, history_.elections().violation());

@@ -2,6 +2,7 @@
 // it for the members of the cluster, quiescence, properties and severities, so that they agree.
 #pragma once
 
+#include <array>
 #include <set>
 #include <string>
 #include <utility>
@@ -27,10 +28,14 @@ SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed);
 // Returns the name of the identity that a node had before it got a new ID: "A.old".
 inline std::string name_old_identity(const std::string& node) { return node + ".old"; }
 
-// The result of the checks that need no entry in a scenario.
+// The checks of a final state that need no entry in a scenario, and their result.
+inline constexpr std::array kFinalChecks = {kStateOk, kReplicasAgree, kValidElections,
+                                            kNoUndoneFailover};
 struct CheckResults {
   std::vector<Violation> violations;
-  std::set<std::string> unchecked;  // each with the reason
+  // The checks that could not be completed, each with a reason. A run with one cannot pass.
+  std::set<std::pair<std::string, std::string>> incomplete;
+  std::set<std::string> foreign_nodes;  // own slots in another cluster, and so are not checked
 };
 
 class Monitor {
@@ -85,6 +90,7 @@ class Monitor {
   bool should_serve(const properties::ClusterSnapshot& members, const SlotRanges& slots);
   void check_replica(const std::string& replica, const std::string& master, CheckResults& results);
   void add(CheckResults& results, const char* check, const std::string& violation) const;
+  void add_incomplete(CheckResults& results, const char* check, const char* reason) const;
 
   Cluster& cluster_;
   const scenario::Scenario& scenario_;

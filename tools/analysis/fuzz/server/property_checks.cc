@@ -433,16 +433,19 @@ void PropertyChecks::check_end_state() {
   check_properties(members);
   check_workloads();
   check_left_open_slots(members);
+  std::set<std::string> completed(cluster::kFinalChecks.begin(), cluster::kFinalChecks.end());
   for (cluster::CheckResults& results : built_in) {
     violations_.insert(violations_.end(), results.violations.begin(), results.violations.end());
-    context_.outcome.unchecked.merge(results.unchecked);
+    for (const auto& [check, reason] : results.incomplete) {
+      context_.outcome.unchecked.insert(check + ": " + reason);
+      completed.erase(check);
+    }
+    for (const std::string& node : results.foreign_nodes) {
+      context_.outcome.unchecked.insert(node + ", which belongs to another cluster");
+    }
   }
-  const auto is_about_replicas = [](const auto& text) {
-    return text.starts_with(cluster::kReplicasAgree);
-  };
-  if (std::ranges::none_of(context_.outcome.unchecked, is_about_replicas)) {
-    context_.outcome.covered.insert(make_check_goal(cluster::kReplicasAgree));
-  }
+  for (const std::string& check : completed)
+    context_.outcome.covered.insert(make_check_goal(check));
   if (!violations_.empty()) {
     Violation worst = *std::ranges::max_element(violations_, {}, &Violation::severity);
     for (const Violation& other : violations_) {

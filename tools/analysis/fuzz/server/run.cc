@@ -177,6 +177,7 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
     goals.push_back(make_check_goal(check.name()));
   }
   goals.push_back(make_check_goal(kTopologyRepliesAgree));
+  for (const char* check : cluster::kFinalChecks) goals.push_back(make_check_goal(check));
   if (is_generated) return goals;
   const std::vector<scenario::ScriptStep>& steps = scenario::script_steps(scenario);
   for (std::size_t i = 0; i < steps.size(); ++i) {
@@ -190,9 +191,6 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
     if (steps[i].ignores_errors) goals.push_back(make_syntax_goal(i));
   }
   goals.push_back(make_check_goal(kWorkloadValues));
-  if (std::ranges::count(scenario::skipped_checks(scenario), cluster::kReplicasAgree) == 0) {
-    goals.push_back(make_check_goal(cluster::kReplicasAgree));
-  }
   return goals;
 }
 

@@ -225,6 +225,14 @@ def test_lacks_is_never_vacuous(run, slotlab, live_options, write_file):
         slotlab.expect(2, "unknown placeholder", "fuzz", path, "--server", live_options.server)
 
 
+def test_checks_that_read_the_log_cannot_pass_without_it(run):
+    quiet = {"servers": "options: {loglevel: warning}"}
+    report = run("{to: A, send: PING}", **quiet, status=3)
+    assert "valid-elections: the log level is too high" in str(report["unchecked"])
+    skipped = CLUSTER + "skip-checks: [valid-elections, no-undone-failover]\n"
+    assert run("{to: A, send: PING}", **quiet, cluster=skipped)["unchecked"] == []
+
+
 def test_script_that_expects_a_violation_cannot_pass(run):
     run("{to: A, send: PING}", cluster=CLUSTER + "expect: {no-key-loss: violated}\n", status=3)
 
@@ -246,6 +254,13 @@ def test_keys_that_were_migrated_are_not_missing_writes_of_a_replica(run):
     steps = ["{migrate: 3300, to: B, last-step: 3}", "{to: B, send: FLUSHALL, after: 1s}"]
     report = run(*steps, "{to: A1, send: CLUSTER FAILOVER, after: 1s}", status=1)
     assert report["findings"][0]["cause"] == "B received FLUSHALL."
+
+
+def test_open_slot_has_a_cause(run):
+    cluster = CLUSTER + "check: {eventually-always: [no-open-slots]}\n"
+    options = ["--fail-on", "documented"]
+    report = run("{migrate: 3300, to: B, last-step: 2}", cluster=cluster, options=options, status=1)
+    assert "no SETSLOT NODE or STABLE ends that" in report["findings"][0]["cause"]
 
 
 def test_master_without_a_replica_may_be_lost(run):

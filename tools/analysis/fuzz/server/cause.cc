@@ -38,6 +38,7 @@ class CauseFinder {
     if (const Match match = find_merge()) return match;
     if (check == scenario::kTopologyRepliesAgree) return explain_topology_reply();
     if (check == scenario::kFailuresDetected) return explain_failure_flag();
+    if (check == "no-open-slots") return explain_open_slot();
     if (check == cluster::kValidElections) return explain_election();
     if (check == cluster::kNoUndoneFailover) return explain_undone_failover();
     const std::optional<Damage> damage = identify_damage();
@@ -280,6 +281,20 @@ class CauseFinder {
       if (change->kind != Kind::release || violation_.explanation.find(text) == text.npos) continue;
       const Damage damage{change->slots.front().first};
       if (const Match match = match_mechanism(timeline_, *change, damage)) return match;
+    }
+    return {};
+  }
+
+  Match explain_open_slot() const {
+    const std::optional<Damage> damage = identify_damage();
+    for (const Change& change : std::views::reverse(changes_)) {
+      if (!damage || (change.kind != Kind::import && change.kind != Kind::migration) ||
+          !contains_slot(change.slots, damage->slot) ||
+          violation_.explanation.find(" on " + change.node + ":") == std::string::npos) {
+        continue;
+      }
+      return Cause{change.text + ", and no SETSLOT NODE or STABLE ends that.",
+                   "A migration is left unfinished", ""};
     }
     return {};
   }

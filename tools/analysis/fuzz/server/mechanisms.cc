@@ -115,11 +115,13 @@ class MechanismMatcher {
       return damage_.key.empty() ? protocol::key_slot(key) == slot_ : key == damage_.key;
     });
   }
-  // Whether the node acknowledged the lost write, and did so before it claimed the slot again.
+  // Whether the node acknowledged the lost write, and did so before it got the slot again.
   bool has_acknowledged(const std::string& node) const {
     return damage_.write && damage_.write->node == node &&
            std::none_of(&change_ + 1, changes_.data() + changes_.size(), [&](const Change& each) {
-             return is_claim(each, node) && each.time <= damage_.write->time;
+             const bool is_import =
+                 each.kind == Kind::import && each.node == node && contains_slot(each.slots, slot_);
+             return (is_import || is_claim(each, node)) && each.time <= damage_.write->time;
            });
   }
 
@@ -174,8 +176,10 @@ class MechanismMatcher {
                   "{node} replaced {peer} before it had learned that {peer} owns slot {slot}. It "
                   "inherits only the slots that it knew of.");
     }
-    const bool lacks_write = has_acknowledged(change_.peer) && damage_.write->time <= change_.time;
-    if (!has_keys() && !lacks_write) return {};
+    const bool has_waited = change_.reason == Reason::manual && change_.sync == Change::Sync::done;
+    const bool lacks_write =
+        has_acknowledged(change_.peer) && damage_.write->time <= change_.time && !has_waited;
+    if ((!has_keys() && !lacks_write) || has_acknowledged(change_.node)) return {};
     if (change_.sync == Change::Sync::restarted) {
       return make("A restarted replica is promoted before it has synced", "",
                   "{node} restarted, and replaced {peer} before it had synced {key}.");

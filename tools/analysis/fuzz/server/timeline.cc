@@ -322,6 +322,13 @@ void Timeline::add_epoch(Node& node, const SharedView& before, Change::Reason ga
   Change::Reason reason = gain != Change::Reason::other ? gain : find_reason(node, {"BUMPEPOCH"});
   // A master can be demoted and take over again between two saves.
   if (node.promotion) reason = *std::exchange(node.promotion, std::nullopt);
+  // Redis 8 logs a collision only at the level verbose.
+  const auto has_old_epoch = [&](const protocol::NodeLine& line) {
+    return line.master && line.epoch == old.epoch;
+  };
+  if (reason == Change::Reason::other && std::ranges::any_of(node.view->nodes, has_old_epoch)) {
+    reason = Change::Reason::collision;
+  }
   if (node.has_collision && gain == Change::Reason::other) reason = Change::Reason::collision;
   add(node,
       {.kind = Change::Kind::epoch,

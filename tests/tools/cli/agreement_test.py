@@ -344,7 +344,7 @@ def test_generated_procedures(slotlab, on_server, live_options, write_file, pyte
         model = ORDER.index(result["severity"])
         sampled = ORDER.index(rate_by_fuzz(slotlab, path, name, "--runs", 100))
         is_likely = model > 1 and not result["delays"]
-        for runs in (8, 64):  # only some runs have the fault
+        for runs in (8, 64, 512):  # only some runs have the fault
             binary = ORDER.index(worst(on_server(path, runs=runs), name))
             if binary >= model or not is_likely:
                 break

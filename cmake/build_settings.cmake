@@ -26,8 +26,7 @@ target_compile_features(slotlab_settings INTERFACE cxx_std_20)
 target_include_directories(slotlab_settings INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
 target_compile_options(slotlab_settings INTERFACE
   -Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion -Wshadow -Wold-style-cast
-  # With sanitizers, GCC 12 reports false positives in the standard library.
-  $<$<AND:$<BOOL:${SLOTLAB_WERROR}>,$<NOT:$<BOOL:${SLOTLAB_SANITIZE}>>>:-Werror>
+  $<$<BOOL:${SLOTLAB_WERROR}>:-Werror>
   # GCC 12 reports overlapping copies in "a" + std::string (GCC bug 105651).
   $<$<CONFIG:Release>:-Wno-restrict>
   # In a unity build, GCC treats each source as a header and warns about its local types.
@@ -76,21 +75,21 @@ function(slotlab_sources target)
   endforeach()
 endfunction()
 
-# slotlab_library(<name> SOURCES <argument of slotlab_sources>... LINKS lib... [COLD])
-# COLD: the library is not on the search's hot path, so it is optimized less and builds faster.
+# slotlab_library(<name> SOURCES <argument of slotlab_sources>... LINKS lib... [OPTIMIZE flag])
+# OPTIMIZE applies to release builds. The less time runs spend in a library, the lower its level:
+# -O1 for the code around a search or a server, and -Og for analyses and reports.
 function(slotlab_library name)
-  cmake_parse_arguments(ARG "COLD" "" "SOURCES;LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "" "OPTIMIZE" "SOURCES;LINKS" ${ARGN})
   add_library(${name} STATIC)
   slotlab_sources(${name} ${ARG_SOURCES})
   string(REPLACE slotlab_ "" export_name ${name})
   set_target_properties(${name} PROPERTIES EXPORT_NAME ${export_name})
   # The warning options do not propagate to users of the installed package.
   target_link_libraries(${name} PUBLIC $<BUILD_INTERFACE:slotlab_settings> ${ARG_LINKS})
-  if(ARG_COLD)
-    target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
-  endif()
+  target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:${ARG_OPTIMIZE}>)
   # Optimizing instrumented code takes far longer than the tests spend in the top layers.
-  if(SLOTLAB_SANITIZE AND CMAKE_CURRENT_SOURCE_DIR MATCHES "/tools(/cli)?$")
+  if((SLOTLAB_SANITIZE OR CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "sanitize=thread")
+     AND CMAKE_CURRENT_SOURCE_DIR MATCHES "/tools(/cli)?$")
     target_compile_options(${name} PRIVATE -O0)
   endif()
 endfunction()

@@ -1,6 +1,6 @@
 # What the checker explores. tests/lint/rules.py defines the layers within each library.
-slotlab_library(slotlab_node SOURCES protocol/*.cc node/*.cc LINKS slotlab_sim)
-slotlab_library(slotlab_actors
+slotlab_library(slotlab_node OPTIMIZE -O2 SOURCES protocol/*.cc node/*.cc LINKS slotlab_sim)
+slotlab_library(slotlab_actors OPTIMIZE -O2
   SOURCES operator/*.cc client/*.cc properties/*.cc textbook/*.cc
   LINKS slotlab_node)
 
@@ -11,7 +11,7 @@ add_custom_command(OUTPUT ${builtin_files}
           -P ${CMAKE_CURRENT_SOURCE_DIR}/scenario/embed_scenarios.cmake
   DEPENDS scenario/embed_scenarios.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${scenarios}
   VERBATIM)
-slotlab_library(slotlab_scenario COLD
+slotlab_library(slotlab_scenario OPTIMIZE -O1
   SOURCES scenario/*.cc SEPARATE ${builtin_files}
   LINKS slotlab_actors
         $<IF:$<TARGET_EXISTS:yaml-cpp::yaml-cpp>,yaml-cpp::yaml-cpp,yaml-cpp>)  # Renamed in 0.8.

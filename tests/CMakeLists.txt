@@ -62,7 +62,7 @@ function(slotlab_pytest name)
 endfunction()
 
 set(model_libraries slotlab_sim slotlab_node slotlab_actors slotlab_scenario)
-set(all_libraries ${model_libraries} slotlab_process slotlab_check slotlab_cluster slotlab_analysis
+set(all_libraries ${model_libraries} slotlab_process slotlab_cluster slotlab_check slotlab_analysis
   slotlab_repair slotlab_cli)
 
 # These need the simulation of processes. The guest stands for a foreign binary, so it is built

@@ -11,18 +11,18 @@ add_custom_command(OUTPUT ${rules_digest}
   VERBATIM)
 # The analyses that need only the model. They also compile to WebAssembly.
 set(portable analysis/check/*.cc analysis/explain/*.cc analysis/show/*.cc)
-slotlab_library(slotlab_check COLD
+slotlab_library(slotlab_check OPTIMIZE -Og
   SOURCES ${portable} SEPARATE ${rules_digest}
   LINKS slotlab_scenario)
 
 if(SLOTLAB_WASM)
   # Native builds have these sources in slotlab_analysis and slotlab_cluster.
-  slotlab_library(slotlab_session COLD
+  slotlab_library(slotlab_session OPTIMIZE -Og
     SOURCES analysis/crash_points/*.cc analysis/session/*.cc cluster/cluster.cc
             cluster/serve/control_syntax.cc
     LINKS slotlab_check nlohmann_json::nlohmann_json fmt::fmt)
 else()
-  slotlab_library(slotlab_cluster COLD
+  slotlab_library(slotlab_cluster OPTIMIZE -O1
     SOURCES cluster/*.cc
     LINKS slotlab_process slotlab_scenario nlohmann_json::nlohmann_json OpenSSL::SSL)
   file(GLOB transcripts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/data/transcripts/*.json)
@@ -33,16 +33,16 @@ else()
     DEPENDS analysis/conformance/embed_transcripts.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake
             ${transcripts} ${PROJECT_SOURCE_DIR}/tests/data/suite/generated.json
     VERBATIM)
-  slotlab_library(slotlab_analysis COLD
+  slotlab_library(slotlab_analysis OPTIMIZE -Og
     SOURCES analysis/*.cc EXCLUDE ${portable} analysis/repair/*.cc analysis/slotlab.cc
             SEPARATE ${builtin_transcripts}
     LINKS slotlab_cluster slotlab_check)
-  slotlab_library(slotlab_repair COLD
+  slotlab_library(slotlab_repair OPTIMIZE -Og
     SOURCES analysis/repair/*.cc
     LINKS slotlab_cluster slotlab_check)
 
   # The public API. Its users get <slotlab.h>, but neither our other headers nor our warning flags.
-  slotlab_library(slotlab_api COLD SOURCES analysis/slotlab.cc LINKS slotlab_check)
+  slotlab_library(slotlab_api OPTIMIZE -Og SOURCES analysis/slotlab.cc LINKS slotlab_check)
   add_library(slotlab::slotlab ALIAS slotlab_api)
   configure_file(analysis/slotlab.h include/slotlab.h COPYONLY)
   target_compile_features(slotlab_api INTERFACE cxx_std_20)

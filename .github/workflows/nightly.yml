@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [threads, fuzz, tidy, conda, separate, slow, servers, mutants]
+        shard: [sanitize, threads, fuzz, lint, conda, slow, servers, mutants]
     container:
       image: mambaorg/micromamba:debian12
       # `slotlab test` and the sanitizers use system calls that the default profile denies.

@@ -1,5 +1,5 @@
 # Operating system interfaces, and the simulation of unmodified programs.
-slotlab_library(slotlab_process
+slotlab_library(slotlab_process OPTIMIZE -O2
   SOURCES ../os/*.cc kernel.cc network.cc scheduler.cc simulation.cc
           EXCLUDE ../os/memory.cc ../os/stopwatch.cc
   LINKS slotlab_sim)

@@ -41,7 +41,7 @@ set(portable_sources
 
 if(SLOTLAB_WASM)
   # Build only the WebAssembly modules.
-  slotlab_library(slotlab_cli COLD
+  slotlab_library(slotlab_cli OPTIMIZE -Og
     SOURCES ${portable_sources} wasm/unsupported.cc
     LINKS slotlab_session CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
   add_executable(engine wasm/engine.cc wasm/memory.cc)
@@ -67,7 +67,7 @@ add_custom_command(
   VERBATIM)
 # A change to the page or the engine rebuilds nothing else. Only mpi_context.cc depends on MPI, so
 # builds with and without it share all other cached objects.
-slotlab_library(slotlab_cli COLD
+slotlab_library(slotlab_cli OPTIMIZE -Og
   SOURCES *.cc EXCLUDE main.cc wasm/*.cc
           SEPARATE mpi_context.cc ${CMAKE_CURRENT_BINARY_DIR}/page_engine.cc
                    ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
@@ -82,7 +82,11 @@ if(SLOTLAB_MPI)
   target_link_libraries(slotlab_cli PRIVATE ${MPI_CXX_LIBRARIES})
 endif()
 
+# The linker keeps the first copy of a template instance, so the most optimized objects come first.
 add_executable(slotlab main.cc)
+foreach(library sim node actors process scenario cluster)
+  target_sources(slotlab PRIVATE $<TARGET_OBJECTS:slotlab_${library}>)
+endforeach()
 target_link_libraries(slotlab PRIVATE slotlab_cli)
 # Put the executable at build/<preset>/slotlab.
 set_target_properties(slotlab PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

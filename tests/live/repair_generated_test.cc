@@ -127,18 +127,14 @@ std::string describe_failure(const RepairResult& result) {
 }
 
 // Returns the outcome, or an empty string if the cluster is not broken.
-std::string repair_state(ProcessCluster& cluster, const Names& names, std::uint64_t seed,
-                         VerificationCache& cache) {
+std::string repair_state(ProcessCluster& cluster, const cluster::Endpoint& entry,
+                         const Names& names, std::uint64_t seed, VerificationCache& cache) {
   const auto transport =
       make_backend_transport(cluster, {.timeout = sim::seconds(1), .pipelined = true});
   RepairOptions options{.plan = {.allow_data_loss = seed % 2 == 0, .cache = &cache},
                         .max_wait = sim::seconds(15),
                         .stall_time = sim::seconds(4)};
-  for (const cluster::Endpoint& node : cluster.endpoints()) {
-    if (options.probe.seeds.empty() && is_master(cluster, node.name))
-      options.probe.seeds.push_back(*parse_address(node.address()));
-  }
-  if (options.probe.seeds.empty() || !cluster.failures().empty()) return "";
+  options.probe.seeds.push_back(*parse_address(entry.address()));
   const Diagnosis diagnosis = diagnose(probe_cluster(*transport, options.probe));
   if (diagnosis.status() != Status::failed) return "";
   const Names stored = find_stored_keys(cluster, names);
@@ -168,6 +164,23 @@ std::string repair_state(ProcessCluster& cluster, const Names& names, std::uint6
   return outcome;
 }
 
+// Repairs through the first master. Returns "" if there is none, or if it ends during the repair,
+// as a master does that has received SIGTERM and waits for its replicas.
+std::string repair_through_master(ProcessCluster& cluster, const Names& names, std::uint64_t seed,
+                                  VerificationCache& cache) {
+  if (!cluster.failures().empty()) return "";
+  for (const cluster::Endpoint& node : cluster.endpoints()) {
+    if (!is_master(cluster, node.name)) continue;
+    try {
+      return repair_state(cluster, node, names, seed, cache);
+    } catch (const InputError&) {
+      if (cluster.query(node.name, {"PING"})) throw;
+      return "";
+    }
+  }
+  return "";
+}
+
 void repair_states() {
   const char* const server = std::getenv("SLOTLAB_SERVER");
   const cluster::ServerBinaries binaries = {
@@ -193,7 +206,7 @@ void repair_states() {
       cluster.simulation().reseed(seed, {});
       const Names keys =
           break_cluster(fuzz::server::generate_scenario(seed, binaries), compiled, cluster, seed);
-      const std::string outcome = repair_state(cluster, keys, seed, cache);
+      const std::string outcome = repair_through_master(cluster, keys, seed, cache);
       if (outcome.empty()) continue;
       ++outcomes[outcome];
       // A sample in which nothing is repaired tests nothing, so it is extended.

@@ -125,6 +125,9 @@ cluster:
        "A: DEL {b}1; A/&1: BLPOP {b}list 0; A/2: SSUBSCRIBE {b}c; A1/2: SSUBSCRIBE {b}c; " + open +
            "A: SPUBLISH {b}c x; B: SPUBLISH {b}c x; sleep 300; reply &1; " + finish +
            "sleep 300; reply &1; A: PUBSUB SHARDNUMSUB {b}c; A1: PUBSUB SHARDNUMSUB {b}c"},
+      {"published-messages", four,
+       "B/2: SUBSCRIBE c; B/3: PSUBSCRIBE c*; A1/2: SSUBSCRIBE {b}c; A: PUBLISH c x; "
+       "A: SPUBLISH {b}c y; sleep 300; B/2: PING; B/3: PING; A1/2: PING"},
       {"replica-reads", four,
        "A1: READONLY; A1: GET {b}1; A1: SET {b}1 x; A1: GET foo; A1: MULTI; A1: GET {b}1; "
        "A1: EXEC; A1: READWRITE; A1: GET {b}1; A1: CLUSTER MYID; A1: REPLICAOF NO ONE; "

@@ -65,6 +65,20 @@ void describe_shards_reply(const Reply& reply, const Inspection& inspection, Fie
   }
 }
 
+void describe_failover_flags(const std::vector<protocol::NodeLine>& nodes, const NodeNamer& name_of,
+                             Fields& fields) {
+  for (const protocol::NodeLine& line : nodes) {
+    if (line.no_failover) fields["nofailover flag of " + name_of(line.id)] = "set";
+  }
+}
+
+void describe_nodes_reply(const Reply& reply, const Inspection& inspection, Fields& fields) try {
+  describe_failover_flags(protocol::parse_nodes_text(reply.text, "CLUSTER NODES").nodes,
+                          inspection.name_of, fields);
+} catch (const InputError& error) {
+  fields["CLUSTER NODES: syntax"] = error.what();
+}
+
 // Returns the non-empty fields of an INFO reply that have one of the names.
 Fields select_info_fields(const Reply& info, const std::vector<std::string_view>& names) {
   Fields fields;
@@ -175,8 +189,8 @@ Fields describe_nodes_conf(const std::string& text, const std::string& prefix,
   Fields fields = describe_node_table(table.nodes, name_of);
   fields["current epoch"] = std::to_string(table.current_epoch.value_or(0));
   fields["last vote epoch"] = std::to_string(table.last_vote_epoch.value_or(0));
+  describe_failover_flags(table.nodes, name_of, fields);
   for (const protocol::NodeLine& line : table.nodes) {
-    if (line.no_failover) fields["nofailover flag of " + name_of(line.id)] = "set";
     std::vector<std::string> shard;  // its ID may be random
     for (const protocol::NodeLine& other : table.nodes) {
       if (other.shard_id == line.shard_id) shard.push_back(name_of(other.id));
@@ -196,6 +210,10 @@ Fields inspect_server(const Inspection& inspection) {
                [&](const Reply& reply) { describe_slots_reply(reply, inspection, fields); });
   pipeline.add({"CLUSTER", "SHARDS"},
                [&](const Reply& reply) { describe_shards_reply(reply, inspection, fields); });
+  if (inspection.histories == nullptr) {  // a replay sets the flag to hold an election back
+    pipeline.add({"CLUSTER", "NODES"},
+                 [&](const Reply& reply) { describe_nodes_reply(reply, inspection, fields); });
+  }
   pipeline.add({"CLUSTER", "INFO"}, [&](const Reply& reply) {
     for (const auto& [name, value] :
          select_info_fields(reply, {"cluster_slots_assigned", "cluster_slots_ok",

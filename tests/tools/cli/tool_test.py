@@ -527,9 +527,16 @@ def test_key_that_gains_a_ttl(slotlab):
     expect_script(slotlab, 1, "given a TTL", f"{CLI} expire {{06S}}1 86400; {RESHARD}")
 
 
-def test_unmodelled_command_is_reported(slotlab):
-    message = "the effect of HSET (not modelled; use --server)"
-    expect_script(slotlab, 0, message, f"{CLI} hset {{b}}3 f v; {RESHARD}")
+@pytest.mark.parametrize(
+    "command, status, message",
+    [
+        ("hset {b}3 f v", 3, "do not implement the program's HSET"),
+        ("config set min-replicas-to-write 3", 3, "do not implement the program's CONFIG"),
+        ("cluster links", 0, "the effect of CLUSTER (not modelled; use --server)"),
+    ],
+)
+def test_unmodelled_command(slotlab, command, status, message):
+    expect_script(slotlab, status, message, f"{CLI} {command}; {RESHARD}")
 
 
 def test_followed_redirection_is_not_a_cause(slotlab):

@@ -185,6 +185,12 @@ TestRun TestRunner::run(const RunRequest& request, const TestRun* baseline) {
   check_servers();
   check_faults_fired();
   run_.commands = log_->commands();
+  for (const ToolCommand& command : run_.commands) {
+    const std::string name = printable(to_upper(command.args[0]));
+    if (!is_unmodelled(command) || !(command.is_mutating || name == "CONFIG")) continue;
+    run_.outcome.add_inconclusive("model nodes do not implement the program's " + name +
+                                  "; use --server");
+  }
   std::ranges::stable_sort(run_.outcome.violations, std::greater(), &Violation::severity);
   run_.outcome.causes = find_causes(run_, baseline != nullptr ? *baseline : run_);
   if (run_.outcome.compute_status(options_.fail_on) == Status::passed) run_.outcome.output = {};

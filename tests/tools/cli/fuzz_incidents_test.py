@@ -256,6 +256,15 @@ def test_keys_that_were_migrated_are_not_missing_writes_of_a_replica(run):
     assert report["findings"][0]["cause"] == "B received FLUSHALL."
 
 
+@pytest.mark.parametrize("command, status", [("PING", 0), ("DEBUG RELOAD NOSAVE", 1)])
+def test_lost_write_is_found_although_the_cluster_is_down(run, command, status):
+    """The dump from before the write replaces the keys. Then another master is lost."""
+    client = "clients: {sessions: {c: {program: [SET b new]}}}\n"
+    steps = ["{to: A, send: SAVE}", f"{{to: A, send: {command}, after: 1s}}", "{crash: C}"]
+    report = run(*steps, cluster=CLUSTER + client, status=status)
+    assert "no-lost-writes" not in str(report["unchecked"])
+
+
 def test_open_slot_has_a_cause(run):
     cluster = CLUSTER + "check: {eventually-always: [no-open-slots]}\n"
     options = ["--fail-on", "documented"]

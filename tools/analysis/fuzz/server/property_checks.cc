@@ -41,6 +41,19 @@ class ActorView final : public sim::SystemView {
   sim::Environment environment_;
 };
 
+// Reads a key from an owner that refuses clients only because the cluster is down.
+std::optional<protocol::Reply> read_while_down(cluster::Cluster& cluster, const std::string& key) {
+  for (const cluster::Endpoint& node : cluster.endpoints()) {
+    const auto refusal = cluster.query(node.name, {"GET", key});
+    if (!refusal || !refusal->text.starts_with("CLUSTERDOWN The cluster is down")) continue;
+    cluster.query(node.name, {"CONFIG", "SET", "cluster-allow-reads-when-down", "yes"});
+    const auto reply = cluster.query(node.name, {"GET", key});
+    cluster.query(node.name, {"CONFIG", "SET", "cluster-allow-reads-when-down", "no"});
+    if (reply && !reply->is_error()) return reply;
+  }
+  return std::nullopt;
+}
+
 // Returns the scenario's slots, without the anchor slots of permanently down nodes.
 // If it has none, returns those that the members have claimed in the run.
 std::vector<protocol::SlotRange> list_checked_slots(const RunContext& context,
@@ -271,7 +284,8 @@ PropertyChecks::Result PropertyChecks::read_client_values(properties::Rating& ra
     const std::set<client::RegisterValue> valid =
         history.is_violated() ? properties::list_final_values(get_clients(roles_, actors_), key)
                               : history.possible_values();
-    const auto reply = reader.read({"GET", key});
+    auto reply = reader.read({"GET", key});
+    if (!reply) reply = read_while_down(context_.cluster, key);
     if (!reply) {
       note_unknown("no node serves a key");
       // The loss of its owner must not hide that the key was already gone.

@@ -25,6 +25,10 @@ cluster:
   const auto read_info = [](const std::string& node, const std::string& field) {
     return node + ": EVAL return(redis.call('info'):match('" + field + ":[0-9]+')) 0; ";
   };
+  const auto count_packets = [](const std::string& node, const std::string& type) {
+    return node + ": EVAL return(redis.call('cluster','info'):match('" + type +
+           "_received:[0-9]+')) 0; ";
+  };
   const std::string copy = "A: MIGRATE %B.ip %B.port '' 0 1000 COPY REPLACE ";
   const std::string last_logged = "A: EVAL return(redis.call('slowlog','get',1)[1][4]) 0; ";
   return {
@@ -126,8 +130,8 @@ cluster:
            "A: SPUBLISH {b}c x; B: SPUBLISH {b}c x; sleep 300; reply &1; " + finish +
            "sleep 300; reply &1; A: PUBSUB SHARDNUMSUB {b}c; A1: PUBSUB SHARDNUMSUB {b}c"},
       {"published-messages", four,
-       "B/2: SUBSCRIBE c; B/3: PSUBSCRIBE c*; A1/2: SSUBSCRIBE {b}c; A: PUBLISH c x; "
-       "A: SPUBLISH {b}c y; sleep 300; B/2: PING; B/3: PING; A1/2: PING"},
+       "A: PUBLISH c x; A: SPUBLISH {b}c y; sleep 300; " + count_packets("B", "publish") +
+           count_packets("B", "publishshard") + count_packets("A1", "publishshard")},
       {"replica-reads", four,
        "A1: READONLY; A1: GET {b}1; A1: SET {b}1 x; A1: GET foo; A1: MULTI; A1: GET {b}1; "
        "A1: EXEC; A1: READWRITE; A1: GET {b}1; A1: CLUSTER MYID; A1: REPLICAOF NO ONE; "

@@ -33,7 +33,7 @@ inline constexpr std::array kFinalChecks = {kStateOk, kReplicasAgree, kValidElec
                                             kNoUndoneFailover};
 struct CheckResults {
   std::vector<Violation> violations;
-  // The checks that could not be completed, each with a reason. A run with one cannot pass.
+  // The checks that could not be completed, each with a reason. They must not count as done.
   std::set<std::pair<std::string, std::string>> incomplete;
   std::set<std::string> foreign_nodes;  // own slots in another cluster, and so are not checked
 };

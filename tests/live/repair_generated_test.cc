@@ -164,7 +164,7 @@ std::string repair_state(ProcessCluster& cluster, const cluster::Endpoint& entry
   return outcome;
 }
 
-// Repairs through the first master. Returns "" if there is none, or if it ends during the repair,
+// Repairs through the first master. Returns "" if there is none, or if it exits normally meanwhile,
 // as a master does that has received SIGTERM and waits for its replicas.
 std::string repair_through_master(ProcessCluster& cluster, const Names& names, std::uint64_t seed,
                                   VerificationCache& cache) {
@@ -174,7 +174,7 @@ std::string repair_through_master(ProcessCluster& cluster, const Names& names, s
     try {
       return repair_state(cluster, node, names, seed, cache);
     } catch (const InputError&) {
-      if (cluster.query(node.name, {"PING"})) throw;
+      if (cluster.query(node.name, {"PING"}) || !cluster.failures().empty()) throw;
       return "";
     }
   }

@@ -263,6 +263,7 @@ def test_lost_write_is_found_although_the_cluster_is_down(run, command, status):
     steps = ["{to: A, send: SAVE}", f"{{to: A, send: {command}, after: 1s}}", "{crash: C}"]
     report = run(*steps, cluster=CLUSTER + client, status=status)
     assert "no-lost-writes" not in str(report["unchecked"])
+    assert [each["property"] for each in report["findings"]] == ["no-lost-writes"] * status
 
 
 def test_open_slot_has_a_cause(run):

@@ -43,10 +43,10 @@ endif()
 # Most of the time to compile a source goes into headers that all sources share. Each target is
 # therefore one translation unit, and its sources in SLOTLAB_EDITED are a second one.
 set(CMAKE_UNITY_BUILD ${SLOTLAB_UNITY})
-# A unit needs up to 2 GiB.
+# A unit needs up to 3 GiB.
 cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-math(EXPR jobs "(${memory_mib} + 2047) / 2048")
+math(EXPR jobs "(${memory_mib} + 3071) / 3072")
 if(jobs GREATER cores)
   set(jobs ${cores})
 endif()

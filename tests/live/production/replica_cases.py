@@ -364,4 +364,8 @@ def split_brain(lab):
         until(lambda: node.link.many([("SET", node.id, "v")]) == [b"OK"])
     (finding,) = lab.expect_no_change("--allow-data-loss", *IMPATIENT)["diagnosis"]["findings"]
     assert finding["kind"] == "split-brain"
-    assert finding["next_step"].startswith(f"First stop the writes to {a.address} ")
+    # Redis 6 loads its master's epoch as a replica's own, so the takeover does not bump it.
+    epochs = {node("CLUSTER", "INFO").split(b"my_epoch:")[1].split()[0] for node in (a, replica)}
+    losers = finding["next_step"].removeprefix("First stop the writes to ").split(" and save")[0]
+    expected = {a.address, replica.address} if len(epochs) == 1 else {a.address}
+    assert set(losers.split(", ")) == expected

@@ -198,7 +198,10 @@ void repair_states() {
       continue;
     }
     const auto compiled = scenario::build(scenario::replace_dialects_with_binaries(setup));
-    ProcessCluster cluster(setup, {.binaries = binaries, .simulation = {.seed = group}});
+    // Protected mode would keep a replica with a new address from syncing.
+    ProcessCluster cluster(setup, {.binaries = binaries,
+                                   .simulation = {.seed = group},
+                                   .config = {{"protected-mode", "no"}}});
     const auto start = cluster.save();
     VerificationCache cache;
     for (; seed < end && left > 0; ++seed) {

@@ -56,6 +56,11 @@ bool is_unmodelled(const ToolCommand& command) {
   return command.error.ends_with(kSuffix);
 }
 
+bool is_unmodelled_write(const ToolCommand& command) {
+  return is_unmodelled(command) &&
+         (command.is_mutating || equals_ignore_case(command.args[0], "CONFIG"));
+}
+
 std::vector<std::string> list_migrated_keys(const protocol::Args& args) {
   if (args.size() < 6 || !equals_ignore_case(args[0], "MIGRATE")) return {};
   if (!args[3].empty()) return {args[3]};

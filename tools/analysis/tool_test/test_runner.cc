@@ -186,8 +186,8 @@ TestRun TestRunner::run(const RunRequest& request, const TestRun* baseline) {
   check_faults_fired();
   run_.commands = log_->commands();
   for (const ToolCommand& command : run_.commands) {
+    if (!is_unmodelled_write(command)) continue;
     const std::string name = printable(to_upper(command.args[0]));
-    if (!is_unmodelled(command) || !(command.is_mutating || name == "CONFIG")) continue;
     run_.outcome.add_inconclusive("model nodes do not implement the program's " + name +
                                   "; use --server");
   }

@@ -272,12 +272,14 @@ std::string format_test_coverage(const ToolTestOptions& options, const CampaignR
   return text;
 }
 
-// Returns the names of the commands that model nodes rejected in the fault-free runs.
+// Returns the names of the reads that model nodes rejected in the fault-free runs. A rejected write
+// is part of the verdict.
 std::set<std::string> list_unmodelled_commands(const CampaignResult& result) {
   std::set<std::string> names;
   for (const TestRun& run : result.baselines) {
     for (const tool_test::ToolCommand& command : run.commands) {
-      if (tool_test::is_unmodelled(command)) names.insert(printable(to_upper(command.args[0])));
+      if (!tool_test::is_unmodelled(command) || tool_test::is_unmodelled_write(command)) continue;
+      names.insert(printable(to_upper(command.args[0])));
     }
   }
   return names;

@@ -141,7 +141,10 @@ std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options) {
     if (!options.selects(name)) return;
     insert_by_cluster(runs, make_timed_run(name, options.dialect, std::move(transcript)));
   };
+  const auto dialect = protocol::find_dialect(options.dialect);
+  const bool is_valkey_9 = dialect && dialect->descends_from(protocol::Release::valkey_9);
   for (const SuiteEntry& entry : list_timed_runs()) {
+    if (entry.needs_valkey_9 && !is_valkey_9) continue;
     if (options.has_only_binaries) add("timed", make_timed_transcript(entry));
   }
   if (!options.only.empty() && !options.only.starts_with("transcript")) return runs;

@@ -12,6 +12,7 @@ struct SuiteEntry {
   std::string name;
   std::string cluster;  // YAML, without title, operators and checks
   std::string events;
+  bool needs_valkey_9 = false;  // other servers do not start with the cluster's options
 };
 
 // Runs of the model through migrations, claims, elections and failure detection. The notation is

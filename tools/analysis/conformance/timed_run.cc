@@ -318,6 +318,7 @@ Transcript make_timed_transcript(const SuiteEntry& entry) {
   Transcript transcript;
   transcript.file = transcript.name = entry.name;
   transcript.cluster = load_script_cluster(entry.cluster);
+  transcript.options = transcript.cluster.servers.options;
   transcript.watched_slots = {3300};
   char digit = '1';
   for (scenario::NodeSpec& node : transcript.cluster.nodes) {

@@ -1,17 +1,18 @@
 // The node timeout is 1 s. A step that tests the length of a timer keeps a margin of several ticks,
 // so that its result does not depend on the seed. {b} is slot 3300 of A, and foo belongs to C.
+#include "sim/base/text.h"
 #include "tools/analysis/conformance/suite_tables.h"
 
 namespace slotlab::conformance {
 
 std::vector<SuiteEntry> list_timed_runs() {
-  const std::string four = R"(servers: {node-timeout-ms: 1000}
-cluster:
+  const std::string nodes = R"(cluster:
   A: {epoch: 1, slots: [0-5460], keys: {3300: ["{b}1"]}}
   B: {epoch: 2, slots: [5461-10922]}
   C: {epoch: 3, slots: [10923-16383]}
   A1: {replica-of: A}
 )";
+  const std::string four = "servers: {node-timeout-ms: 1000}\n" + nodes;
   const std::string open =
       "B: CLUSTER SETSLOT 3300 IMPORTING @A; A: CLUSTER SETSLOT 3300 MIGRATING @B; ";
   const std::string migrate = "A: MIGRATE %B.ip %B.port '' 0 1000 KEYS ";
@@ -31,6 +32,34 @@ cluster:
   };
   const std::string copy = "A: MIGRATE %B.ip %B.port '' 0 1000 COPY REPLACE ";
   const std::string last_logged = "A: EVAL return(redis.call('slowlog','get',1)[1][4]) 0; ";
+  const auto move_atomically = [](const std::string& from, const std::string& to) {
+    return to + ": CLUSTER MIGRATION IMPORT 3300 3301; " + from +
+           ": CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3301 NODE @" + to + "; sleep 2500; ";
+  };
+  // Servers encode and migrate large collections differently from small ones.
+  std::string fill = "A: EXPIRE {b}1 9000; ", keys;
+  for (const std::string size : {"2", "600"}) {
+    for (const auto& [command, element] : {std::pair{"rpush", "i"},
+                                           {"sadd", "'m'..i"},
+                                           {"hset", "i,'v'"},
+                                           {"zadd", "i,'m'..i"},
+                                           {"xadd", "i..'-1','f','v'"}}) {
+      const std::string key = "{b}" + std::string(command) + size;
+      fill += "A: EVAL string.rep('x'," + size + "):gsub('().',function(i)redis.call('" + command +
+              "',KEYS[1]," + element + ")end) 1 " + key + "; ";
+      keys += " " + key;
+    }
+  }
+  fill += "A: HEXPIRE {b}hset600 9000 FIELDS 1 1; A: XGROUP CREATE {b}xadd600 g 0; ";
+  const auto read_digests = [&](const std::string& node) {
+    std::string events;
+    for (const std::string_view key : split_whitespace(keys)) {
+      events += node + ": DEBUG DIGEST-VALUE " + std::string(key) + "; ";
+    }
+    return events;
+  };
+  const std::string read_all =
+      read_digests("B") + "B: HPERSIST {b}hset600 FIELDS 1 1; B: XGROUP DESTROY {b}xadd600 g; ";
   return {
       {"failure-detection", four,
        "kill A; sleep 700; look B; wait 2 A1 sees A fail; sleep 300; look A1; "
@@ -42,6 +71,7 @@ cluster:
       {"shutdown", four,
        "B: CLUSTER SETSLOT 3300 IMPORTING @A; B: SET {c}1 x; B: SHUTDOWN; sleep 100; restart B; "
        "sleep 1500; B: GET {c}1; sleep 1000; B: GET {c}1; look B"},
+      {"failover-on-shutdown", four, "A/&1: SHUTDOWN FAILOVER; sleep 600; look A1 B"},
       {"manual-failover", four,
        "A/&1: BLPOP {b}list 0; A1: CLUSTER FAILOVER; wait 1 A is replica of A1; sleep 300; "
        "reply &1; A: GET {b}1; look B"},
@@ -71,9 +101,7 @@ cluster:
        "A: DEBUG SET-ACTIVE-EXPIRE 0; A: SET {b}1 x PX 100; " + open +
            "sleep 200; A: GET {b}1; A: GET {b}1; " + migrate + "{b}1; look A B"},
       {"data-types", four,
-       "A: RPUSH {b}l 1 2; A: HSET {b}h f v; A: ZADD {b}z 1 m; A: EXPIRE {b}1 9000; " + open +
-           migrate + "{b}1 {b}l {b}h {b}z; " + finish +
-           "B: LRANGE {b}l 0 -1; B: HGETALL {b}h; B: ZSCORE {b}z m; sleep 100; look"},
+       fill + open + migrate + "{b}1" + keys + "; " + finish + read_all + "sleep 100; look"},
       {"migrate-retries", four,
        "A: SET {b}2 x; " + open +
            "pause B; A/&1: MIGRATE %B.ip %B.port {b}1 0 300; sleep 450; "
@@ -96,9 +124,19 @@ cluster:
            last_logged + "B: ACL SETUSER u on >secret ~* +@all; " + copy +
            "AUTH2 u secret KEYS {b}1; " + last_logged + "look A B"},
       {"atomic-migration", four,
-       "A: RPUSH {b}l 1 2; A: EXPIRE {b}1 9000; B: CLUSTER MIGRATION IMPORT 3300 3301; "
-       "A: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3301 NODE @B; sleep 2500; B: LRANGE {b}l 0 -1; "
-       "look"},
+       fill + move_atomically("A", "B") + read_all + "look; " + move_atomically("B", "A") +
+           read_digests("A1") + "look"},
+      {"flush-during-atomic-migration", four,
+       "B: CLUSTER MIGRATION IMPORT 3300 3301; pause B; "
+       "A: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3301 NODE @B; sleep 100; A: FLUSHALL; resume B; "
+       "sleep 2500; A: GET {b}1; B: GET {b}1; look"},
+      {"databases", "servers: {node-timeout-ms: 1000, options: {cluster-databases: 2}}\n" + nodes,
+       "A: SELECT 1; B: SELECT 1; A: SET {b}2 x; " + move_atomically("A", "B") +
+           "B: GET {b}2; A: DBSIZE; " + move_atomically("B", "A") + open + "A: SELECT 0; " +
+           migrate + "{b}1; A: CLUSTER SETSLOT 3300 NODE @B; A: SELECT 1; " +
+           "A: CLUSTER GETKEYSINSLOT 3300 9; A: MIGRATE %B.ip %B.port {b}2 1 1000; " + finish +
+           "B: GET {b}2; look",
+       /*needs_valkey_9=*/true},
       {"open-slots-in-snapshots", four,
        open + "A: DEBUG RELOAD; look A; A: SAVE; A: CLUSTER SETSLOT 3300 STABLE; "
               "A: DEBUG RELOAD NOSAVE; look A; B: BGREWRITEAOF; sleep 300; "
@@ -113,6 +151,11 @@ cluster:
        "A: KEYS {}*; A: KEYS {}c; A: KEYS [{]b}1; "
        "A: KEYS {?}1; A: KEYS b; A: SCAN 0 MATCH {b}1* COUNT 9; "
        "A: SORT {b}l BY {b}* GET {b}*; A: SORT {b}l BY {c}*; A: SORT {b}l GET *"},
+      {"key-positions", four,
+       "A: XREAD COUNT 1 STREAMS foo 0; A: XREADGROUP GROUP g c STREAMS {b}1 foo 0 0; "
+       "A: ZUNIONSTORE {b}2 1 foo; A: ZINTER 1 foo; A: SINTERCARD 1 foo; A: LMPOP 1 foo LEFT; "
+       "A: SORT {b}2 STORE foo; A: GEORADIUS {b}2 0 0 1 m STORE foo; A: COPY {b}1 foo; "
+       "A: BLMPOP 1 1 foo LEFT; A: FCALL f 1 foo; A: OBJECT ENCODING foo; A: WATCH foo"},
       {"slot-statistics", four,
        "A: CONFIG SET cluster-slot-stats-enabled yes; " + stats +
            "A: GET {b}1; A: SPUBLISH {b}c x; " + stats +
@@ -143,6 +186,11 @@ cluster:
       {"announced-names", four,
        "C: CONFIG SET cluster-announce-hostname c.test; "
        "B: CONFIG SET cluster-preferred-endpoint-type hostname; sleep 1200; B: GET foo; look B"},
+      {"announced-addresses", four,
+       "C: CONFIG SET cluster-announce-port 9; sleep 1200; B: GET foo; "
+       "C: CONFIG SET cluster-announce-client-ipv4 10.9.8.7; "
+       "C: CONFIG SET cluster-announce-client-port 8; sleep 1200; B: GET foo; C: GET {b}1; "
+       "A: CONFIG SET cluster-announce-ip 10.9.8.6; sleep 200; look A"},
       {"best-replica-wins", four + "  A2: {replica-of: A}\n",
        "partition A A1; A: SET {b}1 x; kill A; wait 4 A2 is master; wait 3 A1 in sync; look A1"},
   };

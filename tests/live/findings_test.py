@@ -199,6 +199,7 @@ CAMPAIGN = {
     "cancel-after-grant": (catalog.LOST_WRITE, "to: B, send", "to: A, send"),
     "crash-after-failback": ("A1 sees A1", "crash: A, after: 2s", "crash: A, after: 60s"),
     "fix-during-failover": (catalog.LOST_SLOT, "after: 100ms", "after: 1s"),
+    "heartbeat-ends-import": ("no node lists the key foo", "after: 100ms", "after: 2s"),
     "last-slot-leaves-during-import": (catalog.LOST_SLOT, "migration: true", "migration: false"),
     "power-loss-after-import": (catalog.LOST_SLOT, "epoch: 1", "epoch: 3"),
 }
@@ -206,6 +207,7 @@ CAMPAIGN = {
 ONLY_ON = {
     "address-reuse-merges-clusters": catalog.VALKEY,
     "crash-after-failback": catalog.REDIS,
+    "heartbeat-ends-import": catalog.VALKEY,
     "new-id-blocks-failover": catalog.REDIS,
     "replica-reset": catalog.VALKEY,
 }

@@ -258,10 +258,16 @@ class MechanismMatcher {
     }
     if (!has_keys() && !damage_.key.empty()) return {};
     if (const Match match = match_rival_import()) return match;
-    if (!is_new_claim || origin == nullptr || claim->reason != Reason::import ||
-        claim->peer != origin->peer) {
-      return {};
+    if (!is_new_claim || claim->reason != Reason::import) return {};
+    const auto ends_import = [&](const Change& each) {
+      return each.node == change_.peer && each.text.find("importing source") != each.text.npos;
+    };
+    if (has_keys() && is_after(find_last(ends_import), find_last(change_.peer, Kind::import))) {
+      return make("A heartbeat ends an import", kCampaignEntry,
+                  "{peer} took slot {slot} without SETSLOT NODE, because a heartbeat of the source "
+                  "of its import did not claim the slot. {node} deleted its keys.");
     }
+    if (origin == nullptr || claim->peer != origin->peer) return {};
     return make("An open import takes a slot that has moved to a third node", "",
                 "{node} took slot {slot} from {other}, from which {peer} was also importing it. "
                 "{peer} then claimed it with a greater config epoch, and {node} deleted its keys.",
@@ -476,10 +482,6 @@ class MechanismMatcher {
 };
 
 }  // namespace
-
-std::string make_finding_entry(int number) {
-  return fmt::format("docs/findings.md, finding {}", number);
-}
 
 std::optional<Cause> match_mechanism(const Timeline& timeline, const Change& change,
                                      const Damage& damage) {

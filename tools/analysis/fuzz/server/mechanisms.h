@@ -13,7 +13,9 @@ using cluster::Cause;
 
 // The signature of a mechanism on the campaign page is the title of its row, without markup.
 inline constexpr const char* kCampaignEntry = "docs/campaign.md";
-std::string make_finding_entry(int number);
+inline std::string make_finding_entry(int number) {
+  return "docs/findings.md, finding " + std::to_string(number);
+}
 
 // The reply to a write can arrive this much later than the change that loses it.
 inline constexpr sim::Duration kMaxReplyLatency = sim::milliseconds(60);

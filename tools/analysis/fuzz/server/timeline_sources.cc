@@ -62,7 +62,7 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     quote(Change::Kind::rejected_payload);
   } else if (has("Failover auth granted") || has("as failing (quorum") || has("Sending MEET") ||
              has("Ignore stale message") || has("Address updated for node") ||
-             has("User requested shutdown")) {
+             has("User requested shutdown") || has("Clear my importing source")) {
     quote(Change::Kind::remark);
   }
 }

@@ -43,7 +43,7 @@ class RequestFilter {
                                   max_delays, checks, expects] = scenario;
     for (const NodeSpec& node : nodes) visit(node);
     for (const FaultSpec& fault : faults) visit(fault);
-    has_callers_ = !operators.empty() || !clients.sessions.empty();
+    has_callers_ = !operators.empty() || !clients.sessions.empty() || script;
     visit(servers);
     if (!clients.sessions.empty()) request(Feature::clients, "clients");
   }
@@ -74,6 +74,7 @@ class RequestFilter {
                                   max_migrate_timeouts, write_pause_timeout_ms,
                                   replication_timeout_ms, options] = servers;
     visit(options);
+    if (!partial_resync) request(Feature::full_sync, "partial-resync: false");
     if (!has_callers_) return;  // the next two affect only those who connect
     if (!password.empty()) request(Feature::client_access, "password");
     if (prefer_hostnames) request(Feature::client_access, "prefer-hostnames");

@@ -17,6 +17,7 @@ enum class Feature : std::uint8_t {
   server_options,  // 'options'
   binaries,        // 'binary' without a 'dialect', and 'restart-binary'
   client_access,   // 'password' and 'prefer-hostnames'
+  full_sync,       // 'partial-resync: false'
   clients,
   crash,
   power_loss,
@@ -31,7 +32,7 @@ enum class Feature : std::uint8_t {
 // What the system of build() honours in a search.
 inline constexpr Feature kModelFeatures[] = {
     Feature::clients,   Feature::crash,      Feature::power_loss, Feature::pause,
-    Feature::partition, Feature::drop_reply, Feature::abort};
+    Feature::partition, Feature::drop_reply, Feature::abort,      Feature::full_sync};
 
 // Names everything in `scenario` that needs a feature outside `honoured`, such as "option hz".
 // The result is sorted and has no duplicates.

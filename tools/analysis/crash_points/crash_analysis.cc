@@ -305,7 +305,7 @@ std::vector<std::string> list_unchecked(const scenario::Scenario& original,
   using enum scenario::Feature;
   std::vector<std::string> unchecked;
   // search() reports what the model lacks in the remaining scenario.
-  const scenario::Feature honoured[] = {crash, abort, server_options, client_access};
+  const scenario::Feature honoured[] = {crash, abort, server_options, client_access, full_sync};
   if (const auto ignored = scenario::list_unhonoured(original, honoured); !ignored.empty()) {
     unchecked.push_back(
         fmt::format("crash-points ignores the scenario's {}; use check for those, or remove them",
@@ -345,6 +345,10 @@ std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& targ
   scenario::Scenario scenario = add_any_crash(target.scenario, crashes);
   if (target.runs_fix) scenario.operators.emplace_back().tool.emplace().kind = oper::ToolKind::fix;
   auto list = scenario::assumptions(scenario, target.dialect);
+  scenario.checks = scenario::make_default_checks(scenario);
+  for (const scenario::Assumption& each : scenario::assumptions(scenario, target.dialect)) {
+    if (each.name == "untracked-keys") list.push_back(each);
+  }
   list.push_back({"single-crash", "one crash, no clients"});
   return list;
 }

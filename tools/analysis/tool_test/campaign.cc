@@ -43,6 +43,7 @@ std::vector<std::string> list_untested(const ToolTestOptions& options) {
   using enum scenario::Feature;
   std::vector honoured = {client_access, clients, crash, pause, drop_reply, abort};
   if (!options.binaries.empty()) honoured.insert(honoured.end(), {server_options, binaries});
+  if (options.binaries.empty()) honoured.push_back(full_sync);
   std::vector<std::string> untested = scenario::list_unhonoured(options.scenario, honoured);
   constexpr std::string_view kChecked[] = {kSlotHasOwner, kOneOwner,         kViewsAgree,
                                            kNoOpenSlots,  kNoOrphanedKeys,   kNoKeyLoss,

@@ -63,6 +63,7 @@ std::vector<std::string> list_unserved(const scenario::Scenario& scenario, bool 
   using enum scenario::Feature;
   std::vector honoured = {client_access, crash, power_loss, pause, partition, drop_reply, abort};
   if (has_binaries) honoured.insert(honoured.end(), {server_options, binaries, delay});
+  if (!has_binaries) honoured.push_back(full_sync);
   return scenario::list_unhonoured(scenario, honoured);
 }
 

@@ -1,10 +1,12 @@
 #include "tools/analysis/fuzz/server/scope.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>
 
+#include "models/scenario/requests.h"
 #include "models/scenario/server_options.h"
 
 namespace slotlab::fuzz::server {
@@ -31,6 +33,16 @@ std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is
   return {checks.begin(), checks.end()};
 }
 
+std::string describe_unhonoured(const scenario::Scenario& scenario) {
+  using enum scenario::Feature;
+  const scenario::Feature honoured[] = {server_options, binaries,   clients,   crash,
+                                        power_loss,     pause,      partition, delay,
+                                        reset,          drop_reply, abort};
+  const std::vector<std::string> ignored = scenario::list_unhonoured(scenario, honoured);
+  if (ignored.empty()) return "";
+  return fmt::format("runs on binaries ignore the scenario's {}", fmt::join(ignored, ", "));
+}
+
 std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& options) {
   const std::string sampled = options.fail_on == sim::Severity::transient
                                   ? "every run"
@@ -54,6 +66,13 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
       list.push_back({has_keys ? "untracked-keys" : "no-keys",
                       fmt::format("no-key-loss covers only the initial keys{}",
                                   has_keys ? "" : ", and there are none")});
+    }
+    if (options.scenario->script) {
+      list.push_back({"untracked-writes",
+                      std::ranges::count(checks, "no-lost-writes") > 0
+                          ? "no-lost-writes covers a new key of the script only after a plain SET "
+                            "or MSET in database 0"
+                          : "no-lost-writes is not checked"});
     }
     if (options.scenario->clients.sessions.empty() && std::ranges::count(checks, "linearizable")) {
       list.push_back({"no-clients", "no clients exist"});

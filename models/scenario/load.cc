@@ -23,30 +23,26 @@ const std::vector<std::string> kTopKeys = {
     "current-epoch", "operator",    "operators", "clients", "faults",  "network",
     "servers",       "max-delays",  "check",     "expect",  "script",  "skip-checks"};
 
-bool may_write_key(const ScriptStep& step, const std::string& key) {
-  const auto* send = std::get_if<SendAction>(&step.action);
-  if (send == nullptr) return false;
-  const std::vector<oper::CommandArg>& args = send->command.args;
-  const std::string name = to_upper(args.front().text);
-  return name != "GET" && name != "MGET" && name != "EXISTS" && name != "MIGRATE" &&
-         name != "CLUSTER" && std::ranges::count(args, key, &oper::CommandArg::text) > 0;
-}
-
-// As without a script, values are checked, unless the script may change those of the initial keys.
+// As without a script, values are checked, unless the script may write a key of the clients.
 void add_value_checks(Scenario& scenario) {
-  bool has_values = !scenario.clients.sessions.empty();
+  const std::set<std::string> client_keys = list_client_keys(scenario);
+  bool has_values = !client_keys.empty();
   for (const NodeSpec& node : scenario.nodes) {
-    for (const KeysInSlot& slot : node.keys) {
-      for (const auto& key : slot.names) {
-        const auto writes = [&](const ScriptStep& step) { return may_write_key(step, key.value); };
-        if (std::ranges::any_of(script_steps(scenario), writes)) return;
-        has_values = true;
-      }
-    }
+    for (const KeysInSlot& slot : node.keys) has_values = has_values || !slot.names.empty();
+  }
+  for (const ScriptStep& step : script_steps(scenario)) {
+    const auto* send = std::get_if<SendAction>(&step.action);
+    if (send == nullptr) continue;
+    const std::vector<oper::CommandArg>& args = send->command.args;
+    const std::string name = to_upper(args.front().text);
+    const auto is_shared = [&](const oper::CommandArg& arg) {
+      return client_keys.contains(arg.text);
+    };
+    if (may_write_keys(name) && std::ranges::any_of(args, is_shared)) return;
+    has_values = has_values || name == "SET" || name == "MSET";
   }
   if (has_values) add_check(scenario, sim::Modality::always, "no-lost-writes");
-  if (!scenario.clients.sessions.empty())
-    add_check(scenario, sim::Modality::always, "linearizable");
+  if (!client_keys.empty()) add_check(scenario, sim::Modality::always, "linearizable");
 }
 
 Scenario read_scenario(std::string_view text, const std::string& name, SchemaNode* schema,

@@ -83,6 +83,25 @@ struct StepWriter {
 
 }  // namespace
 
+bool may_write_keys(const std::string& command) {
+  const std::string name = to_upper(command);
+  return name != "GET" && name != "MGET" && name != "EXISTS" && name != "MIGRATE" &&
+         name != "CLUSTER";
+}
+
+std::set<std::string> list_client_keys(const Scenario& scenario) {
+  std::set<std::string> keys;
+  for (const SessionSpec& session : scenario.clients.sessions) {
+    for (const client::ProgramItem& item : session.program) {
+      for (const auto& args : item.commands) {
+        const std::size_t step = to_upper(args[0]).ends_with("SET") ? 2 : 1;
+        for (std::size_t i = 1; i < args.size(); i += step) keys.insert(args[i]);
+      }
+    }
+  }
+  return keys;
+}
+
 const std::vector<ScriptStep>& script_steps(const Scenario& scenario) {
   static const std::vector<ScriptStep> kNone;
   return scenario.script ? scenario.script->steps : kNone;

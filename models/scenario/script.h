@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -111,6 +112,10 @@ struct Script {
 // Returns the steps of the scenario's script, or none.
 const std::vector<ScriptStep>& script_steps(const Scenario& scenario);
 const std::vector<std::string>& skipped_checks(const Scenario& scenario);
+
+// Returns false for the commands that are known not to change the keys among their arguments.
+bool may_write_keys(const std::string& command);
+std::set<std::string> list_client_keys(const Scenario& scenario);
 
 // Adds the checks that apply to a scenario with a script and without a `check` section.
 void add_default_script_checks(Scenario& scenario);

@@ -266,6 +266,95 @@ def test_lost_write_is_found_although_the_cluster_is_down(run, command, status):
     assert [each["property"] for each in report["findings"]] == ["no-lost-writes"] * status
 
 
+@pytest.mark.parametrize("command, status", [("PING", 0), ("DEBUG RELOAD NOSAVE", 1)])
+def test_lost_write_of_a_workload_is_found_although_the_cluster_is_down(run, command, status):
+    steps = ["{to: A, send: SAVE}", "{workload: string, tags: b, for: 10ms}"]
+    steps += [f"{{to: A, send: {command}, after: 1s}}", "{crash: C}"]
+    assert "workload-values" not in str(run(*steps, status=status)["unchecked"])
+
+
+OPEN = [
+    "{to: B, send: CLUSTER SETSLOT 3300 IMPORTING A}",
+    "{to: A, send: CLUSTER SETSLOT 3300 MIGRATING B}",
+]
+
+
+@pytest.mark.parametrize("write", ["SET f x", "SET b x", "APPEND b x", "PERSIST b", "MSET b x"])
+@pytest.mark.parametrize("end, status", [("NODE B", 0), ("STABLE", 1)])
+def test_write_of_the_script_does_not_hide_a_stranded_key(run, write, end, status):
+    steps = [f"{{to: A, send: {write}}}", *OPEN, "{to: A, send: MIGRATE B b 0 1000}"]
+    run(*steps, f"{{to: [B, A], send: CLUSTER SETSLOT 3300 {end}}}", status=status)
+
+
+def assert_lost_write(run, is_lost, *steps):
+    """B takes the slot after the steps. A has no replica, which would keep its keys on Redis 7."""
+    take = "{to: B, send: CLUSTER SETSLOT 3300 NODE B}"
+    cluster = CLUSTER.replace("  A1: {replica-of: A}\n", "")
+    report = run(OPEN[0], *steps, take, cluster=cluster, status=int(is_lost))
+    assert [each["property"] for each in report["findings"]] == ["no-lost-writes"] * is_lost
+
+
+@pytest.mark.parametrize("key", ["b", "{b}new"])
+@pytest.mark.parametrize("is_copied_later", [True, False])
+def test_write_of_the_script_must_survive(run, key, is_copied_later):
+    write = f"{{to: A, send: 'SET {key} x'}}"
+    copy = "{to: A, send: 'MIGRATE B \"\" 0 1000 COPY KEYS b {b}new'}"
+    steps = [write, copy] if is_copied_later else [copy, write]
+    assert_lost_write(run, not is_copied_later, *steps)
+
+
+@pytest.mark.parametrize(
+    "commands, status",
+    [
+        (["A MULTI", "A SET b x", "A EXEC"], 1),
+        (["A MULTI", "A SET b x", "A DISCARD"], 0),
+        (["A SELECT 0", "A SET b x"], 1),
+        (["A SET {b}2 x", "A MIGRATE B {b}2 0 1000 COPY", "B ASKING", "B DEL {b}2"], 1),
+        (["A SET {b}2 x", "A MIGRATE B {b}2 0 1000 COPY", "A DEL {b}2"], 1),
+    ],
+)
+def test_write_after_the_copy_is_lost(run, commands, status):
+    steps = [f"{{to: {each[0]}, send: '{each[2:]}'}}" for each in commands]
+    assert_lost_write(run, status == 1, "{to: A, send: MIGRATE B b 0 1000 COPY}", *steps)
+
+
+@pytest.mark.parametrize(
+    "commands",
+    [
+        ["PEXPIRE b 90000"],
+        ["MULTI", "SET b x", "APPEND b y", "EXEC"],
+        ["SET f x", "DEL f"],
+        ["SET f x", "SADD {f}2 m", "SUNIONSTORE f {f}2"],
+        ["SET f x", "EVAL redis.call([[set]],[[f]],1) 1 {f}2"],
+    ],
+)
+def test_other_writes_of_the_script_raise_no_alarm(run, commands):
+    assert run(*(f"{{to: A, send: '{each}'}}" for each in commands))["tolerated"] == []
+
+
+def test_saved_key_is_not_volatile(run):
+    """The server looks for its dump under another name."""
+    rename = "{to: A, send: CONFIG SET dbfilename other.rdb}"
+    steps = ["{to: A, send: SET f x}", "{crash: A, for: 10ms}"]
+    servers = "persist-keys: false, options: {enable-protected-configs: 'yes'}"
+    run(steps[0], steps[1], servers=servers)
+    run(steps[0], "{to: A, send: SAVE}", steps[1], servers=servers)
+    run(steps[0], rename, "{to: A, send: SAVE}", steps[1], servers=servers, status=1)
+
+
+@pytest.mark.parametrize("setting", ["partial-resync: false", "password: secret"])
+def test_setting_that_binaries_ignore_is_inconclusive(run, setting):
+    assert setting.split(":")[0] in str(run("{to: A, send: PING}", servers=setting, status=3))
+
+
+def test_takeover_that_waits_for_a_paused_node_is_still_forced(run):
+    steps = [SYNCED, "{pause: A1, for: 300ms, background: true}", "{partition: [A, A1]}"]
+    for command in "FAILOVER TAKEOVER", "FAILOVER":
+        steps.append(f"{{to: A1, send: CLUSTER {command}, background: true, on-error: continue}}")
+    (loss,) = run(*steps, "{to: A, send: SET b x}", "{sleep: 1s}")["tolerated"]
+    assert "forced failover" in str(loss)
+
+
 def test_open_slot_has_a_cause(run):
     cluster = CLUSTER + "check: {eventually-always: [no-open-slots]}\n"
     options = ["--fail-on", "documented"]

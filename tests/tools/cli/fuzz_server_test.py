@@ -72,6 +72,17 @@ def test_failure_of_the_old_binary_is_only_counted(fuzz, script, live_options, t
     assert finding["property"] == "script-assertion"
 
 
+@pytest.mark.parametrize("old, other", [("b", "{b}2"), ("{f}string1", "{f}list1")])
+def test_old_lost_key_does_not_hide_another(fuzz, write_file, live_options, tmp_path, old, other):
+    new = patch_server(live_options.server, "+PONG\r\n", "+PANG\r\n", tmp_path)
+    delete = "if(redis.call('ping').ok=='PONG')then(redis.call)('del',KEYS[1])end"
+    steps = [WRITES % "[string, list]", f'{{to: A, send: "DEL {old}"}}']
+    steps.append(f'{{to: A, send: "EVAL {delete} 1 {other}"}}')
+    path = write_file(CLUSTER.replace("[b]", '[b, "{b}2"]') + f"script: [{', '.join(steps)}]\n")
+    fuzz(path, "--runs", 1, "--against", live_options.server)
+    fuzz(path, "--runs", 1, "--against", new, status=1)
+
+
 def test_expected_violation_is_not_left_to_chance(slotlab, fuzz, tmp_path):
     """A single random run does not hit this race."""
     fuzz(RACE, "--runs", 1, "--seed", 1)

@@ -509,6 +509,13 @@ def test_failover_does_not_excuse_a_deleted_key(slotlab, write_file, traffic):
     ]
 
 
+@pytest.mark.parametrize("command, status", [("ping", 0), ("set {b}1 other", 1)])
+def test_values_are_read_although_the_cluster_is_down(slotlab, command, status):
+    script = f"{CLI} ping; redis-cli -u redis://{{C}} ping || {CLI} {command}; {RESHARD}"
+    message = "GET {b}1 returned" if status else "PASSED"
+    expect_script(slotlab, status, message, script, "--inject", "1 crash C")
+
+
 def test_omitted_command_is_harmless_if_the_goal_was_reached(slotlab):
     # The script cannot reset A1, which rejoins when it restarts.
     names = ("A", "B", "C", "B1", "C1")

@@ -155,9 +155,10 @@ void Traffic::check_expiry(const std::string& key, const std::optional<protocol:
   wrong_reads_.push_back({key, position_.make_violation(kNoKeyLoss, text)});
 }
 
-// The command changes nothing, so it can be repeated like a read.
+// The command changes nothing, so it can be repeated like a read. If the cluster is down, another
+// check reports why.
 void Traffic::check_writable(const std::string& key, const std::string& value) {
-  if (client_.read({"SET", key, value})) return;
+  if (client_.read({"SET", key, value}) || !client_.read({"GET", key})) return;
   const std::string text = "in the end, " + printable(key) + " can be read but not written";
   wrong_reads_.push_back({key, position_.make_violation(kSlotsServed, text)});
 }
@@ -170,10 +171,10 @@ std::optional<std::string> Traffic::read_all_keys(const ClusterSnapshot& members
       std::ranges::any_of(commands_, [](const auto& args) { return args[0].ends_with("SET"); });
   std::set<protocol::Slot> rewritten;
   for (const auto& [key, state] : keys_) {
-    if (const auto reply = client_.read({"GET", key})) {
+    if (const auto reply = client_.read_even_if_down({"GET", key})) {
       check_read(key, *reply);
       if (reply->type == protocol::Reply::Type::nil) continue;
-      check_expiry(key, client_.read({"PTTL", key}));
+      check_expiry(key, client_.read_even_if_down({"PTTL", key}));
       if (rewrites && reply->text == state.value &&
           rewritten.insert(protocol::key_slot(key)).second) {
         check_writable(key, reply->text);

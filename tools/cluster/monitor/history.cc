@@ -213,7 +213,9 @@ void History::on_crash(const std::string& name, bool is_power_loss) {
       record.has_saved || (record.has_aof && (record.syncs_aof || !is_power_loss));
   if (is_durable || !record.is_master || record.is_stale()) return;
   for (const std::string& key : keys_) {
+    const auto saved = record.has_aof ? record.saved_keys.end() : record.saved_keys.find(key);
     for (const KeyContent& content : record.list_contents(key)) {
+      if (content && saved != record.saved_keys.end() && saved->second.contains(*content)) continue;
       add_risk(key, content, {.holder = name, .holder_was_master = true, .was_volatile = true});
     }
   }
@@ -221,6 +223,7 @@ void History::on_crash(const std::string& name, bool is_power_loss) {
 
 void History::record_deletion(const std::string& node) {
   nodes_.at(node).has_saved = false;
+  nodes_.at(node).saved_keys.clear();
   const bool had_aof = std::exchange(nodes_.at(node).has_aof, false);
   on_crash(node, /*is_power_loss=*/false);
   nodes_.at(node).has_aof = had_aof;
@@ -286,6 +289,7 @@ void History::on_promotion(const std::string& name) {
 
 void History::on_demotion(const std::string& name) {
   observe(name, keys_);
+  nodes_.at(name).saved_keys.clear();  // a full sync replaces the file
   const std::optional<properties::LocalView>& view = nodes_.at(name).view;
   for (auto& [other, record] : nodes_) {
     if (!view || !record.is_stale() || record.replacement->facts.successor != name) continue;
@@ -322,7 +326,9 @@ void History::record_command(const std::string& node, const protocol::Args& args
   NodeRecord& record = nodes_.at(node);
   if (command == "SHUTDOWN") return on_fault({.kind = sim::FaultKind::crash, .actor = node});
   if (command == "CLUSTER" && args.size() > 1 && equals_ignore_case(args[1], "FAILOVER")) {
-    record.is_forcing_failover = args.size() > 2;
+    // A paused node has yet to execute an earlier command.
+    const bool is_pending = record.is_forcing_failover && cluster_.status(node) != sim::Status::up;
+    record.is_forcing_failover = args.size() > 2 || is_pending;
     was_disrupted_ = was_disrupted_ || args.size() > 2;
   }
   // A server does not reply while it executes MIGRATE.
@@ -345,8 +351,10 @@ void History::record_write(const std::string& name, const std::string& key,
 
 void History::record_reply(const Exchange& exchange) {
   const protocol::Args& args = exchange.args;
-  if (!exchange.succeeded() || args.size() < 2) return;
+  if (!exchange.succeeded()) return;
   const std::string command = to_upper(args[0]);
+  if (command == "SAVE") nodes_.at(exchange.node).saved_keys = nodes_.at(exchange.node).keys;
+  if (args.size() < 2) return;
   if (command == "GET" || command == "MGET") {
     for (std::size_t i = 1; i < args.size(); ++i) last_reads_[args[i]] = exchange;
     return;

@@ -70,7 +70,8 @@ class History final : private ClusterListener {
   struct NodeRecord {
     std::optional<properties::LocalView> view = {};
     std::map<std::string, Elements> keys = {};
-    std::set<std::string> unreadable = {};  // these keys may have other elements
+    std::map<std::string, Elements> saved_keys = {};  // by the last SAVE
+    std::set<std::string> unreadable = {};            // these keys may have other elements
     bool is_master = true, has_aof = true, syncs_aof = true;
     bool has_saved = false;  // its keys, in the course of a shutdown
     bool had_fault = false, is_forcing_failover = false;

@@ -32,13 +32,16 @@ struct Violation {
   std::vector<std::string> other_checks = {};  // violated as severely, but not reported
   std::string lost_element = {};               // of a workload's key
   Cause cause = {};
+  std::vector<std::string> damaged_keys =
+      {};  // missing, or with a lost write of a workload; sorted
 
   bool is_server_failure() const { return check == kNoServerCrash || check == kNoServerHang; }
   bool is_like(const Violation& other) const {
     return check == other.check && detail == other.detail && severity == other.severity;
   }
   auto members() {
-    return std::tie(check, detail, explanation, severity, other_checks, lost_element, cause);
+    return std::tie(check, detail, explanation, severity, other_checks, lost_element, cause,
+                    damaged_keys);
   }
 };
 

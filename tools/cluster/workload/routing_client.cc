@@ -75,4 +75,21 @@ std::optional<protocol::Reply> RoutingClient::read(const protocol::Args& args) {
   return std::nullopt;
 }
 
+std::optional<protocol::Reply> RoutingClient::read_even_if_down(const protocol::Args& args) {
+  if (const auto reply = read(args)) return reply;
+  Cluster& cluster = loop_.cluster();
+  for (const Endpoint& node : cluster.endpoints()) {
+    if (loop_.foreign_nodes.contains(node.name)) continue;
+    const auto refusal = cluster.query(node.name, args);
+    if (!refusal || refusal->text != "CLUSTERDOWN The cluster is down") continue;
+    cluster.query(node.name, {"CONFIG", "SET", "cluster-allow-reads-when-down", "yes"});
+    const Exchange exchange{node.name, args, cluster.query(node.name, args)};
+    cluster.query(node.name, {"CONFIG", "SET", "cluster-allow-reads-when-down", "no"});
+    if (!exchange.succeeded()) continue;
+    if (observer_) observer_(exchange);
+    return exchange.reply;
+  }
+  return std::nullopt;
+}
+
 }  // namespace slotlab::cluster

@@ -39,6 +39,9 @@ class RoutingClient {
   // until it succeeds, and returns nullopt if it never does.
   // REQUIRES: the loop is not running.
   std::optional<protocol::Reply> read(const protocol::Args& args);
+  // Like read(), but also reads from an owner that refuses clients only because the cluster is
+  // down, so that the loss of one master does not hide the keys of the others. For final checks.
+  std::optional<protocol::Reply> read_even_if_down(const protocol::Args& args);
 
   // Makes redirections to this "hostname:port" lead to `node`.
   void add_address(const std::string& address, const std::string& node) {

@@ -141,8 +141,8 @@ void Workload::write_element(const std::string& tag, DataType type) {
 }
 
 void Workload::check_key(const std::string& key, const KeyHistory& history, ValueCheck& result) {
-  const auto value = client_.read(make_read_command(history.type, key));
-  const auto ttl = value ? client_.read({"PTTL", key}) : std::nullopt;
+  const auto value = client_.read_even_if_down(make_read_command(history.type, key));
+  const auto ttl = value ? client_.read_even_if_down({"PTTL", key}) : std::nullopt;
   if (!ttl) {
     ++result.unreadable_keys;
     return;

@@ -136,6 +136,8 @@ class Campaign {
   std::string find_coverage_gap() const {
     if (has_unknown_origin_) return "a failure is too rare to tell whether it is new";
     const bool is_generated = !options_.scenario;
+    const std::string ignored = is_generated ? "" : describe_unhonoured(*options_.scenario);
+    if (!ignored.empty()) return ignored;
     for (const auto& goal : list_coverage_goals(make_scenario(options_.seed), is_generated)) {
       if (!covered_.contains(goal)) return "no run " + goal;
     }
@@ -251,17 +253,11 @@ class Campaign {
     throw InputError(fmt::format("run with seed {}: {}", seed, error.what()));
   }
 
-  // `old` collects the failures of a scenario that the old binaries are known to have.
-  void find_origins(RunSummary& run, std::set<Signature>& old) const {
-    const OriginTest test{options_.binaries, options_.old_binaries, options_.budget,
-                          options_.scenario.has_value()};
+  void find_origins(RunSummary& run, OriginTest& test) const {
     for (FailingRun& failure : run.failures) {
       if (options_.old_binaries.empty() || !is_new(failure)) continue;
-      failure.origin = old.contains(failure.signature)
-                           ? Origin::old_binary
-                           : test.find_origin(make_scenario(run.seed), make_request(run.seed),
-                                              failure.violation);
-      if (options_.scenario && failure.origin == Origin::old_binary) old.insert(failure.signature);
+      failure.origin = test.find_origin(make_scenario(run.seed), make_request(run.seed),
+                                        failure.violation, failure.signature);
     }
   }
 
@@ -269,11 +265,12 @@ class Campaign {
     options_.budget.check();
     std::uint64_t seed = std::max(options_.seed, group * kSeedsPerGroup);
     Runner runner(make_scenario(seed), options_.binaries, group, options_.budget.interrupt);
-    std::set<Signature> old_failures;
+    OriginTest origins{options_.binaries, options_.old_binaries, options_.budget,
+                       options_.scenario.has_value()};
     for (; seed / kSeedsPerGroup == group && seed - options_.seed < options_.runs; ++seed) {
       options_.budget.check();
       RunSummary run = run_seed(runner, seed);
-      find_origins(run, old_failures);
+      find_origins(run, origins);
       runs.push_back(std::move(run));
       const auto is_new_failure = [&](const FailingRun& failure) { return is_new(failure); };
       if (options_.scenario && std::ranges::any_of(runs.back().failures, is_new_failure)) return;

@@ -10,15 +10,17 @@ bool has_violation(const RunOutcome& outcome, const Violation& violation, bool i
     const auto is_listed = [&](const std::string& check) {
       return std::ranges::count(each.other_checks, check) > 0;
     };
-    return each.is_like(violation) &&
-           (!includes_others || std::ranges::all_of(violation.other_checks, is_listed));
+    if (!each.is_like(violation)) return false;
+    return !includes_others || (std::ranges::all_of(violation.other_checks, is_listed) &&
+                                std::ranges::includes(each.damaged_keys, violation.damaged_keys));
   });
 }
 
 Origin OriginTest::find_origin(const scenario::Scenario& scenario, RunRequest request,
-                               const Violation& violation) const {
+                               const Violation& violation, const Signature& signature) {
   constexpr std::uint64_t kGroups = 8;
   constexpr int kRecurrences = 14;
+  if (old_failures.contains({signature, violation.damaged_keys})) return Origin::old_binary;
   const std::uint64_t first_seed = request.seed;
   int recurrences = 0;
   for (std::uint64_t i = 0; i < kGroups; ++i) {
@@ -29,9 +31,12 @@ Origin OriginTest::find_origin(const scenario::Scenario& scenario, RunRequest re
       budget.check();
       request.seed = group * kSeedsPerGroup + (first_seed + j) % kSeedsPerGroup;
       const auto fails = [&](Runner& runner) {
-        return has_violation(runner.run(scenario, request), violation, includes_others);
+        return has_violation(runner.run(scenario, request), violation, is_from_file);
       };
-      if (fails(old_runner)) return Origin::old_binary;
+      if (fails(old_runner)) {
+        if (is_from_file) old_failures.emplace(signature, violation.damaged_keys);
+        return Origin::old_binary;
+      }
       if (request.seed == first_seed) continue;
       if (!new_runner) new_runner.emplace(scenario, new_binaries, group, budget.interrupt);
       if (fails(*new_runner) && ++recurrences == kRecurrences) return Origin::new_binary;

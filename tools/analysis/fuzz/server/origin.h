@@ -5,6 +5,7 @@
 
 #include "sim/parallel/budget.h"
 #include "tools/analysis/fuzz/server/run.h"
+#include "tools/analysis/fuzz/server/signature.h"
 
 namespace slotlab::fuzz::server {
 
@@ -15,14 +16,16 @@ enum class Origin : std::uint8_t {
 };
 
 // Whether the run has this violation. With `includes_others`, it must also violate the other checks
-// that accompany it, so that an old lost slot does not hide a new lost key.
+// that accompany it and damage the same keys, so that an old loss does not hide a new one.
 bool has_violation(const RunOutcome& outcome, const Violation& violation, bool includes_others);
 
 struct OriginTest {
   const cluster::ServerBinaries& new_binaries;
   const cluster::ServerBinaries& old_binaries;
   const sim::Budget& budget;
-  bool includes_others = false;
+  bool is_from_file = false;  // all calls have the same scenario
+  // Those of that scenario, each with Violation::damaged_keys.
+  std::set<std::pair<Signature, std::vector<std::string>>> old_failures = {};
 
   // A patch can change the schedule that a seed selects, so this runs the scenario on both binaries
   // with up to 256 seeds. The failure is new once it has recurred 14 times, and never on the old
@@ -30,7 +33,7 @@ struct OriginTest {
   // REQUIRES: the run of `request` has the violation on the new binary.
   // ERRORS: those of Runner, and sim::BudgetExceeded.
   Origin find_origin(const scenario::Scenario& scenario, RunRequest request,
-                     const Violation& violation) const;
+                     const Violation& violation, const Signature& signature);
 };
 
 }  // namespace slotlab::fuzz::server

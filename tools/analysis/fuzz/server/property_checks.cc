@@ -5,6 +5,7 @@
 #include "models/client/client.h"
 #include "models/properties/clients.h"
 #include "models/protocol/key_slot.h"
+#include "sim/base/printable.h"
 #include "tools/analysis/fuzz/server/mechanisms.h"
 
 namespace slotlab::fuzz::server {
@@ -40,19 +41,6 @@ class ActorView final : public sim::SystemView {
   const ActorGroup& actors_;
   sim::Environment environment_;
 };
-
-// Reads a key from an owner that refuses clients only because the cluster is down.
-std::optional<protocol::Reply> read_while_down(cluster::Cluster& cluster, const std::string& key) {
-  for (const cluster::Endpoint& node : cluster.endpoints()) {
-    const auto refusal = cluster.query(node.name, {"GET", key});
-    if (!refusal || !refusal->text.starts_with("CLUSTERDOWN The cluster is down")) continue;
-    cluster.query(node.name, {"CONFIG", "SET", "cluster-allow-reads-when-down", "yes"});
-    const auto reply = cluster.query(node.name, {"GET", key});
-    cluster.query(node.name, {"CONFIG", "SET", "cluster-allow-reads-when-down", "no"});
-    if (reply && !reply->is_error()) return reply;
-  }
-  return std::nullopt;
-}
 
 // Returns the scenario's slots, without the anchor slots of permanently down nodes.
 // If it has none, returns those that the members have claimed in the run.
@@ -265,49 +253,76 @@ bool PropertyChecks::is_healthy() {
              .violations.empty();
 }
 
-PropertyChecks::Result PropertyChecks::read_client_values(properties::Rating& rating) {
+// Reads a key at the end of the run. `history` applies unless the key was written directly.
+PropertyChecks::Result PropertyChecks::read_value(const std::string& key,
+                                                  const client::Register& history,
+                                                  cluster::RoutingClient& reader,
+                                                  properties::Rating& rating) {
   cluster::History& run_history = context_.monitor.history();
-  cluster::RoutingClient reader(context_.loop, [&](const cluster::Exchange& exchange) {
-    run_history.record_reply(exchange);
-  });
-  Result result{Verdict::holds};
-  const auto note_unknown = [&](const char* reason) {
-    if (result.verdict != Verdict::violated) result = {.explanation = reason};
-  };
-  for (const auto& [key, history] : collect_registers(roles_, actors_)) {
-    if (history.has_invalid_read()) {
-      result = evaluate_on_actors("linearizable");
-      rating = wrong_reads_[key];
-      if (rating.excuse.empty()) break;
-    }
-    if (!history.is_exact()) note_unknown("a key's history is too ambiguous");
-    const std::set<client::RegisterValue> valid =
-        history.is_violated() ? properties::list_final_values(get_clients(roles_, actors_), key)
-                              : history.possible_values();
-    auto reply = reader.read({"GET", key});
-    if (!reply) reply = read_while_down(context_.cluster, key);
-    if (!reply) {
-      note_unknown("no node serves a key");
-      // The loss of its owner must not hide that the key was already gone.
-      const properties::Rating loss =
-          run_history.rate_loss(key, cluster::kKeyExists, /*is_final=*/true);
-      if (valid.contains(std::nullopt) || !loss.excuse.empty() ||
-          cluster::has_copy(key, take_snapshot(/*is_final=*/true)) != false) {
-        continue;
-      }
-      rating = loss;
-      return {Verdict::violated, "no node lists the key " + key};
-    }
-    client::RegisterValue value;
-    if (reply->type != protocol::Reply::Type::nil) value = reply->text;
-    if (valid.contains(value)) continue;
-    rating = run_history.rate_wrong_read(key, valid, /*is_final=*/true);
-    result = {Verdict::violated,
-              fmt::format("{}: expected {}, read {}", key, client::format_value(valid),
-                          client::format_value(value))};
-    if (rating.excuse.empty()) break;
+  const DirectWrites::Contents& written = context_.direct_writes.contents();
+  std::set<client::RegisterValue> valid = history.possible_values();
+  if (history.is_violated())
+    valid = properties::list_final_values(get_clients(roles_, actors_), key);
+  if (written.contains(key)) valid = written.at(key);
+  if (written.contains(key) && valid.empty()) return {Verdict::holds};
+  const bool accepts_any_value = written.contains(key) && valid.contains(cluster::kKeyExists);
+  if (accepts_any_value) {
+    const auto count = reader.read_even_if_down({"EXISTS", key});
+    if (count && count->number == 1) return {Verdict::holds};
   }
-  return result;
+  const auto reply = reader.read_even_if_down({"GET", key});
+  if (!reply) {
+    // The loss of its owner must not hide that the key was already gone.
+    rating = run_history.rate_loss(key, cluster::kKeyExists, /*is_final=*/true);
+    if (valid.contains(std::nullopt) || !rating.excuse.empty() ||
+        cluster::has_copy(key, take_snapshot(/*is_final=*/true)) != false) {
+      return {.explanation = "no node serves a key"};
+    }
+    return {Verdict::violated, "no node lists the key " + key};
+  }
+  client::RegisterValue value;
+  if (reply->type != protocol::Reply::Type::nil) value = reply->text;
+  if (valid.contains(value)) return {Verdict::holds};
+  rating = run_history.rate_wrong_read(key, valid, /*is_final=*/true);
+  return {Verdict::violated,
+          fmt::format("{}: expected {}, read {}", key,
+                      accepts_any_value ? "a value" : client::format_value(valid),
+                      client::format_value(value))};
+}
+
+// Returns the first permanent violation, or else the last one.
+PropertyChecks::Result PropertyChecks::read_client_values(properties::Rating& rating) {
+  cluster::RoutingClient reader(context_.loop, [&](const cluster::Exchange& exchange) {
+    context_.monitor.history().record_reply(exchange);
+  });
+  std::map<std::string, client::Register> registers = collect_registers(roles_, actors_);
+  for (const auto& entry : context_.direct_writes.contents()) {
+    registers.try_emplace(entry.first);
+    const protocol::Slot slot = protocol::key_slot(entry.first);
+    if (std::ranges::count(key_slots_, slot) == 0) key_slots_.push_back(slot);
+  }
+  for (const auto& [key, command] : context_.direct_writes.unknown_values()) {
+    context_.outcome.unchecked.insert(fmt::format("no-lost-writes: the value of {} after {}",
+                                                  printable(key), printable(command)));
+  }
+  Result worst{Verdict::holds};
+  const auto note = [&](const std::string& key, const Result& result, properties::Rating loss) {
+    const bool is_violated = result.verdict == Verdict::violated;
+    if (is_violated && loss.excuse.empty()) damaged_keys_.insert(key);
+    if (result.verdict == Verdict::holds) return;
+    if (worst.verdict == Verdict::violated && (!is_violated || rating.excuse.empty())) return;
+    worst = result;
+    rating = std::move(loss);
+  };
+  for (const auto& [key, history] : registers) {
+    if (history.has_invalid_read())
+      note(key, evaluate_on_actors("linearizable"), wrong_reads_[key]);
+    if (!history.is_exact()) note(key, {.explanation = "a key's history is too ambiguous"}, {});
+    properties::Rating loss;
+    const Result result = read_value(key, history, reader, loss);
+    note(key, result, loss);
+  }
+  return worst;
 }
 
 void PropertyChecks::check_properties(const ClusterSnapshot& members) {
@@ -370,6 +385,8 @@ void PropertyChecks::check_workloads() {
       add(kWorkloadValues, anomaly.description,
           context_.monitor.history().rate_loss(anomaly.key, anomaly.element, /*is_final=*/true));
       violations_.back().lost_element = anomaly.element;
+      if (violations_.back().severity == sim::Severity::permanent)
+        damaged_keys_.insert(anomaly.key);
     }
   }
   if (has_read_all) context_.outcome.covered.insert(make_check_goal(kWorkloadValues));
@@ -467,6 +484,10 @@ void PropertyChecks::check_end_state() {
       if (std::ranges::count(worst.other_checks, other.check) > 0) continue;
       worst.other_checks.push_back(other.check);
     }
+    for (const auto& [key, history] : collect_registers(roles_, actors_)) {
+      if (cluster::has_copy(key, members) == false) damaged_keys_.insert(key);
+    }
+    worst.damaged_keys.assign(damaged_keys_.begin(), damaged_keys_.end());
     context_.report(std::move(worst));
   }
   for (const Violation& violation : topology) context_.report(violation);

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "models/client/history.h"
 #include "tools/analysis/fuzz/server/actor_group.h"
 
 namespace slotlab::fuzz::server {
@@ -43,6 +44,8 @@ class PropertyChecks {
   bool has_redirection_loop() const;
   bool is_healthy();
   void add(const std::string& check, const std::string& text, const properties::Rating& rating);
+  Result read_value(const std::string& key, const client::Register& history,
+                    cluster::RoutingClient& reader, properties::Rating& rating);
   // Sets `rating` to that of the result, which is the worst over all keys.
   Result read_client_values(properties::Rating& rating);
   void check_properties(const properties::ClusterSnapshot& members);
@@ -59,7 +62,8 @@ class PropertyChecks {
   std::vector<protocol::Slot> key_slots_;
   std::map<std::string, std::set<cluster::KeyContent>> valid_values_;  // before the last reply
   std::map<std::string, properties::Rating> wrong_reads_;              // the first of each key
-  std::set<std::string> awaited_;  // the checks whose P has held, but whose Q has not since
+  std::set<std::string> awaited_;       // the checks whose P has held, but whose Q has not since
+  std::set<std::string> damaged_keys_;  // for Violation::damaged_keys
   std::vector<Violation> violations_;
 };
 

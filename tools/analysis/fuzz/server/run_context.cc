@@ -50,6 +50,7 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
       loop(servers),
       monitor(servers, run_scenario),
       timeline(servers, run_scenario, monitor.history().keys()),
+      direct_writes(servers, run_scenario),
       start_(servers.now()),
       node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   binding.nodes = compiled.roles->directory;
@@ -134,6 +135,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
     record({sim::EventKind::command, caller, node, args},
            fmt::format("{} -> {}: {}", caller, node, summarize(join_with_spaces(shown))));
   }
+  const DirectWrites::Digests digests = direct_writes.read_digests(node, args);
   const auto on_result = [=, this](const std::optional<protocol::Reply>& reply) {
     if (request.records) {
       const std::string text = reply ? summarize(protocol::to_text(*reply)) : "no reply";
@@ -144,6 +146,9 @@ void RunContext::call(const std::string& caller, const std::string& node,
     timeline.record_reply(node, args);
     if (equals_ignore_case(args[0], "MIGRATE")) observe_terminating_nodes();
     observe_reply({node, args, reply});
+    if (scenario::may_write_keys(args[0]) && is_member(node)) {
+      direct_writes.record_reply({node, args, reply}, connection, digests);
+    }
     on_reply(reply);
   };
   monitor.record_command(node, args);
@@ -154,6 +159,12 @@ void RunContext::call(const std::string& caller, const std::string& node,
     std::erase_if(left_open, [&](const LeftOpenSlot& open) { return open.slot == *slot; });
   }
   loop.call(node, args, connection, kCommandTimeout, on_result);
+}
+
+bool RunContext::is_member(const std::string& node) {
+  if (!loop.foreign_nodes.contains(node)) return true;
+  const properties::ClusterSnapshot members = monitor.select_members(monitor.take_snapshot());
+  return std::ranges::count(members.nodes, node, &properties::NodeSnapshot::name) > 0;
 }
 
 void RunContext::observe_reply(const cluster::Exchange& exchange) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "models/operator/binding.h"
+#include "tools/analysis/fuzz/server/direct_writes.h"
 #include "tools/analysis/fuzz/server/run.h"
 #include "tools/analysis/fuzz/server/sampling.h"
 #include "tools/analysis/fuzz/server/timeline.h"
@@ -70,6 +71,7 @@ class RunContext {
   cluster::EventLoop loop;
   cluster::Monitor monitor;
   Timeline timeline;
+  DirectWrites direct_writes;
   oper::Binding binding;
   std::list<cluster::Workload> workloads;
   RunOutcome outcome;
@@ -89,6 +91,7 @@ class RunContext {
   std::optional<sim::Instant> last_fault;                // or recovery
 
  private:
+  bool is_member(const std::string& node);
   void observe_command(const std::string& node, const protocol::Args& args);
   void observe_option(const std::string& name, const std::string& value);
   void update_id(const std::string& node);

@@ -1,0 +1,117 @@
+#include "tools/analysis/fuzz/server/direct_writes.h"
+
+#include <algorithm>
+
+#include "models/client/program.h"
+#include "models/scenario/script.h"
+#include "sim/base/text.h"
+
+namespace slotlab::fuzz::server {
+
+DirectWrites::DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& scenario)
+    : cluster_(cluster), client_keys_(scenario::list_client_keys(scenario)) {
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    for (const scenario::KeysInSlot& slot : node.keys) {
+      for (const auto& key : slot.names) {
+        if (!client_keys_.contains(key.value)) initial_keys_.insert(key.value);
+      }
+    }
+  }
+  known_keys_ = initial_keys_;
+}
+
+DirectWrites::Digests DirectWrites::read_digests(const std::string& node,
+                                                 const protocol::Args& args) const {
+  if (!scenario::may_write_keys(args[0])) return {};
+  const std::string command = to_upper(args[0]);
+  const bool hides_keys =
+      command == "EXEC" || command.starts_with("EVAL") || command.starts_with("FCALL");
+  std::vector<std::string> keys;
+  for (const std::string& key : known_keys_) {
+    if (hides_keys || std::count(args.begin() + 1, args.end(), key) > 0) keys.push_back(key);
+  }
+  const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node, keys);
+  Digests digests;
+  for (const std::string& key : keys) {
+    digests[key] = stored && stored->contains(key) ? stored->at(key).digest : "";
+  }
+  return digests;
+}
+
+bool DirectWrites::has_value(const std::string& node, const std::string& key,
+                             const std::string& value) const {
+  cluster_.query(node, {"ASKING"});
+  const std::optional<protocol::Reply> reply = cluster_.query(node, {"GET", key});
+  return reply && reply->text == value;
+}
+
+// Whether another node owns the key's slot and has the key.
+bool DirectWrites::is_spare_copy(const std::string& node, const std::string& key) const {
+  return std::ranges::any_of(cluster_.endpoints(), [&](const cluster::Endpoint& other) {
+    if (other.name == node) return false;
+    const std::optional<protocol::Reply> reply = cluster_.query(other.name, {"EXISTS", key});
+    return reply && !reply->is_error() && reply->number == 1;
+  });
+}
+
+void DirectWrites::record_values(const cluster::Exchange& exchange, bool needs_proof,
+                                 Digests& changed) {
+  const protocol::Args& args = exchange.args;
+  const std::string command = to_upper(args[0]);
+  if (command != "MSET" && (command != "SET" || args.size() != 3)) return;
+  if (exchange.reply && exchange.reply->is_error()) return;
+  for (std::size_t i = 2; i < args.size(); i += 2) {
+    const std::string &key = args[i - 1], &value = args[i];
+    if (client_keys_.contains(key)) continue;
+    if (needs_proof && !has_value(exchange.node, key, value)) continue;
+    changed.erase(key);
+    if (exchange.reply) {
+      known_keys_.insert(key);
+      contents_[key] = {value};
+      unknown_values_.erase(key);
+    } else if (known_keys_.contains(key)) {
+      if (!contents_.contains(key)) contents_[key] = {client::kInitialValue};
+      if (!contents_[key].empty()) contents_[key].insert(value);
+    }
+  }
+}
+
+void DirectWrites::record_change(const cluster::Exchange& exchange, const std::string& key,
+                                 bool exists) {
+  if (exchange.reply && !exists) {
+    if (initial_keys_.contains(key) || is_spare_copy(exchange.node, key)) return;
+    contents_[key] = {std::nullopt};
+    unknown_values_.erase(key);
+    return;
+  }
+  cluster_.query(exchange.node, {"ASKING"});
+  const std::optional<protocol::Reply> ttl = cluster_.query(exchange.node, {"PTTL", key});
+  contents_[key].clear();
+  if (exchange.reply && ttl && ttl->number == -1) contents_[key].insert(cluster::kKeyExists);
+  unknown_values_[key] = to_upper(exchange.args[0]);
+}
+
+void DirectWrites::record_reply(const cluster::Exchange& exchange, std::uint32_t connection,
+                                const Digests& before) {
+  const auto& [node, args, reply] = exchange;
+  Session& session = sessions_[{node, connection}];
+  if (equals_ignore_case(args[0], "SELECT")) session.has_selected = true;
+  if (reply && reply->text == "QUEUED") return session.queued.push_back(args);
+  const std::vector<protocol::Args> queued = std::exchange(session.queued, {});
+  // Without a reply, the command may yet be executed.
+  Digests changed = read_digests(node, args);
+  std::erase_if(changed, [&](const auto& entry) {
+    const auto old = before.find(entry.first);
+    return exchange.reply && (old == before.end() || old->second == entry.second);
+  });
+  record_values(exchange, session.has_selected, changed);
+  // A later command of the transaction may have replaced a value.
+  if (equals_ignore_case(args[0], "EXEC") && reply && reply->items.size() == queued.size()) {
+    for (std::size_t i = 0; i < queued.size(); ++i) {
+      record_values({node, queued[i], reply->items[i]}, /*needs_proof=*/true, changed);
+    }
+  }
+  for (const auto& [key, digest] : changed) record_change(exchange, key, !digest.empty());
+}
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,59 @@
+// Follows the writes of scripts and operators, so that no-lost-writes covers them. Private to this
+// directory.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/cluster/monitor/history.h"
+
+namespace slotlab::fuzz::server {
+
+// SET and MSET without options determine the value of a key in database 0. If another command
+// changes a known key, the key must only exist, and not even that if it has a TTL. Deleting an
+// initial key is a loss, as for no-key-loss. The keys of clients are left to their histories.
+class DirectWrites {
+ public:
+  using Digests = std::map<std::string, std::string>;  // by key; empty if the key is absent
+  using Contents = std::map<std::string, std::set<cluster::KeyContent>>;
+
+  // Both arguments must outlive this object.
+  DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& scenario);
+
+  // Reads the known keys that the command may change. Call before it is sent.
+  Digests read_digests(const std::string& node, const protocol::Args& args) const;
+  void record_reply(const cluster::Exchange& exchange, std::uint32_t connection,
+                    const Digests& before);
+
+  // The valid final contents of each key that was written. An empty set permits any.
+  const Contents& contents() const { return contents_; }
+  // The keys whose value is not known, each with the name of the command that changed it.
+  const std::map<std::string, std::string>& unknown_values() const { return unknown_values_; }
+
+ private:
+  struct Session {
+    bool has_selected = false;  // it may be in another database
+    std::vector<protocol::Args> queued;
+  };
+
+  // Records a SET or MSET, and removes its keys from `changed`. With `needs_proof`, skips the
+  // values that the node does not have in database 0.
+  void record_values(const cluster::Exchange& exchange, bool needs_proof, Digests& changed);
+  void record_change(const cluster::Exchange& exchange, const std::string& key, bool exists);
+  bool has_value(const std::string& node, const std::string& key, const std::string& value) const;
+  bool is_spare_copy(const std::string& node, const std::string& key) const;
+
+  cluster::Cluster& cluster_;
+  std::set<std::string> client_keys_;
+  std::set<std::string> initial_keys_;
+  std::set<std::string> known_keys_;  // initial or written, but not those of clients
+  std::map<std::pair<std::string, std::uint32_t>, Session> sessions_;  // by node and connection
+  Contents contents_;
+  std::map<std::string, std::string> unknown_values_;
+};
+
+}  // namespace slotlab::fuzz::server

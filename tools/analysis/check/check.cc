@@ -5,13 +5,11 @@
 
 #include <utility>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include "models/scenario/budgets.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/statespace/system_space.h"
+#include "sim/trace/fingerprint.h"
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/check/stages.h"
 #include "tools/analysis/check/validation.h"
@@ -30,8 +28,7 @@ std::string make_checkpoint_identity(const CheckTarget& target) {
     text += fmt::format(", without {}", fmt::join(target.pruned_nodes, ", "));
   }
   if (target.scenario_text.empty()) return text;
-  return text + fmt::format(", text {:016x}",
-                            XXH3_64bits(target.scenario_text.data(), target.scenario_text.size()));
+  return text + fmt::format(", text {:016x}", sim::xxhash64(target.scenario_text));
 }
 
 // Appends the limits in `options` to the scenario's bounds, since both restrict the search.

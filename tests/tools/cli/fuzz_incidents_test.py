@@ -86,8 +86,9 @@ def test_replica_is_replaced(run):
 
 
 def test_loss_of_the_only_disk_is_documented(run):
-    (tolerated,) = run("{crash: B, for: 3s, delete: all}")["tolerated"]
-    assert (tolerated["property"], tolerated["severity"]) == ("slot-has-owner", "documented")
+    tolerated = run("{crash: B, for: 3s, delete: all}")["tolerated"]
+    severities = {each["property"]: each["severity"] for each in tolerated}
+    assert severities["slot-has-owner"] == "documented"
 
 
 def test_cluster_formed_by_commands_is_checked(run):

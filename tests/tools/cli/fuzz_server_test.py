@@ -46,7 +46,7 @@ def test_every_kind_of_step(fuzz, live_options):
 
 def test_race_is_saved_and_repeats(slotlab, fuzz, tmp_path):
     out, junit = tmp_path / "out", tmp_path / "junit.xml"
-    (finding,) = fuzz(RACE, "--runs", 200, "--out", out, "--junit", junit, status=1)["findings"]
+    (finding,) = fuzz(RACE, "--runs", 5000, "--out", out, "--junit", junit, status=1)["findings"]
     assert (finding["property"], finding["severity"]) == ("no-key-loss", "permanent")
     (again,) = slotlab.json(*shlex.split(finding["reproduce"])[1:], status=1)["findings"]
     assert again["events"] == finding["events"]

@@ -154,9 +154,9 @@ def test_unjoined_node_is_new_until_meet(serve):
     assert "known_nodes:4\r" in nodes["C"].call("CLUSTER", "INFO")
 
 
-def test_every_command_of_the_server_is_routed_alike(start):
-    _, model = start(THREE_NODES)
-    _, server = start(THREE_NODES, *SERVER)
+def test_every_command_of_the_server_is_routed_alike(start, live_options):
+    _, model = start(THREE_NODES, "--dialect", live_options.dialect)
+    _, server = start(THREE_NODES, "--server", live_options.server)
     commands = [
         "EVAL x 1 b c", "EVAL x 2 b c", "ZUNIONSTORE c 1 b", "BLMPOP 0 1 b LEFT", "ZDIFF 1 b",
         "XREAD COUNT 1 STREAMS b 0", "XREADGROUP GROUP streams c STREAMS b >", "XINFO STREAM b",

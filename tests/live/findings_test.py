@@ -153,7 +153,8 @@ def test_workaround_needs_the_final_poll(slotlab, write_file):
     text = (ROOT / catalog.DIRECTORY / "workarounds/old-election.yaml").read_text(encoding="utf-8")
     servers = ["--server", install_server(CURRENT[0])]
     report = run_to_verdict(slotlab, "fuzz", write_file(text), *servers, "--runs", 1)
-    assert any("c: expected new" in each["outcome"] for each in report["findings"])
+    (finding,) = report["findings"]
+    assert "c: expected new" in finding["outcome"] and finding["entry"].endswith("finding 7")
     poll = "- {to: B1, send: CLUSTER NODES, assert: healthy B, within: 30s}"
     assert_harmless(slotlab, write_file(text.replace("# poll", poll)), servers, 1)
 

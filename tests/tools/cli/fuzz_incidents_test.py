@@ -88,7 +88,9 @@ def test_replica_is_replaced(run):
 def test_loss_of_the_only_disk_is_documented(run):
     tolerated = run("{crash: B, for: 3s, delete: all}")["tolerated"]
     severities = {each["property"]: each["severity"] for each in tolerated}
-    assert severities["slot-has-owner"] == "documented"
+    # On Redis 8.8.0, CLUSTER SHARDS also omits the slots of the old ID.
+    assert severities.pop("topology-replies-agree", "documented") == "documented"
+    assert severities == {"slot-has-owner": "documented"}
 
 
 def test_cluster_formed_by_commands_is_checked(run):
@@ -284,7 +286,8 @@ OPEN = [
 @pytest.mark.parametrize("end, status", [("NODE B", 0), ("STABLE", 1)])
 def test_write_of_the_script_does_not_hide_a_stranded_key(run, write, end, status):
     steps = [f"{{to: A, send: {write}}}", *OPEN, "{to: A, send: MIGRATE B b 0 1000}"]
-    run(*steps, f"{{to: [B, A], send: CLUSTER SETSLOT 3300 {end}}}", status=status)
+    report = run(*steps, f"{{to: [B, A], send: CLUSTER SETSLOT 3300 {end}}}", status=status)
+    assert [each["property"] for each in report["findings"]] == ["no-lost-writes"] * status
 
 
 def assert_lost_write(run, is_lost, *steps):

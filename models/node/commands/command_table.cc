@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "models/node/modules.h"
-#include "models/protocol/missing_commands.h"
+#include "models/protocol/command_versions.h"
 #include "models/protocol/rules.h"
 
 namespace slotlab::node {
@@ -27,10 +27,9 @@ const std::vector<const CommandSpec*>& specs_by_name() {
 
 // REQUIRES: `name` is lower case.
 const CommandSpec* find_spec(const Context& context, std::string_view name) {
-  if (protocol::lacks_command(context.settings.dialect, name)) return nullptr;
   for (const CommandSpec* spec :
        std::ranges::equal_range(specs_by_name(), name, {}, &CommandSpec::name)) {
-    if (context.settings.dialect.descends_from(spec->since)) return spec;
+    if (protocol::has_command(context.settings.dialect, name, spec->since)) return spec;
   }
   return nullptr;
 }

@@ -5,7 +5,7 @@
 
 #include "models/node/commands/command_table.h"
 #include "models/node/modules.h"
-#include "models/protocol/missing_commands.h"
+#include "models/protocol/command_versions.h"
 #include "models/protocol/rules.h"
 
 namespace slotlab::node {
@@ -65,8 +65,7 @@ Reply key_specs(const CommandSpec& spec) {
 
 // Unmodelled commands are listed too, so that a client routes them and gets the node's error.
 bool is_listed(const Context& context, const CommandSpec& spec) {
-  return context.settings.dialect.descends_from(spec.since) &&
-         !protocol::lacks_command(context.settings.dialect, spec.name);
+  return protocol::has_command(context.settings.dialect, spec.name, spec.since);
 }
 
 // Builds the COMMAND INFO entry, with nested entries for subcommands.

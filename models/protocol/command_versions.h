@@ -1,10 +1,11 @@
-// Commands that exist in a dialect's base release but not in the dialect's own version.
+// The commands by which a dialect's own version differs from its base release.
 #pragma once
 
 #include <algorithm>
 #include <string_view>
 
 #include "models/protocol/dialect.h"
+#include "sim/base/text.h"
 
 namespace slotlab::protocol {
 
@@ -29,6 +30,31 @@ inline bool lacks_command(const Dialect& dialect, std::string_view command) {
   return std::ranges::any_of(kMissing, [&](const Missing& each) {
     return each.command == command && dialect.name.starts_with(each.dialect_prefix);
   });
+}
+
+// Returns true for the commands of Release::redis_8 that Redis 7.4 to 8.2 already have.
+// SOURCE: the "since" fields in the reply to COMMAND DOCS of Redis 8.8.0.
+inline bool has_early_command(const Dialect& dialect, std::string_view command) {
+  struct Added {
+    std::string_view first_dialect, commands;
+  };
+  static constexpr Added kAdded[] = {
+      {"redis-7.4",
+       "hexpire hexpireat hexpiretime hpersist hpexpire hpexpireat hpexpiretime hpttl httl"},
+      {"redis-8.0",
+       "hgetdel hgetex hsetex vadd vcard vdim vemb vgetattr vinfo vlinks vrandmember vrem "
+       "vsetattr vsim"},
+      {"redis-8.2", "cluster|slot-stats vismember xackdel xdelex"}};
+  return dialect.name.starts_with("redis-") && std::ranges::any_of(kAdded, [&](const Added& each) {
+           return dialect.name >= each.first_dialect &&
+                  std::ranges::count(split_whitespace(each.commands), command) > 0;
+         });
+}
+
+// `since` is the first modelled release that has the command.
+inline bool has_command(const Dialect& dialect, std::string_view command, Release since) {
+  if (dialect.descends_from(since)) return !lacks_command(dialect, command);
+  return since == Release::redis_8 && has_early_command(dialect, command);
 }
 
 }  // namespace slotlab::protocol

@@ -89,11 +89,21 @@ Thread& await_runnable_thread() {
   }
 }
 
+// As in the kernel, a handler sees the address of the system call that will be restarted. From
+// version 2.41, glibc cancels a blocked thread only if this address is a cancellation point.
 void raise_pending(std::uint64_t& signals) {
+  constexpr greg_t kSystemCallBytes = 2;
   while (signals != 0) {
     const int signal = std::countr_zero(signals) + 1;
     signals &= ~signal_bit(signal);
-    raise_signal(signal, nullptr);
+    ucontext_t context = {};
+    if (trap_context != nullptr) {
+      context.uc_mcontext = trap_context->uc_mcontext;
+      context.uc_mcontext.gregs[REG_RIP] -= kSystemCallBytes;
+    }
+    ucontext_t* const own_context = trap_context;  // the handler may make system calls
+    raise_signal(signal, &context);
+    trap_context = own_context;
   }
 }
 
@@ -106,7 +116,9 @@ void block(std::int64_t deadline, bool until_change = false) {
   if (current != &self) {
     call_native(SYS_arch_prctl, ARCH_SET_FS, current->tls);
     in_system_call = false;  // a new thread continues in the program
+    ucontext_t* const own_context = trap_context;
     switch_stack(&self.stack, current->stack);
+    trap_context = own_context;
     in_system_call = true;
   }
   raise_pending(self.pending_signals);

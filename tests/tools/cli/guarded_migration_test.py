@@ -100,5 +100,5 @@ def test_master_that_never_restarts_is_not_replaced(find_violations):
 
 
 def test_restart_of_a_replica_removes_the_guard(find_violations):
-    faults = "crash: B1, between-steps: [check B1, 1]}\n  - {crash: B, between-steps: [3, 4]"
+    faults = "crash: B1, between-steps: [check B1, 1]}\n  - {crash: B, between-steps: [save A, 3]"
     assert "no-key-loss" in find_violations(load("guarded", faults), "redis-8")

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "models/protocol/key_slot.h"
 #include "models/scenario/load.h"
 #include "models/scenario/script.h"
@@ -172,9 +174,7 @@ class ScriptGenerator {
       add(&ScriptGenerator::make_restart, true, persists ? 40 : 10, 2);
       add(&ScriptGenerator::make_new_address, true, persists ? 20 : 5, 1);
       add(&ScriptGenerator::make_address_reuse, scenario_.node(kForeignMaster) != nullptr, 70, 2);
-      // On a new node, `fix` assigns all slots one by one, which costs as much as 100 runs.
-      const bool has_fix = std::ranges::count(makers, &ScriptGenerator::make_fix) > 0;
-      add(&ScriptGenerator::make_new_identity, has_replicas && !has_fix, 6, 1);
+      add(&ScriptGenerator::make_new_identity, has_replicas, 6, 1);
       add(&ScriptGenerator::make_partition, true, can_migrate ? 40 : 70, 2);
       add(&ScriptGenerator::make_slowdown, true, can_migrate ? 25 : 50, 2);
       add(&ScriptGenerator::make_reset, true, 20, 2);
@@ -258,7 +258,13 @@ class ScriptGenerator {
     }
     return make_send(sample_shard(), {"CLUSTER", "MIGRATION", "CANCEL", "ALL"});
   }
-  Action make_fix() { return scenario::CliAction{{"fix", sample_node()}}; }
+  // A node that was reset or has lost its disk knows no other. `fix` would make it a second
+  // cluster, by assigning all slots one by one, which costs as much as 200 runs.
+  Action make_fix() {
+    const std::string node = sample_node();
+    if (reset_nodes_.contains(node)) return make_command();
+    return scenario::CliAction{{"fix", node}};
+  }
 
   // Addresses two nodes, so that the step works whichever is the master, which rejects it.
   Action make_failover() {
@@ -294,6 +300,7 @@ class ScriptGenerator {
     while (shard->size() == 1) shard = &sample_shard();
     has_changed_members_ = true;
     removed_ = shard->back();
+    reset_nodes_.insert(removed_);
     scenario::FaultAction restart = sample_restart(removed_);
     restart.deleted_files = scenario::DeletedFiles::all;
     return restart;
@@ -333,6 +340,7 @@ class ScriptGenerator {
       return make_send({node}, {"CLUSTER", "REPLICATE", oper::id_arg(peer)});
     }
     removed_ = node;
+    reset_nodes_.insert(node);
     return scenario::CliAction{{"del-node", peer, "<" + node + ".id>"}};
   }
 
@@ -368,6 +376,7 @@ class ScriptGenerator {
   std::size_t source_ = 0, destination_ = 0;      // likewise, for the latest migration
   std::vector<std::string> tags_;
   std::string removed_, moving_node_;
+  std::set<std::string> reset_nodes_;
   bool has_changed_members_ = false, has_lost_disk_ = false;
 };
 

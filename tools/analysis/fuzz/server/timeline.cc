@@ -120,12 +120,24 @@ Change& Timeline::add(const Node& node, Change change, const SharedView& before)
 }
 
 void Timeline::update() {
+  // `fix` assigns uncovered slots one by one in random order, and each changes a long file.
+  constexpr std::size_t kLongConfigBytes = 4096;
+  constexpr sim::Duration kLongConfigInterval = sim::milliseconds(50);
   for (Node& node : nodes_) {
-    const std::uint64_t activations = cluster_.simulation().activation_count(node.host);
-    if (std::exchange(node.activations, activations) == activations) continue;
-    read_log(node);
-    compare_views(node);
+    if (running_fixes_ > 0 && node.config.size() > kLongConfigBytes &&
+        cluster_.now() < node.update_time + kLongConfigInterval) {
+      continue;
+    }
+    update(node);
   }
+}
+
+void Timeline::update(Node& node) {
+  const std::uint64_t activations = cluster_.simulation().activation_count(node.host);
+  if (std::exchange(node.activations, activations) == activations) return;
+  node.update_time = cluster_.now();
+  read_log(node);
+  compare_views(node);
 }
 
 void Timeline::record_file_change(const std::string& name, bool is_power_loss) {
@@ -185,7 +197,9 @@ void Timeline::record_tool_start(const std::string& subcommand,
 }
 
 void Timeline::record_tool_end(const std::string& subcommand) {
-  if (subcommand == "fix") --running_fixes_;
+  if (subcommand != "fix") return;
+  for (Node& node : nodes_) update(node);
+  --running_fixes_;
 }
 
 SharedView Timeline::read_view(Node& node) {

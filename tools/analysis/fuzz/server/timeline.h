@@ -106,6 +106,7 @@ class Timeline {
 
     sim::process::HostId host = 0;
     std::uint64_t activations = 0;
+    sim::Instant update_time = {};
     std::size_t log_offset = 0;
     std::string config = {};
     std::set<std::string> keys = {};         // as last observed
@@ -144,6 +145,7 @@ class Timeline {
   Change& add(const Node& node, Change change, const SharedView& before = {});
   void join_clusters(const Node& a, const Node& b);
 
+  void update(Node& node);
   void read_log(Node& node);
   void read_log_line(Node& node, std::string_view line);
   SharedView read_view(Node& node);  // null if it is unchanged or cannot be parsed

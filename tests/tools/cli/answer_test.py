@@ -115,6 +115,13 @@ def test_saved_scenario_gives_the_same_result(slotlab, tmp_path):
     assert slotlab.json("check", path, status=1)["trace"] == first["trace"]
 
 
+@pytest.mark.parametrize("delays, status", [(0, 0), (1, 1)])
+def test_saved_scenario_keeps_the_delay_bound(slotlab, tmp_path, delays, status):
+    path = tmp_path / "mine.yaml"
+    slotlab.json("check", *BETWEEN, "--delays", delays, "--out", path, status=status)
+    slotlab.json("check", path, status=status)
+
+
 def test_options_vary_a_given_scenario(slotlab):
     slotlab.output("check", "demo/right-order")
     slotlab.expect(1, "left without an owner", "check", "demo/right-order", *BETWEEN)

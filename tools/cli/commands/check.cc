@@ -274,7 +274,7 @@ ExitStatus check_one(const CheckOptions& options) {
   }
   CheckTarget target =
       load_varied_target(path, options.variation, options.dialect, options.search.kind);
-  save_scenario(options.out, target);
+  save_scenario(options.out, target, options.search.max_delays);
   if (options.all_orders) return check_orders_and_report(options, target);
   // A goal may name any node.
   if (options.goal) set_reachability_goal(*options.goal, target);

@@ -92,7 +92,7 @@ std::vector<crash_points::OrderConstraint> parse_order_constraints(
 
 ExitStatus run_crash_points(const CrashPointsOptions& options) {
   const CheckTarget target = load_file_or_tool(options);
-  save_scenario(options.out, target);
+  save_scenario(options.out, target, options.search.max_delays);
   const Interrupt interrupt;
   // The progress lines are temporaries, so they are cleared before the report is written.
   if (options.orders) {

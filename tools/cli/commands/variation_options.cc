@@ -62,10 +62,13 @@ void add_goal(CLI::App& command, std::optional<std::string>& goal) {
   }
 }
 
-void save_scenario(const std::optional<std::string>& out, const CheckTarget& target) {
+void save_scenario(const std::optional<std::string>& out, const CheckTarget& target,
+                   std::optional<std::uint32_t> max_delays) {
   if (!out) return;
   if (!target.scenario) throw InputError("--out: a textbook model has no scenario");
-  write_file("--out", *out, format_commented_scenario(*target.scenario));
+  scenario::Scenario saved = *target.scenario;
+  if (max_delays) saved.max_delays = max_delays;
+  write_file("--out", *out, format_commented_scenario(saved));
 }
 
 }  // namespace slotlab::cli

@@ -16,8 +16,9 @@ void add_scenario_options(CLI::App& command, Variation& variation, std::optional
 // Adds --goal. REQUIRES: the command has all other options of `check`.
 void add_goal(CLI::App& command, std::optional<std::string>& goal);
 
-// Writes the target's scenario to `out`, if that is set.
+// Writes the target's scenario to `out`, if that is set, with the bound of --delays.
 // ERRORS: throws InputError if the file cannot be written or the target is a textbook model.
-void save_scenario(const std::optional<std::string>& out, const CheckTarget& target);
+void save_scenario(const std::optional<std::string>& out, const CheckTarget& target,
+                   std::optional<std::uint32_t> max_delays);
 
 }  // namespace slotlab::cli

@@ -148,6 +148,7 @@ class ScriptStepReader {
     if (log.assertion.test != Test::contains && log.assertion.test != Test::lacks) {
       condition.expected("'contains TEXT' or 'lacks TEXT'");
     }
+    if (log.assertion.text.find('\n') != std::string::npos) condition.expected("a single line");
     if (const auto within = map_.find("within")) {
       if (log.assertion.test == Test::lacks) within->fail("use 'after' to wait before 'lacks'");
       log.within = read_script_duration(*within);

@@ -37,7 +37,8 @@ def test_sigterm_follows_the_shutdown_options(run):
 
 
 def test_server_that_ignores_sigterm_is_killed(run):
-    run("{pause: A1}", "{terminate: A1}", "{log: A1, assert: lacks SIGTERM}", "{restart: A1}")
+    steps = ["{pause: A1}", "{terminate: A1}", "{log: A1, assert: lacks SIGTERM}", "{restart: A1}"]
+    assert "A1, which was killed 30 s after SIGTERM" in run(*steps)["unchecked"][0]
 
 
 def test_new_address(run):
@@ -103,6 +104,22 @@ def test_cluster_formed_by_commands_is_checked(run):
     assert finding["cause"] == "A gave slot 7 to B, and B did not take it."
 
 
+def test_largest_cluster_is_checked(run):
+    steps = ["{cli: create B C X}", "{to: A, send: CLUSTER ADDSLOTS 7}"]
+    run(*steps, "{to: [B, C, X], send: CLUSTER DELSLOTS 8, after: 3s}", cluster=EMPTY, status=1)
+
+
+def test_merge_is_not_the_cause_of_a_later_loss(run):
+    (finding,) = run(
+        "{to: X, send: CLUSTER ADDSLOTS 100}",
+        "{to: A, send: CLUSTER MEET X}",
+        "{to: [A, B, C, A1, X], send: CLUSTER DELSLOTS 16000, after: 10s}",
+        cluster=CLUSTER + "  X: {joined: false}\n",
+        status=1,
+    )["findings"]
+    assert "16000" in finding["cause"]
+
+
 def test_edit(run):
     edit = "{edit: C, replace: 'currentEpoch %d', with: currentEpoch 77}"
     check = "{to: A, send: CLUSTER INFO, assert: 'contains current_epoch:77', within: 5s}"
@@ -118,6 +135,7 @@ FAILOVER = ["{to: A1, send: CLUSTER FAILOVER}", "{log: A1, assert: contains won,
     "step, outcome",
     [
         ("{log: A1, assert: lacks election*won}", "Failover election won"),
+        ("{log: A, assert: lacks Connecting to * A1, since: 1, after: 2s}", "Connecting to"),
         ("{log: A1, assert: contains won, since: 2, within: 1s}", "A1 logged no such line"),
         ("{log: B, assert: contains granted to A1*epoch 9}", "most similar is"),
         ("{to: B, send: INFO, assert: 'contains cluster_enabled:0'}", "replied cluster_enabled:1"),
@@ -128,6 +146,10 @@ FAILOVER = ["{to: A1, send: CLUSTER FAILOVER}", "{log: A1, assert: contains won,
 def test_failed_assertion_shows_the_relevant_line(run, step, outcome):
     (finding,) = run(*FAILOVER, step, status=1)["findings"]
     assert outcome in finding["outcome"]
+
+
+def test_assertion_that_cannot_fail_is_an_error(run):
+    run("{to: A, send: CLUSTER NODES, assert: lacks A.old}", status=3)
 
 
 def test_busy_server_sees_time_pass(run):

@@ -186,14 +186,15 @@ ClusterSnapshot Monitor::select_members(ClusterSnapshot snapshot) const {
 }
 
 Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
-  // If a script forms several clusters, the one that is checked is that of the first slot owner.
+  // If a script forms several clusters, the largest that has slots is checked.
   if (scenario_.script && std::ranges::none_of(scenario_.nodes, &scenario::NodeSpec::joined)) {
     const ClusterSnapshot all = cluster_.snapshot();
-    const auto first = std::ranges::find_if(all.nodes, [](const NodeSnapshot& node) {
-      return node.view && !node.view->myself().slots.empty();
-    });
+    const auto count_peers = [](const NodeSnapshot& node) {
+      return node.view && !node.view->myself().slots.empty() ? node.view->nodes.size() : 0;
+    };
+    const NodeSnapshot& owner = *std::ranges::max_element(all.nodes, {}, count_peers);
     for (const NodeSnapshot& node : all.nodes) {
-      if (first != all.nodes.end() && node.name != first->name) unjoined_.insert(node.name);
+      if (count_peers(owner) > 0 && node.name != owner.name) unjoined_.insert(node.name);
     }
   }
   for (std::size_t before = 0; std::exchange(before, unjoined_.size()) != unjoined_.size();) {

@@ -35,7 +35,18 @@ class CauseFinder {
     const std::string& check = violation_.check;
     if (violation_.is_server_failure()) return explain_server_failure();
     if (check == scenario::kValidRedirections) return {};  // the broken rule is the cause
-    if (const Match match = find_merge()) return match;
+    // A merge explains the slots that both clusters had, and whatever has no other explanation.
+    const Change* const merge = find_first(Kind::merge);
+    if (merge == nullptr) return explain_check();
+    const std::optional<Damage> damage = identify_damage();
+    const Match other =
+        damage && !contains_slot(merge->slots, damage->slot) ? explain_check() : Match();
+    return other ? other : explain_merge(*merge);
+  }
+
+ private:
+  Match explain_check() const {
+    const std::string& check = violation_.check;
     if (check == scenario::kTopologyRepliesAgree) return explain_topology_reply();
     if (check == scenario::kFailuresDetected) return explain_failure_flag();
     if (check == "no-open-slots") return explain_open_slot();
@@ -52,7 +63,6 @@ class CauseFinder {
     return match ? match : explain_slot({damage->slot});
   }
 
- private:
   // The explanations of all properties name a key or a slot. A script's assertion is arbitrary.
   std::optional<Damage> identify_damage() const {
     if (!violation_.detail.empty()) return std::nullopt;
@@ -248,18 +258,16 @@ class CauseFinder {
     return {};
   }
 
-  Match find_merge() const {
-    const Change* const merge = find_first(Kind::merge);
-    if (merge == nullptr) return {};
-    if (merge->reason == Change::Reason::command) {
+  static Cause explain_merge(const Change& merge) {
+    if (merge.reason == Change::Reason::command) {
       return Cause{fmt::format("{} met {}, which claims the same slots in another cluster. The "
                                "greater config epoch takes them.",
-                               merge->node, merge->peer),
+                               merge.node, merge.peer),
                    "MEET joins two clusters", ""};
     }
     return Cause{fmt::format("{} and {} belong to different clusters. One received a MEET for the "
                              "previous holder of its address, and the clusters merged.",
-                             merge->node, merge->peer),
+                             merge.node, merge.peer),
                  "A reused address merges two clusters", kCampaignEntry};
   }
 
@@ -381,7 +389,15 @@ class CauseFinder {
 
 cluster::Cause find_server_cause(const Timeline& timeline, const cluster::Cluster& cluster,
                                  const cluster::Violation& violation) {
-  return CauseFinder(timeline, cluster, violation).find().value_or(cluster::Cause{});
+  Cause cause = CauseFinder(timeline, cluster, violation).find().value_or(Cause{});
+  std::set<std::string> edited;
+  for (const Change& change : timeline.changes()) {
+    if (change.kind == Change::Kind::edit) edited.insert(change.node);
+  }
+  if (!cause.text.empty() && !edited.empty()) {
+    cause.text += fmt::format(" The script has edited nodes.conf on {}.", fmt::join(edited, ", "));
+  }
+  return cause;
 }
 
 std::string describe_failure(const cluster::Violation& violation, bool is_from_file) {

@@ -108,6 +108,8 @@ class Execution {
         context_.recover(fault);
       }
     }
+    script_.await_migrations();
+    if (context_.must_stop()) return;
     properties_.check_end_state();
     note_finished_operators();
   }

@@ -143,7 +143,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
              fmt::format("{} <- {}: {}", caller, node, text));
     }
     if (!reply || !reply->is_error()) observe_command(node, args);
-    timeline.record_reply(node, args);
+    timeline.record_reply(node, args, reply && reply->is_error());
     if (equals_ignore_case(args[0], "MIGRATE")) observe_terminating_nodes();
     observe_reply({node, args, reply});
     if (scenario::may_write_keys(args[0]) && is_member(node)) {

@@ -32,7 +32,10 @@ void ScriptRunner::execute(Task& task, const scenario::FaultAction& action) {
 }
 
 void ScriptRunner::wait_for_exit(Task& task, const scenario::FaultAction& action) {
-  if (context_.cluster.now() >= task.start + kGracePeriod) context_.inject(action.fault);
+  if (context_.cluster.now() >= task.start + kGracePeriod && context_.inject(action.fault)) {
+    context_.outcome.unchecked.insert(
+        fmt::format("the shutdown of {}, which was killed 30 s after SIGTERM", action.fault.actor));
+  }
   if (!context_.is_down(action.fault.actor)) {
     context_.loop.schedule(kNodePollInterval,
                            [this, &task, &action] { wait_for_exit(task, action); });

@@ -16,6 +16,7 @@ namespace {
 
 constexpr sim::Duration kAssertionInterval = sim::milliseconds(50);
 constexpr sim::Duration kToolPollInterval = sim::milliseconds(5);
+constexpr sim::Duration kMigrationPollInterval = sim::milliseconds(200);
 constexpr sim::Duration kToolTimeout = sim::seconds(70);
 
 // Returns the kind of operation that a command counts as.
@@ -144,17 +145,31 @@ std::string ScriptRunner::expand_placeholders(std::string text) const {
 std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) const {
   const std::string literal = expand_placeholders(text);
   if (literal.find(".old.id>") != std::string::npos) return {};
-  std::string with_ids;
+  constexpr std::size_t kMaxPatterns = 256;  // further names stand only for IDs
+  std::vector<std::string> patterns = {""};
   for (std::size_t start = 0; start < literal.size();) {
     std::size_t end = start;
     while (end < literal.size() && is_name_character(literal[end])) ++end;
-    if (literal.compare(end, 4, ".old") == 0) end += 4;
+    const protocol::Directory& nodes = context_.binding.nodes;
+    const bool is_old = literal.compare(end, 4, ".old") == 0 &&
+                        context_.is_node(literal.substr(start, end - start));
+    if (is_old) end += 4;
     const std::string word = literal.substr(start, std::max<std::size_t>(end - start, 1));
-    const protocol::NodeId node = context_.binding.nodes.by_name(word);
-    with_ids += node == protocol::kNoNode ? word : context_.binding.nodes[node].id;
     start += word.size();
+    const protocol::NodeId node = nodes.by_name(word);
+    if (is_old && node == protocol::kNoNode) return {};
+    std::vector<std::string> forms = {node == protocol::kNoNode ? word : nodes[node].id};
+    if (node != protocol::kNoNode && word != literal && patterns.size() < kMaxPatterns) {
+      for (const char separator : {':', ' '}) {
+        forms.push_back(fmt::format("{}{}{}", nodes[node].ip, separator, nodes[node].port));
+      }
+    }
+    for (const std::string& prefix : std::exchange(patterns, {})) {
+      for (const std::string& form : forms) patterns.push_back(prefix + form);
+    }
   }
-  return {literal, with_ids};
+  patterns.push_back(literal);
+  return patterns;
 }
 
 void ScriptRunner::execute(Task& task, const scenario::SendAction& send) {
@@ -166,9 +181,43 @@ void ScriptRunner::execute(Task& task, const scenario::SendAction& send) {
 void ScriptRunner::send_to(Task& task, const scenario::SendAction& send, const std::string& node) {
   protocol::Args args = context_.binding.resolve(send.command.args);
   for (std::string& arg : args) arg = expand_placeholders(arg);
-  context_.call(
-      task.name, node, args, task.connection,
-      [this, &task, &send, node](const auto& reply) { on_reply(task, send, node, reply); });
+  context_.call(task.name, node, args, task.connection,
+                [this, &task, &send, node, args](const auto& reply) {
+                  if (reply && !reply->is_error()) note_migration(task, node, args);
+                  on_reply(task, send, node, reply);
+                });
+}
+
+void ScriptRunner::note_migration(const Task& task, const std::string& node,
+                                  const protocol::Args& args) {
+  const auto slot = args.size() > 3 ? protocol::parse_slot(args[3]) : std::nullopt;
+  if (!slot) return;
+  const std::string command = to_upper(args[0] + " " + args[1] + " " + args[2]);
+  if (command == "CLUSTER MIGRATESLOTS SLOTSRANGE") {
+    migrations_.push_back({task.name, node, *slot, {"CLUSTER", "GETSLOTMIGRATIONS"}});
+  } else if (command == "CLUSTER MIGRATION IMPORT") {
+    migrations_.push_back({task.name, node, *slot, {"CLUSTER", "MIGRATION", "STATUS", "ALL"}});
+  }
+}
+
+void ScriptRunner::await_migrations() {
+  const auto is_running = [&](const SentMigration& migration) {
+    if (!context_.is_up(migration.node)) return false;
+    const auto reply = context_.cluster.query(migration.node, migration.query);
+    return reply && oper::matches({oper::StepResult::Status::ok, oper::flatten_reply(*reply)},
+                                  {oper::Condition::Test::migration, "running", migration.slot});
+  };
+  const sim::Instant deadline = context_.cluster.now() + kToolTimeout;
+  for (const SentMigration& migration : migrations_) {
+    while (!context_.must_stop() && is_running(migration)) {
+      if (context_.cluster.now() >= deadline) {
+        context_.outcome.covered.erase(kScriptGoal);
+        context_.outcome.unchecked.insert("the end of the atomic migration of " + migration.step);
+        break;
+      }
+      context_.advance(kMigrationPollInterval);
+    }
+  }
 }
 
 void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
@@ -276,7 +325,7 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
   for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
     if (std::ranges::count(args, node.address()) > 0) task.nodes.push_back(node.name);
   }
-  context_.timeline.record_tool_start(subcommand, task.nodes);
+  context_.timeline.record_tool_start(task.name, subcommand, task.nodes);
   args.emplace_back("--cluster-yes");
   count(subcommand.ends_with("-node") ? "membership" : subcommand);
   context_.record({.kind = sim::EventKind::step, .actor = task.name, .args = args},
@@ -335,16 +384,21 @@ void ScriptRunner::wait_for_tool(Task& task) {
   }
   const std::string& subcommand =
       std::get<scenario::CliAction>(steps_[task.index].action).args.front();
-  context_.timeline.record_tool_end(subcommand);
+  const auto has_printed = [&](const char* text) {
+    return status.output.find(text) != std::string::npos;
+  };
+  context_.timeline.record_tool_end(task.name, subcommand,
+                                    status.exit_status != 1 || has_printed("CLUSTER MEET"));
   // The tool refuses an unknown node, and one that has slots, before it changes anything.
-  const bool is_refused =
-      status.exit_status == 1 && status.output.find("FORGET") == std::string::npos;
+  const bool is_refused = status.exit_status == 1 && !has_printed("FORGET");
   if (subcommand == "del-node" && !is_refused) context_.monitor.record_removal(task.removed_node);
   if (status.exit_status == 0 && (subcommand == "create" || subcommand == "add-node")) {
     context_.monitor.record_link(task.nodes);
   }
   if (status.exit_status == 0) note_open_slots(task, subcommand, status.output);
-  finish_part(task, status.exit_status == 0 ? "" : outcome);
+  // SOURCE: valkey-cli 9.1.0 exits with status 0 after this message.
+  const bool has_failed = status.exit_status != 0 || has_printed("slot migration failed");
+  finish_part(task, has_failed ? outcome : "");
 }
 
 void ScriptRunner::execute(Task& task, const scenario::WorkloadAction& spec) {

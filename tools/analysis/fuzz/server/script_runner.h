@@ -20,6 +20,9 @@ class ScriptRunner {
   bool is_idle() const { return active_steps_ == 0; }  // including those in the background
   // Returns why the script stopped at a step, or "" if it did not.
   const std::string& error() const { return error_; }
+  // Advances time until the atomic migrations that `send` steps have started end. If one runs for
+  // another 70 s, the script does not count as completed.
+  void await_migrations();
 
  private:
   // One execution of a step.
@@ -37,6 +40,12 @@ class ScriptRunner {
     std::set<protocol::Slot> foreign_slots = {};
     bool is_undisturbed = true;
     std::string removed_node = {};  // of del-node
+  };
+
+  struct SentMigration {
+    std::string step, node;
+    protocol::Slot slot = 0;  // the first one
+    protocol::Args query;     // lists the node's migrations
   };
 
   void schedule_step(std::size_t index);
@@ -67,6 +76,7 @@ class ScriptRunner {
   void send_to(Task& task, const scenario::SendAction& send, const std::string& node);
   void on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
                 const std::optional<protocol::Reply>& reply);
+  void note_migration(const Task& task, const std::string& node, const protocol::Args& args);
   void run_plan(Task& task, oper::Plan plan, const std::string& purpose);
   void wait_for_tool(Task& task);
   std::vector<RunContext::LeftOpenSlot> list_open_slots() const;  // of the running masters
@@ -75,8 +85,8 @@ class ScriptRunner {
   void watch_migration(const Task& task, const scenario::MigrateAction& migrate);
   std::string expand_placeholders(std::string text) const;
   // Returns the texts that `contains TEXT` looks for in a server's output: TEXT as written, and
-  // with the ID of each node that it names. Returns none if it has the old ID of a node that has
-  // none.
+  // with the ID or the address of each node that it names, since reports show a name for both. A
+  // name alone stands for the ID. Returns none if TEXT has the old ID of a node that has none.
   std::vector<std::string> list_patterns(const std::string& text) const;
 
   RunContext& context_;
@@ -86,6 +96,7 @@ class ScriptRunner {
   // By the number of a step, the offsets in the logs at its start, or after the line that it found.
   std::map<std::size_t, std::map<std::string, std::size_t>> log_positions_;
   oper::ReportedEpochs epochs_;
+  std::vector<SentMigration> migrations_;
   std::size_t active_steps_ = 0;
   std::string error_;
 };

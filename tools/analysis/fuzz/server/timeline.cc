@@ -22,6 +22,10 @@ SlotRanges to_ranges(const std::vector<protocol::OpenSlot>& slots) {
   return ranges;
 }
 
+bool has_owners(const properties::LocalView& view) {
+  return std::ranges::any_of(view.nodes, [](const auto& line) { return !line.slots.empty(); });
+}
+
 // Returns "slot 7", "slots 0-5460, 5470" or "no slots".
 std::string describe_ranges(const SlotRanges& slots) {
   constexpr std::size_t kMaxRanges = 4;
@@ -143,8 +147,10 @@ void Timeline::update(Node& node) {
 void Timeline::record_file_change(const std::string& name, bool is_power_loss) {
   Node& node = *find_node(name);
   node.has_lost_power = is_power_loss;
+  node.is_being_edited = !is_power_loss;
+  if (node.is_being_edited) add(node, {.kind = Change::Kind::edit});
   compare_views(node);
-  node.has_lost_power = false;
+  node.has_lost_power = node.is_being_edited = false;
 }
 
 void Timeline::join_clusters(const Node& a, const Node& b) {
@@ -152,6 +158,25 @@ void Timeline::join_clusters(const Node& a, const Node& b) {
   for (Node& node : nodes_) {
     if (node.cluster == from) node.cluster = to;
   }
+}
+
+void Timeline::end_meeting(const std::string& request, bool is_refused) {
+  const auto meeting = meetings_.find(request);
+  if (meeting == meetings_.end()) return;
+  for (const std::string& name : meeting->second) {
+    if (!is_refused) join_clusters(*find_node(name), *find_node(meeting->second.front()));
+  }
+  meetings_.erase(meeting);
+}
+
+// A handshake can end before the operator has the reply to MEET.
+bool Timeline::is_merge_requested(const Node& a, const Node& b) {
+  const auto get_cluster = [&](const std::string& name) { return find_node(name)->cluster; };
+  return a.cluster == b.cluster || a.is_being_edited ||
+         std::ranges::any_of(meetings_, [&](const auto& meeting) {
+           return std::ranges::count(meeting.second, a.cluster, get_cluster) > 0 &&
+                  std::ranges::count(meeting.second, b.cluster, get_cluster) > 0;
+         });
 }
 
 void Timeline::record_request(const std::string& name, const protocol::Args& args) {
@@ -170,15 +195,16 @@ void Timeline::record_request(const std::string& name, const protocol::Args& arg
   node.requests.push_back(to_upper(args[1]));
   if (node.requests.back() != "MEET" || args.size() < 4) return;
   if (const Node* const peer = find_node(cluster_.find_name(args[2] + ":" + args[3]))) {
-    join_clusters(node, *peer);
+    meetings_.insert({name + " " + join_with_spaces(args), {name, peer->name}});
   }
 }
 
-void Timeline::record_reply(const std::string& name, const protocol::Args& args) {
+void Timeline::record_reply(const std::string& name, const protocol::Args& args, bool is_error) {
   if (args.size() > 3 && equals_ignore_case(args[0], "MIGRATE")) {
     record_moved_keys(*find_node(name), args);
   }
   if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
+  end_meeting(name + " " + join_with_spaces(args), is_error);
   std::vector<std::string>& requests = find_node(name)->requests;
   const auto request = std::ranges::find(requests, to_upper(args[1]));
   if (request != requests.end()) requests.erase(request);
@@ -190,13 +216,15 @@ void Timeline::record_write(const std::string& name, const std::string& key,
   find_node(name)->keys.insert(key);
 }
 
-void Timeline::record_tool_start(const std::string& subcommand,
+void Timeline::record_tool_start(const std::string& tool, const std::string& subcommand,
                                  const std::vector<std::string>& nodes) {
   if (subcommand == "fix") ++running_fixes_;
-  for (const std::string& name : nodes) join_clusters(*find_node(name), *find_node(nodes.front()));
+  meetings_.emplace(tool, nodes);
 }
 
-void Timeline::record_tool_end(const std::string& subcommand) {
+void Timeline::record_tool_end(const std::string& tool, const std::string& subcommand,
+                               bool has_sent_meet) {
+  end_meeting(tool, !has_sent_meet);
   if (subcommand != "fix") return;
   for (Node& node : nodes_) update(node);
   --running_fixes_;
@@ -225,6 +253,8 @@ void Timeline::compare_views(Node& node) {
   if (before->myself().id != view->myself().id) {
     names_[before->myself().id] = cluster::name_old_identity(node.name);
     node.shard = next_group_++;
+    if (view->nodes.size() == 1) node.cluster = next_group_++;
+    node.has_new_id = true;
     add(node, {.text = "has a new ID"}, before);
     return;
   }
@@ -255,23 +285,29 @@ void Timeline::add_merges(Node& node, const SharedView& before) {
     const Node* const peer = find_node(find_name(line.id));
     if (peer == nullptr || peer == &node || !peer->view) continue;
     // Nodes that have never known each other's owners belong to different clusters.
-    bool has_conflict = false, shares_owner = false;
+    bool shares_owner = false;
+    SlotRanges contested;
     for (const protocol::NodeLine& own : before->nodes) {
       if (own.slots.empty()) continue;
       shares_owner = shares_owner || (!own.myself && peer->view->find_node(own.id) != nullptr);
       for (const protocol::NodeLine& other : peer->view->nodes) {
-        has_conflict |= own.id != other.id && !intersect_ranges(own.slots, other.slots).empty();
+        if (own.id == other.id) continue;
+        std::ranges::copy(intersect_ranges(own.slots, other.slots), std::back_inserter(contested));
       }
     }
-    const bool is_requested = peer->cluster == node.cluster;
-    if (is_requested && (!has_conflict || shares_owner)) continue;
+    // Valkey invites the new node at a known address, which does no harm while it is empty.
+    const bool is_requested = is_merge_requested(node, *peer) ||
+                              (node.has_new_id && !has_owners(*before)) ||
+                              (peer->has_new_id && !has_owners(*peer->view));
+    join_clusters(node, *peer);
+    if (is_requested && (contested.empty() || shares_owner)) continue;
     add(node,
         {.kind = Change::Kind::merge,
          .peer = peer->name,
+         .slots = contested,
          .reason = is_requested ? Change::Reason::command : Change::Reason::other,
          .text = "adds " + peer->name + " of another cluster"},
         before);
-    join_clusters(node, *peer);
   }
 }
 

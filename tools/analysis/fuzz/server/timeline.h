@@ -46,7 +46,8 @@ struct Change {
     migration,         // it starts to migrate `slots` to `peer`
     closure,           // it stops importing `slots` without claiming them
     deletion,          // it no longer stores `keys`
-    merge,             // it adds `peer`, a node of another cluster
+    merge,             // it adds `peer`, a node of another cluster; both have owners for `slots`
+    edit,              // a script edits its nodes.conf
     start,             // it has restarted
     request,           // an operator sends it `args`
     pause_timeout,     // it resumes writes during the handoff of an atomic migration
@@ -115,7 +116,7 @@ class Timeline {
     Change::Reason failover = Change::Reason::election;
     std::optional<Change::Reason> promotion = {};
     bool has_candidacy = false, has_collision = false, has_atomic_import = false;
-    bool has_lost_power = false;
+    bool has_lost_power = false, is_being_edited = false, has_new_id = false;
   };
 
   // `keys` are those to track; the list may grow. It and `cluster` must outlive the timeline.
@@ -127,11 +128,13 @@ class Timeline {
   // Call after the files of a node that is down have changed.
   void record_file_change(const std::string& node, bool is_power_loss);
   void record_request(const std::string& node, const protocol::Args& args);
-  void record_reply(const std::string& node, const protocol::Args& args);
+  void record_reply(const std::string& node, const protocol::Args& args, bool is_error);
   void record_write(const std::string& node, const std::string& key, const std::string& element);
-  // Call when a tool starts, with the nodes that it is given, and when it ends.
-  void record_tool_start(const std::string& subcommand, const std::vector<std::string>& nodes);
-  void record_tool_end(const std::string& subcommand);
+  // Call when a tool starts, with the nodes that it is given, and when it ends. `tool` identifies
+  // the process.
+  void record_tool_start(const std::string& tool, const std::string& subcommand,
+                         const std::vector<std::string>& nodes);
+  void record_tool_end(const std::string& tool, const std::string& subcommand, bool has_sent_meet);
 
   const std::vector<Change>& changes() const { return changes_; }  // oldest first
   const std::vector<Node>& nodes() const { return nodes_; }
@@ -144,6 +147,8 @@ class Timeline {
   Node* find_node(const std::string& name);  // null if there is none
   Change& add(const Node& node, Change change, const SharedView& before = {});
   void join_clusters(const Node& a, const Node& b);
+  void end_meeting(const std::string& request, bool is_refused);
+  bool is_merge_requested(const Node& a, const Node& b);
 
   void update(Node& node);
   void read_log(Node& node);
@@ -171,6 +176,8 @@ class Timeline {
   std::map<std::string, std::string> names_;  // by ID
   std::map<std::pair<std::string, std::string>, AcknowledgedWrite> writes_;
   std::vector<Change> changes_;
+  // The nodes that each unanswered MEET or running tool may join, by the text of the request.
+  std::multimap<std::string, std::vector<std::string>> meetings_;
   unsigned next_group_ = 1;  // the next unused number of a shard or cluster
   unsigned running_fixes_ = 0;
 };

@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [sanitize, threads, fuzz, lint, conda, slow, servers, mutants]
+        shard: [sanitize, fuzz, lint, conda, slow, servers, exhaustive, mutants]
     container:
       image: mambaorg/micromamba:debian12
       # `slotlab test` and the sanitizers use system calls that the default profile denies.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -111,7 +112,8 @@ TEST_P(Readers, AcceptOrRejectMutatedInput) {
   LLVMFuzzerInitialize(&count, &arguments);
   const std::vector<std::string> seeds = load_seeds(GetParam());
   ASSERT_FALSE(seeds.empty() || seeds[0].empty());
-  sim::Random random = sim::Random(1).stream(GetParam());
+  const char* const seed = std::getenv("SLOTLAB_SEED");
+  sim::Random random = sim::Random(seed != nullptr ? std::stoull(seed) : 1).stream(GetParam());
   for (int i = 0; i < kInputs; ++i) {
     const std::string text = mutate_seed(seeds, random);
     try {

@@ -302,7 +302,10 @@ def measure(options):
     if len(outcomes) < len(sample):
         print(f"inconclusive: time ran out after {len(outcomes)} of {len(sample)} mutants")
         return 3
-    return 1 if stale else 0
+    is_low = 100 * sum(each in KILLED for each in outcomes) < options.minimum * len(outcomes)
+    if is_low:
+        print(f"the score is below {options.minimum} %")
+    return 1 if stale or is_low else 0
 
 
 def main():
@@ -320,6 +323,7 @@ def main():
     )
     parser.add_argument("--replays", type=int, default=40, help="limit of replays per mutant")
     parser.add_argument("--minutes", type=float, default=math.inf, help="wall clock limit")
+    parser.add_argument("--minimum", type=int, default=0, help="lowest passing score, in percent")
     parser.add_argument("--jobs", type=int, default=2, help="number of parallel processes")
     group = parser.add_argument_group("the suite of `compare` (docs/internals/suite.md)")
     group.add_argument("--branches", action="store_true", help="list the branches without a run")

@@ -55,7 +55,9 @@ runs:
           (cd "$directory" && grep ' slotlab$' sha256sums | sha256sum --check --quiet)
           chmod +x "$directory/slotlab"
         else
-          echo "::notice::No binary of the release '$RELEASE'; building Slotlab from source."
+          reason="No binary of the release '$RELEASE'"
+          command -v curl >/dev/null || reason="Downloading a release needs curl"
+          echo "::notice::$reason; building Slotlab from source."
           "$GITHUB_ACTION_PATH/dev" build
           directory=$GITHUB_ACTION_PATH/build/release
         fi

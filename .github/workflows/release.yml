@@ -7,13 +7,16 @@ on:
 jobs:
   build:
     runs-on: ubuntu-latest
-    container: debian:12
+    container:
+      image: debian:12
+      options: --init --shm-size 1g --security-opt seccomp=unconfined  # as in ci.yml
     steps:
       - run: apt-get update && apt-get install -y git ca-certificates binaryen
       - uses: actions/checkout@v4
       - name: Check that the tag matches the project version
         run: grep -F "project(slotlab VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
       - run: ./dev wasm
+      - run: ./dev test
       - run: ./dev release
       - uses: actions/upload-artifact@v4
         with: {name: release, path: build/download, if-no-files-found: error}

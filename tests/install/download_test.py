@@ -45,6 +45,12 @@ def test_check_runs_in_an_empty_root(tmp_path, download_dir):
     assert "Slot 7 is left without an owner" in text
 
 
+def test_binary_runs_a_server(download_dir):
+    server = shutil.which("redis-server")
+    text = call(download_dir / "slotlab", "check", "demo/wrong-order", "--server", server)
+    assert re.search(r"^Server: +confirmed", text, re.MULTILINE)
+
+
 def test_scenarios_are_built_in(tmp_path, download_dir):
     listed = re.findall(
         r"^  (\S+/\S+)",

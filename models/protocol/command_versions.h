@@ -33,7 +33,8 @@ inline bool lacks_command(const Dialect& dialect, std::string_view command) {
 }
 
 // Returns true for the commands of Release::redis_8 that Redis 7.4 to 8.2 already have.
-// SOURCE: the "since" fields in the reply to COMMAND DOCS of Redis 8.8.0.
+// SOURCE: the "since" fields in the reply to COMMAND DOCS of Redis 8.8.0. VISMEMBER is
+// documented for 8.2, but Redis 8.0.2 lists it.
 inline bool has_early_command(const Dialect& dialect, std::string_view command) {
   struct Added {
     std::string_view first_dialect, commands;
@@ -42,9 +43,9 @@ inline bool has_early_command(const Dialect& dialect, std::string_view command) 
       {"redis-7.4",
        "hexpire hexpireat hexpiretime hpersist hpexpire hpexpireat hpexpiretime hpttl httl"},
       {"redis-8.0",
-       "hgetdel hgetex hsetex vadd vcard vdim vemb vgetattr vinfo vlinks vrandmember vrem "
-       "vsetattr vsim"},
-      {"redis-8.2", "cluster|slot-stats vismember xackdel xdelex"}};
+       "hgetdel hgetex hsetex vadd vcard vdim vemb vgetattr vinfo vismember vlinks "
+       "vrandmember vrem vsetattr vsim"},
+      {"redis-8.2", "cluster|slot-stats xackdel xdelex"}};
   return dialect.name.starts_with("redis-") && std::ranges::any_of(kAdded, [&](const Added& each) {
            return dialect.name >= each.first_dialect &&
                   std::ranges::count(split_whitespace(each.commands), command) > 0;

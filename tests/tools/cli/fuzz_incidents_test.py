@@ -391,3 +391,24 @@ def test_open_slot_has_a_cause(run):
 def test_master_without_a_replica_may_be_lost(run):
     """Redis 8.8.0 then omits its slots from CLUSTER SHARDS."""
     run("{crash: B}")
+
+
+FORGET = [f"{{to: B, send: CLUSTER FORGET {name}}}" for name in ("A", "C", "A1")]
+NO_AOF = ["{to: B, send: CONFIG SET appendonly no}", "{to: B, send: SET c 1}"]
+
+
+@pytest.mark.parametrize(
+    "steps, cause",
+    [
+        ([*FORGET, "{to: [A, C, A1], send: CLUSTER FORGET B}"], "has forgotten or never met"),
+        ([*NO_AOF, "{terminate: B, for: 100ms}"], "B restarted without c"),
+        ([NO_AOF[1], "{terminate: B, for: 100ms, delete: nodes.conf}"], "with a new ID"),
+    ],
+)
+def test_mistake_of_an_operator_has_a_cause(run, steps, cause):
+    assert cause in run(*steps, status=1)["findings"][0]["cause"]
+
+
+def test_script_without_slots_says_so(run):
+    report = run("{to: A, send: CLUSTER MEET B}", cluster=EMPTY)
+    assert "none was assigned" in report["unchecked"][0]

@@ -138,7 +138,34 @@ class CauseFinder {
     }
     if (const Match match = search(start, damage)) return match;
     if (const Match match = explain_rival_claim(damage.slot)) return match;
-    return search(changes_.begin(), damage);
+    if (const Match match = search(changes_.begin(), damage)) return match;
+    return explain_departed_owner(damage.slot);
+  }
+
+  Match explain_departed_owner(protocol::Slot slot) const {
+    for (const Change& change : std::views::reverse(changes_)) {
+      if (change.kind != Kind::new_id || !contains_slot(change.slots, slot)) continue;
+      return Cause{fmt::format("{} owned slot {}, and came back with a new ID. It is no longer a "
+                               "member of the cluster.",
+                               change.node, slot),
+                   "A master comes back with a new ID", ""};
+    }
+    for (const Node* owner : running_) {
+      if (!is_claimed(owner->view, slot)) continue;
+      for (const Node* node : running_) {
+        if (node->cluster == owner->cluster && !node->view->find_node(owner->view->myself().id)) {
+          return make_forgotten_owner_cause(*node, *owner, slot);
+        }
+      }
+    }
+    return {};
+  }
+
+  static Cause make_forgotten_owner_cause(const Node& node, const Node& owner,
+                                          protocol::Slot slot) {
+    return {fmt::format("{} owns slot {}, but {} has forgotten or never met that node.", owner.name,
+                        slot, node.name),
+            "A forgotten node owns slots", kCampaignEntry};
   }
 
   const Node* find_claimant(protocol::Slot slot) const {
@@ -165,11 +192,7 @@ class CauseFinder {
         continue;
       }
       const protocol::NodeLine* const line = node->view->find_node(claimant->view->myself().id);
-      if (line == nullptr) {
-        return Cause{fmt::format("{} owns slot {}, but {} has forgotten or never met that node.",
-                                 claimant->name, slot, node->name),
-                     "A forgotten node owns slots", kCampaignEntry};
-      }
+      if (line == nullptr) return make_forgotten_owner_cause(*node, *claimant, slot);
       if (line == listed) continue;
       if (contains_slot(node->view->myself().importing, slot)) {
         return Cause{fmt::format("{} is still importing slot {}, so it ignores that {} claims it.",

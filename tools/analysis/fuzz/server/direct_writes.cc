@@ -91,12 +91,17 @@ void DirectWrites::record_change(const cluster::Exchange& exchange, const std::s
   unknown_values_[key] = to_upper(exchange.args[0]);
 }
 
-void DirectWrites::record_reply(const cluster::Exchange& exchange, std::uint32_t connection,
-                                const Digests& before) {
+std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exchange,
+                                                    std::uint32_t connection,
+                                                    const Digests& before) {
   const auto& [node, args, reply] = exchange;
   Session& session = sessions_[{node, connection}];
   if (equals_ignore_case(args[0], "SELECT")) session.has_selected = true;
-  if (reply && reply->text == "QUEUED") return session.queued.push_back(args);
+  if (reply && reply->text == "QUEUED") {
+    session.queued.push_back(args);
+    return {};
+  }
+  const Contents old_contents = contents_;
   const std::vector<protocol::Args> queued = std::exchange(session.queued, {});
   // Without a reply, the command may yet be executed.
   Digests changed = read_digests(node, args);
@@ -112,6 +117,12 @@ void DirectWrites::record_reply(const cluster::Exchange& exchange, std::uint32_t
     }
   }
   for (const auto& [key, digest] : changed) record_change(exchange, key, !digest.empty());
+  std::vector<std::string> written;
+  for (const auto& [key, valid] : contents_) {
+    const bool is_unchanged = old_contents.contains(key) && old_contents.at(key) == valid;
+    if (reply && !is_unchanged && !valid.contains(std::nullopt)) written.push_back(key);
+  }
+  return written;
 }
 
 }  // namespace slotlab::fuzz::server

@@ -26,8 +26,9 @@ class DirectWrites {
 
   // Reads the known keys that the command may change. Call before it is sent.
   Digests read_digests(const std::string& node, const protocol::Args& args) const;
-  void record_reply(const cluster::Exchange& exchange, std::uint32_t connection,
-                    const Digests& before);
+  // Returns the keys to which the command has given a value.
+  std::vector<std::string> record_reply(const cluster::Exchange& exchange, std::uint32_t connection,
+                                        const Digests& before);
 
   // The valid final contents of each key that was written. An empty set permits any.
   const Contents& contents() const { return contents_; }

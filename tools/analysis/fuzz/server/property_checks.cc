@@ -458,9 +458,10 @@ void PropertyChecks::check_end_state() {
   sample_goals();
   const ClusterSnapshot members = take_snapshot(/*is_final=*/true);
   const std::vector<Violation> topology = check_topology(members);
-  cluster::CheckResults built_in[] = {
-      context_.monitor.check_failovers(),
-      context_.monitor.check_state(members, list_checked_slots(context_, members))};
+  const SlotRanges slots = list_checked_slots(context_, members);
+  if (slots.empty()) context_.outcome.unchecked.insert("the owners of slots: none was assigned");
+  cluster::CheckResults built_in[] = {context_.monitor.check_failovers(),
+                                      context_.monitor.check_state(members, slots)};
   check_properties(members);
   check_workloads();
   check_left_open_slots(members);

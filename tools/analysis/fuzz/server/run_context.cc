@@ -147,7 +147,9 @@ void RunContext::call(const std::string& caller, const std::string& node,
     if (equals_ignore_case(args[0], "MIGRATE")) observe_terminating_nodes();
     observe_reply({node, args, reply});
     if (scenario::may_write_keys(args[0]) && is_member(node)) {
-      direct_writes.record_reply({node, args, reply}, connection, digests);
+      for (const auto& key : direct_writes.record_reply({node, args, reply}, connection, digests)) {
+        timeline.record_write(node, key, /*element=*/"");
+      }
     }
     on_reply(reply);
   };

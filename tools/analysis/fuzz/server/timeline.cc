@@ -255,7 +255,7 @@ void Timeline::compare_views(Node& node) {
     node.shard = next_group_++;
     if (view->nodes.size() == 1) node.cluster = next_group_++;
     node.has_new_id = true;
-    add(node, {.text = "has a new ID"}, before);
+    add(node, {Change::Kind::new_id, {}, {}, before->myself().slots, {}, "has a new ID"}, before);
     return;
   }
   add_merges(node, before);

@@ -49,6 +49,7 @@ struct Change {
     merge,             // it adds `peer`, a node of another cluster; both have owners for `slots`
     edit,              // a script edits its nodes.conf
     start,             // it has restarted
+    new_id,            // it has a new ID; the old one claimed `slots`
     request,           // an operator sends it `args`
     pause_timeout,     // it resumes writes during the handoff of an atomic migration
     rejected_payload,  // it cannot load a key of a newer RDB version

@@ -82,3 +82,40 @@ def test_node_with_a_new_id_can_be_another_cluster(run):
         status=1,
     )
     assert "no-accidental-merge" in list_violations(report)
+
+
+def test_meeting_that_timed_out_does_not_excuse_a_merge(run):
+    report = run(
+        "{to: X, send: CLUSTER ADDSLOTSRANGE 0 16383}",
+        "{partition: X}",
+        "{to: A, send: CLUSTER MEET X}",
+        "{heal: X, after: 20s}",
+        "{crash: B1, after: 23s}",
+        "{partition: B1, after: 10ms}",
+        "{crash: X, after: 5s}",
+        "{restart: X, address: B1}",
+        "{sleep: 10s}",
+        status=1,
+    )
+    assert "no-accidental-merge" in list_violations(report)
+
+
+def test_name_stands_for_the_new_id_at_once(run):
+    restart = "{terminate: B1, for: 100ms, delete: all, address: new}"
+    run(restart, "{to: A, send: CLUSTER NODES, assert: contains B1}", status=1)
+    run(restart, "{to: A, send: CLUSTER FORGET <B1.old.id>}", status=0)
+
+
+def test_run_waits_for_a_migration_that_a_tool_has_requested(run):
+    run(
+        "{to: A, send: CONFIG SET rdb-key-save-delay 200000000}",
+        "{to: [A, B], send: CONFIG SET repl-timeout 1000}",
+        "{cli: call A CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE <B.id>}",
+        status=3,
+    )
+
+
+def test_failed_atomic_migration_is_reported(run):
+    start = "{to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}"
+    report = run("{to: B, send: CONFIG SET maxmemory 1}", start, status=0)
+    assert "step 2, which failed" in str(report["unchecked"])

@@ -406,9 +406,47 @@ NO_AOF = ["{to: B, send: CONFIG SET appendonly no}", "{to: B, send: SET c 1}"]
     ],
 )
 def test_mistake_of_an_operator_has_a_cause(run, steps, cause):
-    assert cause in run(*steps, status=1)["findings"][0]["cause"]
+    report = run(*steps, servers="options: {shutdown-on-sigterm: save}", status=1)
+    assert cause in report["findings"][0]["cause"]
 
 
 def test_script_without_slots_says_so(run):
     report = run("{to: A, send: CLUSTER MEET B}", cluster=EMPTY)
     assert "none was assigned" in report["unchecked"][0]
+
+
+def test_slots_of_a_master_that_left_a_formed_cluster_are_checked(run):
+    steps = ["{cli: create A B C}", "{to: A, send: CLUSTER RESET SOFT, after: 3s}"]
+    report = run(*steps, "{to: [B, C], send: CLUSTER FORGET A}", cluster=EMPTY, status=1)
+    assert report["findings"][0]["property"] == "slot-has-owner"
+
+
+def test_command_with_an_old_id_needs_one(run):
+    assert "no previous ID" in str(run("{to: B, send: CLUSTER FORGET <A.old.id>}", status=3))
+
+
+SECOND = CLUSTER + "  X: {joined: false}\n"
+STEAL = [f"{{to: B, send: CLUSTER SETSLOT 3300 {each}}}" for each in ("IMPORTING A", "NODE B")]
+
+
+def test_keys_of_a_cluster_that_merges_are_not_passed(run):
+    steps = ["{to: X, send: CLUSTER ADDSLOTSRANGE 0 16383}"]
+    steps.append("{to: X, send: SET x 1, assert: is OK, within: 5s}")
+    run(*steps, cluster=SECOND)
+    report = run(*steps, "{to: A, send: CLUSTER MEET X}", cluster=SECOND, status=3)
+    assert "before it joined" in str(report["unchecked"])
+
+
+def test_tool_can_send_meet(run):
+    run("{cli: call X CLUSTER MEET <A.host> <A.port>}", "{sleep: 3s}", cluster=SECOND)
+
+
+def test_merge_is_not_the_cause_of_damage_to_other_slots(run):
+    steps = ["{to: X, send: CLUSTER ADDSLOTS 16000}", "{to: A, send: CLUSTER MEET X}"]
+    steps += ["{sleep: 5s}", *STEAL, "{to: B, send: GET b, assert: is not nil, after: 3s}"]
+    assert "B took slot 3300" in run(*steps, cluster=SECOND, status=1)["findings"][0]["cause"]
+
+
+def test_key_can_have_the_name_of_a_word(run):
+    steps = ["{to: C, send: SET key 1}", *STEAL]
+    assert "B took slot 3300" in run(*steps, status=1)["findings"][0]["cause"]

@@ -4,12 +4,14 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 #include <ranges>
 
 #include "models/protocol/key_slot.h"
 #include "models/scenario/script.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/mechanisms.h"
+#include "tools/analysis/fuzz/server/run.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -39,8 +41,9 @@ class CauseFinder {
     const Change* const merge = find_first(Kind::merge);
     if (merge == nullptr) return explain_check();
     const std::optional<Damage> damage = identify_damage();
-    const Match other =
-        damage && !contains_slot(merge->slots, damage->slot) ? explain_check() : Match();
+    Match other;
+    if (damage && !contains_slot(merge->slots, damage->slot)) other = explain_check();
+    if (check == kScriptAssertion) other = explain_any_damage(merge->slots);
     return other ? other : explain_merge(*merge);
   }
 
@@ -66,17 +69,22 @@ class CauseFinder {
   // The explanations of all properties name a key or a slot. A script's assertion is arbitrary.
   std::optional<Damage> identify_damage() const {
     if (!violation_.detail.empty()) return std::nullopt;
-    std::string_view previous;
-    for (std::string_view token : split_whitespace(violation_.explanation)) {
-      if (token.ends_with(':') || token.ends_with(',')) token.remove_suffix(1);
-      const std::string key(token);
-      if (std::ranges::count(timeline_.keys(), key) > 0) {
-        return Damage{protocol::key_slot(key), key,
-                      timeline_.find_write(key, violation_.lost_element)};
+    // A key can have the name of a word of the explanation, so the words before it count first.
+    for (const bool needs_context : {true, false}) {
+      std::string_view previous;
+      for (std::string_view token : split_whitespace(violation_.explanation)) {
+        const bool has_context =
+            previous == "key" || previous == "stores" || (previous.empty() && token.ends_with(':'));
+        if (token.ends_with(':') || token.ends_with(',')) token.remove_suffix(1);
+        const auto slot = protocol::parse_slot(token.substr(0, token.find('-')));
+        if (slot && previous.starts_with("slot")) return Damage{*slot};
+        const std::string key(token);
+        if ((has_context || !needs_context) && std::ranges::count(timeline_.keys(), key) > 0) {
+          return Damage{protocol::key_slot(key), key,
+                        timeline_.find_write(key, violation_.lost_element)};
+        }
+        previous = token;
       }
-      const auto slot = protocol::parse_slot(token.substr(0, token.find('-')));
-      if (slot && previous.starts_with("slot")) return Damage{*slot};
-      previous = token;
     }
     return std::nullopt;
   }
@@ -96,12 +104,13 @@ class CauseFinder {
     return {};
   }
 
-  Match explain_any_damage() const {
+  Match explain_any_damage(const SlotRanges& ignored = {}) const {
     for (const auto matcher : {match_mechanism, match_risk}) {
       for (const Change& change : changes_) {
         Damage damage;
         if (!change.slots.empty()) damage.slot = change.slots.front().first;
         if (!change.keys.empty()) damage.slot = protocol::key_slot(change.keys.front());
+        if (contains_slot(ignored, damage.slot)) continue;
         if (const Match match = matcher(timeline_, change, damage)) return match;
       }
     }
@@ -337,11 +346,29 @@ class CauseFinder {
       const Damage damage{change.slots.empty() ? protocol::Slot{0} : change.slots.front().first};
       if (const Match match = match_mechanism(timeline_, change, damage)) return match;
     }
-    if (violation_.explanation.find("has won before") != std::string::npos) return {};
+    if (violation_.explanation.find("has won before") != std::string::npos) {
+      return explain_double_vote();
+    }
     return Cause{winner +
                      " counted the votes for an election that had expired, when they arrived "
                      "during its next one.",
                  "Late votes win the next election", kCampaignEntry};
+  }
+
+  Match explain_double_vote() const {
+    std::map<unsigned, std::string> voters;  // by shard
+    for (const Change& change : changes_) {
+      if (change.text.find("Failover auth granted") == std::string::npos) continue;
+      const std::string epoch = change.text.substr(change.text.rfind(' ') + 1);
+      if (violation_.explanation.find("epoch " + epoch + ",") == std::string::npos) continue;
+      const std::string& first = voters.emplace(change.shard, change.node).first->second;
+      if (first == change.node) continue;
+      return Cause{fmt::format("{} voted in epoch {}. {} then replaced it, and voted in that epoch "
+                               "again.",
+                               first, epoch, change.node),
+                   "A shard votes twice in one epoch", ""};
+    }
+    return {};
   }
 
   Match explain_topology_reply() const {

@@ -43,21 +43,17 @@ class ActorView final : public sim::SystemView {
 };
 
 // Returns the scenario's slots, without the anchor slots of permanently down nodes.
-// If it has none, returns those that the members have claimed in the run.
+// If it has none, returns those for which a member has listed an owner in the run.
 std::vector<protocol::SlotRange> list_checked_slots(const RunContext& context,
                                                     const ClusterSnapshot& snapshot) {
   const properties::ActorRoles& roles = *context.compiled.roles;
   if (roles.slots.count() == 0) {
-    const SlotRanges all = {{0, protocol::kSlots - 1}};
-    SlotRanges unclaimed = all;
-    for (const Change& change : context.timeline.changes()) {
-      if (change.kind != Change::Kind::gain ||
-          std::ranges::count(snapshot.nodes, change.node, &NodeSnapshot::name) == 0) {
-        continue;
-      }
-      unclaimed = cluster::subtract_ranges(std::move(unclaimed), change.slots);
+    SlotRanges never_owned = kEverySlot;
+    for (const Timeline::Node& node : context.timeline.nodes()) {
+      if (std::ranges::count(snapshot.nodes, node.name, &NodeSnapshot::name) == 0) continue;
+      never_owned = intersect_ranges(never_owned, node.never_owned);
     }
-    return cluster::subtract_ranges(all, unclaimed);
+    return cluster::subtract_ranges(kEverySlot, never_owned);
   }
   std::set<sim::ActorId> lost;
   for (const NodeSnapshot& node : snapshot.nodes) {

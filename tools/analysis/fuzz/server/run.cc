@@ -111,6 +111,7 @@ class Execution {
     script_.await_migrations();
     if (context_.must_stop()) return;
     properties_.check_end_state();
+    context_.note_merged_keys();
     note_finished_operators();
   }
 

@@ -136,6 +136,9 @@ void RunContext::call(const std::string& caller, const std::string& node,
            fmt::format("{} -> {}: {}", caller, node, summarize(join_with_spaces(shown))));
   }
   const DirectWrites::Digests digests = direct_writes.read_digests(node, args);
+  const bool may_write = scenario::may_write_keys(args[0]);
+  const std::int64_t old_size =
+      may_write && loop.foreign_nodes.contains(node) ? count_keys(node) : 0;
   const auto on_result = [=, this](const std::optional<protocol::Reply>& reply) {
     if (request.records) {
       const std::string text = reply ? summarize(protocol::to_text(*reply)) : "no reply";
@@ -146,10 +149,14 @@ void RunContext::call(const std::string& caller, const std::string& node,
     timeline.record_reply(node, args, reply && reply->is_error());
     if (equals_ignore_case(args[0], "MIGRATE")) observe_terminating_nodes();
     observe_reply({node, args, reply});
-    if (scenario::may_write_keys(args[0]) && is_member(node)) {
+    if (may_write && is_member(node)) {
       for (const auto& key : direct_writes.record_reply({node, args, reply}, connection, digests)) {
         timeline.record_write(node, key, /*element=*/"");
       }
+    } else if (may_write) {
+      const std::int64_t size = count_keys(node);
+      if (size > old_size) foreign_writers_.insert(node);
+      if (reply && size == 0) foreign_writers_.erase(node);
     }
     on_reply(reply);
   };
@@ -161,6 +168,20 @@ void RunContext::call(const std::string& caller, const std::string& node,
     std::erase_if(left_open, [&](const LeftOpenSlot& open) { return open.slot == *slot; });
   }
   loop.call(node, args, connection, kCommandTimeout, on_result);
+}
+
+std::int64_t RunContext::count_keys(const std::string& node) {
+  const auto reply = cluster.query(node, {"DBSIZE"});
+  return reply ? reply->number : 0;
+}
+
+void RunContext::note_merged_keys() {
+  for (const std::string& node : foreign_writers_) {
+    if (!outcome.violations.empty() || !is_member(node)) continue;
+    outcome.unchecked.insert(
+        fmt::format("no-lost-writes: the keys that {} stored before it joined the cluster", node));
+    outcome.covered.erase(make_check_goal("no-lost-writes"));
+  }
 }
 
 bool RunContext::is_member(const std::string& node) {

@@ -56,6 +56,8 @@ class RunContext {
 
   // Updates the timeline, and records its new changes.
   void observe();
+  // The writes to another cluster are not followed, so no-lost-writes is unknown after a merge.
+  void note_merged_keys();
   // Adds the causes of the violations. REQUIRES: the run has ended.
   void explain_violations();
   void record(sim::EventId id, const std::string& label);
@@ -91,6 +93,7 @@ class RunContext {
   std::optional<sim::Instant> last_fault;                // or recovery
 
  private:
+  std::int64_t count_keys(const std::string& node);  // 0 if it does not reply
   bool is_member(const std::string& node);
   void observe_command(const std::string& node, const protocol::Args& args);
   void observe_option(const std::string& name, const std::string& value);
@@ -102,6 +105,7 @@ class RunContext {
   sim::Duration node_timeout_;
   std::vector<sim::Fault> active_faults_;
   std::set<std::string> terminating_;
+  std::set<std::string> foreign_writers_;  // the nodes of other clusters that have stored a key
   std::size_t recorded_changes_ = 0;
 };
 

@@ -47,12 +47,29 @@ void ScriptRunner::wait_for_exit(Task& task, const scenario::FaultAction& action
 
 // A pod that will return with a new address has released its old one.
 void ScriptRunner::schedule_recovery(Task& task, const scenario::FaultAction& action) {
-  if (!action.duration) return finish_part(task);
+  const std::string id =
+      context_.is_node(action.fault.actor) ? context_.binding.find_node(action.fault.actor).id : "";
+  if (!action.duration) return wait_for_new_id(task, action, id, context_.cluster.now());
   if (action.address == scenario::kNewAddress) context_.move_node(action.fault.actor, "");
-  context_.loop.schedule(*action.duration, [this, &task, &action] {
-    const std::string error = prepare_restart(action);
+  context_.loop.schedule(*action.duration, [this, &task, &action, id] {
+    task.error = prepare_restart(action);
     context_.recover(action.fault);
-    finish_part(task, error);
+    wait_for_new_id(task, action, id, context_.cluster.now());
+  });
+}
+
+// Until the server has started, the name of the node would stand for its old ID in the next step.
+void ScriptRunner::wait_for_new_id(Task& task, const scenario::FaultAction& action,
+                                   const std::string& old_id, sim::Instant start) {
+  using enum scenario::DeletedFiles;
+  const std::string& node = action.fault.actor;
+  if (action.deleted_files == none || action.deleted_files == data || !task.error.empty() ||
+      context_.is_down(node) || context_.binding.find_node(node).id != old_id) {
+    return finish_part(task);
+  }
+  if (context_.cluster.now() >= start + kGracePeriod) return skip(task, node + " has no new ID");
+  context_.loop.schedule(kNodePollInterval, [this, &task, &action, old_id, start] {
+    wait_for_new_id(task, action, old_id, start);
   });
 }
 

@@ -180,7 +180,10 @@ void ScriptRunner::execute(Task& task, const scenario::SendAction& send) {
 
 void ScriptRunner::send_to(Task& task, const scenario::SendAction& send, const std::string& node) {
   protocol::Args args = context_.binding.resolve(send.command.args);
-  for (std::string& arg : args) arg = expand_placeholders(arg);
+  for (std::string& arg : args) {
+    arg = expand_placeholders(arg);
+    if (arg.find(".old.id>") != std::string::npos) return skip(task, kNoOldId);
+  }
   context_.call(task.name, node, args, task.connection,
                 [this, &task, &send, node, args](const auto& reply) {
                   if (reply && !reply->is_error()) note_migration(task, node, args);
@@ -200,22 +203,36 @@ void ScriptRunner::note_migration(const Task& task, const std::string& node,
   }
 }
 
+void ScriptRunner::note_call(Task& task, const protocol::Args& command) {
+  for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
+    note_migration(task, node.name, command);
+    if (command.size() > 3 && to_upper(command[0] + " " + command[1]) == "CLUSTER MEET" &&
+        command[2] + ":" + command[3] == node.address()) {
+      task.nodes.push_back(node.name);
+    }
+  }
+}
+
 void ScriptRunner::await_migrations() {
-  const auto is_running = [&](const SentMigration& migration) {
+  const auto has_state = [&](const SentMigration& migration, const char* state) {
     if (!context_.is_up(migration.node)) return false;
     const auto reply = context_.cluster.query(migration.node, migration.query);
     return reply && oper::matches({oper::StepResult::Status::ok, oper::flatten_reply(*reply)},
-                                  {oper::Condition::Test::migration, "running", migration.slot});
+                                  {oper::Condition::Test::migration, state, migration.slot});
   };
   const sim::Instant deadline = context_.cluster.now() + kToolTimeout;
   for (const SentMigration& migration : migrations_) {
-    while (!context_.must_stop() && is_running(migration)) {
+    while (!context_.must_stop() && has_state(migration, "running")) {
       if (context_.cluster.now() >= deadline) {
         context_.outcome.covered.erase(kScriptGoal);
         context_.outcome.unchecked.insert("the end of the atomic migration of " + migration.step);
         break;
       }
       context_.advance(kMigrationPollInterval);
+    }
+    if (has_state(migration, "failed")) {
+      context_.outcome.unchecked.insert(
+          fmt::format("the handoff of the atomic migration of {}, which failed", migration.step));
     }
   }
 }
@@ -325,6 +342,7 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
   for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
     if (std::ranges::count(args, node.address()) > 0) task.nodes.push_back(node.name);
   }
+  if (subcommand == "call" && args.size() > 3) note_call(task, {args.begin() + 3, args.end()});
   context_.timeline.record_tool_start(task.name, subcommand, task.nodes);
   args.emplace_back("--cluster-yes");
   count(subcommand.ends_with("-node") ? "membership" : subcommand);
@@ -392,7 +410,8 @@ void ScriptRunner::wait_for_tool(Task& task) {
   // The tool refuses an unknown node, and one that has slots, before it changes anything.
   const bool is_refused = status.exit_status == 1 && !has_printed("FORGET");
   if (subcommand == "del-node" && !is_refused) context_.monitor.record_removal(task.removed_node);
-  if (status.exit_status == 0 && (subcommand == "create" || subcommand == "add-node")) {
+  if (status.exit_status == 0 &&
+      (subcommand == "create" || subcommand == "add-node" || subcommand == "call")) {
     context_.monitor.record_link(task.nodes);
   }
   if (status.exit_status == 0) note_open_slots(task, subcommand, status.output);

@@ -65,6 +65,9 @@ class ScriptRunner {
 
   void wait_for_exit(Task& task, const scenario::FaultAction& action);
   void schedule_recovery(Task& task, const scenario::FaultAction& action);
+  // Finishes the step, after the server has started if the step deleted its nodes.conf.
+  void wait_for_new_id(Task& task, const scenario::FaultAction& action, const std::string& old_id,
+                       sim::Instant start);
   // Changes the address and the files of a node that is down. Returns an error, or "".
   std::string prepare_restart(const scenario::FaultAction& action);
   std::map<std::string, std::size_t> measure_logs() const;  // their lengths, by node
@@ -77,6 +80,8 @@ class ScriptRunner {
   void on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
                 const std::optional<protocol::Reply>& reply);
   void note_migration(const Task& task, const std::string& node, const protocol::Args& args);
+  // Notes the MEET or the migration that `--cluster call` sends to every node.
+  void note_call(Task& task, const protocol::Args& command);
   void run_plan(Task& task, oper::Plan plan, const std::string& purpose);
   void wait_for_tool(Task& task);
   std::vector<RunContext::LeftOpenSlot> list_open_slots() const;  // of the running masters

@@ -12,18 +12,10 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b) {
-  return cluster::subtract_ranges(a, cluster::subtract_ranges(a, b));
-}
-
 SlotRanges to_ranges(const std::vector<protocol::OpenSlot>& slots) {
   SlotRanges ranges;
   for (const protocol::OpenSlot& open : slots) ranges.push_back({open.slot, open.slot});
   return ranges;
-}
-
-bool has_owners(const properties::LocalView& view) {
-  return std::ranges::any_of(view.nodes, [](const auto& line) { return !line.slots.empty(); });
 }
 
 // Returns "slot 7", "slots 0-5460, 5470" or "no slots".
@@ -72,7 +64,10 @@ const char* describe_reason(Change::Reason reason) {
 
 Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
                    const std::vector<std::string>& keys)
-    : cluster_(cluster), keys_(keys) {
+    : cluster_(cluster),
+      keys_(keys),
+      // SOURCE: Redis 8.8.0, clusterCron.
+      handshake_timeout_(sim::milliseconds(std::max(scenario.servers.node_timeout_ms, 1000U))) {
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     const std::string& name = spec.name.value;
     Node& node = nodes_.emplace_back(Node{.name = name,
@@ -80,6 +75,8 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
                                           .cluster = spec.joined ? 0 : next_group_++,
                                           .host = cluster.host(name),
                                           .log_offset = cluster.log(name).size()});
+    node.component = node.cluster;
+    update_address(node);
     node.view = read_view(node);
     names_[cluster.initial_id(name)] = name;
   }
@@ -140,7 +137,9 @@ void Timeline::update(Node& node) {
   const std::uint64_t activations = cluster_.simulation().activation_count(node.host);
   if (std::exchange(node.activations, activations) == activations) return;
   node.update_time = cluster_.now();
-  read_log(node);
+  // Reading the keys lets the server run, and its log must not lag behind its nodes.conf.
+  while (read_log(node)) {
+  }
   compare_views(node);
 }
 
@@ -151,32 +150,6 @@ void Timeline::record_file_change(const std::string& name, bool is_power_loss) {
   if (node.is_being_edited) add(node, {.kind = Change::Kind::edit});
   compare_views(node);
   node.has_lost_power = node.is_being_edited = false;
-}
-
-void Timeline::join_clusters(const Node& a, const Node& b) {
-  const unsigned from = a.cluster, to = b.cluster;
-  for (Node& node : nodes_) {
-    if (node.cluster == from) node.cluster = to;
-  }
-}
-
-void Timeline::end_meeting(const std::string& request, bool is_refused) {
-  const auto meeting = meetings_.find(request);
-  if (meeting == meetings_.end()) return;
-  for (const std::string& name : meeting->second) {
-    if (!is_refused) join_clusters(*find_node(name), *find_node(meeting->second.front()));
-  }
-  meetings_.erase(meeting);
-}
-
-// A handshake can end before the operator has the reply to MEET.
-bool Timeline::is_merge_requested(const Node& a, const Node& b) {
-  const auto get_cluster = [&](const std::string& name) { return find_node(name)->cluster; };
-  return a.cluster == b.cluster || a.is_being_edited ||
-         std::ranges::any_of(meetings_, [&](const auto& meeting) {
-           return std::ranges::count(meeting.second, a.cluster, get_cluster) > 0 &&
-                  std::ranges::count(meeting.second, b.cluster, get_cluster) > 0;
-         });
 }
 
 void Timeline::record_request(const std::string& name, const protocol::Args& args) {
@@ -237,6 +210,10 @@ SharedView Timeline::read_view(Node& node) {
   try {
     protocol::NodesText table = protocol::parse_nodes_text(node.config, "nodes.conf");
     if (std::ranges::count(table.nodes, true, &protocol::NodeLine::myself) != 1) return nullptr;
+    for (const protocol::NodeLine& line : table.nodes) {
+      if (node.never_owned.empty() || line.slots.empty()) continue;
+      node.never_owned = cluster::subtract_ranges(std::move(node.never_owned), line.slots);
+    }
     return std::make_shared<const properties::LocalView>(properties::LocalView{
         .nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)});
   } catch (const InputError&) {
@@ -253,7 +230,7 @@ void Timeline::compare_views(Node& node) {
   if (before->myself().id != view->myself().id) {
     names_[before->myself().id] = cluster::name_old_identity(node.name);
     node.shard = next_group_++;
-    if (view->nodes.size() == 1) node.cluster = next_group_++;
+    if (view->nodes.size() == 1) node.cluster = node.component = next_group_++;
     node.has_new_id = true;
     add(node, {Change::Kind::new_id, {}, {}, before->myself().slots, {}, "has a new ID"}, before);
     return;
@@ -277,38 +254,6 @@ Change::Reason Timeline::find_reason(const Node& node,
     if (std::ranges::count(node.requests, command) > 0) return Change::Reason::command;
   }
   return running_fixes_ > 0 ? Change::Reason::fix : Change::Reason::other;
-}
-
-void Timeline::add_merges(Node& node, const SharedView& before) {
-  for (const protocol::NodeLine& line : node.view->nodes) {
-    if (before->find_node(line.id) != nullptr) continue;
-    const Node* const peer = find_node(find_name(line.id));
-    if (peer == nullptr || peer == &node || !peer->view) continue;
-    // Nodes that have never known each other's owners belong to different clusters.
-    bool shares_owner = false;
-    SlotRanges contested;
-    for (const protocol::NodeLine& own : before->nodes) {
-      if (own.slots.empty()) continue;
-      shares_owner = shares_owner || (!own.myself && peer->view->find_node(own.id) != nullptr);
-      for (const protocol::NodeLine& other : peer->view->nodes) {
-        if (own.id == other.id) continue;
-        std::ranges::copy(intersect_ranges(own.slots, other.slots), std::back_inserter(contested));
-      }
-    }
-    // Valkey invites the new node at a known address, which does no harm while it is empty.
-    const bool is_requested = is_merge_requested(node, *peer) ||
-                              (node.has_new_id && !has_owners(*before)) ||
-                              (peer->has_new_id && !has_owners(*peer->view));
-    join_clusters(node, *peer);
-    if (is_requested && (contested.empty() || shares_owner)) continue;
-    add(node,
-        {.kind = Change::Kind::merge,
-         .peer = peer->name,
-         .slots = contested,
-         .reason = is_requested ? Change::Reason::command : Change::Reason::other,
-         .text = "adds " + peer->name + " of another cluster"},
-        before);
-  }
 }
 
 void Timeline::add_promotion(Node& node, const SharedView& before) {

@@ -20,6 +20,10 @@ using SharedView = std::shared_ptr<const properties::LocalView>;
 
 inline const SlotRanges kEverySlot = {{0, protocol::kSlots - 1}};
 
+inline SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b) {
+  return cluster::subtract_ranges(a, cluster::subtract_ranges(a, b));
+}
+
 inline bool contains_slot(const SlotRanges& slots, protocol::Slot slot) {
   return std::ranges::any_of(
       slots, [&](protocol::SlotRange range) { return range.first <= slot && slot <= range.last; });
@@ -104,13 +108,15 @@ class Timeline {
     SharedView view = {};  // the last one that it has saved
     Change::Sync sync = Change::Sync::done;
     unsigned shard = 0;
-    unsigned cluster = 0;  // equal for nodes that an operator has connected
+    unsigned cluster = 0;    // equal for nodes that an operator has asked to meet, or that have met
+    unsigned component = 0;  // equal for nodes that have met
+    SlotRanges never_owned = kEverySlot;  // without an owner in all its views
 
     sim::process::HostId host = 0;
     std::uint64_t activations = 0;
     sim::Instant update_time = {};
     std::size_t log_offset = 0;
-    std::string config = {};
+    std::string config = {}, address = {};
     std::set<std::string> keys = {};         // as last observed
     std::vector<std::string> requests = {};  // the CLUSTER subcommands that await a reply
     // From the log, until the change that they explain is saved.
@@ -147,12 +153,13 @@ class Timeline {
  private:
   Node* find_node(const std::string& name);  // null if there is none
   Change& add(const Node& node, Change change, const SharedView& before = {});
-  void join_clusters(const Node& a, const Node& b);
+  void join(unsigned Node::* group, const Node& a, const Node& b);
+  void update_address(Node& node);
   void end_meeting(const std::string& request, bool is_refused);
   bool is_merge_requested(const Node& a, const Node& b);
 
   void update(Node& node);
-  void read_log(Node& node);
+  bool read_log(Node& node);  // false if it has no new line
   void read_log_line(Node& node, std::string_view line);
   SharedView read_view(Node& node);  // null if it is unchanged or cannot be parsed
   void compare_views(Node& node);
@@ -179,6 +186,8 @@ class Timeline {
   std::vector<Change> changes_;
   // The nodes that each unanswered MEET or running tool may join, by the text of the request.
   std::multimap<std::string, std::vector<std::string>> meetings_;
+  sim::Duration handshake_timeout_;
+  sim::Instant last_meeting_ = {};
   unsigned next_group_ = 1;  // the next unused number of a shard or cluster
   unsigned running_fixes_ = 0;
 };

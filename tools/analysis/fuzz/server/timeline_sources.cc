@@ -8,18 +8,19 @@
 
 namespace slotlab::fuzz::server {
 
-void Timeline::read_log(Node& node) {
+bool Timeline::read_log(Node& node) {
   const std::string_view log = cluster_.simulation().output(node.host);
   // A query can append to the log, so the lines are copied first.
   const std::size_t start = std::min(node.log_offset, log.size());  // a long log is truncated
   const std::size_t end = log.rfind('\n') + 1;
   node.log_offset = std::max(start, end);
-  if (end <= start) return;
+  if (end <= start) return false;
   const std::string lines(log.substr(start, end - start));
   for (const std::string_view line : split(lines, '\n')) {
     const std::size_t level = std::min(line.find(" * "), line.find(" # "));
     if (level != std::string_view::npos) read_log_line(node, line.substr(level + 3));
   }
+  return true;
 }
 
 // SOURCE: the messages of Redis 6.2.6 to 8.8.0, and of Valkey 9.0.3 and 9.1.0.
@@ -33,6 +34,7 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     node.sync = Change::Sync::restarted;
     node.failover = election;
     node.has_candidacy = false;
+    update_address(node);
     add(node, {.kind = Change::Kind::start});
     observe_keys(node, kEverySlot, restart);
   } else if (has("sync: Finished with success") || has("Successful partial resync")) {

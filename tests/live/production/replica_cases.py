@@ -298,7 +298,8 @@ def eviction(lab, stranded, *options):
     Proxy(lab, local, sender.port).drop = evict
     lab.flags = ["--map", f"{sender.address}={lab.host}:{local}"]
     report = lab.attempt("--batch", 5, *options)
-    assert report["outcome"] == "keys-lost" and "has evicted keys" in report["reason"]
+    assert report["outcome"] == "keys-lost"
+    assert re.search(r"has evicted \d+ keys?", report["reason"]), report["reason"]
 
 
 @case("deletes-during-repair", "DEL")

@@ -10,6 +10,7 @@
 #include "models/protocol/key_slot.h"
 #include "models/scenario/script.h"
 #include "sim/base/text.h"
+#include "tools/analysis/fuzz/server/final_views.h"
 #include "tools/analysis/fuzz/server/mechanisms.h"
 #include "tools/analysis/fuzz/server/run.h"
 
@@ -20,18 +21,13 @@ class CauseFinder {
  public:
   using Kind = Change::Kind;
   using Match = std::optional<Cause>;
-  using Node = Timeline::Node;
 
   CauseFinder(const Timeline& timeline, const cluster::Cluster& cluster,
               const cluster::Violation& violation)
       : timeline_(timeline),
         changes_(timeline.changes()),
-        cluster_(cluster),
-        violation_(violation) {
-    for (const Node& node : timeline.nodes()) {
-      if (node.view && cluster.status(node.name) == sim::Status::up) running_.push_back(&node);
-    }
-  }
+        views_(timeline, cluster),
+        violation_(violation) {}
 
   Match find() const {
     const std::string& check = violation_.check;
@@ -50,8 +46,12 @@ class CauseFinder {
  private:
   Match explain_check() const {
     const std::string& check = violation_.check;
-    if (check == scenario::kTopologyRepliesAgree) return explain_topology_reply();
-    if (check == scenario::kFailuresDetected) return explain_failure_flag();
+    if (check == scenario::kTopologyRepliesAgree) {
+      return views_.explain_topology_reply(violation_.explanation);
+    }
+    if (check == scenario::kFailuresDetected) {
+      return views_.explain_failure_flag(violation_.explanation);
+    }
     if (check == "no-open-slots") return explain_open_slot();
     if (check == cluster::kValidElections) return explain_election();
     if (check == cluster::kNoUndoneFailover) return explain_undone_failover();
@@ -59,7 +59,11 @@ class CauseFinder {
     if (!damage || !damage->key.empty()) {
       if (const Match match = find_rejected_payload()) return match;
     }
-    if (!damage) return explain_any_damage();
+    if (check == kScriptAssertion) return explain_assertion();
+    if (!damage) {
+      const Match match = explain_any_damage();
+      return match ? match : views_.explain_any_view();
+    }
     if (damage->key.empty()) return explain_slot(*damage);
     const bool is_key_lost = check == "no-key-loss" || check == "no-orphaned-keys";
     const Match match = is_key_lost ? explain_lost_key(*damage) : explain_lost_write(*damage);
@@ -117,6 +121,17 @@ class CauseFinder {
     return {};
   }
 
+  // An assertion is arbitrary, so it can fail in a healthy cluster.
+  Cause explain_assertion() const {
+    if (const Match match = explain_any_damage()) return *match;
+    if (const Match match = views_.explain_any_view()) return *match;
+    const std::string last =
+        describe_last_changes([](const Change& change) { return !change.text.empty(); });
+    if (last.empty())
+      return {"No role, config epoch or slot owner has changed in this run.", "", ""};
+    return {"The last changes in the cluster are: " + last + ".", "", ""};
+  }
+
   // The last change that left the key behind decides.
   Match explain_lost_key(const Damage& damage) const {
     for (const Change& change : std::views::reverse(changes_)) {
@@ -138,7 +153,7 @@ class CauseFinder {
   }
 
   Match explain_slot(const Damage& damage) const {
-    if (const Match match = explain_final_views(damage.slot)) return match;
+    if (const Match match = views_.explain_slot(damage.slot)) return match;
     // The slot had an owner after its last claim, unless that claim is itself at fault.
     auto start = changes_.begin();
     for (auto change = start; change != changes_.end(); ++change) {
@@ -146,148 +161,9 @@ class CauseFinder {
       if (is_claim && contains_slot(change->slots, damage.slot)) start = change;
     }
     if (const Match match = search(start, damage)) return match;
-    if (const Match match = explain_rival_claim(damage.slot)) return match;
+    if (const Match match = views_.explain_rival_claim(damage.slot)) return match;
     if (const Match match = search(changes_.begin(), damage)) return match;
-    return explain_departed_owner(damage.slot);
-  }
-
-  Match explain_departed_owner(protocol::Slot slot) const {
-    for (const Change& change : std::views::reverse(changes_)) {
-      if (change.kind != Kind::new_id || !contains_slot(change.slots, slot)) continue;
-      return Cause{fmt::format("{} owned slot {}, and came back with a new ID. It is no longer a "
-                               "member of the cluster.",
-                               change.node, slot),
-                   "A master comes back with a new ID", ""};
-    }
-    for (const Node* owner : running_) {
-      if (!is_claimed(owner->view, slot)) continue;
-      for (const Node* node : running_) {
-        if (node->cluster == owner->cluster && !node->view->find_node(owner->view->myself().id)) {
-          return make_forgotten_owner_cause(*node, *owner, slot);
-        }
-      }
-    }
-    return {};
-  }
-
-  static Cause make_forgotten_owner_cause(const Node& node, const Node& owner,
-                                          protocol::Slot slot) {
-    return {fmt::format("{} owns slot {}, but {} has forgotten or never met that node.", owner.name,
-                        slot, node.name),
-            "A forgotten node owns slots", kCampaignEntry};
-  }
-
-  const Node* find_claimant(protocol::Slot slot) const {
-    const Node* claimant = nullptr;
-    for (const Node* node : running_) {
-      // A node that knows no other one has left the cluster.
-      if (!is_claimed(node->view, slot) || (node->view->nodes.size() == 1 && running_.size() > 1)) {
-        continue;
-      }
-      if (claimant == nullptr || node->view->myself().epoch > claimant->view->myself().epoch) {
-        claimant = node;
-      }
-    }
-    return claimant;
-  }
-
-  Match explain_final_views(protocol::Slot slot) const {
-    const Node* const claimant = find_claimant(slot);
-    for (const Node* node : running_) {
-      const protocol::NodeLine* const listed = node->view->find_owner(slot);
-      if (listed != nullptr && listed->replica) return make_replica_owner_cause(*node, *listed);
-      if (claimant == nullptr || node->cluster != claimant->cluster ||
-          node->view->nodes.size() == 1) {
-        continue;
-      }
-      const protocol::NodeLine* const line = node->view->find_node(claimant->view->myself().id);
-      if (line == nullptr) return make_forgotten_owner_cause(*node, *claimant, slot);
-      if (line == listed) continue;
-      if (contains_slot(node->view->myself().importing, slot)) {
-        return Cause{fmt::format("{} is still importing slot {}, so it ignores that {} claims it.",
-                                 node->name, slot, claimant->name),
-                     "An unfinished migration leaves a node importing", kCampaignEntry};
-      }
-      if (const Match match = explain_stale_address(*node, *line)) return match;
-    }
-    return claimant == nullptr ? explain_missing_failover(slot) : Match();
-  }
-
-  Cause make_replica_owner_cause(const Node& node, const protocol::NodeLine& line) const {
-    return {fmt::format("{0} has learned that {1} is a replica, but still lists slots under {1}.",
-                        node.name, timeline_.find_name(line.id)),
-            "A node lists a replica as the owner of slots", kCampaignEntry};
-  }
-
-  Match explain_stale_address(const Node& node, const protocol::NodeLine& line) const {
-    const std::string name = timeline_.find_name(line.id);
-    const auto peer = std::ranges::find(cluster_.endpoints(), name, &cluster::Endpoint::name);
-    if (line.myself || peer == cluster_.endpoints().end() ||
-        cluster_.status(name) != sim::Status::up ||
-        (line.ip == peer->ip && line.port == peer->port)) {
-      return {};
-    }
-    return Cause{fmt::format("{} has a new address, which {} has not learned.", name, node.name),
-                 "A node does not learn the new address of another", ""};
-  }
-
-  bool has_running_majority(const properties::LocalView& view) const {
-    int balance = 0;
-    for (const protocol::NodeLine& line : view.nodes) {
-      if (line.slots.empty()) continue;
-      balance += std::ranges::count(running_, timeline_.find_name(line.id), &Node::name) ? 1 : -1;
-    }
-    return balance > 0;
-  }
-
-  Match explain_missing_failover(protocol::Slot slot) const {
-    for (const Node* replica : running_) {
-      const protocol::NodeLine* const owner = replica->view->find_owner(slot);
-      if (owner == nullptr || owner->id != replica->view->myself().master_id) continue;
-      const std::string master = timeline_.find_name(owner->id);
-      if (std::ranges::count(running_, master, &Node::name) > 0) continue;
-      const auto make = [&](const char* reason, const char* signature, const char* entry) {
-        return Cause{fmt::format("{} is gone, and {} does not replace it: {}.", master,
-                                 replica->name, reason),
-                     signature, entry};
-      };
-      if (owner->no_addr && !owner->fail) {
-        return make("another ID replied at its address before it was flagged as failing",
-                    "A master without an address is never flagged as failing", kCampaignEntry);
-      }
-      if (!owner->fail) {
-        return make("no majority of the masters reports the failure",
-                    "A failure is not confirmed by a majority", "");
-      }
-      if (!has_running_majority(*replica->view)) {
-        return make("no majority of the masters is running to elect it",
-                    "A failover lacks a majority", "");
-      }
-      if (replica->sync != Change::Sync::done) {
-        return make("it has not synced since its restart or its change of master",
-                    "A replica that has not synced does not fail over", kCampaignEntry);
-      }
-      return make("it wins no election", "A replica wins no election", "");
-    }
-    return {};
-  }
-
-  Match explain_rival_claim(protocol::Slot slot) const {
-    const Node* const claimant = find_claimant(slot);
-    for (const Node* node : running_) {
-      const protocol::NodeLine* const listed = node->view->find_owner(slot);
-      if (claimant == nullptr || listed == nullptr || node->cluster != claimant->cluster ||
-          listed->id == claimant->view->myself().id ||
-          listed->epoch < claimant->view->myself().epoch) {
-        continue;
-      }
-      return Cause{fmt::format("{} lists slot {} under {} with config epoch {}. It therefore "
-                               "ignores the claim of {}, which has epoch {}.",
-                               node->name, slot, timeline_.find_name(listed->id), listed->epoch,
-                               claimant->name, claimant->view->myself().epoch),
-                   "A former owner outranks the owner in one view", ""};
-    }
-    return {};
+    return views_.explain_departed_owner(damage.slot);
   }
 
   static Cause explain_merge(const Change& merge) {
@@ -371,68 +247,34 @@ class CauseFinder {
     return {};
   }
 
-  Match explain_topology_reply() const {
-    for (const Node* node : running_) {
-      if (!violation_.explanation.starts_with("on " + node->name + ",")) continue;
-      for (const protocol::NodeLine& line : node->view->nodes) {
-        if (line.replica && !line.slots.empty()) return make_replica_owner_cause(*node, line);
-      }
-      for (const protocol::NodeLine& line : node->view->nodes) {
-        for (const protocol::NodeLine& other : node->view->nodes) {
-          if (&other == &line || !line.master || !other.master || line.slots.empty() ||
-              line.shard_id.empty() || line.shard_id != other.shard_id) {
-            continue;
-          }
-          return Cause{
-              fmt::format("In the view of {}, the masters {} and {} have the same shard "
-                          "ID. The reply has the slots of only one.",
-                          node->name, timeline_.find_name(line.id), timeline_.find_name(other.id)),
-              "CLUSTER SHARDS omits slots", kCampaignEntry};
-        }
-      }
-    }
-    return {};
-  }
-
-  Match explain_failure_flag() const {
-    for (const Node* node : running_) {
-      for (const protocol::NodeLine& line : node->view->nodes) {
-        if (const Match match = explain_stale_address(*node, line)) return match;
-        const std::string name = timeline_.find_name(line.id);
-        if (!line.slots.empty() || line.fail ||
-            !violation_.explanation.starts_with(name + " is down, but " + node->name + " ")) {
-          continue;
-        }
-        return Cause{fmt::format("{} missed the FAIL message about {}. Gossip omits a disconnected "
-                                 "node without slots, so it collects no failure reports.",
-                                 node->name, name),
-                     "A dead replica stays fail?", kCampaignEntry};
-      }
-    }
-    return {};
-  }
-
   // The assertion or the function identifies such a failure. This adds what led to it.
   Match explain_server_failure() const {
     const std::string node = violation_.explanation.substr(0, violation_.explanation.find(':'));
-    std::vector<std::string> events;  // the last ones, oldest first
+    const std::string last = describe_last_changes([&](const Change& change) {
+      return change.node == node && !(change.text.empty() && change.args.empty());
+    });
+    if (last.empty()) return {};
+    return Cause{"Just before, " + last + ".", "", ""};
+  }
+
+  // Lists the last three matching changes, oldest first.
+  std::string describe_last_changes(const auto& matches) const {
+    std::vector<std::string> events;
     for (const Change& change : std::views::reverse(changes_)) {
-      if (change.node != node || (change.text.empty() && change.args.empty())) continue;
+      if (!matches(change)) continue;
       events.insert(events.begin(),
                     change.text.empty()
-                        ? fmt::format("{} receives {}", node, join_with_spaces(change.args))
+                        ? fmt::format("{} receives {}", change.node, join_with_spaces(change.args))
                         : change.text.substr(0, change.text.find_last_not_of('.') + 1));
       if (events.size() == 3) break;
     }
-    if (events.empty()) return {};
-    return Cause{fmt::format("Just before, {}.", fmt::join(events, "; ")), "", ""};
+    return fmt::format("{}", fmt::join(events, "; "));
   }
 
   const Timeline& timeline_;
   const std::vector<Change>& changes_;
-  const cluster::Cluster& cluster_;
+  const FinalViews views_;
   const cluster::Violation& violation_;
-  std::vector<const Node*> running_;  // those whose view is known
 };
 
 }  // namespace

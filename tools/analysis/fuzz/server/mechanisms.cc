@@ -23,11 +23,11 @@ class MechanismMatcher {
     if (change_.kind == Kind::promotion) return match_promotion();
     if (change_.kind == Kind::follow) return match_follow();
     if (!contains_slot(change_.slots, slot_)) return {};
-    if (change_.reason == Reason::power_loss &&
-        (change_.kind == Kind::release || (change_.kind == Kind::closure && has_keys()))) {
-      return make("A power loss undoes SETSLOT", kCampaignEntry,
-                  "{node} lost power before it had synced nodes.conf, and no longer owns or "
-                  "imports slot {slot}.");
+    if (change_.reason == Reason::power_loss && (change_.kind == Kind::release || has_keys())) {
+      return make(
+          "A power loss undoes SETSLOT", kCampaignEntry,
+          "{node} lost power before it had synced nodes.conf, and no longer {other} {slot}.",
+          change_.kind == Kind::rollback ? "migrates slot" : "owns or imports slot");
     }
     if (change_.kind == Kind::release) return match_release();
     return change_.kind == Kind::closure && has_keys() ? match_rival_import() : Match();
@@ -35,7 +35,10 @@ class MechanismMatcher {
 
   Match match_risk() const {
     if (change_.kind == Kind::promotion) return match_promotion_risk();
-    if (change_.kind == Kind::request) return match_deleting_command();
+    if (change_.kind == Kind::request && !damage_.key.empty() && has_keys()) {
+      return make("A command deletes a key", "", "{node} received {other}.",
+                  to_upper(change_.args.front()));
+    }
     if (change_.kind == Kind::deletion && change_.reason == Reason::restart &&
         !damage_.key.empty() && has_keys()) {
       return make("A node restarts without a key", "", "{node} restarted without {key}.");
@@ -49,6 +52,11 @@ class MechanismMatcher {
                     "{node} and {peer} migrated slots to each other. MIGRATE blocks a server "
                     "until the destination replies, so each waited for the other.");
       }
+    }
+    if (change_.kind == Kind::rollback && has_keys()) {
+      return make(
+          "A migration ends and leaves keys behind", "",
+          "{node} stopped migrating slot {slot}, and no longer redirects to {key} on {peer}.");
     }
     if (change_.kind != Kind::closure || !has_keys()) return {};
     if (change_.reason == Reason::fix) {
@@ -467,12 +475,6 @@ class MechanismMatcher {
     }
     return make("A slot changes its owner without its keys", "",
                 "{peer} took slot {slot} from {node} without the latest {key}.");
-  }
-
-  Match match_deleting_command() const {
-    if (damage_.key.empty() || !has_keys()) return {};
-    return make("A command deletes a key", "", "{node} received {other}.",
-                to_upper(change_.args.front()));
   }
 
   const std::vector<Change>& changes_;

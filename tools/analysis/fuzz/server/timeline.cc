@@ -60,6 +60,11 @@ const char* describe_reason(Change::Reason reason) {
   return kTexts.contains(reason) ? kTexts.at(reason) : "";
 }
 
+bool deletes_keys(const protocol::Args& args) {
+  const std::string command = to_upper(args[0]);
+  return command.starts_with("FLUSH") || command == "DEL" || command == "UNLINK";
+}
+
 }  // namespace
 
 Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
@@ -154,10 +159,9 @@ void Timeline::record_file_change(const std::string& name, bool is_power_loss) {
 
 void Timeline::record_request(const std::string& name, const protocol::Args& args) {
   Node& node = *find_node(name);
-  const std::string command = to_upper(args[0]);
-  const bool is_flush = command.starts_with("FLUSH");
   std::vector<std::string> keys;
-  if (is_flush || command == "DEL" || command == "UNLINK") {
+  if (deletes_keys(args)) {
+    const bool is_flush = to_upper(args[0]).starts_with("FLUSH");
     observe_keys(node, kEverySlot);
     std::ranges::copy_if(node.keys, std::back_inserter(keys), [&](const std::string& key) {
       return is_flush || std::ranges::count(args, key) > 0;
@@ -176,6 +180,8 @@ void Timeline::record_reply(const std::string& name, const protocol::Args& args,
   if (args.size() > 3 && equals_ignore_case(args[0], "MIGRATE")) {
     record_moved_keys(*find_node(name), args);
   }
+  // Otherwise a later change of the slots would seem to have left these keys behind.
+  if (deletes_keys(args)) observe_keys(*find_node(name), kEverySlot);
   if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
   end_meeting(name + " " + join_with_spaces(args), is_error);
   std::vector<std::string>& requests = find_node(name)->requests;
@@ -372,6 +378,16 @@ void Timeline::add_open_slots(Node& node, const SharedView& before) {
   for (const protocol::OpenSlot& open : old.importing) {
     if (contains_slot(myself.importing, open.slot) || is_claimed(node.view, open.slot)) continue;
     add_closure(node, before, open);
+  }
+  // `fix` reopens and closes slots as it moves their keys, which the closures explain.
+  const Change::Reason reason = find_reason(node, {"SETSLOT"});
+  if (reason == Change::Reason::fix) return;
+  for (const protocol::OpenSlot& open : old.migrating) {
+    if (contains_slot(myself.migrating, open.slot) || !is_claimed(node.view, open.slot)) continue;
+    const SlotRanges slots = {{open.slot, open.slot}};
+    const std::string peer = find_name(open.id), text = "stops migrating " + describe_ranges(slots);
+    add(node, {Change::Kind::rollback, {}, peer, slots, reason, text}, before);
+    if (Node* const holder = find_node(peer)) compare_keys(*holder, &node, slots);
   }
 }
 

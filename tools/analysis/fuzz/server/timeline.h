@@ -49,6 +49,7 @@ struct Change {
     import,            // it starts to import `slots` from `peer`
     migration,         // it starts to migrate `slots` to `peer`
     closure,           // it stops importing `slots` without claiming them
+    rollback,          // it stops migrating `slots` to `peer`, and still claims them
     deletion,          // it no longer stores `keys`
     merge,             // it adds `peer`, a node of another cluster; both have owners for `slots`
     edit,              // a script edits its nodes.conf
@@ -85,7 +86,8 @@ struct Change {
   Reason reason = Reason::other;
   std::string text = {};  // for the trace; empty if another event shows the change
   // For a promotion, the keys that only `peer` stores. For a release, a closure or a follow, those
-  // of `slots` that `node` has stored and `peer` does not. For a request, those that it deletes.
+  // of `slots` that `node` has stored and `peer` does not; for a rollback, the reverse. For a
+  // request, those that it deletes.
   std::vector<std::string> keys = {};
   protocol::Args args = {};
   // At the time of the change:

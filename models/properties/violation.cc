@@ -35,6 +35,7 @@ std::string find_excuse(const LossFacts& facts) {
   if (facts.is_stale_read && facts.replica_is_behind) {
     return fmt::format("the replica {} serves a stale copy of {}", facts.holder, facts.subject);
   }
+  if (facts.has_new_address) return "only MEET or cluster-announce-ip changes a node's own address";
   if (facts.is_partitioned) return "a partition never heals";
   if (facts.is_unfinished && facts.was_interrupted) return "a fault interrupted the operation";
   return facts.predates_task ? "it precedes the first change" : "";

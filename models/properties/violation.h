@@ -30,6 +30,7 @@ struct LossFacts {
   bool is_stale_read = false;      // `holder` returned an old value, and the current one exists
   bool replica_is_behind = false;  // `holder` is a replica, and its master has the current value
 
+  bool has_new_address = false;  // a node has moved, and still names its old address
   bool is_partitioned = false;   // a partition never heals, and no slot or key is lost
   bool is_unfinished = false;    // completing the operator's task would repair the damage
   bool was_interrupted = false;  // a fault stopped the operator or undid its work

@@ -88,6 +88,8 @@ TEST(ServerFuzz, FailureFlagsMustMatchTheProcesses) {
   EXPECT_FALSE(check("slave,fail", sim::Status::permanently_down));
   EXPECT_TRUE(check("slave,fail?", sim::Status::permanently_down));
   EXPECT_TRUE(check("slave,fail", sim::Status::up));
+  EXPECT_TRUE(check("slave,noaddr", sim::Status::up));
+  EXPECT_FALSE(check("slave,noaddr", sim::Status::permanently_down));
 }
 
 }  // namespace server_fuzz_test

@@ -107,7 +107,7 @@ def expect_tool(slotlab, write_file):
         ([send("B", "PING")], 0, "PASSED"),
         ([send("B", "PEXPIRE b 3600000"), send("B", "PING")], 1, "has been given a TTL"),
         ([send("B", "CONFIG SET min-replicas-to-write 5")], 1, "can be read but not written"),
-        ([send("B1", command) for command in BREAK_REPLICATION], 3, "replica is not in sync"),
+        ([send("B1", command) for command in BREAK_REPLICATION], 3, "B1 is not in sync with B"),
     ],
     ids=["control", "ttl", "no writes", "no replication"],
 )

@@ -48,7 +48,32 @@ def test_new_address(run):
         "{to: B, send: GET b, assert: 'is MOVED 3300 127.1.0.1:7001', within: 5s}",
         SYNCED,
     )
-    assert report["tolerated"] == report["unchecked"] == []
+    assert report["unchecked"] == []
+    (tolerated,) = report["tolerated"]
+    assert "A runs at 127.1.0.1, but tells clients that it is at 127.0.0.1" in str(tolerated)
+
+
+def test_announced_address_is_not_stale(run):
+    announce = "{to: A, send: CONFIG SET cluster-announce-ip <A.host>, after: 100ms}"
+    assert run("{terminate: A, for: 100ms, address: new}", announce)["tolerated"] == []
+
+
+@pytest.mark.parametrize("last, status", [("PING", 0), ("FLUSHALL", 1)])
+def test_cluster_is_formed_again_from_its_data(run, last, status):
+    run(
+        *(f"{{crash: {node}}}" for node in ("A1", "A", "B", "C")),
+        *(f"{{restart: {node}, delete: nodes.conf}}" for node in "AB"),
+        "{to: A, send: CLUSTER MEET B, after: 100ms}",
+        "{to: A, send: CLUSTER ADDSLOTSRANGE 0 3299 3301 16383}",
+        f"{{to: A, send: {last}}}",
+        status=status,
+    )
+
+
+def test_cause_is_the_flush_and_not_the_later_reset(run):
+    steps = ["{to: A, send: FLUSHALL}", "{to: A, send: CLUSTER RESET}"]
+    cluster = CLUSTER + "check: {always: [no-key-loss]}\nexpect: {no-key-loss: holds}\n"
+    assert run(*steps, cluster=cluster, status=1)["findings"][0]["cause"] == "A received FLUSHALL."
 
 
 def test_two_nodes_swap_addresses(run):
@@ -118,6 +143,39 @@ def test_merge_is_not_the_cause_of_a_later_loss(run):
         status=1,
     )["findings"]
     assert "16000" in finding["cause"]
+
+
+@pytest.mark.parametrize(
+    "step, cause",
+    [
+        ("{to: A, send: CLUSTER SETSLOT 3300 STABLE}", "A stopped migrating slot 3300"),
+        ("{crash: A, power-loss: true, for: 100ms}", "no longer migrates slot 3300"),
+    ],
+)
+def test_cause_of_keys_that_the_source_no_longer_redirects_to(run, step, cause):
+    cluster = CLUSTER.replace("  A1: {replica-of: A}\n", "")
+    moved = "{migrate: 3300, to: B, last-step: 3}"
+    (finding,) = run(moved, step, cluster=cluster, status=1)["findings"]
+    assert cause in finding["cause"]
+
+
+@pytest.mark.parametrize(
+    "step, owner, cause",
+    [
+        ("{to: A1, send: CONFIG SET cluster-replica-no-failover yes}", "A1", "no-failover is set"),
+        ("{crash: B}", "A1", "A1 does not replace it: no majority"),
+        (SYNCED, "B", "A1 replaces A as the master of slots 0-5460"),
+    ],
+)
+def test_cause_of_a_failed_assertion(run, step, owner, cause):
+    check = f"{{to: C, send: CLUSTER NODES, assert: owner 0 {owner}, within: 10s}}"
+    (finding,) = run(step, "{crash: A}", check, status=1)["findings"]
+    assert cause in finding["cause"]
+
+
+def test_assertion_in_an_undisturbed_cluster_blames_no_change(run):
+    (finding,) = run("{to: A, send: GET b, assert: is 7}", status=1)["findings"]
+    assert finding["cause"].startswith("No role, config epoch or slot owner has changed")
 
 
 def test_edit(run):

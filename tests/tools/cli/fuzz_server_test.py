@@ -41,7 +41,7 @@ def test_every_kind_of_step(fuzz, live_options):
     report = fuzz(path, "--server", f"next={live_options.server}", "--runs", 2)
     (unchecked,) = report["unchecked"]
     assert unchecked.startswith("step 6 never succeeded")  # on purpose
-    assert report["tolerated"] == []
+    assert [each["detail"] for each in report["tolerated"]] == ["own address"]  # A1 has moved
 
 
 def test_race_is_saved_and_repeats(slotlab, fuzz, tmp_path):

@@ -185,18 +185,30 @@ ClusterSnapshot Monitor::select_members(ClusterSnapshot snapshot) const {
   return cluster::select_members(std::move(snapshot), unjoined_, removed_);
 }
 
-Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
-  // If a script forms several clusters, the largest that has slots is checked.
-  if (scenario_.script && std::ranges::none_of(scenario_.nodes, &scenario::NodeSpec::joined)) {
-    const ClusterSnapshot all = cluster_.snapshot();
-    const auto count_peers = [](const NodeSnapshot& node) {
-      return node.view && !node.view->myself().slots.empty() ? node.view->nodes.size() : 0;
-    };
-    const NodeSnapshot& owner = *std::ranges::max_element(all.nodes, {}, count_peers);
-    for (const NodeSnapshot& node : all.nodes) {
-      if (count_peers(owner) > 0 && node.name != owner.name) unjoined_.insert(node.name);
-    }
+// A script can form clusters from nodes without files, or after no original member is left. The
+// largest that has slots is then checked.
+void Monitor::select_formed_cluster() {
+  const auto is_original_member = [&](const scenario::NodeSpec& node) {
+    return node.joined && !removed_.contains(node.name.value) &&
+           cluster_.status(node.name.value) < sim::Status::down;
+  };
+  const bool was_prepared = std::ranges::any_of(scenario_.nodes, &scenario::NodeSpec::joined);
+  if (std::ranges::any_of(scenario_.nodes, is_original_member)) return;
+  const auto count_peers = [&](const NodeSnapshot& node) -> std::size_t {
+    if (was_prepared && (!removed_.contains(node.name) || node.status != sim::Status::up)) return 0;
+    return node.view && !node.view->myself().slots.empty() ? node.view->nodes.size() : 0;
+  };
+  const ClusterSnapshot all = cluster_.snapshot();
+  const NodeSnapshot& owner = *std::ranges::max_element(all.nodes, {}, count_peers);
+  if (count_peers(owner) == 0) return;
+  if (was_prepared) removed_.erase(owner.name);
+  for (const NodeSnapshot& node : all.nodes) {
+    if (!was_prepared && node.name != owner.name) unjoined_.insert(node.name);
   }
+}
+
+Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
+  if (scenario_.script) select_formed_cluster();
   for (std::size_t before = 0; std::exchange(before, unjoined_.size()) != unjoined_.size();) {
     for (const std::vector<std::string>& nodes : links_) {
       const auto is_unjoined = [&](const std::string& node) { return unjoined_.contains(node); };
@@ -300,7 +312,8 @@ void Monitor::add(CheckResults& results, const char* check, const std::string& v
   results.violations.push_back({check, "", violation});
 }
 
-void Monitor::add_incomplete(CheckResults& results, const char* check, const char* reason) const {
+void Monitor::add_incomplete(CheckResults& results, const char* check,
+                             const std::string& reason) const {
   if (std::ranges::count(scenario::skipped_checks(scenario_), check)) return;
   results.incomplete.emplace(check, reason);
 }
@@ -362,7 +375,9 @@ CheckResults Monitor::check_state(const ClusterSnapshot& members, const SlotRang
       if (replica.in_sync == true) {
         check_replica(replica.name, master.name, results);
       } else {
-        add_incomplete(results, kReplicasAgree, "a replica is not in sync");
+        add_incomplete(results, kReplicasAgree,
+                       fmt::format("{} is not in sync with {}{}", replica.name, master.name,
+                                   master.view->myself().replica ? ", itself a replica" : ""));
       }
     }
   }

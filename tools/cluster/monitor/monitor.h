@@ -86,11 +86,12 @@ class Monitor {
     properties::Rating rating = {};
   };
 
+  void select_formed_cluster();
   LostKey find_lost_key(const properties::ClusterSnapshot& members) const;
   bool should_serve(const properties::ClusterSnapshot& members, const SlotRanges& slots);
   void check_replica(const std::string& replica, const std::string& master, CheckResults& results);
   void add(CheckResults& results, const char* check, const std::string& violation) const;
-  void add_incomplete(CheckResults& results, const char* check, const char* reason) const;
+  void add_incomplete(CheckResults& results, const char* check, const std::string& reason) const;
 
   Cluster& cluster_;
   const scenario::Scenario& scenario_;

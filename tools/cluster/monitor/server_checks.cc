@@ -8,6 +8,7 @@
 #include "models/protocol/key_slot.h"
 #include "models/scenario/script.h"
 #include "sim/base/text.h"
+#include "tools/cluster/monitor/history.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -224,6 +225,20 @@ std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node
   return comparison.violation ? comparison.violation : comparison.lost_shard;
 }
 
+std::optional<Violation> check_own_address(Cluster& cluster, const properties::NodeSnapshot& node) {
+  const std::string& listed = node.view->myself().ip;
+  const Endpoint& actual = cluster.endpoints()[cluster.find_fault_target(node.name)];
+  if (listed.empty() || listed == actual.ip ||
+      query_setting(cluster, node.name, "cluster-announce-ip") == listed) {
+    return std::nullopt;
+  }
+  const properties::Rating rating = properties::classify({.has_new_address = true});
+  return Violation{kTopologyRepliesAgree, "own address",
+                   fmt::format("{} runs at {}, but tells clients that it is at {}, because {}",
+                               node.name, actual.ip, listed, rating.excuse),
+                   rating.severity};
+}
+
 std::optional<Violation> check_failure_flags(const properties::ClusterSnapshot& snapshot) {
   NodesById nodes;
   for (const properties::NodeSnapshot& node : snapshot.nodes) {
@@ -232,15 +247,18 @@ std::optional<Violation> check_failure_flags(const properties::ClusterSnapshot& 
   for (const auto& [id, observer] : nodes) {
     if (observer->status != sim::Status::up) continue;
     for (const protocol::NodeLine& line : observer->view->nodes) {
-      if (line.no_addr || !nodes.contains(line.id)) continue;
+      if (!nodes.contains(line.id)) continue;
       const properties::NodeSnapshot& peer = *nodes.at(line.id);
       const bool is_up = peer.status == sim::Status::up;
-      if (is_up && (line.fail || line.pfail)) {
+      if (is_up && (line.no_addr || line.fail || line.pfail)) {
+        const char* const failure = line.fail ? "fail" : "fail?";
         return Violation{kFailuresDetected, "a running node stays flagged",
                          fmt::format("{} is running, but {} flags it as {}", peer.name,
-                                     observer->name, line.fail ? "fail" : "fail?")};
+                                     observer->name, line.no_addr ? "noaddr" : failure)};
       }
-      if (!is_up && !line.fail && has_failure_quorum(*observer->view, nodes, line.id)) {
+      // A node without an address gets no pings, so none can time out.
+      if (!is_up && !line.no_addr && !line.fail &&
+          has_failure_quorum(*observer->view, nodes, line.id)) {
         return Violation{
             kFailuresDetected, "a node that is down is not flagged",
             fmt::format("{} is down, but {} does not flag it as fail", peer.name, observer->name)};

@@ -423,6 +423,7 @@ std::vector<Violation> PropertyChecks::check_topology(const ClusterSnapshot& mem
       has_all_replies = false;
       return std::optional<protocol::Reply>();
     };
+    note(cluster::check_own_address(context_.cluster, node));
     if (const auto slots = query("SLOTS")) note(cluster::check_slots_reply(node, *slots));
     if (context_.cluster.binary(node.name).major < 7) continue;
     if (const auto shards = query("SHARDS")) note(cluster::check_shards_reply(node, *shards));
@@ -453,6 +454,8 @@ void PropertyChecks::check_end_state() {
   context_.outcome.has_final_state = true;
   sample_goals();
   const ClusterSnapshot members = take_snapshot(/*is_final=*/true);
+  // Nodes with a new ID may be the only ones at which the keys can be read.
+  for (const NodeSnapshot& node : members.nodes) context_.loop.foreign_nodes.erase(node.name);
   const std::vector<Violation> topology = check_topology(members);
   const SlotRanges slots = list_checked_slots(context_, members);
   if (slots.empty()) context_.outcome.unchecked.insert("the owners of slots: none was assigned");

@@ -199,6 +199,7 @@ CAMPAIGN = {
     "late-votes": ("with (0 votes|1 vote)", ", since: 5", ""),
     "masters-swap-addresses": ("flags it as noaddr", "address: [AB]", "delete: none"),
     "new-id-blocks-failover": (catalog.LOST_SLOT, "for: 200ms", "for: 10s"),
+    "removed-node-returns": ("expected new, read v0", "for: 100ms", "for: 100ms, delete: all"),
     "replica-reset": ("but D replied D .*myself,slave", "of: D}", "of: D, epoch: 0}"),
     "cancel-after-grant": (catalog.LOST_WRITE, "to: B, send", "to: A, send"),
     "crash-after-failback": ("A1 sees A1", "crash: A, after: 2s", "crash: A, after: 60s"),

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 #include <ranges>
+#include <set>
 
 #include "models/protocol/key_slot.h"
 #include "models/scenario/script.h"
@@ -39,6 +40,7 @@ class CauseFinder {
     const std::optional<Damage> damage = identify_damage();
     Match other;
     if (damage && !contains_slot(merge->slots, damage->slot)) other = explain_check();
+    if (check == cluster::kNoUndoneFailover) other = explain_undone_failover();
     if (check == kScriptAssertion) other = explain_any_damage(merge->slots);
     return other ? other : explain_merge(*merge);
   }
@@ -166,8 +168,28 @@ class CauseFinder {
     return views_.explain_departed_owner(damage.slot);
   }
 
-  static Cause explain_merge(const Change& merge) {
+  // SOURCE: Redis 8.8.0, verifyClusterConfigWithData.
+  Match find_claim_at_start(const Change& merge) const {
+    std::set<std::string> restarted;
+    for (const Change* each = changes_.data(); each != &merge; ++each) {
+      if (each->node != merge.node && each->node != merge.peer) continue;
+      if (each->kind == Kind::start) restarted.insert(each->node);
+      if (each->kind != Kind::gain || each->reason != Change::Reason::other ||
+          !each->peer.empty() || !restarted.contains(each->node) ||
+          intersect_ranges(each->slots, merge.slots).empty()) {
+        continue;
+      }
+      return Cause{each->node +
+                       " left the cluster, restarted with its old keys, and claimed their "
+                       "slots. When it joined again, its claims competed with those of the owners.",
+                   "A removed node returns with its old keys", kCampaignEntry};
+    }
+    return {};
+  }
+
+  Cause explain_merge(const Change& merge) const {
     if (merge.reason == Change::Reason::command) {
+      if (const Match match = find_claim_at_start(merge)) return *match;
       return Cause{fmt::format("{} met {}, which claims the same slots in another cluster. The "
                                "greater config epoch takes them.",
                                merge.node, merge.peer),

@@ -80,9 +80,12 @@ std::optional<Cause> FinalViews::explain_slot(protocol::Slot slot) const {
 }
 
 Cause FinalViews::make_replica_owner_cause(const Node& node, const protocol::NodeLine& line) const {
-  return {fmt::format("{0} has learned that {1} is a replica, but still lists slots under {1}.",
-                      node.name, timeline_.find_name(line.id)),
-          "A node lists a replica as the owner of slots", kCampaignEntry};
+  return {
+      line.myself
+          ? node.name + " has become a replica, but still lists slots under itself."
+          : fmt::format("{0} has learned that {1} is a replica, but still lists slots under {1}.",
+                        node.name, timeline_.find_name(line.id)),
+      "A node lists a replica as the owner of slots", kCampaignEntry};
 }
 
 std::optional<Cause> FinalViews::explain_stale_address(const Node& node,

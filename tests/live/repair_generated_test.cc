@@ -11,6 +11,7 @@
 
 #include <cstdlib>
 
+#include "models/scenario/load.h"
 #include "models/scenario/server_options.h"
 #include "sim/os/pinned_workers.h"
 #include "tools/analysis/fuzz/server/generator.h"
@@ -181,10 +182,13 @@ std::string repair_through_master(ProcessCluster& cluster, const Names& names, s
   return "";
 }
 
-void repair_states() {
+cluster::ServerBinaries find_binaries() {
   const char* const server = std::getenv("SLOTLAB_SERVER");
-  const cluster::ServerBinaries binaries = {
-      {"", cluster::identify_server(server ? server : "redis-server")}};
+  return {{"", cluster::identify_server(server ? server : "redis-server")}};
+}
+
+void repair_states() {
+  const cluster::ServerBinaries binaries = find_binaries();
   std::map<std::string, int> outcomes;
   std::uint64_t left = read_setting("SLOTLAB_CASES", 6);
   int extensions = 50;
@@ -222,6 +226,46 @@ void repair_states() {
 
 TEST(GeneratedRepairs, LoseNoKey) {
   os::run_pinned_workers(1, [](unsigned) { repair_states(); });
+}
+
+// B does not notice that A has restarted empty, and keeps waiting with the only copy of a key.
+constexpr const char* kLostSource = R"(title: t
+cluster:
+  A: {slots: [0-8191], keys: {3300: ["{b}1", "{b}2", "{b}3"]}}
+  B: {slots: [8192-16383]}
+servers: {persist-keys: false, options: {repl-timeout: 3600, rdb-key-save-delay: 1000000}}
+script:
+  - {to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
+  - {crash: A, power-loss: true, after: 1500ms, for: 1s}
+  - {sleep: 10s}
+)";
+
+void repair_import_from_lost_source() {
+  const cluster::ServerBinaries binaries = find_binaries();
+  const scenario::Scenario scenario = scenario::load_text(kLostSource, "lost-source");
+  scenario::Scenario setup = scenario;
+  setup.script.reset();
+  const auto compiled = scenario::build(scenario::replace_dialects_with_binaries(setup));
+  ProcessCluster cluster(setup, {.binaries = binaries});
+  const auto tasks = cluster.query("B", {"CLUSTER", "MIGRATION", "STATUS", "ALL"});
+  if (tasks->is_error()) return;  // only Redis 8.4 and later have this kind of migration
+  {
+    fuzz::server::RunContext context(scenario, compiled, cluster, {});
+    context.on_step = context.on_fault = [] {};
+    fuzz::server::ScriptRunner script(context);
+    script.start();
+    context.advance(sim::seconds(60), [&] { return script.is_idle(); });
+  }
+  const Names keys = {"{b}1", "{b}2", "{b}3"};
+  ASSERT_FALSE(find_stored_keys(cluster, keys).empty());
+  VerificationCache cache;
+  // Only even seeds allow the loss of data.
+  EXPECT_EQ(repair_through_master(cluster, keys, 1, cache), "not repaired");
+  EXPECT_EQ(repair_through_master(cluster, keys, 2, cache), "repaired");
+}
+
+TEST(GeneratedRepairs, KeepTheOnlyCopiesOfAStalledImport) {
+  os::run_pinned_workers(1, [](unsigned) { repair_import_from_lost_source(); });
 }
 
 }  // namespace

@@ -69,6 +69,30 @@ class SlotCheck {
                       "CLUSTER ADDSLOTS."});
   }
 
+  // A source that has forgotten the migration has restarted, and may have lost its keys. While it
+  // takes part, a surplus only means that the target has yet to receive a deletion.
+  std::string describe_surplus_copies(const MigrationJob& job,
+                                      const std::vector<protocol::Slot>& slots,
+                                      const Member& source, const Member& target) const {
+    const auto is_export = [&](const MigrationJob& each) {
+      return each.id == job.id && !each.imports;
+    };
+    if (!source.facts.keys.complete || std::ranges::any_of(evidence_.jobs, is_export)) return "";
+    const auto count_keys = [&](const Member& node) {
+      std::uint64_t count = 0;
+      for (const auto& [slot, keys] : node.facts.keys.slots) {
+        if (std::ranges::binary_search(slots, slot)) count += keys.count;
+      }
+      return count;
+    };
+    const auto hidden =
+        static_cast<std::uint64_t>(std::max<std::int64_t>(target.facts.uncounted, 0));
+    const std::uint64_t copies = count_keys(target) + hidden, originals = count_keys(source);
+    if (copies <= originals) return "";
+    return fmt::format("{} has received {}, and {} has only {} of these slots left", target.name,
+                       format_count(copies, "key"), source.name, format_count(originals, "key"));
+  }
+
   void report_migration(const ActiveMigration& migration) {
     const Member* source = topology_.find_by_id(migration.job.source);
     const Member* target = topology_.find_by_id(migration.job.target);
@@ -99,6 +123,17 @@ class SlotCheck {
           old->name, old->facts.version, source->facts.version);
       if (!migration.in_handover)
         finding.next_step = "Cancel it now with slotlab repair --from HOST:PORT.";
+    }
+    finding.loss = describe_surplus_copies(migration.job, finding.slots, *source, *target);
+    if (!finding.loss.empty()) {
+      finding.data_at_risk =
+          fmt::format("the keys that only {} has: a cancellation deletes them", target->name);
+      if (!migration.in_handover) {
+        finding.next_step = fmt::format(
+            "Save the data of {} with BGSAVE, and copy the file. Then "
+            "cancel the migration.",
+            target->name);
+      }
     }
     // The target's keys are copies, not orphans.
     NodeKeys& keys = topology_.members.at(target->name).facts.keys;

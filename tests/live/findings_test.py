@@ -48,12 +48,11 @@ def reproduces(slotlab, finding, release, repetition):
     return bool(outcomes)
 
 
-def assert_harmless(slotlab, path, servers, runs):
+def assert_harmless(slotlab, path, servers, runs, expected_details=()):
     args = [path, *servers, "--runs", runs, "--fail-on", "documented"]
     report = run_to_verdict(slotlab, "fuzz", *args)
-    outcomes = [each["outcome"] for each in report["findings"]]
-    # On every release, a node that has moved announces its old address.
-    assert [each for each in outcomes if "tells clients that it is at" not in each] == []
+    others = [each for each in report["findings"] if each["detail"] not in expected_details]
+    assert [each["outcome"] for each in others] == []
     assert report["statistics"]["runs"] == runs
 
 
@@ -238,7 +237,9 @@ def test_campaign(slotlab, write_file, name, release):
         assert any(re.search(symptom, each["outcome"]) for each in report["findings"])
         assert all(each["entry"] for each in report["findings"])
         text = re.sub(*replacement, text)
-    assert_harmless(slotlab, write_file(text), servers, 1)
+    # A node that has moved announces its old address.
+    expected = ["own address"] if re.search("restart: .*address:", text) else []
+    assert_harmless(slotlab, write_file(text), servers, 1, expected)
 
 
 def run_standalone(name, *args):

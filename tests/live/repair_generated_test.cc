@@ -242,13 +242,14 @@ script:
 
 void repair_import_from_lost_source() {
   const cluster::ServerBinaries binaries = find_binaries();
+  const cluster::ServerBinary& server = binaries.at("");
+  // Other releases lack CLUSTER MIGRATION.
+  if (server.product != "redis" || std::pair(server.major, server.minor) < std::pair(8, 4)) return;
   const scenario::Scenario scenario = scenario::load_text(kLostSource, "lost-source");
   scenario::Scenario setup = scenario;
   setup.script.reset();
   const auto compiled = scenario::build(scenario::replace_dialects_with_binaries(setup));
   ProcessCluster cluster(setup, {.binaries = binaries});
-  const auto tasks = cluster.query("B", {"CLUSTER", "MIGRATION", "STATUS", "ALL"});
-  if (tasks->is_error()) return;  // only Redis 8.4 and later have this kind of migration
   {
     fuzz::server::RunContext context(scenario, compiled, cluster, {});
     context.on_step = context.on_fault = [] {};

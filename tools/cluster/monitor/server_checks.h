@@ -65,8 +65,9 @@ std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node
 std::optional<Violation> check_own_address(Cluster& cluster, const properties::NodeSnapshot& node);
 
 // Checks that running nodes do not flag each other, also as NOADDR, and that they flag each node
-// that is down as FAIL if a majority of the masters with slots is running. REQUIRES: the cluster is
-// connected and quiescent. SOURCE: Redis Cluster specification, "Failure detection".
+// that is down as FAIL if a majority of the masters with slots is running.
+// REQUIRES: the cluster is connected and quiescent.
+// SOURCE: Redis Cluster specification, "Failure detection".
 std::optional<Violation> check_failure_flags(const properties::ClusterSnapshot& snapshot);
 
 }  // namespace slotlab::cluster

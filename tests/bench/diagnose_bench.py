@@ -19,7 +19,8 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "live"))
 
 from production.lab import Lab  # noqa: E402
-from production.nodes import SLOTS, Node, find_port, until  # noqa: E402
+from production.nodes import SLOTS, Node, until  # noqa: E402
+from servers import find_port  # noqa: E402
 
 NODES = 100
 IDS = [f"{i + 1:04x}" * 10 for i in range(NODES)]

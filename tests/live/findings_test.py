@@ -245,7 +245,7 @@ def test_campaign(slotlab, write_file, name, release):
 def run_standalone(name, *args):
     """Returns whether the script lost keys."""
     script = ROOT / catalog.DIRECTORY / "standalone" / f"{name}.sh"
-    environment = os.environ | {"PORT": str(12000 + os.getpid() % 2000 * 4)}
+    environment = os.environ | {"PORT": str(21000 + os.getpid() % 250 * 4)}
     status = subprocess.run([script, *args], env=environment, timeout=600, check=False).returncode
     assert status in (0, 1)
     return status == 1

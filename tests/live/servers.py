@@ -6,8 +6,11 @@ killed when its cluster is closed.
 
 import binascii
 import contextlib
+import fcntl
+import functools
+import itertools
+import os
 import pathlib
-import random
 import re
 import socket
 import subprocess
@@ -16,6 +19,31 @@ import threading
 import time
 
 SLOTS = 16384
+PORT_NUMBERS = itertools.count(os.getpid() * 997)
+
+
+@functools.cache
+def open_port_locks():
+    """Returns the descriptor of a file whose byte N is locked by the process that uses port N."""
+    path = pathlib.Path(tempfile.gettempdir(), f"slotlab-ports-{os.getuid()}")
+    return os.open(path, os.O_WRONLY | os.O_CREAT | os.O_NOFOLLOW, 0o600)
+
+
+def find_port():
+    """Returns a free port whose bus port is free too. Both are below the ephemeral range.
+
+    No other test process gets the port until this one exits: the nodes of a cluster keep
+    connecting to the port of a stopped node, and would join the two clusters.
+    """
+    locks = open_port_locks()
+    for number in itertools.islice(PORT_NUMBERS, 9000):
+        port = 12000 + number % 9000  # findings/standalone starts at 21000
+        with contextlib.suppress(OSError):
+            fcntl.lockf(locks, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
+            for each in port, port + 10000:
+                socket.create_server(("127.0.0.1", each)).close()
+            return port
+    raise RuntimeError("no free port between 12000 and 20999")
 
 
 def key_slot(key):
@@ -123,9 +151,9 @@ class Cluster:
         self.cleanup.close()
 
     def start(self, stack):
-        """Starts a server on a random port; retries if that port or its bus port is taken."""
+        """Starts a server on a free port; retries if another program takes it first."""
         for _ in range(10):
-            port = random.randrange(10000, 22000)  # the bus port stays below the ephemeral range
+            port = find_port()
             log = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()), "log")
             log.touch()
             process = subprocess.Popen(

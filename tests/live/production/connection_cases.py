@@ -5,8 +5,10 @@ import re
 import ssl
 import subprocess
 
+from servers import find_port
+
 from .lab import NEVER, PASSWORD, case
-from .nodes import SLOTS, Node, Proxy, find_port, raw
+from .nodes import SLOTS, Node, Proxy, raw
 
 MONITOR = "+info +ping +cluster|nodes +cluster|info"
 REFERENCE = pathlib.Path(__file__).parents[3] / "docs/reference/repair.md"

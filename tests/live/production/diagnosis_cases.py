@@ -6,10 +6,12 @@ import re
 import ssl
 import subprocess
 
+from servers import find_port
+
 from .connection_cases import REFERENCE, make_certificate
 from .lab import NEVER, PASSWORD, case
 from .node_cases import wait_for_sync
-from .nodes import Proxy, find_port, until
+from .nodes import Proxy, until
 from .slot_cases import make_client, repeating
 
 

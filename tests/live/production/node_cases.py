@@ -4,8 +4,10 @@ import os
 import signal
 import time
 
+from servers import find_port
+
 from .lab import case
-from .nodes import SLOTS, TAG, Connection, Node, find_port, raw, slot_of, until
+from .nodes import SLOTS, TAG, Connection, Node, raw, slot_of, until
 
 
 def wait_for_sync(master, replica):

@@ -2,7 +2,6 @@
 
 import binascii
 import contextlib
-import itertools
 import json
 import os
 import re
@@ -14,10 +13,10 @@ import tempfile
 import threading
 import time
 
-SLOTS = 16384
+from servers import SLOTS, find_port
+
 # A hash tag for each slot.
 TAG = {binascii.crc_hqx(b"%d" % i, 0) % SLOTS: b"{%d}" % i for i in range(120000, -1, -1)}
-PORT_NUMBERS = itertools.count(os.getpid() * 997)
 
 
 class Error(str):
@@ -41,16 +40,6 @@ def until(condition, seconds=90):
                 return
         time.sleep(0.2)
     raise AssertionError("timed out")
-
-
-def find_port():
-    """Returns a free port whose bus port is free too. Both are below the ephemeral range."""
-    while True:
-        port = 12000 + next(PORT_NUMBERS) % 10000
-        with contextlib.suppress(OSError):
-            for each in port, port + 10000:
-                socket.create_server(("127.0.0.1", each)).close()
-            return port
 
 
 class Connection:

@@ -3,10 +3,12 @@
 import re
 import signal
 
+from servers import find_port
+
 from .diagnosis_cases import list_kinds
 from .lab import NEVER, case
 from .node_cases import wait_for_sync
-from .nodes import TAG, Proxy, find_port, raw, until
+from .nodes import TAG, Proxy, raw, until
 from .slot_cases import make_client, repeating, start_atomic_migration
 
 MANUAL = "cluster-replica-no-failover yes", "cluster-allow-replica-migration no"

@@ -240,7 +240,8 @@ script:
   - {sleep: 10s}
 )";
 
-void repair_import_from_lost_source() {
+// Clients write `new_keys` to A after its restart.
+void repair_import_from_lost_source(const Names& new_keys) {
   const cluster::ServerBinaries binaries = find_binaries();
   const cluster::ServerBinary& server = binaries.at("");
   // Other releases lack CLUSTER MIGRATION.
@@ -257,6 +258,8 @@ void repair_import_from_lost_source() {
     script.start();
     context.advance(sim::seconds(60), [&] { return script.is_idle(); });
   }
+  for (const std::string& key : new_keys)
+    ASSERT_FALSE(cluster.query("A", {"SET", key, "1"})->is_error());
   const Names keys = {"{b}1", "{b}2", "{b}3"};
   ASSERT_FALSE(find_stored_keys(cluster, keys).empty());
   VerificationCache cache;
@@ -266,7 +269,10 @@ void repair_import_from_lost_source() {
 }
 
 TEST(GeneratedRepairs, KeepTheOnlyCopiesOfAStalledImport) {
-  os::run_pinned_workers(1, [](unsigned) { repair_import_from_lost_source(); });
+  os::run_pinned_workers(1, [](unsigned) {
+    repair_import_from_lost_source({});
+    repair_import_from_lost_source({"{b}4", "{b}5", "{b}6"});
+  });
 }
 
 }  // namespace

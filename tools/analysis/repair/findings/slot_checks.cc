@@ -69,15 +69,15 @@ class SlotCheck {
                       "CLUSTER ADDSLOTS."});
   }
 
-  // A source that has forgotten the migration has restarted, and may have lost its keys. While it
-  // takes part, a surplus only means that the target has yet to receive a deletion.
-  std::string describe_surplus_copies(const MigrationJob& job,
-                                      const std::vector<protocol::Slot>& slots,
-                                      const Member& source, const Member& target) const {
+  // A source that has forgotten the migration has restarted, and may have lost its keys. Its key
+  // count does not rule that out, because clients can have written other keys since.
+  std::string describe_only_copies(const MigrationJob& job,
+                                   const std::vector<protocol::Slot>& slots, const Member& source,
+                                   const Member& target) const {
     const auto is_export = [&](const MigrationJob& each) {
       return each.id == job.id && !each.imports;
     };
-    if (!source.facts.keys.complete || std::ranges::any_of(evidence_.jobs, is_export)) return "";
+    if (!source.facts.jobs_listed || std::ranges::any_of(evidence_.jobs, is_export)) return "";
     const auto count_keys = [&](const Member& node) {
       std::uint64_t count = 0;
       for (const auto& [slot, keys] : node.facts.keys.slots) {
@@ -87,10 +87,14 @@ class SlotCheck {
     };
     const auto hidden =
         static_cast<std::uint64_t>(std::max<std::int64_t>(target.facts.uncounted, 0));
-    const std::uint64_t copies = count_keys(target) + hidden, originals = count_keys(source);
-    if (copies <= originals) return "";
-    return fmt::format("{} has received {}, and {} has only {} of these slots left", target.name,
-                       format_count(copies, "key"), source.name, format_count(originals, "key"));
+    const std::uint64_t copies = count_keys(target) + hidden;
+    if (copies == 0) return "";
+    std::string text = fmt::format("{} has received {}, which {} may have lost in a restart",
+                                   target.name, format_count(copies, "key"), source.name);
+    if (source.facts.keys.complete)
+      text +=
+          fmt::format("; it now has {} in these slots", format_count(count_keys(source), "key"));
+    return text;
   }
 
   void report_migration(const ActiveMigration& migration) {
@@ -124,10 +128,10 @@ class SlotCheck {
       if (!migration.in_handover)
         finding.next_step = "Cancel it now with slotlab repair --from HOST:PORT.";
     }
-    finding.loss = describe_surplus_copies(migration.job, finding.slots, *source, *target);
+    finding.loss = describe_only_copies(migration.job, finding.slots, *source, *target);
     if (!finding.loss.empty()) {
       finding.data_at_risk =
-          fmt::format("the keys that only {} has: a cancellation deletes them", target->name);
+          fmt::format("any keys that only {} has: a cancellation deletes them", target->name);
       if (!migration.in_handover) {
         finding.next_step = fmt::format(
             "Save the data of {} with BGSAVE, and copy the file. Then "

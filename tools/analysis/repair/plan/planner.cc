@@ -176,7 +176,7 @@ class FindingPlanner {
     } else if (const auto cancel_plan = prepare_cancellation()) {
       conclude(cancel_plan->safe, verify_cancel(context_, *cancel_plan));
       if (!repair_.has_plan() || finding_.loss.empty()) return;
-      repair_.discards = "the keys that only the target of the migration has";
+      repair_.discards = "any keys that only the target of the migration has";
       repair_.loss = finding_.loss;
     }
   }

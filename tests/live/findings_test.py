@@ -195,6 +195,7 @@ script:
 # The scripts of docs/campaign.md: the symptom, and a replacement that yields a control.
 CAMPAIGN = {
     "address-reuse-merges-clusters": ("no command joined", "address: B1", "address: new"),
+    "foreign-epoch": (catalog.LOST_SLOT, "address: A}", "address: new}"),
     "late-votes": ("with (0 votes|1 vote)", ", since: 5", ""),
     "masters-swap-addresses": ("flags it as noaddr", "address: [AB]", "delete: none"),
     "new-id-blocks-failover": (catalog.LOST_SLOT, "for: 200ms", "for: 10s"),
@@ -237,9 +238,30 @@ def test_campaign(slotlab, write_file, name, release):
         assert any(re.search(symptom, each["outcome"]) for each in report["findings"])
         assert all(each["entry"] for each in report["findings"])
         text = re.sub(*replacement, text)
-    # A node that has moved announces its old address.
-    expected = ["own address"] if re.search("restart: .*address:", text) else []
+    has_moved = re.search("restart: .*address:", text)
+    expected = ["own address; A node keeps announcing its old address"] if has_moved else []
     assert_harmless(slotlab, write_file(text), servers, 1, expected)
+
+
+FIX_COVERS_MANY_SLOTS = """title: t
+cluster:
+  A: {replica-of: B}
+  B: {slots: [1000-4999], keys: {3989: 1}}
+  C: {slots: [0-999]}
+  D: {slots: [5000-16383]}
+servers: {node-timeout-ms: 2000}
+script:
+  - {pause: C, for: 500ms, background: true}
+  - {cli: fix A, background: true, on-error: continue}
+  - {to: A, send: CLUSTER FAILOVER, after: 100ms}
+"""
+
+
+def test_campaign_cause_of_a_long_fix(slotlab, write_file):
+    """A long nodes.conf is read at intervals. A gives up slot 3989 before D is due to be read."""
+    args = ["--server", install_server(CURRENT[0]), "--runs", 1]
+    report = run_to_verdict(slotlab, "fuzz", write_file(FIX_COVERS_MANY_SLOTS), *args)
+    assert report["findings"][0]["cause"].startswith("fix found no owner of slot 3989")
 
 
 def run_standalone(name, *args):

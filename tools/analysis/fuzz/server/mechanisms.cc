@@ -487,6 +487,7 @@ class MechanismMatcher {
 
 std::optional<Cause> match_mechanism(const Timeline& timeline, const Change& change,
                                      const Damage& damage) {
+  if (const auto match = match_foreign_epoch(timeline, change, damage.slot)) return match;
   return MechanismMatcher(timeline, change, damage).match_mechanism();
 }
 

@@ -344,6 +344,8 @@ void Timeline::add_releases(Node& node, const SharedView& before) {
   if (lost.empty()) return;
   for (const auto& [id, slots] : group_by_owner(lost, *node.view)) {
     const std::string owner = find_name(id);
+    // During `fix` the nodes are read at intervals, and the claim must precede the release.
+    if (Node* const peer = find_node(owner); peer && running_fixes_ > 0) update(*peer);
     add(node,
         {Change::Kind::release,
          {},

@@ -34,7 +34,7 @@ std::optional<Cause> match_mechanism(const Timeline& timeline, const Change& cha
 // Likewise for a change that can do such damage, but also occurs in harmless runs.
 std::optional<Cause> match_risk(const Timeline& timeline, const Change& change,
                                 const Damage& damage);
-// The part of match_mechanism for a release to a peer that never had the epoch of its claim.
+// The part of match_mechanism for a release to a peer that is listed with another cluster's epoch.
 std::optional<Cause> match_foreign_epoch(const Timeline& timeline, const Change& change,
                                          protocol::Slot slot);
 

@@ -1,4 +1,4 @@
-// The mechanisms in which a claim wins with a config epoch that its node does not have.
+// The mechanism in which a claim wins with the config epoch of another cluster's node.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -29,6 +29,8 @@ std::optional<Cause> match_foreign_epoch(const Timeline& timeline, const Change&
       !change.peer_view || !contains_slot(change.slots, slot)) {
     return {};
   }
+  // The nodes.conf of a replica does not show its own epoch, which `fix` can raise.
+  if (change.peer_view->myself().replica) return {};
   const protocol::NodeLine* const listed = change.after->find_owner(slot);
   if (listed == nullptr || listed->epoch <= find_greatest_peer_epoch(timeline, change)) return {};
   const auto node = std::ranges::find(timeline.nodes(), change.node, &Timeline::Node::name);
@@ -41,11 +43,7 @@ std::optional<Cause> match_foreign_epoch(const Timeline& timeline, const Change&
                              change.node, change.peer, listed->epoch, other.name, slot),
                  "A node is listed with the epoch of another cluster", kCampaignEntry};
   }
-  return Cause{
-      fmt::format("{0} lists {1} with config epoch {2}, which {1} had not reached. A claim "
-                  "of {1} won with that epoch, and {0} gave up slot {3}.",
-                  change.node, change.peer, listed->epoch, slot),
-      "A node is listed with an epoch that it has not reached", ""};
+  return {};
 }
 
 }  // namespace slotlab::fuzz::server

@@ -17,8 +17,8 @@ slotlab_library(slotlab_check OPTIMIZE -Og
 
 if(SLOTLAB_WASM)
   # Native builds have these sources in slotlab_analysis and slotlab_cluster.
-  slotlab_library(slotlab_session OPTIMIZE -Og
-    SOURCES analysis/crash_points/*.cc analysis/session/*.cc cluster/cluster.cc
+  slotlab_library(slotlab_learn OPTIMIZE -Og
+    SOURCES analysis/crash_points/*.cc analysis/learn/*.cc cluster/cluster.cc
             cluster/serve/control_syntax.cc
     LINKS slotlab_check nlohmann_json::nlohmann_json fmt::fmt)
 else()
@@ -29,8 +29,8 @@ else()
   set(builtin_transcripts ${CMAKE_CURRENT_BINARY_DIR}/builtin_transcripts.cc)
   add_custom_command(OUTPUT ${builtin_transcripts}
     COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DOUTPUT=${builtin_transcripts}
-            -P ${CMAKE_CURRENT_SOURCE_DIR}/analysis/conformance/embed_transcripts.cmake
-    DEPENDS analysis/conformance/embed_transcripts.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake
+            -P ${CMAKE_CURRENT_SOURCE_DIR}/analysis/compare/embed_transcripts.cmake
+    DEPENDS analysis/compare/embed_transcripts.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake
             ${transcripts} ${PROJECT_SOURCE_DIR}/tests/data/suite/generated.json
     VERBATIM)
   slotlab_library(slotlab_analysis OPTIMIZE -Og

@@ -27,7 +27,7 @@
 #include "sim/statespace/system_space.h"
 #include "sim/trace/trace.h"
 #include "tests/sim/toy_actors.h"
-#include "tools/analysis/conformance/transcript.h"
+#include "tools/analysis/compare/transcript.h"
 #include "tools/analysis/repair/findings/diagnosis.h"
 #include "tools/analysis/repair/pasted/parse_evidence.h"
 
@@ -101,10 +101,9 @@ void fuzz_pasted(std::string_view text) {
 }
 
 void fuzz_transcript(std::string_view text) {
-  const auto read = try_parse(text, [&] { return conformance::parse_transcript(text, kFile); });
+  const auto read = try_parse(text, [&] { return compare::parse_transcript(text, kFile); });
   if (!read) return;
-  const auto reparsed =
-      conformance::parse_transcript(conformance::format_json_line(read->json), kFile);
+  const auto reparsed = compare::parse_transcript(compare::format_json_line(read->json), kFile);
   SIM_ASSERT(reparsed.json == read->json && reparsed.cluster == read->cluster);
 }
 

@@ -29,7 +29,7 @@ def make_header(body):
     ("models/scenario", "tools/cluster"),
     ("tools/cli/report", "tools/cli/commands"), ("sim/system", "sim/search"),
     ("models/protocol", "models/node"), ("models/node", "models/scenario"),
-    ("tools/cluster/process", "tools/analysis/conformance"),
+    ("tools/cluster/process", "tools/analysis/compare"),
     ("tools/analysis/check", "tools/analysis/fuzz"),
     ("models/node/ownership", "models/node/failover"),
     ("models/node/serving", "models/node/commands")])

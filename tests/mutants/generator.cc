@@ -12,12 +12,12 @@
 #include "sim/base/text.h"
 #include "sim/os/pinned_workers.h"
 #include "tests/mutants/script_variator.h"
-#include "tools/analysis/conformance/suite.h"
+#include "tools/analysis/compare/suite.h"
 
 namespace slotlab::generator {
 namespace {
 
-using conformance::EventScript;
+using compare::EventScript;
 using Json = nlohmann::json;
 using Verdict = TrialResult::Kind;
 
@@ -78,7 +78,7 @@ class Generator {
       std::vector<Script> earlier;
       for (const Json& run : request_.at("runs")) {
         if (run.at("dialect") != dialect_) continue;
-        earlier.push_back({run.at("cluster"), conformance::split_script(run.at("events"))});
+        earlier.push_back({run.at("cluster"), compare::split_script(run.at("events"))});
       }
       for (Script& script : earlier) evaluate({{std::move(script), 0}}, /*tries_all=*/true);
       std::vector<JoinedRun> runs;
@@ -159,12 +159,12 @@ class Generator {
     leads_.clear();
     const Json request = {{"dialects", {dialect_}}, {"only", "transcript"}};
     for (const int n : list_suite_branches(request)) branch(n).is_covered = true;
-    std::vector<conformance::SuiteEntry> entries = conformance::list_directed_runs();
-    for (const conformance::Probe& probe : conformance::list_probes()) {
+    std::vector<compare::SuiteEntry> entries = compare::list_directed_runs();
+    for (const compare::Probe& probe : compare::list_probes()) {
       entries.push_back({"", probe.scenario, probe.events});
     }
-    for (const conformance::SuiteEntry& entry : entries) {
-      const auto played = play({entry.cluster, conformance::split_script(entry.events)});
+    for (const compare::SuiteEntry& entry : entries) {
+      const auto played = play({entry.cluster, compare::split_script(entry.events)});
       if (!played) continue;
       add_to_corpus(*played);
       if (entry.name.empty()) continue;  // a probe allows fewer events than a directed run
@@ -344,8 +344,8 @@ class Generator {
     replay::ReplayResult result;
     os::run_pinned_workers(1, [&](unsigned) {
       try {
-        const conformance::ReplayedRun run("", server_.dialect, find_cluster(script.cluster),
-                                           script.events);
+        const compare::ReplayedRun run("", server_.dialect, find_cluster(script.cluster),
+                                       script.events);
         result = replay::replay_on_servers(run.scenario(), run.system(), run.actions(), server_,
                                            {.observes = true});
       } catch (const std::exception& error) {
@@ -436,22 +436,20 @@ class Generator {
 Json list_suite_branches(const Json& request) {
   clear_coverage();
   for (const std::string dialect : request.at("dialects")) {
-    const conformance::SuiteOptions options{
+    const compare::SuiteOptions options{
         .dialect = dialect, .only = request.value("only", ""), .has_only_binaries = false};
     for (const auto& runs :
-         {conformance::make_probe_runs(options), conformance::make_directed_runs(options),
-          conformance::make_timed_runs(options)}) {
-      for (const conformance::TestRunPtr& run : runs) run->execute_model(dialect, {});
+         {compare::make_probe_runs(options), compare::make_directed_runs(options),
+          compare::make_timed_runs(options)}) {
+      for (const compare::TestRunPtr& run : runs) run->execute_model(dialect, {});
     }
     // The measurement of a binary replays each probe with both values of its rule.
     const protocol::Dialect rules = *protocol::find_dialect(dialect);
-    for (const conformance::Probe& probe : conformance::list_probes()) {
+    for (const compare::Probe& probe : compare::list_probes()) {
       if (!options.only.empty()) break;
       const std::string other = rules.with(probe.rule, !rules.has(probe.rule)).name;
       const std::string name = fmt::format("probe/{}", protocol::rule_name(probe.rule));
-      conformance::make_probe_runs({.dialect = other, .only = name})
-          .at(0)
-          ->execute_model(other, {});
+      compare::make_probe_runs({.dialect = other, .only = name}).at(0)->execute_model(other, {});
     }
   }
   return list_taken_branches();

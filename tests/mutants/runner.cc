@@ -24,8 +24,8 @@
 #include "sim/os/pinned_workers.h"
 #include "tests/mutants/generator.h"
 #include "tests/mutants/mutation.h"
-#include "tools/analysis/conformance/conform.h"
-#include "tools/analysis/conformance/suite.h"
+#include "tools/analysis/compare/conform.h"
+#include "tools/analysis/compare/suite.h"
 #include "tools/analysis/replay/model_run.h"
 #include "tools/analysis/replay/replay.h"
 #include "tools/cli/program.h"
@@ -48,11 +48,11 @@ struct Progress {
   std::array<char, 65536> replay;  // JSON text
 };
 
-const conformance::Transcript& load_cached(const std::string& file) {
-  static std::map<std::string, conformance::Transcript> cache;
+const compare::Transcript& load_cached(const std::string& file) {
+  static std::map<std::string, compare::Transcript> cache;
   const auto at = cache.find(file);
   return at != cache.end() ? at->second
-                           : cache.emplace(file, conformance::load_transcript(file)).first->second;
+                           : cache.emplace(file, compare::load_transcript(file)).first->second;
 }
 
 Result run_scenario(const std::string& file) {
@@ -84,13 +84,13 @@ std::size_t hash_run(const sim::System& system, const std::vector<sim::Action>& 
 }
 
 // Returns the runs that `compare` replays, or only the one that the request names.
-std::vector<conformance::TestRunPtr> list_runs(const Json& request) {
-  const conformance::SuiteOptions options{.dialect = request.at("dialect"),
-                                          .only = request.value("run", "")};
-  std::vector<conformance::TestRunPtr> runs = conformance::make_probe_runs(options);
-  std::ranges::move(conformance::make_directed_runs(options), std::back_inserter(runs));
-  for (const std::uint64_t seed : conformance::select_walks(options, runs)) {
-    runs.push_back(std::make_shared<conformance::ReplayedRun>(seed, options.dialect));
+std::vector<compare::TestRunPtr> list_runs(const Json& request) {
+  const compare::SuiteOptions options{.dialect = request.at("dialect"),
+                                      .only = request.value("run", "")};
+  std::vector<compare::TestRunPtr> runs = compare::make_probe_runs(options);
+  std::ranges::move(compare::make_directed_runs(options), std::back_inserter(runs));
+  for (const std::uint64_t seed : compare::select_walks(options, runs)) {
+    runs.push_back(std::make_shared<compare::ReplayedRun>(seed, options.dialect));
   }
   return runs;
 }
@@ -98,9 +98,9 @@ std::vector<conformance::TestRunPtr> list_runs(const Json& request) {
 // Returns the names of these runs, and of the transcripts of the suite.
 Json list_run_names(const Json& request) {
   Json names = Json::array();
-  const conformance::SuiteOptions timed{.dialect = request.at("dialect"), .only = "transcript"};
-  for (const auto& runs : {list_runs(request), conformance::make_timed_runs(timed)}) {
-    for (const conformance::TestRunPtr& run : runs) names.push_back(run->name);
+  const compare::SuiteOptions timed{.dialect = request.at("dialect"), .only = "transcript"};
+  for (const auto& runs : {list_runs(request), compare::make_timed_runs(timed)}) {
+    for (const compare::TestRunPtr& run : runs) names.push_back(run->name);
   }
   return names;
 }
@@ -109,8 +109,8 @@ Json list_run_names(const Json& request) {
 // returns its "hash". With one, returns the "actions" and the "status" and last "event" of their
 // replay.
 Json run_replay(const Json& test) {
-  const conformance::TestRunPtr found = list_runs(test).at(0);
-  const auto& run = dynamic_cast<const conformance::ReplayedRun&>(*found);
+  const compare::TestRunPtr found = list_runs(test).at(0);
+  const auto& run = dynamic_cast<const compare::ReplayedRun&>(*found);
   std::vector<sim::Action> actions = run.actions();
   if (test.contains("actions")) {
     actions.clear();
@@ -141,9 +141,8 @@ Result run_test(const std::string& kind, const Json& test, Progress& progress) {
   }
   if (kind == "scenarios") return run_scenario(test);
   if (kind == "transcripts") {
-    const conformance::Verdict verdict =
-        conformance::check_transcript(load_cached(test), {}).verdict;
-    return verdict == conformance::Verdict::passed ? kPassed : kFailed;
+    const compare::Verdict verdict = compare::check_transcript(load_cached(test), {}).verdict;
+    return verdict == compare::Verdict::passed ? kPassed : kFailed;
   }
   testing::GTEST_FLAG(filter) = test.get<std::string>();
   testing::GTEST_FLAG(catch_exceptions) = false;

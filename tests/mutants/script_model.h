@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "sim/random/random.h"
-#include "tools/analysis/conformance/event_script.h"
+#include "tools/analysis/compare/event_script.h"
 
 namespace slotlab::generator {
 
 struct Script {
   std::string cluster;  // see SuiteEntry
-  conformance::EventScript events = {};
+  compare::EventScript events = {};
 };
 
 // A script on the original model.

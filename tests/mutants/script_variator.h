@@ -32,7 +32,7 @@ class ScriptVariator {
   void insert_events(Script& script, std::size_t position, const std::string& focus);
 
  private:
-  conformance::EventScript make_events(const scenario::Scenario& cluster, const std::string& focus);
+  compare::EventScript make_events(const scenario::Scenario& cluster, const std::string& focus);
 
   sim::Random& random_;
   std::vector<std::string> lines_;  // each as often as its weight

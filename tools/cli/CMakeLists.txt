@@ -36,14 +36,14 @@ set(portable_sources
   commands/options.cc
   commands/variation_options.cc
   report/table.cc
-  report/test_reports.cc
+  report/ci_formats.cc
   report/verdicts.cc)
 
 if(SLOTLAB_WASM)
   # Build only the WebAssembly modules.
   slotlab_library(slotlab_cli OPTIMIZE -Og
     SOURCES ${portable_sources} wasm/unsupported.cc
-    LINKS slotlab_session CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
+    LINKS slotlab_learn CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
   add_executable(engine wasm/engine.cc wasm/memory.cc)
   add_executable(command_line wasm/command_line.cc wasm/engine.cc wasm/memory.cc)
   foreach(module engine command_line)

@@ -1,6 +1,6 @@
 // `slotlab compare`: compares two server binaries or dialects, or the model with transcripts. The
-// comparisons are in tools/analysis/conformance/.
-#include "tools/analysis/conformance/compare.h"
+// comparisons are in tools/analysis/compare/.
+#include "tools/analysis/compare/compare.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +11,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/target.h"
-#include "tools/analysis/conformance/conform.h"
+#include "tools/analysis/compare/conform.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/server_option.h"
@@ -57,19 +57,19 @@ ExitStatus compare_transcripts(const CompareArguments& args) {
   if (args.server) server = cluster::validate_server(*args.server, &Interrupt::flag());
   std::optional<ProgressLine> progress(!args.json);
   std::size_t completed = 0;
-  const conformance::ConformOptions options{.paths = args.paths,
-                                            .dialect = args.dialect,
-                                            .server = server,
-                                            .seed = args.seed,
-                                            .jobs = args.threads,
-                                            .interrupt = &Interrupt::flag()};
-  const conformance::ConformReport report =
-      conformance::conform(options, [&](const conformance::Outcome& outcome) {
+  const compare::ConformOptions options{.paths = args.paths,
+                                        .dialect = args.dialect,
+                                        .server = server,
+                                        .seed = args.seed,
+                                        .jobs = args.threads,
+                                        .interrupt = &Interrupt::flag()};
+  const compare::ConformReport report =
+      compare::conform(options, [&](const compare::Outcome& outcome) {
         ++completed;
         if (args.json) return;
         progress->show_text(
             fmt::format("{}: {}", format_count(completed, "transcript"), outcome.file));
-        if (outcome.verdict != conformance::Verdict::passed) {
+        if (outcome.verdict != compare::Verdict::passed) {
           write_out(format_transcript_outcome(outcome));
         }
       });
@@ -80,7 +80,7 @@ ExitStatus compare_transcripts(const CompareArguments& args) {
 }
 
 // A name such as "redis-7.2" is a dialect, even if a file has it too.
-conformance::Side load_side(const std::string& name) {
+compare::Side load_side(const std::string& name) {
   if (name == kMeasuredModel) return {};
   if (protocol::find_dialect(name)) return {.dialect = name};
   const std::size_t dash = name.find('-');
@@ -104,15 +104,15 @@ ExitStatus compare_two_sides(const CompareArguments& args) {
     throw InputError("compare: expected one server binary or dialect before --against");
   }
   if (args.junit) require_writable("--junit", *args.junit);
-  conformance::CompareOptions options{.old_side = load_side(*args.against),
-                                      .new_side = load_side(args.paths[0]),
-                                      .accepted = {args.accepted.begin(), args.accepted.end()},
-                                      .only = args.only,
-                                      .walks = args.walks,
-                                      .seed = args.seed,
-                                      .stops_early = args.fails_fast,
-                                      .threads = args.threads,
-                                      .interrupt = &Interrupt::flag()};
+  compare::CompareOptions options{.old_side = load_side(*args.against),
+                                  .new_side = load_side(args.paths[0]),
+                                  .accepted = {args.accepted.begin(), args.accepted.end()},
+                                  .only = args.only,
+                                  .walks = args.walks,
+                                  .seed = args.seed,
+                                  .stops_early = args.fails_fast,
+                                  .threads = args.threads,
+                                  .interrupt = &Interrupt::flag()};
   const bool has_model = *args.against == kMeasuredModel || args.paths[0] == kMeasuredModel;
   if (has_model && !options.old_side.binary && !options.new_side.binary) {
     throw InputError("compare: 'model' has the rules of the other side, which must be a binary");
@@ -121,9 +121,9 @@ ExitStatus compare_two_sides(const CompareArguments& args) {
     throw InputError("--debug: the new side must be a binary");
   }
   if (args.debugs) options.on_stop = wait_for_debugger;
-  const conformance::Comparison result = [&] {
+  const compare::Comparison result = [&] {
     ProgressLine progress(!args.json && !args.debugs);
-    return conformance::compare_sides(options, progress.make_context());
+    return compare::compare_sides(options, progress.make_context());
   }();
   const CompareInvocation invocation = describe_invocation(args);
   if (args.junit) write_file("--junit", *args.junit, format_comparison_junit(result, invocation));

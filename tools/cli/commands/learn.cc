@@ -4,7 +4,7 @@
 
 #include <csignal>
 
-#include "tools/analysis/session/level.h"
+#include "tools/analysis/learn/level.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/report/output.h"
@@ -28,7 +28,7 @@ ExitStatus run_learn(const LearnOptions& options) {
   std::string list;
   bool is_known = options.level.empty() || options.level == "sandbox";
   for (std::size_t i = 1; i < level_files().size(); ++i) {
-    list += fmt::format("{:>7}  {}\n", i, session::parse_level(level_files()[i], "level").title);
+    list += fmt::format("{:>7}  {}\n", i, learn::parse_level(level_files()[i], "level").title);
     is_known = is_known || options.level == std::to_string(i);
   }
   if (!is_known) {

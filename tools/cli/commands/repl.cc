@@ -17,7 +17,7 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr session::ControlHelp kReplCommands[] = {
+constexpr learn::ControlHelp kReplCommands[] = {
     {"state", "", "Show the nodes and the messages in flight"},
     {"view", "[NODE]", "Show all that a node knows"},
     {"check", "", "Evaluate the scenario's properties in this state"},
@@ -35,11 +35,11 @@ std::string format_repl_help() {
   std::vector<TableRow> rows = {
       {"[NODE>] COMMAND", "Send a Redis command; a node's name stands for its ID or address"},
       {"NODE", "Send the following commands to this node"}};
-  const auto add = [&](const session::ControlHelp& help) {
+  const auto add = [&](const learn::ControlHelp& help) {
     rows.push_back(
         {fmt::format("{} {}", help.name, help.arguments), std::string(help.description)});
   };
-  std::ranges::for_each(session::list_controls(), add);
+  std::ranges::for_each(learn::list_controls(), add);
   std::ranges::for_each(kReplCommands, add);
   return format_table(rows, 2);
 }
@@ -59,7 +59,7 @@ void keep_main_changes(TimelineEvent& event) {
 }
 
 // Has a column for each slot that the scenario or a command names on its own.
-std::string format_node_table(const session::Driver& driver) {
+std::string format_node_table(const learn::Driver& driver) {
   const properties::ActorRoles& roles = *driver.model().roles;
   const auto name = [&](protocol::NodeId id) {
     return id == protocol::kNoNode ? "none" : roles.directory[id].name;
@@ -94,7 +94,7 @@ std::string format_node_table(const session::Driver& driver) {
 
 }  // namespace
 
-Repl::Repl(session::Setup setup, std::vector<std::string> future)
+Repl::Repl(learn::Setup setup, std::vector<std::string> future)
     : session_(std::move(setup)),
       history_(std::move(future)),
       node_(session_.scenario().nodes.front().name.value) {}
@@ -108,10 +108,10 @@ std::string Repl::format_banner() {
 }
 
 std::string Repl::format_state() {
-  session::Driver& driver = session_.driver();
+  learn::Driver& driver = session_.driver();
   const sim::World& world = driver.world();
   std::string text = format_node_table(driver);
-  for (const session::PendingMessage& pending : driver.list_messages()) {
+  for (const learn::PendingMessage& pending : driver.list_messages()) {
     const sim::LinkSpec& link = world.system().spec().links[pending.link];
     text += fmt::format("  {}: {}\n",
                         driver.held().contains({link.from, link.to}) ? "held"
@@ -124,7 +124,7 @@ std::string Repl::format_state() {
   for (const sim::Action action : world.enabled_actions()) {
     if (action.kind() != sim::ActionKind::step) continue;
     if (action.a() < driver.model().roles->nodes.size()) continue;
-    text += fmt::format("  next step: {}\n", session::format_event(world.describe(action)));
+    text += fmt::format("  next step: {}\n", learn::format_event(world.describe(action)));
   }
   return text;
 }
@@ -160,21 +160,21 @@ std::string Repl::format_properties() const {
 }
 
 std::string Repl::run_session_line(const std::string& text) {
-  const session::Line line = session_.parse(text, node_);
-  const bool is_command = std::holds_alternative<session::RedisCommand>(line.request);
-  const bool shows_all = std::holds_alternative<session::TakeEvent>(line.request);
+  const learn::Line line = session_.parse(text, node_);
+  const bool is_command = std::holds_alternative<learn::RedisCommand>(line.request);
+  const bool shows_all = std::holds_alternative<learn::TakeEvent>(line.request);
   std::vector<bool> held_before;
   for (const sim::Property& property : session_.driver().model().properties) {
     held_before.push_back(property.holds(session_.driver().world()));
   }
   std::string events, replies;
-  const auto on_event = [&](session::Driver& driver, const session::EventRecord& record) {
+  const auto on_event = [&](learn::Driver& driver, const learn::EventRecord& record) {
     if (!record.is_visible && !shows_all) return;
     TimelineEvent event = make_timeline_event(driver.world().system(), record.event);
     if (!shows_all) keep_main_changes(event);
     if (!is_command) {
       events += fmt::format("{:8.3f} s  {}\n", static_cast<double>(driver.now().us) / 1e6,
-                            session::format_event(event.label));
+                            learn::format_event(event.label));
     }
     const std::size_t indent = is_command ? 2 : 14;
     for (const std::string& change : format_event_changes(event)) {
@@ -211,7 +211,7 @@ std::string Repl::go_to(std::size_t position) {
   if (position > history_.size()) {
     throw InputError(fmt::format("the session has {}", format_count(history_.size(), "command")));
   }
-  session::Session moved = session_;
+  learn::Session moved = session_;
   if (position < moved.lines().size()) moved.undo_to(position);
   while (moved.lines().size() < position) {
     moved.execute(moved.parse(history_[moved.lines().size()]));
@@ -241,7 +241,7 @@ std::string Repl::execute(const std::string& line) {
     node_ = name;
     return "";
   }
-  const auto* command = std::ranges::find(kReplCommands, name, &session::ControlHelp::name);
+  const auto* command = std::ranges::find(kReplCommands, name, &learn::ControlHelp::name);
   if (command == std::end(kReplCommands)) return run_session_line(line);
   const std::string argument(words.size() > 1 ? words[1] : "");
   const std::optional<std::size_t> count =
@@ -271,7 +271,7 @@ std::string Repl::execute(const std::string& line) {
   if (name == "events") {
     const sim::World& world = session_.driver().world();
     for (const sim::Action action : world.enabled_actions()) {
-      text += fmt::format("  {}\n", session::format_event(world.describe(action)));
+      text += fmt::format("  {}\n", learn::format_event(world.describe(action)));
     }
   }
   has_quit_ = name == "quit";
@@ -287,14 +287,14 @@ std::vector<std::string> Repl::complete(const std::string& before,
     typed += to_upper(word) + " ";
   }
   std::set<std::string> words;
-  for (const std::string& command : session::list_redis_commands()) {
+  for (const std::string& command : learn::list_redis_commands()) {
     if (!command.starts_with(typed)) continue;
     words.insert(command.substr(typed.size(), command.find(' ', typed.size()) - typed.size()));
   }
   if (typed.starts_with("CLUSTER SETSLOT ")) words = {"IMPORTING", "MIGRATING", "NODE", "STABLE"};
   if (words.empty() || split_whitespace(typed).size() > 3) words = {nodes.begin(), nodes.end()};
   if (split_whitespace(before).empty()) {
-    for (const auto& each : session::list_controls()) words.emplace(each.name);
+    for (const auto& each : learn::list_controls()) words.emplace(each.name);
     for (const auto& each : kReplCommands) words.emplace(each.name);
   }
   std::vector<std::string> matches, exact;

@@ -4,14 +4,14 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/session/session.h"
+#include "tools/analysis/learn/session.h"
 
 namespace slotlab::cli {
 
 class Repl {
  public:
   // The lines of `future` count as undone, so that `goto` and `redo` execute them.
-  Repl(session::Setup setup, std::vector<std::string> future);
+  Repl(learn::Setup setup, std::vector<std::string> future);
 
   std::string format_banner();
   std::string prompt() const { return node_ + "> "; }
@@ -29,7 +29,7 @@ class Repl {
   std::string format_properties() const;
   std::string save(const std::string& path) const;
 
-  session::Session session_;
+  learn::Session session_;
   std::vector<std::string> history_;  // the session's lines, then the undone ones
   std::string node_;                  // receives the commands that name no node
   bool has_quit_ = false;

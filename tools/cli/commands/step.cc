@@ -11,7 +11,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/trace_replay.h"
-#include "tools/analysis/session/level.h"
+#include "tools/analysis/learn/level.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/repl.h"
@@ -87,7 +87,7 @@ ExitStatus run_interactive(Repl& repl) {
 Repl open_repl(const StepOptions& options) {
   if (options.dialect) require_dialect(*options.dialect);
   if (options.file.empty()) {
-    const std::string text = session::parse_level(level_files().front(), "sandbox").scenario;
+    const std::string text = learn::parse_level(level_files().front(), "sandbox").scenario;
     return {{"sandbox", text, options.dialect.value_or("")}, {}};
   }
   std::optional<sim::Trace> trace;
@@ -106,7 +106,7 @@ Repl open_repl(const StepOptions& options) {
   if (trace)
     resolve_trace_actions(*target.space, *trace, options.file);  // throws unless it replays
   return {{target.name, target.scenario_text, target.dialect},
-          trace ? session::list_trace_lines(*trace) : std::vector<std::string>()};
+          trace ? learn::list_trace_lines(*trace) : std::vector<std::string>()};
 }
 
 ExitStatus run_step(const StepOptions& options) {

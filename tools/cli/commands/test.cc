@@ -1,20 +1,20 @@
 // `slotlab test`: runs a real resharding tool against a simulated cluster and injects faults at
-// each of its commands. The implementation is in tools/analysis/tool_test/.
+// each of its commands. The implementation is in tools/analysis/test/.
 #include <fmt/format.h>
 
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
-#include "tools/analysis/tool_test/campaign.h"
-#include "tools/analysis/tool_test/scenario_export.h"
+#include "tools/analysis/test/campaign.h"
+#include "tools/analysis/test/scenario_export.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
-#include "tools/cli/report/tool_test_report.h"
+#include "tools/cli/report/test_report.h"
 #include "tools/cluster/serve/control_syntax.h"
 
 namespace slotlab::cli {
@@ -22,7 +22,7 @@ namespace {
 
 struct TestOptions {
   std::string file;
-  tool_test::ToolTestOptions campaign;
+  test::ToolTestOptions campaign;
   std::vector<std::string> injected;  // --inject arguments
   std::optional<std::string> record;
   std::vector<std::string> servers;
@@ -31,8 +31,7 @@ struct TestOptions {
 };
 
 // Parses an --inject argument such as "5 crash B".
-tool_test::TestFault parse_injected_fault(const std::string& arg,
-                                          const scenario::Scenario& scenario) {
+test::TestFault parse_injected_fault(const std::string& arg, const scenario::Scenario& scenario) {
   std::vector<cluster::Endpoint> nodes;
   for (const std::string& name : scenario.node_names()) nodes.push_back({.name = name, .ip = {}});
   try {
@@ -42,36 +41,36 @@ tool_test::TestFault parse_injected_fault(const std::string& arg,
   }
 }
 
-tool_test::CampaignResult run_with_progress(tool_test::ToolTestOptions options) {
+test::CampaignResult run_with_progress(test::ToolTestOptions options) {
   const Interrupt interrupt;
   options.interrupt = &Interrupt::flag();
   ProgressLine progress(true);
-  return tool_test::run_campaign(options, progress.make_context());
+  return test::run_campaign(options, progress.make_context());
 }
 
 ExitStatus test(const TestOptions& options) {
   if (options.record) require_writable("--record", *options.record);
   options.report.check_files();
-  tool_test::ToolTestOptions campaign = options.campaign;
+  test::ToolTestOptions campaign = options.campaign;
   campaign.scenario = scenario::load_for_serving(scenario::read_file(options.file), options.file);
   campaign.binaries = load_servers(options.servers);
   campaign.fail_on = *sim::parse_severity(options.fail_on);
   for (const std::string& arg : options.injected)
     campaign.requested.push_back(parse_injected_fault(arg, campaign.scenario));
-  const tool_test::CampaignResult result = run_with_progress(campaign);
-  const ExitStatus status = write_report(make_tool_test_report(campaign, result), options.report);
+  const test::CampaignResult result = run_with_progress(campaign);
+  const ExitStatus status = write_report(make_test_report(campaign, result), options.report);
   const bool has_requested_run = !campaign.requested.empty() && !result.runs.empty();
-  const tool_test::TestRun& recorded = (has_requested_run ? result.runs : result.baselines).front();
+  const test::TestRun& recorded = (has_requested_run ? result.runs : result.baselines).front();
   if (options.record && recorded.commands.empty()) {
     write_err("slotlab: --record: no commands were logged, so no scenario was written\n");
   } else if (options.record) {
-    write_file("--record", *options.record, tool_test::export_scenario(campaign, recorded));
+    write_file("--record", *options.record, test::export_scenario(campaign, recorded));
   }
   return status;
 }
 
 void declare_requirements(CLI::App& command, TestOptions& options) {
-  tool_test::ToolTestOptions& campaign = options.campaign;
+  test::ToolTestOptions& campaign = options.campaign;
   CLI::Option* const goal =
       command
           .add_option("--goal", campaign.goal,
@@ -98,7 +97,7 @@ void declare_requirements(CLI::App& command, TestOptions& options) {
 }
 
 void declare_faults(CLI::App& command, TestOptions& options) {
-  tool_test::ToolTestOptions& campaign = options.campaign;
+  test::ToolTestOptions& campaign = options.campaign;
   command
       .add_option("--faults", campaign.max_faults,
                   "Maximum number of faults per run, 0 to 2 (default: 1)")
@@ -122,7 +121,7 @@ void declare_faults(CLI::App& command, TestOptions& options) {
       ->transform(count_validator(1, 10'000));
 }
 
-void declare_test_limits(CLI::App& command, tool_test::ToolTestOptions& campaign) {
+void declare_test_limits(CLI::App& command, test::ToolTestOptions& campaign) {
   command
       .add_option("--budget", campaign.budget,
                   "Sample the faults so that their runs have about N commands (default: 500K)")

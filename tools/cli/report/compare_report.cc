@@ -9,20 +9,20 @@
 
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
+#include "tools/cli/report/ci_formats.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/report.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cli/report/test_reports.h"
 #include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 namespace {
 
-using conformance::Change;
-using conformance::Comparison;
-using conformance::MeasuredDialect;
-using conformance::RuleEvidence;
-using conformance::RuleMeasurement;
+using compare::Change;
+using compare::Comparison;
+using compare::MeasuredDialect;
+using compare::RuleEvidence;
+using compare::RuleMeasurement;
 
 constexpr std::size_t kChangesWithRuns = 3;  // the others show only their last event
 constexpr std::size_t kMaxListedLostRuns = 5;
@@ -43,7 +43,7 @@ std::vector<std::string> list_rule_switches(const MeasuredDialect& dialect, Pred
   return switches;
 }
 
-std::string describe_side(const conformance::Side& side) {
+std::string describe_side(const compare::Side& side) {
   if (!side.binary) {
     const std::string note = protocol::describe_approximation(side.dialect);
     return "the model of " + side.dialect + (note.empty() ? "" : " (" + note + ")");
@@ -71,7 +71,7 @@ std::string summarize_change(const Change& change) {
                        change.new_has_rule ? "new" : "old", change.new_has_rule ? "old" : "new",
                        rule_description(*change.rule));
   }
-  const conformance::Mismatch& mismatch = change.mismatch;
+  const compare::Mismatch& mismatch = change.mismatch;
   const std::string subject = mismatch.subject();
   if (subject == "crash") {
     return fmt::format("{} fails only on the {} side.", mismatch.node,
@@ -109,7 +109,7 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
   const auto add = [&](const char* label, const std::string& value) {
     text += wrap_text(fmt::format("   {:<10}", label), printable(value));
   };
-  const conformance::Mismatch& mismatch = change.mismatch;
+  const compare::Mismatch& mismatch = change.mismatch;
   text += "\n";
   if (shows_run) {
     const char* label = "Cluster:";
@@ -188,7 +188,7 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   return text;
 }
 
-Json side_to_json(const conformance::Side& side) {
+Json side_to_json(const compare::Side& side) {
   return {{"path", side.binary ? Json(side.binary->path) : Json()},
           {"server", side.binary ? Json(side.binary->description()) : Json()},
           {"dialect", side.dialect},

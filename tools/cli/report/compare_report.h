@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/conformance/compare.h"
+#include "tools/analysis/compare/compare.h"
 #include "tools/cli/report/json_report.h"
 
 namespace slotlab::cli {
@@ -15,16 +15,16 @@ struct CompareInvocation {
   std::vector<std::string> accepted;
 };
 
-std::string format_comparison(const conformance::Comparison& result,
+std::string format_comparison(const compare::Comparison& result,
                               const CompareInvocation& invocation);
 // Returns a "slotlab-compare/2" object.
-Json comparison_to_json(const conformance::Comparison& result, const CompareInvocation& invocation);
+Json comparison_to_json(const compare::Comparison& result, const CompareInvocation& invocation);
 // Returns JUnit XML with one test case per difference, and one for the coverage.
-std::string format_comparison_junit(const conformance::Comparison& result,
+std::string format_comparison_junit(const compare::Comparison& result,
                                     const CompareInvocation& invocation);
 
 // Returns a paragraph that says which part of the dialect was measured.
-std::string format_measured_dialect(const conformance::MeasuredDialect& dialect);
-Json measured_rules_to_json(const conformance::MeasuredDialect& dialect);
+std::string format_measured_dialect(const compare::MeasuredDialect& dialect);
+Json measured_rules_to_json(const compare::MeasuredDialect& dialect);
 
 }  // namespace slotlab::cli

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "models/scenario/assumptions.h"
-#include "tools/cli/report/test_reports.h"
+#include "tools/cli/report/ci_formats.h"
 
 namespace slotlab::cli {
 

@@ -40,7 +40,7 @@ Json slot_map_to_json(const properties::ActorRoles& roles, const protocol::SlotM
   return json;
 }
 
-Json node_card_to_json(const session::Driver& driver, sim::ActorId id) {
+Json node_card_to_json(const learn::Driver& driver, sim::ActorId id) {
   const properties::ActorRoles& roles = *driver.model().roles;
   const node::Node& actor = driver.get_node(id);
   const node::NodeState& state = actor.state();
@@ -83,8 +83,8 @@ Json node_card_to_json(const session::Driver& driver, sim::ActorId id) {
 }
 
 // Sends GET to copies of the nodes, and follows redirections as a cluster client does.
-Json probe_to_json(const session::Driver& driver, sim::ActorId first, const std::string& key) {
-  const session::Model& model = driver.model();
+Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::string& key) {
+  const learn::Model& model = driver.model();
   Json json{{"key", key}, {"hops", Json::array()}, {"loops", false}};
   std::set<std::pair<sim::ActorId, bool>> visited;
   bool is_asking = false;
@@ -105,7 +105,7 @@ Json probe_to_json(const session::Driver& driver, sim::ActorId first, const std:
       copy.receive(model.consoles.front(), 0, command, effects);
       for (const sim::Output& output : effects.outputs) {
         const auto* answer = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
-        if (answer != nullptr) reply = session::format_reply(answer->reply, model.roles->directory);
+        if (answer != nullptr) reply = learn::format_reply(answer->reply, model.roles->directory);
       }
     }
     json["hops"].push_back(Json::array({model.system->name(id), reply}));
@@ -117,7 +117,7 @@ Json probe_to_json(const session::Driver& driver, sim::ActorId first, const std:
 }
 
 // The client starts at the slot's first owner, or at another running node if that one is down.
-Json probes_to_json(const session::Driver& driver, protocol::Slot slot) {
+Json probes_to_json(const learn::Driver& driver, protocol::Slot slot) {
   const properties::ActorRoles& roles = *driver.model().roles;
   const std::optional<protocol::SlotClass> slot_class = roles.slots.find_class(slot);
   Json json = Json::array();
@@ -145,7 +145,7 @@ Json probes_to_json(const session::Driver& driver, protocol::Slot slot) {
 
 }  // namespace
 
-Json cluster_to_json(session::Driver& driver, std::optional<protocol::Slot> slot) {
+Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot) {
   const sim::System& system = driver.world().system();
   const std::vector<sim::ActorId>& nodes = driver.model().roles->nodes;
   Json json;
@@ -165,13 +165,13 @@ Json cluster_to_json(session::Driver& driver, std::optional<protocol::Slot> slot
       if (driver.held().contains({id, peer})) json["held"].push_back(pair);
     }
   }
-  for (const session::PendingMessage& pending : driver.list_messages()) {
+  for (const learn::PendingMessage& pending : driver.list_messages()) {
     const sim::LinkSpec& link = system.spec().links[pending.link];
     const node::Node& receiver = driver.get_node(link.to);
     Json& message = json["messages"].emplace_back();
     message["from"] = system.name(link.from);
     message["to"] = system.name(link.to);
-    message["connection"] = session::connection_name(link.stream);
+    message["connection"] = learn::connection_name(link.stream);
     message["args"] = receiver.identify_message(*pending.message);
     message["text"] = receiver.describe_message(*pending.message);
     message["sent"] = !pending.heartbeat;
@@ -184,7 +184,7 @@ Json cluster_to_json(session::Driver& driver, std::optional<protocol::Slot> slot
   return json;
 }
 
-Json session_event_to_json(const session::EventRecord& record) {
+Json session_event_to_json(const learn::EventRecord& record) {
   const sim::EventLabel& label = record.event.label;
   Json json;
   const std::string id = sim::format_event_id(label.id);
@@ -199,7 +199,7 @@ Json session_event_to_json(const session::EventRecord& record) {
   for (const sim::World::Event::Reply& reply : record.event.replies) {
     json["replies"].push_back(reply.text);
   }
-  for (const session::Answer& answer : record.answers) {
+  for (const learn::Answer& answer : record.answers) {
     json["answers"].push_back(Json::array({answer.line, answer.reply}));
   }
   return json;

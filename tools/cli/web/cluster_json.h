@@ -3,15 +3,15 @@
 
 #include <optional>
 
-#include "tools/analysis/session/driver.h"
+#include "tools/analysis/learn/driver.h"
 #include "tools/cli/report/json_report.h"
 
 namespace slotlab::cli {
 
 // Returns the clock, each node's local view and keys, the messages, the partitions, and what a
 // client gets for a key in `slot`.
-Json cluster_to_json(session::Driver& driver, std::optional<protocol::Slot> slot);
+Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot);
 
-Json session_event_to_json(const session::EventRecord& record);
+Json session_event_to_json(const learn::EventRecord& record);
 
 }  // namespace slotlab::cli

@@ -8,9 +8,9 @@
 #include "sim/trace/event_text.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/check/violation.h"
-#include "tools/analysis/session/crash_map.h"
-#include "tools/analysis/session/level.h"
-#include "tools/analysis/session/procedure.h"
+#include "tools/analysis/learn/crash_map.h"
+#include "tools/analysis/learn/level.h"
+#include "tools/analysis/learn/procedure.h"
 #include "tools/cli/web/cluster_json.h"
 
 namespace slotlab::cli {
@@ -41,7 +41,7 @@ std::optional<protocol::Slot> find_first_single_slot(
   return std::nullopt;
 }
 
-Json level_to_page_json(const session::Level& level) {
+Json level_to_page_json(const learn::Level& level) {
   Json json;
   json["title"] = level.title;
   json["intro"] = level.intro;
@@ -52,8 +52,8 @@ Json level_to_page_json(const session::Level& level) {
   json["procedure"] = level.procedure;
   json["solution"] = level.solution;
   for (const char* key : {"goals", "steps"}) json[key] = Json::array();
-  for (const session::Condition& goal : level.goals) json["goals"].push_back(goal.text);
-  for (const session::LevelStep& step : level.steps) {
+  for (const learn::Condition& goal : level.goals) json["goals"].push_back(goal.text);
+  for (const learn::LevelStep& step : level.steps) {
     json["steps"].push_back(Json::array({step.text, step.line}));
   }
   return json;
@@ -87,13 +87,13 @@ const char* page_end_result_name(crash_points::EndResult result) {
   return "";
 }
 
-Json crash_map_row_to_json(const session::CrashMapRow& row) {
+Json crash_map_row_to_json(const learn::CrashMapRow& row) {
   constexpr const char* kFailures[] = {"stops", "crashes", "restarts"};  // by CrashKind
   Json json;
   json["kind"] = kFailures[static_cast<std::size_t>(row.kind)];
   json["complete"] = row.is_complete;
   json["scenario"] = row.scenario;
-  for (const std::optional<session::CrashMapCell>& cell : row.cells) {
+  for (const std::optional<learn::CrashMapCell>& cell : row.cells) {
     Json& entry = json["cells"].emplace_back();
     if (!cell) continue;
     entry["result"] = page_end_result_name(cell->result);
@@ -140,9 +140,9 @@ class PageApi::Attempt {
     if (level_) all.insert(all.end(), level_->setup.begin(), level_->setup.end());
     session_.prepare(all);
     for (const std::string& text : level_ ? level_->setup : PageLines()) {
-      const std::vector<session::Answer> answers = session_.execute(session_.parse(text));
+      const std::vector<learn::Answer> answers = session_.execute(session_.parse(text));
       make_referee().update_steps(session_.driver(), answers, progress_);
-      for (const session::Answer& each : answers) {
+      for (const learn::Answer& each : answers) {
         setup_answers_.push_back(Json::array({each.line, each.reply}));
       }
     }
@@ -154,20 +154,20 @@ class PageApi::Attempt {
 
   // Returns the line's entry, or null without `wants_entry`.
   Json run(const std::string& text, const std::string& default_node, bool wants_entry) {
-    const session::Line line = session_.parse(text, default_node);
+    const learn::Line line = session_.parse(text, default_node);
     if (level_) make_referee().require_allowed(line, progress_);
     std::optional<protocol::Slot> slot = slot_;
-    const auto* command = std::get_if<session::RedisCommand>(&line.request);
+    const auto* command = std::get_if<learn::RedisCommand>(&line.request);
     if (command != nullptr && (!level_ || level_->goals.empty())) {
       if (const auto named = find_first_single_slot(command->command.slots)) slot = named;
     }
     Json frames = Json::array();
-    const auto add_frame = [&](session::Driver& driver, const session::EventRecord& record) {
+    const auto add_frame = [&](learn::Driver& driver, const learn::EventRecord& record) {
       if (!record.is_visible || (frames.size() >= kMaxFrames && record.answers.empty())) return;
       Json& frame = frames.emplace_back(session_event_to_json(record));
       frame["cluster"] = cluster_to_json(driver, slot);
     };
-    const std::vector<session::Answer> answers =
+    const std::vector<learn::Answer> answers =
         wants_entry ? session_.execute(line, {sim::TraceLevel::notes, add_frame})
                     : session_.execute(line);
     slot_ = slot;
@@ -175,8 +175,7 @@ class PageApi::Attempt {
     if (level_) make_referee().update(session_.driver(), answers, progress_);
     if (!wants_entry) return {};
     // Most events of a trace change nothing that the page shows.
-    const bool is_silent =
-        frames.empty() && std::holds_alternative<session::TakeEvent>(line.request);
+    const bool is_silent = frames.empty() && std::holds_alternative<learn::TakeEvent>(line.request);
     Json entry = is_silent ? Json::object() : describe_state();
     entry["line"] = line.text;
     entry["frames"] = std::move(frames);
@@ -184,7 +183,7 @@ class PageApi::Attempt {
   }
 
   Json describe_state() {
-    session::Driver& driver = session_.driver();
+    learn::Driver& driver = session_.driver();
     const sim::World& world = driver.world();
     Json json;
     json["cluster"] = cluster_to_json(driver, slot_);
@@ -201,14 +200,14 @@ class PageApi::Attempt {
                  action.a() >= driver.model().roles->nodes.size()) {
         const sim::EventLabel label = world.describe(action);
         json["commands"].push_back(
-            Json::array({session::format_event(label), "take " + sim::format_event_id(label.id)}));
+            Json::array({learn::format_event(label), "take " + sim::format_event_id(label.id)}));
       }
     }
     if (!level_) return json;
     Json& progress = json["progress"];
     progress["goals"] = progress_.goals;
     progress["steps"] = progress_.steps;
-    progress["solved"] = session::is_solved(*level_, progress_);
+    progress["solved"] = learn::is_solved(*level_, progress_);
     progress["mistake"] = progress_.mistake ? level_->mistakes[*progress_.mistake].text : "";
     return json;
   }
@@ -227,8 +226,8 @@ class PageApi::Attempt {
 
   Json find_hint(bool is_quick) const {
     if (!level_) throw InputError("only a level has hints");
-    const session::Hint hint =
-        session::find_hint(*level_, session_, progress_, is_quick ? kQuickHintEvents : kHintEvents);
+    const learn::Hint hint =
+        learn::find_hint(*level_, session_, progress_, is_quick ? kQuickHintEvents : kHintEvents);
     constexpr const char* kResults[] = {"found", "unreachable", "unknown"};
     return {{"result", kResults[static_cast<std::size_t>(hint.result)]}, {"lines", hint.lines}};
   }
@@ -236,21 +235,21 @@ class PageApi::Attempt {
   sim::Trace export_trace() const { return session_.export_trace(); }
 
  private:
-  static std::optional<session::Level> read_level(const Json& request) {
+  static std::optional<learn::Level> read_level(const Json& request) {
     if (!request.contains("level")) return std::nullopt;
-    return session::parse_level(request.value("level", ""), "level");
+    return learn::parse_level(request.value("level", ""), "level");
   }
-  session::Setup make_setup(const Json& request) const {
+  learn::Setup make_setup(const Json& request) const {
     const std::string dialect = request.value("dialect", "");
     if (level_) return {"level", level_->scenario, dialect, level_->goals.empty()};
     return {request.value("name", "scenario"), request.value("scenario", ""), dialect};
   }
-  session::Referee make_referee() const { return {*level_, session_.driver().model()}; }
+  learn::Referee make_referee() const { return {*level_, session_.driver().model()}; }
 
   std::string key_;
-  std::optional<session::Level> level_;
-  session::Session session_;
-  session::Progress progress_;
+  std::optional<learn::Level> level_;
+  learn::Session session_;
+  learn::Progress progress_;
   PageLines lines_;                     // without the level's setup
   std::optional<protocol::Slot> slot_;  // the one that the cards show
   Json setup_answers_ = Json::array();
@@ -272,7 +271,7 @@ Json PageApi::dispatch(const Json& request) {
     throw InputError("the engine and the page were built from different sources; run ./dev wasm");
   }
   const std::string op = request.value("op", "");
-  const auto read_level = [&] { return session::parse_level(request.value("level", ""), "level"); };
+  const auto read_level = [&] { return learn::parse_level(request.value("level", ""), "level"); };
   Json response;
   if (op == "open") {
     attempt_ = std::make_unique<Attempt>(request);
@@ -290,8 +289,8 @@ Json PageApi::dispatch(const Json& request) {
   } else if (op == "run") {
     response = restore(request).run(request.value("input", ""), request.value("node", ""), true);
   } else if (op == "hint" && request.contains("text")) {
-    const session::ProcedureHint hint =
-        session::find_procedure_hint(read_level(), request.value("text", ""), context_);
+    const learn::ProcedureHint hint =
+        learn::find_procedure_hint(read_level(), request.value("text", ""), context_);
     response["status"] = page_status_name(hint.status);
     response["reason"] = hint.reason;
     response["advice"] = hint.advice;
@@ -314,19 +313,19 @@ Json PageApi::dispatch(const Json& request) {
     response["dialect"] = load_trace_target(trace, SearchKind::full).dialect;
     response["name"] = trace.scenario_path;
     response["scenario"] = trace.scenario_text;
-    response["lines"] = session::list_trace_lines(trace);
+    response["lines"] = learn::list_trace_lines(trace);
   } else if (op == "procedure") {
-    const session::ProcedureResult result =
-        session::check_procedure(read_level(), request.value("text", ""), context_);
+    const learn::ProcedureResult result =
+        learn::check_procedure(read_level(), request.value("text", ""), context_);
     response["status"] = page_status_name(result.status);
     response["reason"] = result.reason;
     response["states"] = result.states;
     response["scenario"] = result.trace.scenario_text;
-    response["lines"] = session::list_trace_lines(result.trace);
+    response["lines"] = learn::list_trace_lines(result.trace);
   } else if (op == "crashes") {
-    for (const session::CrashMapRow& row :
-         session::map_crashes(read_level(), request.value("text", ""), request.value("dialect", ""),
-                              request.value("process", ""))) {
+    for (const learn::CrashMapRow& row :
+         learn::map_crashes(read_level(), request.value("text", ""), request.value("dialect", ""),
+                            request.value("process", ""))) {
       response["rows"].push_back(crash_map_row_to_json(row));
     }
   } else {
@@ -357,7 +356,7 @@ std::string PageApi::handle(const std::string& request) {
 
 Json selected_run_to_page_json(const show::SelectedRun& run) {
   Json json;
-  json["lines"] = session::list_trace_lines(run.trace);
+  json["lines"] = learn::list_trace_lines(run.trace);
   json["verdict"] = run.verdict ? verdict_name(*run.verdict) : "";
   json["origin"] = run.origin;
   json["violation"] = run.explanation ? run.explanation->violation : "";

@@ -6,7 +6,7 @@
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
 #include "sim/base/assert.h"
-#include "tools/analysis/session/level.h"
+#include "tools/analysis/learn/level.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/web/page_api.h"
 #include "tools/cli/web/page_template.h"
@@ -68,15 +68,14 @@ Json make_page_catalog(bool has_engine) {
   Json data;
   data["digest"] = kRulesDigest;
   data["dialects"] = protocol::dialect_names();
-  data["commands"] = session::list_redis_commands();
-  for (const session::ControlHelp& control : session::list_controls()) {
+  data["commands"] = learn::list_redis_commands();
+  for (const learn::ControlHelp& control : learn::list_controls()) {
     data["controls"].push_back(Json::array({control.name, control.arguments, control.description}));
   }
   data["levels"] = data["findings"] = Json::array();
   if (!has_engine) return data;
   for (const std::string_view text : level_files()) {
-    data["levels"].push_back(
-        {{"title", session::parse_level(text, "level").title}, {"text", text}});
+    data["levels"].push_back({{"title", learn::parse_level(text, "level").title}, {"text", text}});
   }
   data["findings"] = list_page_findings();
   return data;

@@ -1,0 +1,77 @@
+// Compares the behaviour of two server binaries or dialects of the model. The result does not
+// depend on the number of threads or MPI ranks. See docs/reference/compare.md.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/compare/mismatch.h"
+#include "tools/analysis/compare/probes.h"
+#include "tools/analysis/context.h"
+
+namespace slotlab::compare {
+
+struct Side {
+  std::optional<cluster::ServerBinary> binary = {};
+  std::string dialect = {};  // of the model; empty: as measured on the other side
+  std::optional<MeasuredDialect> measured = {};  // set by the comparison, unless it is not needed
+};
+
+struct CompareOptions {
+  Side old_side, new_side;
+  std::set<std::string> accepted = {};  // names of intended changes
+  std::string only = {};                // see SuiteOptions
+  std::optional<std::size_t> walks = {};
+  std::uint64_t seed = 1;
+  bool stops_early = false;  // soon after the first change that is not accepted
+  unsigned threads = 1;      // ignored under MPI
+  const std::atomic<bool>* interrupt = nullptr;
+  // If set, the first change is executed again on the new binary, which stops before its event.
+  std::function<void(std::size_t event, const std::string& label,
+                     const std::vector<replay::DebugTarget>&)>
+      on_stop = {};
+};
+
+// The runs that differ first in the same kind of event and field, or because of the same rule.
+struct Change {
+  std::string name;  // Mismatch::name(), or the name of the rule
+  std::optional<protocol::Rule> rule = {};
+  bool new_has_rule = false;
+  bool is_undecided = false;  // the new binary agrees with neither value of the rule
+  bool is_accepted = false;
+  std::size_t runs = 0;  // 0: only the measurement of the rule shows it, and there is no example
+  // The shortest of these runs, shrunk.
+  std::string run = {};
+  Mismatch mismatch = {};
+  std::vector<std::string> cluster = {};           // see describe_cluster()
+  std::map<std::size_t, std::string> events = {};  // by number, without commands that only read
+  std::vector<std::string> functions = {};         // see list_server_functions()
+  std::vector<std::string> old_log = {}, new_log = {};
+  std::string trace = {};  // see TestRun::format_trace()
+};
+
+struct Comparison {
+  Status status = Status::inconclusive;
+  Side old_side, new_side;
+  std::vector<Change> changes = {};              // crashes first, accepted ones last
+  std::map<std::string, std::size_t> runs = {};  // that were executed, by group
+  std::size_t events = 0;
+  // Why a run was not compared to its end, by its name. More than 10 % of these are inconclusive.
+  std::map<std::string, std::string> lost = {};
+  std::size_t unstable_runs = 0;  // with a mismatch that depends on the servers' random numbers
+  bool is_interrupted = false;
+  bool stopped_early = false;
+
+  std::size_t count_runs() const;
+};
+
+// REQUIRES: a side has either a binary, or a valid dialect, or neither if the other has a binary.
+// ERRORS: throws InputError if a binary cannot be simulated, or `options.only` selects no run.
+Comparison compare_sides(const CompareOptions& options, const AnalysisContext& context = {});
+
+}  // namespace slotlab::compare

@@ -1,0 +1,175 @@
+#include "tools/analysis/compare/counterexample.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/base/quantities.h"
+#include "sim/os/clock.h"
+#include "sim/os/pinned_workers.h"
+#include "tools/analysis/check/continuation.h"
+#include "tools/analysis/check/make_trace.h"
+#include "tools/analysis/check/violation.h"
+#include "tools/analysis/compare/probes.h"
+#include "tools/analysis/replay/confirmation.h"
+
+namespace slotlab::compare {
+namespace {
+
+using fuzz::server::CampaignOptions;
+using fuzz::server::CampaignResult;
+
+constexpr std::size_t kMaxContinuedEvents = 300;
+
+struct CounterexampleTest {
+  Status status = Status::passed;  // failed: a binary has the violation
+  std::string text = {};           // what was done, as a sentence; empty if nothing
+  fuzz::server::Finding finding = {};
+};
+
+bool expects_violation(const scenario::Scenario& scenario) {
+  const auto is_violation = [](const scenario::ExpectSpec& each) {
+    return each.expectation == scenario::Expectation::violated;
+  };
+  return std::ranges::any_of(scenario.expects, is_violation);
+}
+
+bool can_replay(const scenario::Scenario& scenario) {
+  try {
+    if (!scenario.script) replay::require_replayable(make_target(scenario));
+    return !scenario.script;
+  } catch (const InputError&) {
+    return false;
+  }
+}
+
+CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::Run& run,
+                                         const cluster::ServerBinaries& binaries,
+                                         const std::atomic<bool>* interrupt) {
+  Continuation continuation(target);
+  std::vector<sim::Action> actions = run.actions;
+  for (const sim::Action action : actions) continuation.take(action);
+  while (actions.size() < run.actions.size() + kMaxContinuedEvents) {
+    const std::optional<sim::Action> next = continuation.choose_action(/*is_fair_only=*/true);
+    if (!next) break;
+    continuation.take(actions.emplace_back(*next));
+  }
+  replay::ReplayResult result;
+  os::run_pinned_workers(1, [&](unsigned) {
+    result = replay::replay_on_servers(*target.scenario, continuation.space().system(), actions,
+                                       binaries.at(""),
+                                       {.named_binaries = binaries, .interrupt = interrupt});
+  });
+  const std::string events = format_count(run.actions.size(), "event");
+  if (result.status == replay::ReplayStatus::confirmed) {
+    return {Status::failed,
+            fmt::format("the binary takes the {} of the model's counterexample, and {} more until "
+                        "the cluster is quiescent, without recovering",
+                        events, actions.size() - run.actions.size())};
+  }
+  if (result.status == replay::ReplayStatus::inconclusive) {
+    return {Status::inconclusive,
+            "the model's counterexample cannot be replayed: " + result.reason};
+  }
+  const replay::Difference& found = result.difference;
+  const std::string difference =
+      fmt::format("at event {} ({}), node {}, {}: {} in the model, {} on the binary", result.event,
+                  result.label.text(), found.node, found.field, found.model, found.server);
+  // A binary that crashes, or differs from the start or only afterwards, shows no fix.
+  if (result.event == 0 || result.event > run.actions.size() || found.field.ends_with("process")) {
+    return {Status::inconclusive,
+            fmt::format("the replay of the model's counterexample of {} does not tell whether the "
+                        "binary recovers: {}",
+                        events, difference)};
+  }
+  return {Status::passed, "the binary does not follow the model's counterexample: " + difference};
+}
+
+CounterexampleTest test_counterexamples(const CampaignOptions& options,
+                                        const cluster::ServerBinaries& binaries,
+                                        const AnalysisContext& context) {
+  if (!expects_violation(*options.scenario)) return {};
+  if (!can_replay(*options.scenario)) {
+    for (const scenario::CheckSpec& check : options.scenario->checks) {
+      if (find_expectation(*options.scenario, check, binaries.at("").dialect) ==
+          scenario::Expectation::violated) {
+        return {Status::inconclusive, "nothing, because the model cannot run this scenario"};
+      }
+    }
+    return {};
+  }
+  const std::atomic<bool>* interrupt = options.budget.interrupt;
+  context.on_progress("measuring the rules of " + binaries.at("").description());
+  CheckTarget target =
+      make_target(*options.scenario, measure_dialect(binaries.at(""), interrupt).name);
+  prune_bystanders(target);
+  SearchOptions search;
+  search.threads = options.threads;
+  search.budget = options.budget;
+  search.allow_bounded = true;
+  AnalysisContext quiet = context;
+  quiet.on_violation = [](const sim::PropertyResult&) {};
+  CheckResult checked = check_target(target, search, quiet);
+  CounterexampleTest test{
+      .text = fmt::format("with the binary's rules ({}), the model has no {} counterexample",
+                          target.dialect, sim::severity_name(options.fail_on))};
+  for (std::size_t i = 0; i < checked.search.properties.size(); ++i) {
+    const sim::PropertyResult& property = checked.search.properties[i];
+    if (property.modality == sim::Modality::sometimes) continue;
+    if (property.verdict == sim::Verdict::inconclusive) {
+      test = {Status::inconclusive, "the model does not decide " + property.name};
+    }
+    const sim::Severity severity = property.severity.value_or(sim::Severity::permanent);
+    if (property.verdict != sim::Verdict::violated || severity < options.fail_on) continue;
+    CounterexampleTest replayed = replay_counterexample(target, *property.run, binaries, interrupt);
+    if (replayed.status == Status::passed && test.status != Status::passed) continue;
+    test = std::move(replayed);
+    if (test.status != Status::failed) continue;
+    test.finding.signature = {property.name, severity, "counterexample of the model", {}};
+    test.finding.scenario = *options.scenario;
+    explain_violations(target, options.budget, checked);
+    if (const std::optional<ViolationSummary>& summary = checked.violations[i]) {
+      test.finding.explanation = summary->outcome;
+      test.finding.cause = {.text = summary->cause, .entry = "the scenario expects a violation"};
+    }
+    test.finding.trace = make_trace(target, "exhaustive", *checked.timelines[i]);
+    test.finding.trace.property = property.name;
+    break;
+  }
+  if (interrupt != nullptr && *interrupt) throw os::Interrupted();
+  return test;
+}
+
+CounterexampleTest test_new_binary(const CampaignOptions& options, const AnalysisContext& context) {
+  CounterexampleTest test = test_counterexamples(options, options.binaries, context);
+  if (test.status != Status::failed || options.old_binaries.empty()) return test;
+  const CounterexampleTest old = test_counterexamples(options, options.old_binaries, context);
+  if (old.status == Status::inconclusive) return {old.status, "on the old binary, " + old.text};
+  if (old.status == Status::passed || old.finding.signature != test.finding.signature) return test;
+  return {Status::passed, "both binaries follow the model's counterexample"};
+}
+
+}  // namespace
+
+CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_replay_first,
+                                        const AnalysisContext& context) {
+  CounterexampleTest test;
+  if (is_replay_first) test = test_new_binary(options, context);
+  CampaignOptions remaining = options;
+  if (test.status == Status::failed) remaining.runs = 0;
+  CampaignResult result = fuzz::server::fuzz_servers(remaining, context);
+  if (!is_replay_first && result.status == Status::passed) test = test_new_binary(options, context);
+  if (test.status != Status::inconclusive || result.findings.empty()) {
+    result.counterexample = test.text;
+  }
+  if (test.status == Status::failed) {
+    result.findings.push_back(std::move(test.finding));
+    result.status = Status::failed;
+  } else if (test.status == Status::inconclusive && result.status == Status::passed) {
+    result.status = Status::inconclusive;
+    result.coverage_gap = "the violation that the scenario expects was not ruled out";
+  }
+  return result;
+}
+
+}  // namespace slotlab::compare

@@ -1,0 +1,17 @@
+// Fuzzes a scenario on binaries, but does not leave a violation that it expects to chance: the
+// model's counterexample is replayed too. See docs/reference/fuzz-server.md.
+#pragma once
+
+#include "tools/analysis/fuzz/server/campaign.h"
+
+namespace slotlab::compare {
+
+// Like fuzz::server::fuzz_servers(). If the model can run `options.scenario` and the scenario
+// expects a violation, this also searches the model with the measured rules of the binary. It
+// continues each counterexample until the cluster is quiescent, and replays all of that. A failure
+// in one part skips the other; `is_replay_first` selects their order.
+fuzz::server::CampaignResult fuzz_with_counterexample(const fuzz::server::CampaignOptions& options,
+                                                      bool is_replay_first,
+                                                      const AnalysisContext& context = {});
+
+}  // namespace slotlab::compare

@@ -1,0 +1,138 @@
+#include "tools/analysis/compare/event_script.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <span>
+
+#include "models/node/node.h"
+#include "models/node/step_codes.h"
+#include "models/protocol/packet.h"
+#include "models/scenario/load.h"
+#include "sim/base/text.h"
+#include "sim/trace/event_text.h"
+
+namespace slotlab::compare {
+namespace {
+
+constexpr std::size_t kMaxSettlingEvents = 60;
+
+std::string make_operator_name(const ScriptEvent& event) {
+  std::string name = "to-" + find_connection(event);
+  std::ranges::replace(name, '/', '-');
+  return name;
+}
+
+void add_command(scenario::Scenario& scenario, const ScriptEvent& event) {
+  const bool takes_address = event[1] == "MIGRATE" || (event.size() > 2 && event[2] == "MEET");
+  std::vector<oper::CommandArg> args;
+  for (const std::string& word : std::span(event).subspan(1)) {
+    if (scenario.node(word) == nullptr) {
+      args.emplace_back(word == "''" ? "" : word);
+    } else {
+      args.push_back(takes_address ? oper::address_arg(word) : oper::id_arg(word));
+    }
+  }
+  const Sourced<std::string> name{make_operator_name(event), {}};
+  auto op = std::ranges::find(scenario.operators, name, &scenario::OperatorSpec::name);
+  if (op == scenario.operators.end()) op = scenario.operators.emplace(op);
+  op->name = name;
+  op->steps.push_back(oper::make_command_step(find_receiver(event), std::move(args)));
+  op->steps.back().error_policy.on_error = oper::OnError::proceed;
+  oper::number_steps(op->steps);
+}
+
+// Whether a server takes the action at once, without waiting for a timer.
+bool is_immediate(const sim::World& world, sim::Action action, bool includes_bus) {
+  if (action.kind() == sim::ActionKind::deliver) {
+    const sim::Message* head = world.link(static_cast<sim::LinkId>(action.a())).front().get();
+    return includes_bus || dynamic_cast<const protocol::Packet*>(head) == nullptr;
+  }
+  if (action.kind() != sim::ActionKind::step) return false;
+  const sim::Actor& actor = world.actor(static_cast<sim::ActorId>(action.a()));
+  if (dynamic_cast<const node::Node*>(&actor) == nullptr) return false;
+  using enum node::StepKind;
+  const node::StepKind step = node::step_kind(action.b());
+  return step == full_sync || step == load_snapshot || step == migrate_connect ||
+         step == migrate_refused || step == job_resume;
+}
+
+}  // namespace
+
+EventScript split_script(const std::string& text) {
+  EventScript events;
+  for (const std::string_view event : split(text, ';')) {
+    const auto words = split_whitespace(event);
+    if (!words.empty()) events.emplace_back(words.begin(), words.end());
+  }
+  return events;
+}
+
+std::string find_connection(const ScriptEvent& event) {
+  return event[0].ends_with(':') ? event[0].substr(0, event[0].size() - 1) : "";
+}
+
+std::string find_receiver(const ScriptEvent& event) {
+  const std::string connection = find_connection(event);
+  return connection.substr(0, connection.find('/'));
+}
+
+scenario::Scenario load_script_cluster(const std::string& yaml) {
+  return scenario::load_for_serving("title: built-in run\n" + yaml, "built-in run");
+}
+
+scenario::Scenario add_script_commands(scenario::Scenario scenario, const EventScript& script) {
+  for (const ScriptEvent& event : script) {
+    if (!find_connection(event).empty()) add_command(scenario, event);
+  }
+  return scenario;
+}
+
+bool ScriptPlayer::take_first(const std::function<bool(sim::Action)>& matches) {
+  for (const sim::Action action : world_.enabled_actions()) {
+    if (!matches(action)) continue;
+    world_.take(action, sim::TraceLevel::none);
+    actions_.push_back(action);
+    return true;
+  }
+  return false;
+}
+
+bool ScriptPlayer::take(const std::string& prefix) {
+  return take_first([&](sim::Action action) {
+    // Formatting is slow, so the kind is compared first.
+    return (action.kind() == sim::ActionKind::deliver) == prefix.starts_with("deliver") &&
+           (action.kind() == sim::ActionKind::step) == prefix.starts_with("step") &&
+           sim::format_event_id(world_.identify(action)).starts_with(prefix);
+  });
+}
+
+void ScriptPlayer::play(const ScriptEvent& event) {
+  if (event[0] == "gossip") {
+    const std::string delivery = fmt::format("deliver {} -> {}:", event[1], event[2]);
+    while (take(delivery)) {
+    }
+    take(fmt::format("step {}: heartbeat {}", event[1], event[2]));
+    take(delivery);
+  } else if (event[0] == "flush" || event[0] == "settle") {
+    const auto is_due = [&](sim::Action action) {
+      return is_immediate(world_, action, event[0] == "settle");
+    };
+    for (std::size_t i = 0; i < kMaxSettlingEvents && take_first(is_due); ++i) {
+    }
+  } else if (find_connection(event).empty()) {
+    take(join_with_spaces(event));
+  } else {
+    take(fmt::format("step {} ", make_operator_name(event)));
+  }
+}
+
+std::vector<sim::Action> resolve_script(const EventScript& script,
+                                        std::shared_ptr<const sim::System> system) {
+  ScriptPlayer player(std::move(system));
+  for (const ScriptEvent& event : script) player.play(event);
+  return player.actions();
+}
+
+}  // namespace slotlab::compare

@@ -1,0 +1,69 @@
+#include "tools/analysis/compare/json.h"
+
+#include "sim/base/text.h"
+
+namespace slotlab::compare {
+
+Json reply_to_json(const protocol::Reply& reply) {
+  using Type = protocol::Reply::Type;
+  switch (reply.type) {
+    case Type::status:
+      return {{"type", "status"}, {"value", reply.text}};
+    case Type::error:
+      return {{"type", "error"}, {"value", reply.text}};
+    case Type::integer:
+      return {{"type", "int"}, {"value", reply.number}};
+    case Type::bulk:
+      return {{"type", "bulk"}, {"value", reply.text}};
+    case Type::nil:
+      return {{"type", "nil"}};
+    case Type::array:
+      break;
+  }
+  Json items = Json::array();
+  for (const protocol::Reply& item : reply.items) items.push_back(reply_to_json(item));
+  Json out = {{"type", "array"}};
+  out["value"] = std::move(items);
+  return out;
+}
+
+Json tree_to_json(const scenario::Tree& tree) {
+  using Kind = scenario::Tree::Kind;
+  switch (tree.kind) {
+    case Kind::null:
+      return nullptr;
+    case Kind::scalar: {
+      if (tree.is_quoted) return tree.text;
+      if (tree.text == "true" || tree.text == "false") return tree.text == "true";
+      const auto number = read_number<std::int64_t>(tree.text);
+      return number ? Json(*number) : Json(tree.text);
+    }
+    case Kind::list: {
+      Json list = Json::array();
+      for (const scenario::Tree& item : tree.items) list.push_back(tree_to_json(item));
+      return list;
+    }
+    case Kind::map:
+      break;
+  }
+  Json object = Json::object();
+  for (std::size_t i = 0; i < tree.items.size(); ++i) {
+    object[tree.keys[i].text] = tree_to_json(tree.items[i]);
+  }
+  return object;
+}
+
+std::string format_json_line(const Json& json) {
+  if (!json.is_structured()) return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+  std::string out(json.is_array() ? "[" : "{");
+  bool first = true;
+  for (const auto& [key, item] : json.items()) {
+    if (!first) out += ", ";
+    first = false;
+    if (json.is_object()) out += Json(key).dump() + ": ";
+    out += format_json_line(item);
+  }
+  return out + (json.is_array() ? "]" : "}");
+}
+
+}  // namespace slotlab::compare

@@ -1,0 +1,112 @@
+#include "tools/analysis/compare/migration_steps.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "models/node/migration/jobs.h"
+
+namespace slotlab::compare {
+namespace {
+
+constexpr sim::Duration kHandoffTimeout = sim::seconds(40);
+constexpr std::uint8_t kQueryConnection = 255;
+
+// Returns a field of a map encoded as a flat array, or "" if the field is missing.
+std::string find_reply_field(const protocol::Reply& map, std::string_view name) {
+  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {
+    if (map.items[i].text == name) return map.items[i + 1].text;
+  }
+  return {};
+}
+
+}  // namespace
+
+Json MigrationSteps::make_jobs_json(const protocol::Reply& reply) {
+  // The reply lists the newest job first, but placeholders are numbered from the oldest.
+  for (auto job = reply.items.rbegin(); job != reply.items.rend(); ++job) {
+    names_.intern_job(find_reply_field(*job, "name"));
+  }
+  Json jobs = Json::array();
+  for (const protocol::Reply& job : reply.items) {
+    Json& entry = jobs.emplace_back();
+    entry["job"] = names_.intern_job(find_reply_field(job, "name"));
+    entry["operation"] = find_reply_field(job, "operation");
+    entry["slots"] = find_reply_field(job, "slot_ranges");
+    const std::string source = find_reply_field(job, "source_node"),
+                      target = find_reply_field(job, "target_node");
+    if (!source.empty()) entry["source"] = names_.find_name(source);
+    if (!target.empty()) entry["target"] = names_.find_name(target);
+    entry["state"] = find_reply_field(job, "state");
+    entry["message"] = names_.normalize(find_reply_field(job, "message"));
+  }
+  return jobs;
+}
+
+protocol::Reply MigrationSteps::query(const std::string& node, std::vector<std::string> args) {
+  return cluster_.send(node, std::move(args), kQueryConnection).value_or(protocol::Reply::nil());
+}
+
+Json MigrationSteps::query_jobs(const std::string& node) {
+  return make_jobs_json(query(node, {"CLUSTER", "GETSLOTMIGRATIONS"}));
+}
+
+// If two tasks have the same ID, the newer one is reported.
+Json MigrationSteps::query_tasks(const std::string& node) {
+  std::map<std::string, Json> tasks;
+  if (cluster_.node(node).settings().migrations == node::AtomicMigration::by_target) {
+    const protocol::Reply reply = query(node, {"CLUSTER", "MIGRATION", "STATUS", "ALL"});
+    for (const protocol::Reply& task : reply.items) {
+      tasks.emplace(names_.normalize(find_reply_field(task, "id")),
+                    find_reply_field(task, "operation") + " " + find_reply_field(task, "state"));
+    }
+  }
+  return tasks;
+}
+
+bool MigrationSteps::is_satisfied(const Condition& condition) const {
+  using Kind = Condition::Kind;
+  if (cluster_.status(condition.node) != sim::Status::up) return false;  // it could not be queried
+  const node::Node& observer = cluster_.node(condition.node);
+  const node::NodeState& state = observer.state();
+  const auto slot = observer.settings().slots.find_class(condition.slot);
+  for (const node::Job& job : state.jobs.list) {
+    const bool matches = condition.kind == Kind::job_is
+                             ? slot && job.slots.has(*slot)
+                             : protocol::format_job_id(job.id) == names_.expand(condition.task);
+    if (!matches) continue;
+    if (condition.kind == Kind::task_retried) return job.retried;
+    return node::state_name(observer.settings().migrations, job) == condition.other;
+  }
+  return false;
+}
+
+void MigrationSteps::hold(const HoldStep& step) {
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kPoints = {
+      {{"handoff", "PREVENT-PAUSE"},
+       {"snapshot", "PREVENT-SNAPSHOT"},
+       {"trimming", "PREVENT-TRIM"}}};
+  for (const auto& [point, arg] : kPoints) {
+    if (!step.before.empty() && step.before != point) continue;
+    query(step.node, {"DEBUG", "SLOTMIGRATION", std::string(arg), step.before.empty() ? "0" : "1"});
+  }
+}
+
+Json MigrationSteps::find_stored_keys(const StoredKeysStep& step) {
+  Json found = Json::array();
+  for (const std::string& key : step.keys) {
+    const std::vector<node::Keys>& slots = cluster_.node(step.node).state().keys;
+    if (std::ranges::any_of(slots, [&](const node::Keys& keys) { return keys.contains(key); })) {
+      found.push_back(key);
+    }
+  }
+  return found;
+}
+
+void MigrationSteps::run_until_handoff(const std::string& node) {
+  hold({.node = node, .before = {}});
+  cluster_.advance(kHandoffTimeout,
+                   [&] { return node::pauses_writes(cluster_.node(node).state().jobs); });
+}
+
+}  // namespace slotlab::compare

@@ -1,0 +1,39 @@
+// Executes the transcript steps for atomic slot migration. They suspend a migration at an exact
+// point or inspect its internal state, so they require model nodes.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "tools/analysis/compare/name_map.h"
+#include "tools/analysis/compare/transcript.h"
+#include "tools/cluster/model/simulated_cluster.h"
+
+namespace slotlab::compare {
+
+class MigrationSteps {
+ public:
+  // Both arguments must outlive this object.
+  MigrationSteps(cluster::SimulatedCluster& cluster, NameMap& names)
+      : cluster_(cluster), names_(names) {}
+
+  void hold(const HoldStep& step);
+  // Releases a suspended migration source and runs until it has sent the handoff, stopping before
+  // the target receives it.
+  void run_until_handoff(const std::string& node);
+  Json find_stored_keys(const StoredKeysStep& step);
+  bool is_satisfied(const Condition& condition) const;  // REQUIRES: a job or task condition
+
+  // Converts a CLUSTER GETSLOTMIGRATIONS reply, omitting times and sizes.
+  Json make_jobs_json(const protocol::Reply& reply);
+  Json query_jobs(const std::string& node);   // Valkey migrations
+  Json query_tasks(const std::string& node);  // Redis migrations
+
+ private:
+  protocol::Reply query(const std::string& node, std::vector<std::string> args);
+
+  cluster::SimulatedCluster& cluster_;
+  NameMap& names_;
+};
+
+}  // namespace slotlab::compare

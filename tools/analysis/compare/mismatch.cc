@@ -1,0 +1,258 @@
+#include "tools/analysis/compare/mismatch.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <utility>
+
+#include "sim/base/text.h"
+
+namespace slotlab::compare {
+namespace {
+
+using replay::Observation;
+
+// By the start of a field's name. A difference in an earlier row explains those in later rows.
+constexpr std::pair<std::string_view, std::string_view> kSubjects[] = {
+    {"process", "crash"},
+    {"child process", "crash"},
+    {"role", "role"},
+    {"master of", "role"},
+    {"slots", "slots"},
+    {"config epoch", "epoch"},
+    {"current epoch", "epoch"},
+    {"state of slot", "open-slot"},
+    {"failure flag", "failure-flag"},
+    {"failure reports", "failure-reports"},
+    {"cluster state", "cluster-state"},
+    {"atomic migration", "atomic-migration"},
+    {"key", "keys"},
+    {"reply", "reply"},
+    {"packet", "packet"},
+    {"INFO replication", "replication"},
+    {"nodes.conf:", "nodes-conf"},
+    {"nodes.conf after", "fsync"},
+    {"read ", "routing"},
+    {"CLUSTER INFO", "cluster-info"},
+    {"CLUSTER SLOTS", "cluster-slots"},
+    {"CLUSTER SHARDS", "cluster-shards"}};
+
+std::size_t find_subject_row(const std::string& field) {
+  const auto matches = [&](const auto& row) { return field.starts_with(row.first); };
+  return static_cast<std::size_t>(std::ranges::find_if(kSubjects, matches) - std::begin(kSubjects));
+}
+
+// Such a field exists only in the event that produces it.
+bool is_output_field(const std::string& field) {
+  return field.starts_with("reply") || field.starts_with("packet") || field.starts_with("message");
+}
+
+bool is_redirection(const std::string& reply) {
+  return std::ranges::any_of(
+      std::array{"MOVED ", "ASK ", "TRYAGAIN ", "CLUSTERDOWN ", "CROSSSLOT "},
+      [&](const char* code) { return reply.find(code) != std::string::npos; });
+}
+
+// Compares the observations of the events before `limit`.
+void compare_observations(const Record& old_record, const Record& new_record, std::size_t limit,
+                          std::vector<Mismatch>& mismatches) {
+  using Key = std::pair<std::string, std::string>;
+  struct Values {
+    std::string sides[2] = {"none", "none"};
+    bool is_reported = false;
+  };
+  std::map<Key, Values> values;
+  std::map<std::size_t, std::vector<std::pair<const Observation*, int>>> by_event;
+  for (const int side : {0, 1}) {
+    for (const Observation& each : (side == 0 ? old_record : new_record).observations) {
+      if (each.event < limit) by_event[each.event].emplace_back(&each, side);
+    }
+  }
+  for (auto& [event, changes] : by_event) {
+    for (const auto& [change, side] : changes) {
+      values[{change->node, change->field}].sides[side] = change->value;
+    }
+    const std::size_t first = mismatches.size();
+    for (const auto& entry : changes) {
+      const Observation& change = *entry.first;
+      Values& each = values[{change.node, change.field}];
+      if (each.sides[0] != each.sides[1] && !std::exchange(each.is_reported, true)) {
+        mismatches.push_back({event, {}, change.node, change.field, each.sides[0], each.sides[1]});
+      }
+      if (is_output_field(change.field)) each.sides[0] = each.sides[1] = "none";
+    }
+    std::ranges::stable_sort(mismatches.begin() + static_cast<std::ptrdiff_t>(first),
+                             mismatches.end(), {},
+                             [](const Mismatch& each) { return find_subject_row(each.field); });
+  }
+}
+
+// The text of a crash or an error may contain a line number or a path.
+bool is_same_end(const Observation& a, const Observation& b) {
+  const bool ignores_value = a.field.ends_with("process") || a.field == kImpossibleField;
+  return a.event == b.event && a.node == b.node && a.field == b.field &&
+         (ignores_value || a.value == b.value);
+}
+
+// REQUIRES: at least one record has an end at `event`, and none has an earlier one.
+Mismatch describe_ends(const Record& old_record, const Record& new_record, std::size_t event) {
+  const auto ends = [&](const Record& record) { return record.end && record.end->event == event; };
+  const bool shows_new =
+      ends(new_record) && !(ends(old_record) && old_record.end->field.ends_with("process"));
+  const Record& shown = shows_new ? new_record : old_record;
+  const Record& other = shows_new ? old_record : new_record;
+  Mismatch mismatch{event, {}, shown.end->node, shown.end->field, shown.expected, shown.end->value,
+                    true};
+  if (ends(other)) {
+    const Observation& end = *other.end;
+    const bool is_same_field = end.node == mismatch.node && end.field == mismatch.field;
+    mismatch.old_value =
+        is_same_field ? end.value : fmt::format("({} {}: {})", end.node, end.field, end.value);
+  }
+  if (!shows_new) std::swap(mismatch.old_value, mismatch.new_value);
+  return mismatch;
+}
+
+struct FunctionRow {
+  std::string_view event_kind, subject;  // empty: any
+  std::string_view functions;            // as Redis 7.4 names them
+};
+
+// SOURCE: the SOURCE comments of the handlers in models/node.
+constexpr FunctionRow kFunctions[] = {
+    {"", "routing", "getNodeByQuery"},
+    {"", "cluster-shards", "clusterCommandShards updateShardId"},
+    {"", "cluster-slots", "clusterCommandSlots"},
+    {"", "cluster-info", "genClusterInfoString"},
+    {"", "cluster-state", "clusterUpdateState"},
+    {"heartbeat", "slots", "clusterUpdateSlotsConfigWith"},
+    {"heartbeat", "open-slot", "clusterUpdateSlotsConfigWith"},
+    {"heartbeat", "keys", "clusterUpdateSlotsConfigWith delKeysInSlot"},
+    {"heartbeat", "epoch", "clusterProcessPacket clusterHandleConfigEpochCollision"},
+    {"heartbeat", "failure-flag", "markNodeAsFailingIfNeeded clearNodeFailureIfNeeded"},
+    {"heartbeat", "failure-reports", "clusterProcessGossipSection"},
+    {"heartbeat", "", "clusterProcessPacket clusterUpdateSlotsConfigWith"},
+    {"update", "", "clusterProcessPacket clusterUpdateSlotsConfigWith"},
+    {"fail", "", "clusterProcessPacket"},
+    {"meet", "", "clusterProcessPacket"},
+    {"mfstart", "", "clusterProcessPacket"},
+    {"auth-request", "", "clusterSendFailoverAuthIfNeeded"},
+    {"auth-ack", "", "clusterHandleSlaveFailover clusterFailoverReplaceYourMaster"},
+    {"election", "", "clusterHandleSlaveFailover"},
+    {"manual-failover-timeout", "", "manualFailoverCheckTimeout resetManualFailover"},
+    {"suspect", "", "clusterCron"},
+    {"idle", "", "clusterCron clusterHandleSlaveFailover clusterHandleSlaveMigration"},
+    {"report-timeout", "", "clusterNodeCleanupFailureReports"},
+    {"handshake-timeout", "", "clusterNodeCronHandleReconnect"},
+    {"migrate-replica", "", "clusterHandleSlaveMigration"},
+    {"restart", "", "clusterLoadConfig verifyClusterConfigWithData"},
+    {"start", "", "clusterLoadConfig"},
+    {"migrate", "", "migrateCommand"},
+    {"restore", "", "migrateCommand restoreCommand"},
+    {"sync", "open-slot", "clusterEncodeOpenSlotsAuxField clusterDecodeOpenSlotsAuxField"},
+    {"sync", "", "syncCommand syncWithMaster"},
+    {"blocked-command", "", "clusterRedirectBlockedClientIfNeeded"},
+    {"replicate", "open-slot", "clusterCommandSetSlot"},
+    {"cluster-setslot", "epoch", "clusterCommandSetSlot clusterBumpConfigEpochWithoutConsensus"},
+    {"cluster-setslot", "", "clusterCommandSetSlot"},
+    {"cluster-bumpepoch", "", "clusterBumpConfigEpochWithoutConsensus"},
+    {"cluster-failover", "", "clusterCommandSpecial clusterFailoverReplaceYourMaster"},
+    {"cluster-replicate", "", "clusterSetMaster"},
+    {"cluster-forget", "", "clusterCommandSpecial clusterDelNode"},
+    {"cluster-reset", "", "clusterReset"},
+    {"cluster-meet", "", "clusterStartHandshake"},
+    {"", "replication", "clusterSetMaster replicationSetMaster"},
+    {"", "nodes-conf", "clusterDoBeforeSleep"},
+    {"", "fsync", "clusterDoBeforeSleep"}};
+
+std::vector<std::string> list_log_messages(const Mismatch& mismatch, const Record& record) {
+  std::vector<std::string> messages;
+  for (const Observation& log : record.logs) {
+    if (log.event != mismatch.event || log.node != mismatch.node) continue;
+    for (const std::string_view line : split(log.value, '\n')) {
+      // "1:M 14 Nov 2023 22:13:22.000 * text"
+      const std::size_t level = std::min(line.find(" * "), line.find(" # "));
+      if (level != line.npos) messages.emplace_back(line.substr(level + 3));
+    }
+  }
+  return messages;
+}
+
+}  // namespace
+
+std::string Mismatch::subject() const {
+  const bool has_redirection = is_redirection(old_value) || is_redirection(new_value);
+  if (field.starts_with("read ") && !has_redirection) return "keys";
+  if (field.starts_with("reply") && event_kind == "command" && has_redirection) return "routing";
+  const std::size_t row = find_subject_row(field);
+  if (row < std::size(kSubjects)) return std::string(kSubjects[row].second);
+  return to_lower(field.substr(0, field.find(' ')));
+}
+
+std::string Mismatch::name() const {
+  const std::string what = subject();
+  const bool is_requested = what == "routing" || field.starts_with("CLUSTER ");
+  return is_requested ? what : event_kind + "/" + what;
+}
+
+RunComparison compare_records(const Record& old_record, const Record& new_record) {
+  const auto find_end = [](const Record& record) {
+    return record.end ? record.end->event : SIZE_MAX;
+  };
+  const std::size_t limit = std::min(find_end(old_record), find_end(new_record));
+  const std::vector<RecordedEvent>& events =
+      (old_record.events.size() > new_record.events.size() ? old_record : new_record).events;
+  RunComparison result{.events = std::min(events.size(), limit)};
+  compare_observations(old_record, new_record, limit, result.mismatches);
+  if (old_record.end && new_record.end && is_same_end(*old_record.end, *new_record.end)) {
+    const Observation& end = *old_record.end;
+    result.lost =
+        fmt::format("event {}: {}{}{}: {} instead of {}", end.event, end.node,
+                    end.node.empty() ? "" : ", ", end.field, end.value, old_record.expected);
+  } else if (limit != SIZE_MAX) {
+    result.mismatches.push_back(describe_ends(old_record, new_record, limit));
+  }
+  for (Mismatch& each : result.mismatches) {
+    each.event_kind = each.event == 0 ? "start" : events.at(each.event - 1).kind;
+  }
+  return result;
+}
+
+std::vector<std::string> list_server_functions(const Mismatch& mismatch,
+                                               const cluster::ServerBinary& binary) {
+  const std::string subject = mismatch.subject();
+  const bool is_valkey = binary.product == "valkey" && binary.is_at_least(8, 0);
+  std::string text;
+  for (const FunctionRow& row : kFunctions) {
+    if (!row.event_kind.empty() && row.event_kind != mismatch.event_kind) continue;
+    if (row.subject.empty() || row.subject == subject) text += fmt::format("{} ", row.functions);
+    if (!text.empty() && !mismatch.name().ends_with("/" + subject)) break;
+  }
+  if (text.empty() && mismatch.event_kind.starts_with("cluster-")) text = "clusterCommandSpecial";
+  if (is_valkey) {
+    replace_all(text, "Slave", "Replica");
+    replace_all(text, "Master", "Primary");
+  } else {
+    replace_all(text, "clusterCommandSetSlot", "clusterCommandSpecial");
+    if (!binary.is_at_least(7, 4)) replace_all(text, "clusterCommandSpecial", "clusterCommand");
+  }
+  std::vector<std::string> functions;
+  for (const std::string_view name : split_whitespace(text)) {
+    if (std::ranges::count(functions, name) == 0) functions.emplace_back(name);
+  }
+  return functions;
+}
+
+std::vector<std::string> list_own_log_lines(const Mismatch& mismatch, const Record& record,
+                                            const Record& other) {
+  constexpr std::size_t kMaxLines = 4;
+  const std::vector<std::string> known = list_log_messages(mismatch, other);
+  std::vector<std::string> lines = list_log_messages(mismatch, record);
+  std::erase_if(lines, [&](const auto& line) { return std::ranges::count(known, line) > 0; });
+  if (lines.size() > kMaxLines) lines.resize(kMaxLines);
+  return lines;
+}
+
+}  // namespace slotlab::compare

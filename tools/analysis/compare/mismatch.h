@@ -1,0 +1,48 @@
+// Finds and names the values in which two records of one run differ.
+#pragma once
+
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "tools/analysis/compare/test_run.h"
+
+namespace slotlab::compare {
+
+// The texts are untrusted.
+struct Mismatch {
+  std::size_t event = 0;  // 0 denotes the initial state
+  std::string event_kind = {}, node = {}, field = {};
+  std::string old_value = {}, new_value = {};
+  bool ends_run = false;  // nothing later can be compared
+
+  // Returns the kind of field: "epoch", "open-slot", "nodes-conf", "routing", "crash" and so on.
+  std::string subject() const;
+  // Returns "cluster-setslot/nodes-conf". The name of a reply that the comparison has requested,
+  // such as "cluster-shards", has no event.
+  std::string name() const;
+  auto members() {
+    return std::tie(event, event_kind, node, field, old_value, new_value, ends_run);
+  }
+};
+
+struct RunComparison {
+  std::vector<Mismatch> mismatches = {};  // the first of each field, by ascending event
+  std::string lost = {};                  // why both sides ended early, or ""
+  std::size_t events = 0;                 // that were compared
+  auto members() { return std::tie(mismatches, lost, events); }
+};
+
+RunComparison compare_records(const Record& old_record, const Record& new_record);
+
+// Returns the server functions that the model cites for such an event and field, as `binary` names
+// them. The first is the most likely cause.
+std::vector<std::string> list_server_functions(const Mismatch& mismatch,
+                                               const cluster::ServerBinary& binary);
+
+// Returns up to four lines that the node has logged during the event in `record`, but not in
+// `other`, without their timestamps.
+std::vector<std::string> list_own_log_lines(const Mismatch& mismatch, const Record& record,
+                                            const Record& other);
+
+}  // namespace slotlab::compare

@@ -1,0 +1,97 @@
+#include "tools/analysis/compare/name_map.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "sim/base/assert.h"
+#include "sim/base/text.h"
+
+namespace slotlab::compare {
+namespace {
+
+constexpr std::string_view kIp = "127.0.0.1";
+
+}  // namespace
+
+void NameMap::add(const std::string& name, const std::string& id, std::uint16_t port) {
+  nodes_.push_back({.name = name, .id = id, .port = port});
+  ids_.emplace_back(id, name);
+}
+
+void NameMap::change_id(const std::string& name, const std::string& new_id) {
+  const auto node = std::find_if(nodes_.begin(), nodes_.end(),
+                                 [&](const Node& entry) { return entry.name == name; });
+  SIM_ASSERT(node != nodes_.end());
+  for (auto& [id, alias] : ids_) {
+    if (id == node->id) alias = name + ".old";
+  }
+  node->id = new_id;
+  ids_.emplace_back(new_id, name);
+}
+
+const NameMap::Node* NameMap::find(std::string_view name) const {
+  const auto it = std::find_if(nodes_.begin(), nodes_.end(),
+                               [&](const Node& node) { return node.name == name; });
+  return it == nodes_.end() ? nullptr : &*it;
+}
+
+std::string NameMap::intern_job(const std::string& name) {
+  auto it = std::find(jobs_.begin(), jobs_.end(), name);
+  if (it == jobs_.end()) it = jobs_.insert(it, name);
+  return fmt::format("#{}", it - jobs_.begin() + 1);
+}
+
+std::string NameMap::expand(const std::string& arg) const {
+  for (const auto& [name, id] : tasks_) {
+    if (name == arg) return id;
+  }
+  if (arg.size() < 2 || (arg[0] != '@' && arg[0] != '%')) return arg;
+  const std::size_t dot = arg.find('.');
+  const std::string_view name(arg.data() + 1, std::min(dot, arg.size()) - 1);
+  const Node* node = find(name);
+  const std::string_view suffix = dot == std::string::npos ? "" : std::string_view(arg).substr(dot);
+  if (node == nullptr) return arg;
+  if (arg[0] == '@') return suffix.empty() ? node->id : arg;
+  if (suffix.empty()) return fmt::format("{}:{}", kIp, node->port);
+  if (suffix == ".ip") return std::string(kIp);
+  if (suffix == ".port") return std::to_string(node->port);
+  return arg;
+}
+
+std::string NameMap::normalize(std::string text) const {
+  for (const auto& [name, id] : tasks_) replace_all(text, id, name);
+  for (const auto& [id, alias] : ids_) replace_all(text, id, "@" + alias);
+  for (const Node& node : nodes_) {
+    const std::string address = fmt::format("{}:{}", kIp, node.port);
+    replace_all(text, fmt::format("{}@{}", address, node.port + 10000), "%" + node.name);
+    replace_all(text, address, "%" + node.name);
+  }
+  return text;
+}
+
+Json NameMap::normalize(const Json& reply) const {
+  if (reply.is_string()) return normalize(reply.get<std::string>());
+  Json out = reply;
+  if (reply.is_structured()) {
+    for (auto& [key, item] : out.items()) {
+      if (key != "type") item = normalize(item);
+    }
+  }
+  return out;
+}
+
+std::string NameMap::find_name(std::string_view id) const {
+  for (const auto& [known_id, alias] : ids_) {
+    if (known_id == id) return alias;
+  }
+  return "?" + std::string(id.substr(0, 6));
+}
+
+const std::string& NameMap::find_id(std::string_view name) const {
+  const Node* node = find(name);
+  SIM_ASSERT(node != nullptr, std::string(name));
+  return node->id;
+}
+
+}  // namespace slotlab::compare

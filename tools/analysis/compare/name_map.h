@@ -1,0 +1,49 @@
+// Maps transcript placeholders to values that vary between runs. @B is the ID of node B, %B is its
+// ip:port address, and %B.ip and %B.port are the parts of that address. After a hard reset, @B is
+// the new ID and @B.old is the previous one.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "tools/analysis/compare/json.h"
+
+namespace slotlab::compare {
+
+class NameMap {
+ public:
+  void add(const std::string& name, const std::string& id, std::uint16_t port);
+  // Records a node's new ID after a hard reset.
+  void change_id(const std::string& name, const std::string& new_id);
+
+  // Registers `name`, such as "#T1", as the placeholder for an atomic slot migration task ID.
+  void add_task(const std::string& name, const std::string& id) { tasks_.emplace_back(name, id); }
+  // Returns the placeholder for a migration job: "#1", "#2" and so on, in order of first use.
+  std::string intern_job(const std::string& name);
+
+  // Returns the value of a placeholder. Other command arguments are returned unchanged.
+  std::string expand(const std::string& arg) const;
+  // Replaces IDs and addresses with their placeholders.
+  std::string normalize(std::string text) const;
+  Json normalize(const Json& reply) const;  // applies to every string in the reply
+  // Returns the name for a node ID: "A", "A.old", or "?abcdef" (an ID prefix) if it is unknown.
+  std::string find_name(std::string_view id) const;
+  // Returns the node's current ID. REQUIRES: the name was added.
+  const std::string& find_id(std::string_view name) const;
+
+ private:
+  struct Node {
+    std::string name, id;
+    std::uint16_t port = 0;
+  };
+  const Node* find(std::string_view name) const;
+  std::vector<Node> nodes_;
+  std::vector<std::pair<std::string, std::string>> tasks_;
+  std::vector<std::string> jobs_;
+  std::vector<std::pair<std::string, std::string>> ids_;  // (ID, name), including former IDs
+};
+
+}  // namespace slotlab::compare

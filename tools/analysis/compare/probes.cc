@@ -1,0 +1,153 @@
+#include "tools/analysis/compare/probes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "models/protocol/rules.h"
+#include "models/scenario/build.h"
+#include "sim/os/pinned_workers.h"
+#include "tools/analysis/compare/event_script.h"
+#include "tools/analysis/compare/probe_table.h"
+#include "tools/analysis/replay/replay.h"
+
+namespace slotlab::compare {
+namespace {
+
+using protocol::RuleSet;
+
+class DialectProber {
+ public:
+  DialectProber(const cluster::ServerBinary& binary, const std::atomic<bool>* interrupt)
+      : binary_(binary),
+        interrupt_(interrupt),
+        table_(protocol::find_dialect(binary.dialect)->rules),
+        rules_(table_) {
+    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+      result_.rules.push_back({.rule = static_cast<protocol::Rule>(i), .in_table = table_[i]});
+    }
+  }
+
+  // Takes the rules from another binary. Only those in `suspects` remain to be measured.
+  void inherit(const MeasuredDialect& other, const std::set<protocol::Rule>& suspects) {
+    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+      const RuleMeasurement& known = other.rules[i];
+      if (known.evidence != RuleEvidence::measured) continue;
+      rules_[i] = known.enabled;
+      if (known.is_decided_by_count || suspects.contains(known.rule)) continue;
+      result_.rules[i].evidence = RuleEvidence::measured;
+    }
+  }
+
+  // A probe can fail, or have no effect, because another rule is still wrong. It is repeated when
+  // that may have changed. This ends, because a measured rule is not probed again.
+  MeasuredDialect run() {
+    const std::vector<Probe> probes = list_probes();
+    for (std::optional<RuleSet> previous; previous != rules_;) {
+      previous = rules_;
+      for (const Probe& probe : probes) {
+        RuleMeasurement& measurement = result_.rules[static_cast<std::size_t>(probe.rule)];
+        if (measurement.evidence != RuleEvidence::measured) measure(probe, measurement);
+      }
+    }
+    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) result_.rules[i].enabled = rules_[i];
+    result_.name = format_name(rules_);
+    return result_;
+  }
+
+ private:
+  std::string format_name(const RuleSet& rules) const {
+    std::string name = binary_.dialect;
+    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+      if (rules[i] == table_[i]) continue;
+      name += fmt::format("{}{}", rules[i] ? '+' : '-', rule_name(static_cast<protocol::Rule>(i)));
+    }
+    return name;
+  }
+
+  replay::ReplayResult replay(const Probe& probe, const scenario::Scenario& scenario,
+                              const RuleSet& rules) {
+    const auto system = scenario::build(scenario, {.dialect = format_name(rules)}).system;
+    try {
+      return replay::replay_on_servers(scenario, *system,
+                                       resolve_script(split_script(probe.events), system), binary_,
+                                       {.interrupt = interrupt_, .cache = &cache_});
+    } catch (const InputError& error) {  // an old server lacks one of the scenario's options
+      return {.reason = error.what()};
+    }
+  }
+
+  // A replay ignores surplus heartbeats and timers that the model lacks. If both runs agree with
+  // the binary, the one with more packets and events therefore describes it.
+  static std::size_t count_evidence(const replay::ReplayResult& replay) {
+    const bool agrees = replay.status == replay::ReplayStatus::confirmed;
+    return agrees ? 1 + replay.packets + replay.run_length : 0;
+  }
+
+  void measure(const Probe& probe, RuleMeasurement& measurement) {
+    const auto position = static_cast<std::size_t>(probe.rule);
+    RuleSet on = rules_, off = rules_;
+    on[position] = true;
+    off[position] = false;
+    if (probe.implies) on[static_cast<std::size_t>(*probe.implies)] = true;
+    const scenario::Scenario scenario =
+        add_script_commands(load_script_cluster(probe.scenario), split_script(probe.events));
+    const replay::ReplayResult with = replay(probe, scenario, on);
+    const replay::ReplayResult without = replay(probe, scenario, off);
+    // An inconclusive replay does not refute its run.
+    const auto is_open = [](const replay::ReplayResult& each) {
+      return each.status == replay::ReplayStatus::inconclusive;
+    };
+    const std::size_t for_on = count_evidence(with), for_off = count_evidence(without);
+    measurement.problem.clear();
+    if (is_open(with) || is_open(without) || for_on + for_off == 0) {
+      const replay::Difference& found = (rules_[position] ? with : without).difference;
+      measurement.evidence = RuleEvidence::undecided;
+      measurement.problem = is_open(with) ? with.reason : without.reason;
+      if (!measurement.problem.empty()) return;
+      measurement.problem = fmt::format("node {}, {}: {} in the model, {} on the server",
+                                        found.node, found.field, found.model, found.server);
+    } else if (for_on == for_off) {
+      measurement.evidence = RuleEvidence::no_effect;
+    } else {
+      measurement.evidence = RuleEvidence::measured;
+      measurement.is_decided_by_count = for_on > 0 && for_off > 0;
+      rules_ = for_on > for_off ? on : off;
+    }
+  }
+
+  const cluster::ServerBinary& binary_;
+  const std::atomic<bool>* interrupt_;
+  const RuleSet table_;
+  RuleSet rules_;  // the table, corrected by the probes so far
+  MeasuredDialect result_;
+  replay::ServerCache cache_;
+};
+
+}  // namespace
+
+std::size_t MeasuredDialect::count(RuleEvidence evidence) const {
+  return static_cast<std::size_t>(std::ranges::count(rules, evidence, &RuleMeasurement::evidence));
+}
+
+MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
+                                const std::atomic<bool>* interrupt) {
+  MeasuredDialect result;
+  os::run_pinned_workers(1, [&](unsigned) { result = DialectProber(binary, interrupt).run(); });
+  return result;
+}
+
+MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const MeasuredDialect& other,
+                                  const std::set<protocol::Rule>& suspects,
+                                  const std::atomic<bool>* interrupt) {
+  MeasuredDialect result;
+  os::run_pinned_workers(1, [&](unsigned) {
+    DialectProber prober(binary, interrupt);
+    prober.inherit(other, suspects);
+    result = prober.run();
+  });
+  return result;
+}
+
+}  // namespace slotlab::compare

@@ -1,0 +1,54 @@
+// Measures the version rules of a server binary. Each probe runs in the model with its rule on and
+// off, and both runs are replayed on the binary. See docs/internals/conformance.md.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "models/protocol/dialect.h"
+#include "tools/cluster/process/server_binary.h"
+
+namespace slotlab::compare {
+
+// How the value of a rule is known. Unless it is measured, it is assumed from the version.
+enum class RuleEvidence : std::uint8_t {
+  measured,
+  no_probe,
+  no_effect,  // both runs agree with the binary, whose other rules hide this one
+  undecided,  // neither run agrees with the binary
+};
+
+struct RuleMeasurement {
+  protocol::Rule rule;
+  bool enabled = false;
+  bool in_table = false;  // the value that the built-in table has for the binary's version
+  RuleEvidence evidence = RuleEvidence::no_probe;
+  std::string problem = {};  // if undecided: why the run with the table's value fails; untrusted
+  bool is_decided_by_count = false;  // both runs agree with the binary, but one has more packets
+};
+
+struct MeasuredDialect {
+  // The binary's version, with a switch for each rule that differs from the table:
+  // "redis-7.2.9-failover-moves-slots". The version still selects commands and error texts.
+  std::string name;
+  std::vector<RuleMeasurement> rules;  // indexed by protocol::Rule
+
+  std::size_t count(RuleEvidence evidence) const;
+};
+
+// The result is deterministic, and takes a few CPU seconds. After an interrupt, the remaining rules
+// are undecided.
+// ERRORS: throws InputError if the binary cannot be simulated.
+MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
+                                const std::atomic<bool>* interrupt = nullptr);
+
+// Like measure_dialect(), but faster. It skips the probes that decided the rules of `other`.
+// REQUIRES: unless its rule is in `suspects`, each probe agrees with `binary` in that dialect.
+MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const MeasuredDialect& other,
+                                  const std::set<protocol::Rule>& suspects,
+                                  const std::atomic<bool>* interrupt = nullptr);
+
+}  // namespace slotlab::compare

@@ -1,0 +1,326 @@
+// Runs of the model: their execution on each kind of side, and their shrinking.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+#include <typeinfo>
+#include <utility>
+
+#include "models/node/persistence/nodes_format.h"
+#include "models/protocol/packet.h"
+#include "models/scenario/build.h"
+#include "sim/base/text.h"
+#include "sim/drive/run.h"
+#include "sim/explain/shrink.h"
+#include "sim/os/clock.h"
+#include "sim/statespace/system_space.h"
+#include "tools/analysis/check/make_trace.h"
+#include "tools/analysis/compare/test_run.h"
+#include "tools/analysis/compare/walk_generator.h"
+#include "tools/analysis/replay/observer.h"
+
+namespace slotlab::compare {
+namespace {
+
+using replay::Activation;
+
+bool is_command_event(const sim::EventId& id) {
+  const bool is_step = id.kind == sim::EventKind::step || id.kind == sim::EventKind::drop_reply;
+  return is_step && !id.peer.empty();
+}
+
+std::string classify_label(const sim::EventLabel& label) {
+  const sim::EventId& id = label.id;
+  const std::vector<std::string_view> words = split_whitespace(label.description);
+  if (is_command_event(id) && !words.empty() && to_upper(words[0]) == words[0]) {
+    return classify_command({words.begin(), words.end()});
+  }
+  if (id.kind == sim::EventKind::crash || id.kind == sim::EventKind::restart) return "restart";
+  if (id.args.empty()) return "network";
+  std::string kind = to_lower(id.args.front());
+  std::ranges::replace(kind, '_', '-');
+  if (kind == "ping" || kind == "pong" || kind.starts_with("heartbeat")) return "heartbeat";
+  if (kind == "status" || kind == "error" || kind == "select") return "migrate";
+  if (kind == "full-sync" || kind == "load-snapshot" || kind.starts_with("sync-")) return "sync";
+  for (const char* family : {"suspect", "election", "job", "restore"}) {
+    if (kind.starts_with(family)) return family;
+  }
+  return kind.starts_with("migrate-") && kind != "migrate-replica" ? "migrate" : kind;
+}
+
+RecordedEvent record_label(const sim::EventLabel& label) {
+  std::string text = label.text();
+  // The operator of a script is named after its receiver.
+  if (text.starts_with("to-")) text.replace(0, text.find(' '), "client");
+  return {text, classify_label(label)};
+}
+
+void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::size_t event,
+                        replay::ObservationLog& log) {
+  const node::NodeState& state = model.state(id);
+  const node::NodeSettings& settings = model.settings(id);
+  const auto name_of = [&](const std::string& node_id) {
+    const protocol::NodeId known = settings.directory.by_id(node_id);
+    return known == protocol::kNoNode ? node_id : settings.directory[known].name;
+  };
+  replay::Fields fields = replay::describe_node_table(
+      protocol::parse_nodes_text(node::format_nodes(state.config, settings), "model").nodes,
+      name_of);
+  fields["current epoch"] = std::to_string(state.config.current_epoch);
+  fields["cluster state"] = state.memory.state_ok ? "ok" : "fail";
+  for (const node::Keys& slot : state.keys) {
+    for (const auto& [key, value] : slot) {
+      fields["key " + key] =
+          fmt::format("\"{}\"{}", value, state.expires.contains(key) ? " with an expiry" : "");
+    }
+  }
+  log.update(event, model.name(id), "state", std::move(fields));
+  log.update(event, model.name(id), "file",
+             replay::describe_nodes_conf(node::format_nodes_conf(state.synced, settings),
+                                         "nodes.conf: ", name_of));
+}
+
+void observe_model_outputs(const replay::ModelRun& model, const Activation& activation,
+                           std::size_t event, replay::ObservationLog& log) {
+  replay::Fields fields;
+  for (const sim::Output& output : activation.outputs) {
+    const auto* reply = replay::message_as<protocol::ReplyMessage>(output.message);
+    // The texts of INFO and CLUSTER NODES differ in ways that the state does not.
+    if (reply != nullptr && reply->reply.text.find('\n') != std::string::npos) continue;
+    const bool is_packet = replay::message_as<protocol::Packet>(output.message) != nullptr;
+    std::string& text =
+        fields[reply != nullptr ? "reply"
+                                : fmt::format("{} to {}", is_packet ? "packet" : "message",
+                                              model.name(output.to))];
+    text += text.empty() ? "" : "; ";
+    text += model.world().process(activation.node).describe_message(*output.message);
+  }
+  for (const auto& [field, value] : fields) {
+    log.add({event, model.name(activation.node), field, value});
+  }
+}
+
+// Returns one character per member, which tells whether it has changed.
+template <class State>
+std::string mark_changes(const State& before, const State& after) {
+  const auto left = before.members(), right = after.members();
+  return [&]<std::size_t... Index>(std::index_sequence<Index...>) {
+    return std::string{(std::get<Index>(left) == std::get<Index>(right) ? '.' : 'x')...};
+  }(std::make_index_sequence<std::tuple_size_v<decltype(left)>>());
+}
+
+std::string classify_message(const sim::MessagePtr& message) {
+  if (message == nullptr) return {};
+  if (const auto* packet = replay::message_as<protocol::Packet>(message)) {
+    return std::string(protocol::packet_name(packet->header.type));
+  }
+  if (const auto* command = replay::message_as<protocol::Command>(message)) {
+    return classify_command(command->args);
+  }
+  const sim::Message& object = *message;
+  return typeid(object).name();
+}
+
+}  // namespace
+
+std::string classify_command(const std::vector<std::string>& words) {
+  const std::string name = to_lower(words.front());
+  if (name == "cluster" && words.size() > 1) return name + "-" + to_lower(words[1]);
+  if (name.starts_with("restore")) return "restore";
+  return name == "migrate" ? name : "command";
+}
+
+ReplayedRun::ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
+                         EventScript script)
+    : TestRun(std::move(run_name), std::move(run_dialect)),
+      scenario_(add_script_commands(std::move(cluster), script)),
+      script_(std::move(script)),
+      system_(scenario::build(scenario_, {.dialect = dialect}).system),
+      actions_(resolve_script(script_, system_)) {}
+
+ReplayedRun::ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect)
+    : TestRun(fmt::format("walk/{}", walk_seed), run_dialect) {
+  Walk walk = generate_walk(walk_seed, dialect, kWalkEvents);
+  scenario_ = *std::move(walk.target.scenario);
+  system_ = walk.target.system;
+  actions_ = std::move(walk.actions);
+}
+
+Record ReplayedRun::execute(const cluster::ServerBinary& binary, const Execution& execution,
+                            ClusterCache& cache) const {
+  replay::ReplayOptions options{.seed = execution.seed,
+                                .interrupt = execution.interrupt,
+                                .observes = execution.observes,
+                                .last_event = execution.last_event,
+                                .cache = &cache.replayed};
+  if (execution.on_stop) {
+    options.stop_at = std::max<std::size_t>(execution.last_event, 1);
+    options.last_event = *options.stop_at;
+    options.on_stop = [&](const sim::EventLabel& label, const auto& targets) {
+      execution.on_stop(record_label(label).text, targets);
+    };
+  }
+  replay::ReplayResult result;
+  try {
+    result = replay::replay_on_servers(scenario_, *system_, actions_, binary, options);
+  } catch (const sim::process::SimulationError&) {
+    throw;
+  } catch (const InputError& error) {  // the server does not start
+    result.reason = error.what();
+  }
+  if (execution.interrupt != nullptr && *execution.interrupt) throw os::Interrupted();
+  Record record{.observations = std::move(result.observations), .logs = std::move(result.logs)};
+  for (const sim::EventLabel& label : result.labels) record.events.push_back(record_label(label));
+  const replay::Difference& found = result.difference;
+  if (result.status == replay::ReplayStatus::diverged) {
+    record.end = {result.event, found.node, found.field, found.server};
+    record.expected = found.model;
+  } else if (result.status == replay::ReplayStatus::inconclusive) {
+    record.end = {result.event, "", kImpossibleField, result.reason};
+    record.expected = "continues";
+  }
+  return record;
+}
+
+Record ReplayedRun::execute_model(const std::string& model_dialect,
+                                  const Execution& execution) const {
+  sim::World original(system_);
+  replay::ModelRun model(*scenario::build(scenario_, {.dialect = model_dialect}).system);
+  replay::ObservationLog log;
+  Record record;
+  for (const sim::ActorId id : model.nodes()) observe_model_node(model, id, 0, log);
+  for (const sim::Action action : actions_) {
+    if (record.events.size() == execution.last_event) break;
+    const sim::EventLabel label = original.describe(action);
+    original.take(action, sim::TraceLevel::none);
+    record.events.push_back(record_label(label));
+    const std::size_t event = record.events.size();
+    std::vector<sim::Action> enabled = model.world().enabled_actions();
+    std::ranges::stable_partition(enabled, [&](sim::Action each) { return each == action; });
+    const auto same = std::ranges::find_if(
+        enabled, [&](sim::Action each) { return model.world().identify(each) == label.id; });
+    if (same == enabled.end()) {
+      record.end = {event, "", kImpossibleField, "this event cannot happen"};
+      record.expected = "continues";
+      break;
+    }
+    for (const Activation& activation : model.take(*same)) {
+      observe_model_outputs(model, activation, event, log);
+      if (activation.before == activation.after) continue;
+      observe_model_node(model, activation.node, event, log);
+    }
+  }
+  record.observations = log.take();
+  return record;
+}
+
+TestRunPtr ReplayedRun::shrink(std::size_t event,
+                               const std::function<bool(const TestRun&)>& accept) const {
+  auto best = std::make_shared<ReplayedRun>(*this);
+  if (event < actions_.size()) {
+    best->actions_.resize(event);
+    if (!accept(*best)) best->actions_ = actions_;  // the clocks depend on the later events
+  }
+  if (best->actions_.empty()) return best;
+  // Most candidates lose the last event, which is cheaper to see than a replay.
+  const auto describe_actions = [](const ReplayedRun& run) {
+    std::vector<std::string> kinds;
+    sim::World world(run.system_);
+    for (const sim::Action action : run.actions_) {
+      const sim::EventLabel label = world.describe(action);
+      kinds.push_back(label.from + " " + label.to + " " + classify_label(label));
+      world.take(action, sim::TraceLevel::none);
+    }
+    return kinds;
+  };
+  const std::string last_kind = describe_actions(*best).back();
+  std::set<std::vector<std::string>> tried;
+  const auto try_run = [&](ReplayedRun candidate) {
+    std::vector<std::string> kinds = describe_actions(candidate);
+    while (!kinds.empty() && kinds.back() != last_kind) kinds.pop_back();
+    candidate.actions_.resize(kinds.size());
+    if (kinds.empty() || kinds.size() >= best->actions_.size() || !tried.insert(kinds).second ||
+        !accept(candidate)) {
+      return false;
+    }
+    best = std::make_shared<ReplayedRun>(std::move(candidate));
+    return true;
+  };
+  // An operator cannot skip a command, so these are removed from the script.
+  scenario::Scenario cluster = scenario_;
+  cluster.operators.clear();
+  EventScript script = script_;
+  const auto try_script = [&](const EventScript& fewer) {
+    return try_run(ReplayedRun(name, dialect, cluster, fewer));
+  };
+  const auto count_actions = [&](const EventScript& part) {
+    return ReplayedRun(name, dialect, cluster, part).actions_.size();
+  };
+  while (!script.empty() &&
+         count_actions({script.begin(), script.end() - 1}) >= best->actions_.size()) {
+    script.pop_back();
+  }
+  remove_items(script, try_script);
+  // Every run violates this invariant, so only `accept` decides.
+  const ReplayedRun start = *best;
+  const sim::SystemSpace space(
+      start.system_,
+      {{.name = "false", .holds = [](const sim::SystemView&) { return false; }, .then = {}}},
+      {.drop_inert = false});
+  const auto try_actions = [&](const sim::Run& run) {
+    ReplayedRun candidate = start;
+    candidate.actions_ = run.actions;
+    return try_run(std::move(candidate));
+  };
+  sim::shrink(space, {.actions = start.actions_},
+              {.system = start.system_.get(), .accept = try_actions});
+  return best;
+}
+
+std::vector<std::size_t> ReplayedRun::list_idle_events() const {
+  replay::ModelRun model(*system_);
+  std::vector<std::size_t> idle;
+  for (std::size_t i = 0; i < actions_.size(); ++i) {
+    const bool is_command = is_command_event(model.world().identify(actions_[i]));
+    const auto is_idle = [](const Activation& each) {
+      return each.before == each.after && each.outputs.size() <= 1;
+    };
+    if (std::ranges::all_of(model.take(actions_[i]), is_idle) && is_command) idle.push_back(i + 1);
+  }
+  return idle;
+}
+
+std::string ReplayedRun::format_trace() const {
+  if (scenario_.checks.empty()) return {};
+  sim::Trace trace = make_empty_trace(make_target(scenario_, dialect, SearchKind::full), "random");
+  sim::World world(system_);
+  for (const sim::RunStep& step : sim::execute_actions(world, actions_)) {
+    trace.events.push_back(sim::make_trace_event(step.event.label));
+  }
+  return sim::format_trace(trace);
+}
+
+std::set<std::string> ReplayedRun::list_transitions() const {
+  replay::ModelRun model(*system_);
+  std::set<std::string> transitions;
+  for (const sim::Action action : actions_) {
+    for (const Activation& each : model.take(action)) {
+      const node::NodeState &before = each.before, &after = each.after;
+      std::string text = fmt::format(
+          "{} {} {} {} {}{}", static_cast<int>(each.kind),
+          static_cast<int>(node::step_kind(each.step)), classify_message(each.message),
+          before.config.nodes.at(before.config.me).replica,
+          mark_changes(before.config, after.config), mark_changes(before.memory, after.memory));
+      text += mark_changes(before, after);
+      std::set<std::string> outputs;
+      for (const sim::Output& output : each.outputs) {
+        outputs.insert(classify_message(output.message));
+      }
+      for (const std::string& output : outputs) text += " " + output;
+      transitions.insert(std::move(text));
+    }
+  }
+  return transitions;
+}
+
+}  // namespace slotlab::compare

@@ -1,0 +1,377 @@
+#include "tools/analysis/compare/runner.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "models/protocol/key_slot.h"
+#include "sim/base/input_error.h"
+#include "sim/base/text.h"
+#include "tools/analysis/compare/migration_steps.h"
+#include "tools/analysis/compare/view_json.h"
+
+namespace slotlab::compare {
+namespace {
+
+// Delays that occur naturally in real time. Commands are a few milliseconds apart, so only messages
+// that a node sends immediately arrive between them.
+constexpr sim::Duration kCommandInterval = sim::milliseconds(3);
+constexpr sim::Duration kRestartDelay = sim::milliseconds(20);
+constexpr sim::Duration kPollLatency = sim::milliseconds(50);
+constexpr sim::Duration kDeferredReplyTimeout = sim::seconds(40);
+
+bool is_cluster_command(const std::vector<std::string>& args) {
+  return !args.empty() && equals_ignore_case(args[0], "CLUSTER");
+}
+
+bool is_hard_reset(const std::vector<std::string>& args) {
+  return args.size() >= 3 && is_cluster_command(args) && equals_ignore_case(args[1], "RESET") &&
+         equals_ignore_case(args[2], "HARD");
+}
+
+class TranscriptRunner {
+ public:
+  TranscriptRunner(const Transcript& transcript, cluster::Cluster& cluster)
+      : transcript_(transcript), cluster_(cluster) {
+    for (const cluster::Endpoint& node : cluster.endpoints()) {
+      names_.add(node.name, transcript.cluster.node(node.name)->id->value, node.port);
+    }
+    if (auto* model = dynamic_cast<cluster::SimulatedCluster*>(&cluster)) {
+      migration_.emplace(*model, names_);
+    }
+  }
+
+  RunOutput run(const StepListener& on_step) {
+    for (const Step& step : transcript_.steps) {
+      output_.steps.push_back(std::visit(
+          [this](const auto& action) -> Json { return this->execute(action); }, step.action));
+      if ((on_step && !on_step(output_, names_)) || output_.wait_error) return output_;
+    }
+    execute(WaitStep{});  // waits for convergence
+    if (!output_.wait_error) output_.final_views = collect_views(transcript_.cluster.node_names());
+    return output_;
+  }
+
+ private:
+  Json execute(const CommandStep& step) {
+    protocol::Args args;
+    for (const std::string& arg : step.args) args.push_back(names_.expand(arg));
+    const auto unused = static_cast<std::uint32_t>(connections_.size());
+    const std::uint32_t connection = connections_.emplace(step.connection, unused).first->second;
+    if (!step.task.empty() || step.record == RecordMode::status) require_model();
+    Json result;
+    if (!step.deferred_name.empty()) {
+      deferred_[step.deferred_name] = cluster_.send_async(step.node, std::move(args), connection);
+    } else if (const auto reply = cluster_.send(step.node, std::move(args), connection)) {
+      result = record_reply(step, *reply);
+    } else {
+      result = {{"type", "none"}};
+    }
+    cluster_.advance(kCommandInterval);
+    return result;
+  }
+
+  Json execute(const WaitStep& step) {
+    const sim::Duration limit = sim::seconds(step.timeout_s);
+    const std::string elapsed = fmt::format("{} s of virtual time", step.timeout_s);
+    if (step.condition.kind == Condition::Kind::converged) {
+      if (!cluster_.wait_until_stable(limit)) output_.wait_error = "not converged after " + elapsed;
+    } else if (cluster_.advance(limit, [&] { return is_satisfied(step.condition); })) {
+      cluster_.advance(kPollLatency);
+      // The recorder numbered the jobs that it saw while polling.
+      if (step.condition.kind == Condition::Kind::job_is) {
+        require_model().query_jobs(step.condition.node);
+      }
+    } else {
+      output_.wait_error = "timed out after " + elapsed;
+    }
+    return nullptr;
+  }
+
+  Json execute(const sim::Fault& fault) {
+    cluster_.inject(fault);
+    if (fault.kind == sim::FaultKind::crash && fault.recovery) cluster_.advance(kRestartDelay);
+    return nullptr;
+  }
+
+  Json execute(const HandoffStep& step) {
+    require_model().run_until_handoff(step.source);
+    return execute(step.fault);
+  }
+
+  Json execute(const SleepStep& step) {
+    cluster_.advance(sim::milliseconds(step.ms));
+    return nullptr;
+  }
+
+  Json execute(const HoldStep& step) {
+    require_model().hold(step);
+    return nullptr;
+  }
+
+  // Returns null if the reply has not arrived.
+  Json execute(const DeferredReplyStep& step) {
+    const auto call = deferred_.find(step.name);
+    if (call == deferred_.end()) return nullptr;
+    const auto is_complete = [&] { return cluster_.poll(call->second).complete; };
+    if (!step.reply.is_null() && !is_complete())
+      cluster_.advance(kDeferredReplyTimeout, is_complete);
+    const auto response = cluster_.poll(call->second).reply;
+    return response ? names_.normalize(reply_to_json(*response)) : Json(nullptr);
+  }
+
+  Json execute(const ViewStep& step) { return collect_views(step.nodes); }
+  Json execute(const StoredKeysStep& step) { return require_model().find_stored_keys(step); }
+
+  // Registers the IDs that a command has created, and returns its reply in transcript format.
+  Json record_reply(const CommandStep& step, const protocol::Reply& reply) {
+    if (step.record == RecordMode::jobs && !reply.is_error()) {
+      return {{"type", "array"}, {"value", require_model().make_jobs_json(reply)}};
+    }
+    if (!step.task.empty()) names_.add_task(step.task, reply.text);
+    if (is_hard_reset(step.args) && !reply.is_error()) {
+      const properties::NodeSnapshot node = cluster_.snapshot_node(step.node);
+      if (node.view) names_.change_id(step.node, node.view->myself().id);
+    }
+    return reduce_reply(names_.normalize(reply_to_json(reply)), step.record);
+  }
+
+  Json collect_views(const std::vector<std::string>& nodes) {
+    Json views = Json::object();
+    for (const std::string& name : nodes) {
+      const properties::NodeSnapshot node = cluster_.snapshot_node(name, transcript_.watched_slots);
+      Json& view = views[name] = make_view_json(node, names_);
+      if (node.status != sim::Status::up) continue;
+      if (transcript_.jobs) view["jobs"] = require_model().query_jobs(name);
+      if (!migration_) continue;
+      if (Json tasks = migration_->query_tasks(name); !tasks.empty()) view["tasks"] = tasks;
+    }
+    return views;
+  }
+
+  bool is_satisfied(const Condition& condition) {
+    using Kind = Condition::Kind;
+    const properties::NodeSnapshot node = cluster_.snapshot_node(condition.node);
+    if (node.status != sim::Status::up || !node.view) return false;
+    const properties::LocalView& view = *node.view;
+    switch (condition.kind) {
+      case Kind::is_master:
+        return view.myself().master;
+      case Kind::is_replica_of:
+        return view.myself().replica && view.myself().master_id == names_.find_id(condition.other);
+      case Kind::sees_fail:
+      case Kind::sees_ok: {
+        const protocol::NodeLine* other = view.find_node(names_.find_id(condition.other));
+        if (other == nullptr) return false;
+        return condition.kind == Kind::sees_fail ? other->fail : !other->fail && !other->pfail;
+      }
+      case Kind::sees_slot_at: {
+        const protocol::NodeLine* owner = view.find_owner(condition.slot);
+        return owner != nullptr && owner->id == names_.find_id(condition.other);
+      }
+      case Kind::is_ok:
+        return view.state_ok;
+      case Kind::is_down:
+        return !view.state_ok;
+      case Kind::in_sync:
+        return node.in_sync == true;
+      case Kind::job_is:
+      case Kind::task_is:
+      case Kind::task_retried:
+        return require_model().is_satisfied(condition);
+      case Kind::converged:
+        break;
+    }
+    SIM_ASSERT(false, "'converged' is not a per-node condition");
+  }
+
+  MigrationSteps& require_model() {
+    if (migration_) return *migration_;
+    throw InputError(
+        fmt::format("{}: atomic slot migration steps cannot run on a binary; compare with the "
+                    "recorded replies instead",
+                    transcript_.file));
+  }
+
+  const Transcript& transcript_;
+  cluster::Cluster& cluster_;
+  NameMap names_;
+  std::map<std::string, std::uint32_t> connections_;  // by their names in the transcript
+  std::map<std::string, cluster::CallId> deferred_;   // by name
+  std::optional<MigrationSteps> migration_;           // set if the cluster consists of model nodes
+  RunOutput output_;
+};
+
+struct RecordedResult {
+  Json operator()(const CommandStep& step) const {
+    return step.deferred_name.empty() ? reduce_reply(step.reply, step.record) : Json(nullptr);
+  }
+  Json operator()(const ViewStep& step) const { return step.views; }
+  Json operator()(const DeferredReplyStep& step) const { return step.reply; }
+  Json operator()(const StoredKeysStep& step) const { return step.found; }
+  template <class Other>  // steps without a result
+  Json operator()(const Other&) const {
+    return nullptr;
+  }
+};
+
+// Compares two values, ignoring the order of object keys.
+bool is_same_json(const Json& a, const Json& b) { return nlohmann::json(a) == nlohmann::json(b); }
+
+Json get_member(const Json& object, const std::string& key) {
+  return object.is_object() && object.contains(key) ? object[key] : Json(nullptr);
+}
+
+std::set<std::string> collect_keys(const Json& a, const Json& b) {
+  std::set<std::string> keys;
+  for (const Json* object : {&a, &b}) {
+    if (!object->is_object()) continue;
+    for (const auto& [key, value] : object->items()) keys.insert(key);
+  }
+  return keys;
+}
+
+// Reports each differing field separately, because whole views are too long to compare by eye.
+void compare_views(const Json& expected, const Json& got, Difference difference,
+                   std::vector<Difference>& out) {
+  for (const std::string& node : collect_keys(expected, got)) {
+    const Json expected_view = get_member(expected, node), actual_view = get_member(got, node);
+    for (const std::string& field : collect_keys(expected_view, actual_view)) {
+      difference.where = node + "." + field;
+      difference.expected = get_member(expected_view, field);
+      difference.got = get_member(actual_view, field);
+      if (!is_same_json(difference.expected, difference.got)) out.push_back(difference);
+    }
+  }
+}
+
+void compare_step(const Step& step, Difference difference, const Json& expected, const Json& got,
+                  std::vector<Difference>& out) {
+  if (is_same_json(expected, got)) return;
+  if (std::holds_alternative<ViewStep>(step.action)) {
+    compare_views(expected, got, std::move(difference), out);
+    return;
+  }
+  difference.where = "reply";
+  difference.expected = expected;
+  difference.got = got;
+  out.push_back(std::move(difference));
+}
+
+// Removes integers other than 0 and -1, because times and retry counts vary between runs.
+Json strip_numbers(Json reply) {
+  if (reply["type"] == "int" && reply.contains("value") && reply["value"] != 0 &&
+      reply["value"] != -1) {
+    reply.erase("value");
+  }
+  if (reply["type"] != "array") return reply;
+  for (Json& item : reply["value"]) item = strip_numbers(std::move(item));
+  return reply;
+}
+
+}  // namespace
+
+std::vector<protocol::SlotRange> find_referenced_slots(const Transcript& transcript) {
+  std::vector<protocol::SlotRange> slots;
+  const auto add = [&](protocol::Slot slot) { slots.push_back({slot, slot}); };
+  for (const protocol::Slot slot : transcript.watched_slots) add(slot);
+  for (const Step& step : transcript.steps) {
+    if (const auto* command = std::get_if<CommandStep>(&step.action)) {
+      // Any argument may be a slot or a key. Modelling an extra slot individually is safe.
+      for (const std::string& arg : command->args) {
+        if (const auto slot = protocol::parse_slot(arg)) add(*slot);
+        if (!is_cluster_command(command->args)) add(protocol::key_slot(arg));
+      }
+    } else if (const auto* wait = std::get_if<WaitStep>(&step.action)) {
+      const Condition::Kind kind = wait->condition.kind;
+      if (kind == Condition::Kind::sees_slot_at || kind == Condition::Kind::job_is) {
+        add(wait->condition.slot);
+      }
+    }
+  }
+  return slots;
+}
+
+Json reduce_reply(Json reply, RecordMode record) {
+  const bool array = reply["type"] == "array" && reply.contains("value");
+  if (record == RecordMode::type) return {{"type", reply["type"]}};
+  if (record == RecordMode::status) return strip_numbers(std::move(reply));
+  if (record == RecordMode::length && array) {
+    return {{"type", "array"}, {"length", reply["value"].size()}};
+  }
+  if (record == RecordMode::sorted && array) {
+    std::vector<Json> items(reply["value"].begin(), reply["value"].end());
+    std::sort(items.begin(), items.end(),
+              [](const Json& a, const Json& b) { return a.dump() < b.dump(); });
+    reply["value"] = items;
+  }
+  return reply;
+}
+
+std::unique_ptr<cluster::ProcessCluster> start_servers(
+    const Transcript& transcript, const cluster::ServerBinary& binary,
+    const sim::process::SimulationOptions& simulation) {
+  scenario::Scenario scenario = transcript.cluster;
+  // The transcripts were recorded with these settings.
+  scenario.servers.options = {{{"repl-ping-replica-period"}, "1"},
+                              {{"cluster-require-full-coverage"}, "yes"}};
+  std::ranges::copy(transcript.options, std::back_inserter(scenario.servers.options));
+  auto servers = std::make_unique<cluster::ProcessCluster>(
+      scenario,
+      cluster::ProcessClusterOptions{.binaries = {{"", binary}}, .simulation = simulation});
+  if (!servers->wait_until_stable(sim::seconds(40))) {
+    throw InputError(transcript.file + ": the servers did not converge within 40 s");
+  }
+  return servers;
+}
+
+RunOutput run_steps(const Transcript& transcript, cluster::Cluster& cluster,
+                    const StepListener& on_step) {
+  return TranscriptRunner(transcript, cluster).run(on_step);
+}
+
+RunOutput get_recorded_output(const Transcript& transcript) {
+  RunOutput output;
+  for (const Step& step : transcript.steps) {
+    output.steps.push_back(std::visit(RecordedResult{}, step.action));
+  }
+  output.final_views = transcript.final_views;
+  return output;
+}
+
+std::vector<Difference> find_differences(const Transcript& transcript, const RunOutput& expected,
+                                         const RunOutput& got) {
+  std::vector<Difference> out;
+  const auto make_difference = [&](std::size_t i) {
+    return Difference{.step = i + 1,
+                      .line = transcript.steps[i].line,
+                      .where = {},
+                      .script = transcript.steps[i].script,
+                      .expected = nullptr,
+                      .got = nullptr};
+  };
+  const std::size_t common_steps = std::min(expected.steps.size(), got.steps.size());
+  for (std::size_t i = 0; i < common_steps; ++i) {
+    compare_step(transcript.steps[i], make_difference(i), expected.steps[i], got.steps[i], out);
+  }
+  // Compare only whether a wait timed out: the message depends on the backend.
+  if (expected.wait_error.has_value() != got.wait_error.has_value()) {
+    const bool at_end = got.steps.size() == transcript.steps.size() && got.final_views.is_null();
+    const std::size_t last = common_steps == 0 ? 0 : common_steps - 1;
+    const bool in_wait =
+        common_steps > 0 && std::holds_alternative<WaitStep>(transcript.steps[last].action);
+    Difference difference = at_end && !in_wait ? Difference{} : make_difference(last);
+    difference.where = "wait";
+    difference.expected = expected.wait_error.value_or("condition met");
+    difference.got = got.wait_error.value_or("condition met");
+    out.push_back(std::move(difference));
+  }
+  if (!expected.final_views.is_null() && !got.final_views.is_null()) {
+    compare_views(expected.final_views, got.final_views, Difference{}, out);
+  }
+  return out;
+}
+
+}  // namespace slotlab::compare

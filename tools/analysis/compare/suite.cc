@@ -1,0 +1,217 @@
+#include "tools/analysis/compare/suite.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <numeric>
+#include <tuple>
+#include <utility>
+
+#include "models/protocol/server_text.h"
+#include "models/scenario/build.h"
+#include "sim/base/text.h"
+#include "tools/analysis/compare/json.h"
+
+namespace slotlab::compare {
+namespace {
+
+constexpr std::size_t kCandidateWalks = 20;
+constexpr std::size_t kSelectedWalks = 2;
+constexpr std::size_t kMaxRunsPerStart = 32;
+
+void describe_view(const scenario::ViewSpec& view, std::vector<std::string>& parts) {
+  const auto add_slots = [&](const auto& entries, const char* relation) {
+    for (const scenario::ViewSpec::SlotEntry& entry : entries) {
+      parts.push_back(fmt::format("has {} {} {}", protocol::format_slot_range(entry.slots.value),
+                                  relation, entry.node.empty() ? "no node" : entry.node));
+    }
+  };
+  const auto add_nodes = [&](const std::vector<std::string>& nodes, const char* text) {
+    if (!nodes.empty()) parts.push_back(fmt::format("{} {}", text, fmt::join(nodes, " ")));
+  };
+  add_slots(view.owners, "assigned to");
+  add_slots(view.migrating, "migrating to");
+  add_slots(view.importing, "importing from");
+  if (view.current_epoch) parts.push_back(fmt::format("current epoch {}", *view.current_epoch));
+  for (const auto& [node, epoch] : view.epochs) {
+    parts.push_back(fmt::format("has config epoch {} for {}", epoch, node));
+  }
+  for (const auto& [node, master] : view.replicas) {
+    parts.push_back(
+        fmt::format("takes {} for a replica of {}", node, master.empty() ? "no node" : master));
+  }
+  add_nodes(view.masters, "lists as master");
+  add_nodes(view.suspects, "suspects");
+  add_nodes(view.failed, "has flagged FAIL");
+  add_nodes(view.unknown, "does not know");
+}
+
+// Ignores the settings that only the model has.
+bool has_same_cluster(const TestRun& a, const TestRun& b) {
+  const auto describe = [](const scenario::Scenario& each) {
+    const scenario::ServerSpec& servers = each.servers;
+    return std::tie(each.nodes, each.views, servers.allow_replica_migration, servers.persist_keys,
+                    servers.reads_when_down, servers.node_timeout_ms, servers.options);
+  };
+  return describe(a.scenario()) == describe(b.scenario());
+}
+
+void insert_by_cluster(std::vector<TestRunPtr>& runs, TestRunPtr run) {
+  const auto similar = std::find_if(runs.rbegin(), runs.rend(), [&](const TestRunPtr& other) {
+    return has_same_cluster(*other, *run);
+  });
+  runs.insert(similar == runs.rend() ? runs.end() : similar.base(), std::move(run));
+}
+
+// The runs of a product's latest release serve all its releases. The others add to those.
+bool suits_dialect(const std::string& generated_for, const protocol::Dialect& dialect) {
+  using enum protocol::Release;
+  const protocol::Release release = protocol::find_dialect(generated_for)->release;
+  return release == dialect.release ||
+         release == (dialect.descends_from(valkey_8_0) ? valkey_9 : redis_8);
+}
+
+}  // namespace
+
+std::vector<std::vector<std::size_t>> group_by_cluster(std::span<const TestRunPtr> runs) {
+  std::vector<std::vector<std::size_t>> groups;
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    const auto group = std::ranges::find_if(groups, [&](const std::vector<std::size_t>& each) {
+      return each.size() < kMaxRunsPerStart && has_same_cluster(*runs[each.front()], *runs[i]);
+    });
+    (group == groups.end() ? groups.emplace_back() : *group).push_back(i);
+  }
+  return groups;
+}
+
+bool SuiteOptions::selects(const std::string& name) const {
+  return only.empty() || name == only || name.starts_with(only + "/");
+}
+
+std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options, const std::string& suffix) {
+  std::vector<TestRunPtr> runs;
+  for (const Probe& probe : list_probes()) {
+    const std::string name = fmt::format("probe/{}{}", rule_name(probe.rule), suffix);
+    if (!options.selects(name)) continue;
+    insert_by_cluster(runs, std::make_shared<ReplayedRun>(name, options.dialect,
+                                                          load_script_cluster(probe.scenario),
+                                                          split_script(probe.events)));
+  }
+  return runs;
+}
+
+scenario::Scenario load_directed_cluster(const std::string& yaml) {
+  constexpr std::uint8_t kMaxRepeats = 8;
+  scenario::Scenario cluster = load_script_cluster(yaml);
+  scenario::FaultSpec& crash = cluster.faults.emplace_back();
+  crash.any = true;
+  crash.max_count = kMaxRepeats;
+  cluster.servers.max_elections = kMaxRepeats;
+  cluster.servers.max_false_suspicions = kMaxRepeats;
+  cluster.servers.max_migrate_timeouts = kMaxRepeats;
+  return cluster;
+}
+
+std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options) {
+  std::vector<TestRunPtr> runs;
+  const auto add = [&](const std::string& group, const SuiteEntry& entry) {
+    const std::string name = group + "/" + entry.name;
+    if (!options.selects(name)) return;
+    insert_by_cluster(runs, std::make_shared<ReplayedRun>(name, options.dialect,
+                                                          load_directed_cluster(entry.cluster),
+                                                          split_script(entry.events)));
+  };
+  for (const SuiteEntry& entry : list_directed_runs()) add("directed", entry);
+  const protocol::Dialect dialect = *protocol::find_dialect(options.dialect);
+  const Json generated = Json::parse(read_generated_runs());
+  for (const Json& run : generated.at("runs")) {
+    const auto text = [&](const char* key) { return run.at(key).get<std::string>(); };
+    if (!suits_dialect(text("dialect"), dialect)) continue;
+    add("generated", {text("name"), text("cluster"), text("events")});
+  }
+  return runs;
+}
+
+std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options) {
+  std::vector<TestRunPtr> runs;
+  const auto add = [&](const std::string& group, Transcript transcript) {
+    const std::string name = group + "/" + transcript.name;
+    if (!options.selects(name)) return;
+    insert_by_cluster(runs, make_timed_run(name, options.dialect, std::move(transcript)));
+  };
+  const auto dialect = protocol::find_dialect(options.dialect);
+  const bool is_valkey_9 = dialect && dialect->descends_from(protocol::Release::valkey_9);
+  for (const SuiteEntry& entry : list_timed_runs()) {
+    if (entry.needs_valkey_9 && !is_valkey_9) continue;
+    if (options.has_only_binaries) add("timed", make_timed_transcript(entry));
+  }
+  if (!options.only.empty() && !options.only.starts_with("transcript")) return runs;
+  for (const char* text : list_builtin_transcripts()) {
+    add("transcript", parse_transcript(text, "built-in transcript"));
+  }
+  return runs;
+}
+
+std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
+                                        const std::vector<TestRunPtr>& others) {
+  if (options.only.starts_with("walk/")) {
+    const auto seed = read_number<std::uint64_t>(options.only.substr(5));
+    return seed ? std::vector{*seed} : std::vector<std::uint64_t>();
+  }
+  if (!options.selects("walk")) return {};
+  std::vector<std::uint64_t> seeds(options.walks.value_or(kCandidateWalks));
+  std::iota(seeds.begin(), seeds.end(), options.seed);
+  if (options.walks) return seeds;
+  std::map<std::uint64_t, std::set<std::string>> uncovered;
+  for (const std::uint64_t seed : std::exchange(seeds, {})) {
+    uncovered[seed] = ReplayedRun(seed, options.dialect).list_transitions();
+  }
+  const auto cover = [&](const std::set<std::string>& transitions) {
+    for (auto& entry : uncovered) {
+      std::erase_if(entry.second, [&](const auto& each) { return transitions.contains(each); });
+    }
+  };
+  for (const TestRunPtr& run : others) {
+    cover(dynamic_cast<const ReplayedRun&>(*run).list_transitions());
+  }
+  while (seeds.size() < kSelectedWalks) {
+    const auto best = uncovered.extract(std::ranges::max_element(
+        uncovered, {}, [](const auto& entry) { return entry.second.size(); }));
+    seeds.push_back(best.key());
+    cover(best.mapped());
+  }
+  return seeds;
+}
+
+std::vector<std::string> describe_cluster(const scenario::Scenario& scenario) {
+  std::vector<std::string> lines;
+  const auto anchors = scenario::anchor_slots(scenario);
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    std::vector<std::string> slots, keys;
+    for (const auto& range : node.slots) slots.push_back(protocol::format_slot_range(range.value));
+    for (const auto& [owner, slot] : anchors) {
+      if (owner == node.name.value) slots.push_back(std::to_string(slot));
+    }
+    for (const scenario::KeysInSlot& slot : node.keys) {
+      for (const auto& key : slot.names) keys.push_back(key.value);
+    }
+    std::vector<std::string> parts = {
+        node.replica_of ? "replica of " + node.replica_of->value
+                        : "master of " + (slots.empty() ? "no slots" : join_with_spaces(slots))};
+    if (node.epoch) parts.push_back(fmt::format("config epoch {}", node.epoch->value));
+    if (!keys.empty()) parts.push_back("keys " + join_with_spaces(keys));
+    if (node.no_failover) parts.emplace_back("cluster-replica-no-failover");
+    for (const scenario::ViewSpec& view : scenario.views) {
+      if (view.node.value == node.name.value) describe_view(view, parts);
+    }
+    lines.push_back(fmt::format("{}: {}", node.name.value, fmt::join(parts, ", ")));
+  }
+  if (!scenario.servers.allow_replica_migration) {
+    lines.emplace_back("cluster-allow-replica-migration no");
+  }
+  return lines;
+}
+
+}  // namespace slotlab::compare

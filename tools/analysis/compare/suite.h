@@ -1,0 +1,48 @@
+// Builds the runs of `slotlab compare` for one dialect. A run is named "GROUP/NAME".
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/compare/probe_table.h"
+#include "tools/analysis/compare/test_run.h"
+
+namespace slotlab::compare {
+
+struct SuiteOptions {
+  std::string dialect;
+  std::string only = {};   // a group or a run; empty: all
+  std::uint64_t seed = 1;  // of the first walk
+  // The number of consecutive walks. By default, those with the most transitions that the other
+  // runs lack are selected from many.
+  std::optional<std::size_t> walks = {};
+  bool has_only_binaries = true;  // the model cannot execute the group "timed"
+
+  bool selects(const std::string& name) const;
+};
+
+// Partitions the indices of the runs into small groups that can share one start of their servers.
+// In the following lists, such runs are adjacent.
+std::vector<std::vector<std::size_t>> group_by_cluster(std::span<const TestRunPtr> runs);
+
+// Returns one run for each probe. A `suffix` distinguishes those of another dialect.
+std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options,
+                                        const std::string& suffix = {});
+// Returns the groups "directed" and "generated".
+std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options);
+// Returns the groups "timed" and "transcript".
+std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options);
+// Returns the seeds of the walks. `others` are the replayed runs of the suite.
+std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
+                                        const std::vector<TestRunPtr>& others);
+
+// Like load_script_cluster(), but allows the crashes and timeouts of a directed run.
+scenario::Scenario load_directed_cluster(const std::string& yaml);
+
+// Returns the initial state, one node per line: "A: master of 7 9-12, config epoch 1".
+std::vector<std::string> describe_cluster(const scenario::Scenario& scenario);
+
+}  // namespace slotlab::compare

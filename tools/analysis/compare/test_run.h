@@ -1,0 +1,144 @@
+// One run of `slotlab compare`. Executing it on each side gives two records, which are compared.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/compare/event_script.h"
+#include "tools/analysis/compare/suite_tables.h"
+#include "tools/analysis/compare/transcript.h"
+#include "tools/analysis/replay/replay.h"
+#include "tools/cluster/process/process_cluster.h"
+
+namespace slotlab::compare {
+
+struct RecordedEvent {
+  std::string text;
+  std::string kind;  // without nodes, slots and keys: "cluster-setslot", "heartbeat", "suspect"
+};
+
+// The field of Record::end if a side cannot execute an event.
+inline constexpr const char* kImpossibleField = "run";
+
+struct Record {
+  std::vector<RecordedEvent> events = {};  // those that were started; the first has number 1
+  std::vector<replay::Observation> observations = {}, logs = {};  // by ascending event
+  // Why the run could not continue: a crash, a timeout, or a value that the model does not predict.
+  std::optional<replay::Observation> end = {};
+  std::string expected = {};  // the value with which it would have continued
+};
+
+// Keeps the latest cluster of each binary, so that runs share the cost of starting it. Only
+// the thread that created it may use it.
+struct ClusterCache {
+  struct Entry {
+    scenario::Scenario scenario;
+    std::vector<scenario::ServerOption> options;
+    std::uint64_t seed = 0;
+    std::unique_ptr<cluster::ProcessCluster> cluster;
+    std::shared_ptr<const cluster::ProcessCluster::SavedState> start;
+  };
+  std::map<std::string, Entry> entries;  // by the path of the binary
+  replay::ServerCache replayed;
+};
+
+struct Execution {
+  std::uint64_t seed = 1;
+  bool observes = false;  // also record what only another binary can be compared with
+  std::size_t last_event = SIZE_MAX;
+  const std::atomic<bool>* interrupt = nullptr;
+  // If set, it is called before `last_event`, and the servers wait until it returns.
+  std::function<void(const std::string&, const std::vector<replay::DebugTarget>&)> on_stop = {};
+};
+
+class TestRun;
+using TestRunPtr = std::shared_ptr<const TestRun>;
+
+class TestRun {
+ public:
+  TestRun(std::string run_name, std::string run_dialect)
+      : name(std::move(run_name)), dialect(std::move(run_dialect)) {}
+  virtual ~TestRun() = default;
+
+  // Whether the servers choose their own timers and messages. Otherwise the model does, and a
+  // binary's record is empty except for its observations and its end.
+  virtual bool is_timed() const = 0;
+  virtual const scenario::Scenario& scenario() const = 0;
+  // ERRORS: throws SimulationError or os::Interrupted.
+  virtual Record execute(const cluster::ServerBinary& binary, const Execution& execution,
+                         ClusterCache& cache) const = 0;
+  virtual Record execute_model(const std::string& model, const Execution& execution) const = 0;
+
+  // Returns a run from which events were removed, and that satisfies `accept`, or null if there is
+  // none. `event` is the last one that matters.
+  virtual TestRunPtr shrink(std::size_t event,
+                            const std::function<bool(const TestRun&)>& accept) const = 0;
+  // Returns the numbers of the commands that change no node.
+  virtual std::vector<std::size_t> list_idle_events() const { return {}; }
+  // Returns the text of a trace file, or "" if `check` could not replay the run.
+  virtual std::string format_trace() const { return {}; }
+
+  const std::string name;     // "walk/17"
+  const std::string dialect;  // of the model from which it was made
+};
+
+// Removes one item after another, from the last to the first, while `accept` holds. Returns true if
+// any was removed.
+template <class Item, class Predicate>
+bool remove_items(std::vector<Item>& items, const Predicate& accept) {
+  const std::size_t size = items.size();
+  for (std::size_t i = size; i-- > 0;) {
+    std::vector<Item> fewer = items;
+    fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
+    if (accept(fewer)) items = std::move(fewer);
+  }
+  return items.size() < size;
+}
+
+// Returns the kind of a command, such as "cluster-setslot" or "migrate". Those that are not about
+// the cluster have the kind "command".
+std::string classify_command(const std::vector<std::string>& words);
+
+// A run of the model, which a binary executes by directed replay.
+class ReplayedRun final : public TestRun {
+ public:
+  // `cluster` is the result of load_script_cluster().
+  ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
+              EventScript script);
+  ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect);
+
+  bool is_timed() const override { return false; }
+  const scenario::Scenario& scenario() const override { return scenario_; }
+  Record execute(const cluster::ServerBinary& binary, const Execution& execution,
+                 ClusterCache& cache) const override;
+  Record execute_model(const std::string& model, const Execution& execution) const override;
+  TestRunPtr shrink(std::size_t event,
+                    const std::function<bool(const TestRun&)>& accept) const override;
+  std::vector<std::size_t> list_idle_events() const override;
+  std::string format_trace() const override;
+
+  const sim::System& system() const { return *system_; }
+  const std::vector<sim::Action>& actions() const { return actions_; }
+  // Returns the kinds of transition that the nodes take: which input changes which parts of a
+  // node's state, and causes which kinds of message.
+  std::set<std::string> list_transitions() const;
+
+ private:
+  scenario::Scenario scenario_;
+  EventScript script_;  // empty for a walk
+  std::shared_ptr<const sim::System> system_;
+  std::vector<sim::Action> actions_;
+};
+
+TestRunPtr make_timed_run(std::string name, std::string dialect, Transcript transcript);
+// REQUIRES: `entry` is one of list_timed_runs().
+Transcript make_timed_transcript(const SuiteEntry& entry);
+
+}  // namespace slotlab::compare

@@ -1,0 +1,451 @@
+#include "tools/analysis/compare/transcript.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <set>
+
+#include "models/scenario/fault_syntax.h"
+#include "models/scenario/load.h"
+#include "models/scenario/reader.h"
+#include "models/scenario/server_options.h"
+#include "sim/base/text.h"
+
+namespace slotlab::compare {
+namespace {
+
+using scenario::MapReader;
+using scenario::NodeSpec;
+using scenario::Value;
+
+// Parses a string that may be empty, such as a command argument.
+std::string parse_string(const Value& value) {
+  if (!value.is_scalar()) value.expected("a string");
+  return value.tree().text;
+}
+
+void parse_config(const Value& value, Transcript& transcript) {
+  scenario::ServerSpec& servers = transcript.cluster.servers;
+  const std::vector<std::string> yes_or_no = {"no", "yes"};
+  const MapReader settings =
+      value.map({"cluster-require-full-coverage", "cluster-allow-replica-migration",
+                 "cluster-node-timeout", "enable-debug-command", "cluster-databases",
+                 "cluster-manual-failover-timeout", "cluster-slot-migration-write-pause-timeout",
+                 "repl-timeout", "cluster-replica-validity-factor"});
+  transcript.options = scenario::read_server_options(value);
+  if (const auto covered = settings.find("cluster-require-full-coverage")) {
+    servers.require_full_coverage = covered->choice(yes_or_no) == 1;
+  }
+  if (const auto migrates = settings.find("cluster-allow-replica-migration")) {
+    servers.allow_replica_migration = migrates->choice(yes_or_no) == 1;
+  }
+  const auto number = [&](const char* name, std::uint32_t min_value, std::uint32_t& destination) {
+    const auto setting = settings.find(name);
+    if (!setting) return;
+    const auto parsed = read_number<std::uint32_t>(setting->text());
+    if (!parsed || *parsed < min_value || *parsed > 3'600'000) {
+      setting->expected(fmt::format("'{}' to '3600000'", min_value));
+    }
+    destination = *parsed;
+  };
+  number("cluster-node-timeout", 100, servers.node_timeout_ms);
+  number("cluster-slot-migration-write-pause-timeout", 1, servers.write_pause_timeout_ms);
+  std::uint32_t failover_ms = servers.write_pause_timeout_ms / 2, repl_timeout_s = 60;
+  number("cluster-manual-failover-timeout", 1, failover_ms);
+  number("repl-timeout", 1, repl_timeout_s);
+  std::uint32_t validity_factor = 0;
+  number("cluster-replica-validity-factor", 0, validity_factor);
+  servers.replica_validity_factor = static_cast<std::uint16_t>(std::min(validity_factor, 1000u));
+  servers.write_pause_timeout_ms = 2 * failover_ms;
+  servers.replication_timeout_ms = 1000 * repl_timeout_s;
+}
+
+bool is_node_name(const std::string& text) {
+  return !text.empty() && text[0] >= 'A' && text[0] <= 'Z' &&
+         text.find_first_not_of("0123456789", 1) == std::string::npos;
+}
+
+bool is_id(const std::string& text) {
+  return text.size() == 40 && text.find_first_not_of("0123456789abcdef") == std::string::npos;
+}
+
+std::vector<Sourced<protocol::SlotRange>> parse_slots(const Value& value) {
+  std::vector<Sourced<protocol::SlotRange>> slots;
+  const std::string text = parse_string(value);
+  if (text.empty()) return slots;
+  for (const std::string_view part : split(text, ',')) {
+    const auto range = protocol::parse_slot_range(part);
+    if (!range) value.expected("slots from 0 to 16383, such as '0-99,101'");
+    slots.push_back({.value = *range, .at = value.at()});
+  }
+  return slots;
+}
+
+// Builds the view of a node that has met no peers. Its slots move from `node` into the view,
+// because another node may also claim them.
+scenario::ViewSpec make_isolated_view(NodeSpec& node) {
+  scenario::ViewSpec view;
+  view.node = node.name;
+  node.joined = false;
+  for (auto& slots : node.slots) view.owners.push_back({std::move(slots), node.name.value});
+  node.slots.clear();
+  return view;
+}
+
+void parse_node(const Value& value, scenario::Scenario& cluster) {
+  const MapReader map = value.map({"name", "id", "role", "of", "slots", "epoch", "alone"});
+  NodeSpec node;
+  const Value name = map.require("name"), id = map.require("id");
+  node.name = {.value = name.text(), .at = name.at()};
+  if (!is_node_name(node.name.value))
+    name.expected("a capital letter and optional digits, such as A or B1");
+  if (cluster.node(node.name.value) != nullptr) name.fail("two nodes are named " + name.text());
+  node.id = {.value = id.text(), .at = id.at()};
+  if (!is_id(node.id->value)) id.expected("40 lower-case hexadecimal digits");
+  if (map.require("role").choice({"master", "replica"}) == 1) {
+    const Value master = map.require("of");
+    node.replica_of = {.value = master.text(), .at = master.at()};
+    for (const char* key : {"slots", "epoch", "alone"}) {
+      if (const auto found = map.find(key)) found->fail("this key is valid only for a master");
+    }
+  } else {
+    if (const auto master = map.find("of")) master->fail("'of' is valid only for a replica");
+    const auto epoch = map.find("epoch");
+    const std::uint64_t max_epoch = std::numeric_limits<std::int64_t>::max();
+    node.epoch = {.value = epoch ? epoch->number(0, max_epoch) : 0, .at = value.at()};
+    if (const auto slots = map.find("slots")) node.slots = parse_slots(*slots);
+    const auto isolated = map.find("alone");
+    if (isolated && isolated->flag()) cluster.views.push_back(make_isolated_view(node));
+  }
+  cluster.nodes.push_back(std::move(node));
+}
+
+void parse_nodes(const Value& value, scenario::Scenario& cluster) {
+  for (const Value& node : value.list("a node")) parse_node(node, cluster);
+  if (cluster.nodes.empty()) value.expected("at least one node");
+  if (cluster.nodes.size() > scenario::kMaxNodes) {
+    value.fail(fmt::format("more than {} nodes", scenario::kMaxNodes));
+  }
+  scenario::check_nodes(cluster.file, cluster.nodes);
+  scenario::separate_unjoined_nodes(cluster);
+}
+
+void check_node(const Transcript& transcript, const Value& value, const std::string& name) {
+  if (transcript.cluster.node(name) == nullptr) {
+    value.fail(fmt::format("unknown node '{}'", name));
+  }
+}
+
+std::string parse_node_name(const Transcript& transcript, const Value& value) {
+  check_node(transcript, value, value.text("a node"));
+  return value.text();
+}
+
+// Validates only the structure of a reply. Its contents are compared, never interpreted.
+void check_reply(const Value& reply, RecordMode record) {
+  if (record == RecordMode::jobs || record == RecordMode::status) {
+    reply.map({"type", "value"});
+    return;
+  }
+  const MapReader map = reply.map({"type", "value", "length"});
+  const std::vector<std::string> types = {"status", "error", "int", "bulk", "array", "nil"};
+  const std::string& type = types[map.require("type").choice(types)];
+  const bool array = type == "array";
+  if (record == RecordMode::type || type == "nil") {
+    if (const auto value = map.find("value")) value->fail("'value' is not allowed in this reply");
+    return;
+  }
+  if (record == RecordMode::length && array) {
+    map.require("length").number(0, UINT32_MAX);
+    return;
+  }
+  if (const auto length = map.find("length")) length->fail("'length' is not allowed in this reply");
+  const Value value = map.require("value");
+  if (array) {
+    for (const Value& item : value.list("a reply")) check_reply(item, RecordMode::all);
+  } else if (type == "int") {
+    const bool valid = value.is_scalar() && !value.tree().is_quoted &&
+                       read_number<std::int64_t>(value.tree().text);
+    if (!valid) value.expected("an integer");
+  } else if (!value.is_scalar() || !value.tree().is_quoted) {
+    value.expected("a quoted string");
+  }
+}
+
+CommandStep parse_command(const Transcript& transcript, const Value& value) {
+  const MapReader map = value.map({"at", "cmd", "reply", "conn", "record", "later", "task"});
+  CommandStep step;
+  step.node = parse_node_name(transcript, map.require("at"));
+  for (const Value& arg : map.require("cmd").list("an argument"))
+    step.args.push_back(parse_string(arg));
+  if (step.args.empty()) map.require("cmd").expected("a command and its arguments");
+  if (const auto connection = map.find("conn")) step.connection = connection->text();
+  if (const auto record = map.find("record")) {
+    step.record =
+        static_cast<RecordMode>(1 + record->choice({"sorted", "length", "type", "jobs", "status"}));
+  }
+  if (const auto task = map.find("task")) step.task = task->text();
+  if (const auto later = map.find("later")) {
+    step.deferred_name = later->text();
+    if (const auto reply = map.find("reply"))
+      reply->fail("a step with 'later' cannot have 'reply'; use a 'reply_to' step");
+    return step;
+  }
+  check_reply(map.require("reply"), step.record);
+  step.reply = tree_to_json(map.require("reply").tree());
+  return step;
+}
+
+WaitStep parse_wait(const Transcript& transcript, const Value& value) {
+  const MapReader map = value.map({"wait", "timeout_s"});
+  const Value wait_value = map.require("wait");
+  WaitStep step;
+  step.text = wait_value.text();
+  const auto condition = parse_condition(step.text);
+  if (!condition) {
+    wait_value.expected(
+        "'converged', 'B1 is master', 'A is replica of B', 'A sees B fail', "
+        "'A sees B ok', 'A sees 100 at B', 'A is ok', 'A is down', 'B1 in sync', "
+        "'A job 100 is failed', '#T1 at A is failed' or '#T1 at A was retried'");
+  }
+  step.condition = *condition;
+  const bool is_migration_condition = condition->kind >= Condition::Kind::job_is;
+  for (const std::string& name :
+       {condition->node, is_migration_condition ? std::string() : condition->other}) {
+    if (!name.empty()) check_node(transcript, wait_value, name);
+  }
+  if (const auto timeout = map.find("timeout_s")) {
+    step.timeout_s = static_cast<std::uint32_t>(timeout->number(1, 3600));
+  }
+  return step;
+}
+
+// Parses a map that must hold exactly one view for each of `nodes`.
+Json parse_views(const Value& value, const std::vector<std::string>& nodes) {
+  const MapReader views = value.map(nodes);
+  for (const std::string& node : nodes) {
+    views.require(node).map({"down", "paused", "role", "state", "currentEpoch", "configEpoch",
+                             "owners", "unassigned", "epochs", "replicas", "failed", "migrating",
+                             "importing", "keys", "jobs", "tasks"});
+  }
+  return tree_to_json(value.tree());
+}
+
+ViewStep parse_view_step(const Transcript& transcript, const Value& value) {
+  const MapReader map = value.map({"look", "saw"});
+  ViewStep step;
+  for (const Value& node : map.require("look").list("a node")) {
+    step.nodes.push_back(parse_node_name(transcript, node));
+  }
+  if (step.nodes.empty()) map.require("look").expected("at least one node");
+  step.views = parse_views(map.require("saw"), step.nodes);
+  return step;
+}
+
+Step::Action parse_fault(const Transcript& transcript, const Value& value) {
+  const std::vector<std::string> faults = {"kill", "restart", "pause", "resume"};
+  const MapReader keys = value.open_map();
+  const bool known =
+      std::ranges::any_of(faults, [&](const auto& f) { return keys.find(f).has_value(); });
+  if (!known) value.map({"cmd", "wait", "look", "kill", "restart", "pause", "resume"});  // throws
+  const MapReader map = value.map({"kill", "restart", "pause", "resume", "when"});
+  const auto when = map.find("when");
+  if (map.size() != (when ? 2u : 1u) || map.key(0).text == "when") {
+    value.expected("exactly one fault per step");
+  }
+  const std::string& key = map.key(0).text;
+  sim::Fault fault = parse_recorded_fault(key);
+  fault.actor = parse_node_name(transcript, map.item(0));
+  if (!when) return fault;
+  const std::string text = when->text();
+  const auto tokens = split_whitespace(text);
+  if (tokens.size() != 4 || tokens[1] != "has" || tokens[2] != "sent" ||
+      tokens[3] != "STREAM-EOF" || key != "pause") {
+    when->expected("'A has sent STREAM-EOF' in a 'pause' step");
+  }
+  const HandoffStep step{.source = std::string(tokens[0]), .fault = fault};
+  check_node(transcript, *when, step.source);
+  return step;
+}
+
+std::string parse_deferred_name(const Transcript& transcript, const Value& value) {
+  const bool is_defined = std::ranges::any_of(transcript.steps, [&](const Step& step) {
+    const auto* command = std::get_if<CommandStep>(&step.action);
+    return command != nullptr && command->deferred_name == value.text();
+  });
+  if (!is_defined) value.expected("the 'later' name of an earlier command");
+  return value.text();
+}
+
+// Parses the steps specific to atomic slot migration. Returns false for any other step.
+bool parse_migration_step(const Transcript& transcript, const Value& value, const MapReader& map,
+                          Step& step) {
+  if (const auto name = map.find("reply_to")) {
+    value.map({"reply_to", "reply"});
+    check_reply(map.require("reply"), RecordMode::all);
+    step.action = DeferredReplyStep{.name = parse_deferred_name(transcript, *name),
+                                    .reply = tree_to_json(map.require("reply").tree())};
+  } else if (const auto unanswered = map.find("unanswered")) {
+    value.map({"unanswered"});
+    step.action =
+        DeferredReplyStep{.name = parse_deferred_name(transcript, *unanswered), .reply = nullptr};
+  } else if (const auto held = map.find("hold")) {
+    value.map({"hold", "before"});
+    const std::vector<std::string> points = {"handoff", "snapshot", "trimming"};
+    const Value before = map.require("before");
+    step.action = HoldStep{.node = parse_node_name(transcript, *held),
+                           .before = points[before.choice(points)]};
+  } else if (const auto released = map.find("release")) {
+    value.map({"release"});
+    step.action = HoldStep{.node = parse_node_name(transcript, *released), .before = {}};
+  } else if (const auto stored = map.find("stored")) {
+    value.map({"stored", "keys", "found"});
+    StoredKeysStep stored_step{
+        .node = parse_node_name(transcript, *stored), .keys = {}, .found = {}};
+    for (const Value& key : map.require("keys").list("a key"))
+      stored_step.keys.push_back(parse_string(key));
+    stored_step.found = tree_to_json(map.require("found").tree());
+    step.action = std::move(stored_step);
+  } else if (const auto ms = map.find("sleep_ms")) {
+    value.map({"sleep_ms"});
+    step.action = SleepStep{.ms = static_cast<std::uint32_t>(ms->number(1, 3'600'000))};
+  } else {
+    return false;
+  }
+  return true;
+}
+
+Step parse_step(const Transcript& transcript, const Value& value) {
+  Step step;
+  step.line = value.at().line;
+  step.script = tree_to_json(value.tree());
+  const MapReader map = value.open_map();
+  if (map.find("cmd")) {
+    step.action = parse_command(transcript, value);
+  } else if (map.find("wait")) {
+    step.action = parse_wait(transcript, value);
+  } else if (map.find("look")) {
+    step.action = parse_view_step(transcript, value);
+  } else if (!parse_migration_step(transcript, value, map, step)) {
+    step.action = parse_fault(transcript, value);
+  }
+  for (const char* result_key : {"reply", "saw", "found"}) step.script.erase(result_key);
+  return step;
+}
+
+// Checks that each fault is valid for the node's status: a restart requires a kill, and so on.
+void check_faults(const Transcript& transcript, const Value& steps) {
+  constexpr std::size_t kMaxFaults = 254;  // limit of the simulator's fault counters
+  std::size_t count = 0;
+  std::set<std::string> down, paused;
+  const std::vector<Value> values = steps.list("a step");
+  for (std::size_t i = 0; i < transcript.steps.size(); ++i) {
+    const Step::Action& action = transcript.steps[i].action;
+    const auto* handoff = std::get_if<HandoffStep>(&action);
+    const auto* fault = handoff != nullptr ? &handoff->fault : std::get_if<sim::Fault>(&action);
+    if (fault == nullptr) continue;
+    if (++count > kMaxFaults) values[i].fail(fmt::format("more than {} faults", kMaxFaults));
+    const std::string& node = fault->actor;
+    const bool is_crash = fault->kind == sim::FaultKind::crash;
+    std::set<std::string>& affected = is_crash ? down : paused;
+    const char* const state = is_crash ? "down" : "paused";
+    if (fault->recovery) {
+      if (affected.erase(node) == 0) values[i].fail(node + " is not " + state);
+      continue;
+    }
+    if (!is_crash && down.contains(node)) values[i].fail(node + " is down");
+    if (!affected.insert(node).second) values[i].fail(node + " is already " + state);
+    if (is_crash) paused.erase(node);
+  }
+}
+
+}  // namespace
+
+std::optional<Condition> parse_condition(const std::string& text) {
+  using Kind = Condition::Kind;
+  const auto parts = split_whitespace(text);
+  const std::vector<std::string> tokens(parts.begin(), parts.end());
+  const auto make_condition = [&](Kind kind, std::string other = {}, protocol::Slot slot = 0) {
+    return Condition{.kind = kind, .node = tokens[0], .other = std::move(other), .slot = slot};
+  };
+  if (tokens == std::vector<std::string>{"converged"}) return Condition{};
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "master")
+    return make_condition(Kind::is_master);
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "ok")
+    return make_condition(Kind::is_ok);
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "down")
+    return make_condition(Kind::is_down);
+  if (tokens.size() == 3 && tokens[1] == "in" && tokens[2] == "sync")
+    return make_condition(Kind::in_sync);
+  if (tokens.size() == 5 && tokens[1] == "is" && tokens[2] == "replica" && tokens[3] == "of") {
+    return make_condition(Kind::is_replica_of, tokens[4]);
+  }
+  if (tokens.size() == 5 && tokens[1] == "job" && tokens[3] == "is") {
+    const auto slot = protocol::parse_slot(tokens[2]);
+    if (slot) return make_condition(Kind::job_is, tokens[4], *slot);
+  }
+  if (tokens.size() == 5 && tokens[1] == "at" && (tokens[3] == "is" || tokens[3] == "was")) {
+    return Condition{.kind = tokens[3] == "is" ? Kind::task_is : Kind::task_retried,
+                     .node = tokens[2],
+                     .other = tokens[4],
+                     .task = tokens[0]};
+  }
+  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "fail")
+    return make_condition(Kind::sees_fail, tokens[2]);
+  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "ok")
+    return make_condition(Kind::sees_ok, tokens[2]);
+  if (tokens.size() == 5 && tokens[1] == "sees" && tokens[3] == "at") {
+    const auto slot = protocol::parse_slot(tokens[2]);
+    if (slot) return make_condition(Kind::sees_slot_at, tokens[4], *slot);
+  }
+  return std::nullopt;
+}
+
+std::string make_dialect_name(std::string_view server) {
+  std::string name(server);
+  std::replace(name.begin(), name.end(), ' ', '-');
+  return name;
+}
+
+Transcript parse_transcript(std::string_view text, const std::string& file) {
+  // JSON is valid YAML. Unlike scenarios, replies may contain any escape sequence.
+  const scenario::Tree tree = scenario::parse_tree(text, file, scenario::Escapes::any);
+  const Value root(tree, tree.at, file, "a transcript");
+  const MapReader map = root.map({"name", "about", "rule", "server", "config", "persistence",
+                                  "watch", "jobs", "nodes", "steps", "final"});
+  Transcript transcript;
+  transcript.file = transcript.cluster.file = file;
+  transcript.json = tree_to_json(tree);
+  transcript.name = map.require("name").text();
+  transcript.server = parse_string(map.require("server"));
+  transcript.cluster.servers.node_timeout_ms = 1000;  // the defaults during recording
+  transcript.cluster.servers.replica_validity_factor = 0;
+  if (const auto config = map.find("config")) parse_config(*config, transcript);
+  const auto persistence = map.find("persistence");
+  transcript.cluster.servers.persist_keys = persistence && persistence->choice({"aof"}) == 0;
+  if (const auto watch = map.find("watch")) {
+    for (const Value& slot : watch->list("a slot")) {
+      transcript.watched_slots.push_back(
+          static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)));
+    }
+  }
+  if (const auto jobs = map.find("jobs")) transcript.jobs = jobs->flag();
+  parse_nodes(map.require("nodes"), transcript.cluster);
+  for (const Value& step : map.require("steps").list("a step")) {
+    transcript.steps.push_back(parse_step(transcript, step));
+  }
+  check_faults(transcript, map.require("steps"));
+  transcript.final_views = parse_views(map.require("final"), transcript.cluster.node_names());
+  return transcript;
+}
+
+Transcript load_transcript(const std::string& path) {
+  return parse_transcript(scenario::read_file(path), path);
+}
+
+sim::Fault parse_recorded_fault(const std::string& keyword) {
+  return scenario::parse_fault_keyword(keyword == "kill" ? "crash" : keyword).value();
+}
+
+}  // namespace slotlab::compare

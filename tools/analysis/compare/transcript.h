@@ -1,0 +1,142 @@
+// A transcript holds the commands sent to real servers, their replies and the nodes' local views.
+// docs/internals/conformance.md describes the JSON format.
+//
+// The parser is strict: an unknown field, wait condition or setting is an error with a source
+// location, because ignoring part of a transcript would invalidate the comparison.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "models/protocol/directory.h"
+#include "models/protocol/slots.h"
+#include "models/scenario/scenario.h"
+#include "sim/system/fault.h"
+#include "tools/analysis/compare/json.h"
+
+namespace slotlab::compare {
+
+// Selects the part of a reply that is compared.
+enum class RecordMode : std::uint8_t {
+  all,
+  sorted,
+  length,
+  type,
+  jobs,    // CLUSTER GETSLOTMIGRATIONS, without times and sizes
+  status,  // CLUSTER MIGRATION STATUS, without integers other than 0 and -1
+};
+
+struct CommandStep {
+  std::string node;
+  std::vector<std::string> args;  // may contain placeholders such as @B and %B
+  std::string connection = "main";
+  RecordMode record = RecordMode::all;
+  std::string deferred_name;  // if set, the DeferredReplyStep of this name reads the reply
+  std::string task;           // placeholder for the task ID in the reply, such as "#T1"
+  Json reply;                 // null if the reply is deferred
+};
+
+// Checks the reply to an earlier command that was sent without waiting.
+struct DeferredReplyStep {
+  std::string name;
+  Json reply;  // null if no reply is expected yet
+};
+
+// The condition of a WaitStep. Each kind lists the fields that it uses.
+struct Condition {
+  enum class Kind : std::uint8_t {
+    converged,
+    is_master,      // node
+    is_replica_of,  // node, other
+    sees_fail,      // node, other
+    sees_ok,        // node, other
+    sees_slot_at,   // node, slot, other
+    is_ok,          // node
+    is_down,        // node
+    in_sync,        // node
+    job_is,         // node, slot, other (the job state)
+    task_is,        // node, task, other (the task state)
+    task_retried,   // node, task
+  };
+  Kind kind = Kind::converged;
+  std::string node, other, task = {};
+  protocol::Slot slot = 0;
+};
+
+struct WaitStep {
+  Condition condition;
+  std::string text;  // as written
+  std::uint32_t timeout_s = 40;
+};
+
+struct ViewStep {
+  std::vector<std::string> nodes;
+  Json views;  // by node name
+};
+
+// Injects a fault as soon as the source of an atomic slot migration has sent STREAM-EOF.
+struct HandoffStep {
+  std::string source;
+  sim::Fault fault;
+};
+
+// Suspends a node's atomic slot migration before the given phase, or releases it.
+struct HoldStep {
+  std::string node;
+  std::string before;  // "handoff", "snapshot" or "trimming"; empty to release
+};
+
+// Checks which of `keys` the node stores, regardless of slot ownership.
+struct StoredKeysStep {
+  std::string node;
+  std::vector<std::string> keys;
+  Json found;
+};
+
+struct SleepStep {
+  std::uint32_t ms = 0;
+};
+
+struct Step {
+  using Action = std::variant<CommandStep, WaitStep, ViewStep, sim::Fault, HandoffStep,
+                              DeferredReplyStep, HoldStep, StoredKeysStep, SleepStep>;
+  Action action;
+  std::size_t line = 0;
+  Json script;  // the step as written, without its reply or views
+};
+
+struct Transcript {
+  std::string file;
+  std::string name;
+  std::string server;                           // "redis 7.0.15"
+  std::vector<scenario::ServerOption> options;  // the settings as written, for server binaries
+  scenario::Scenario cluster;                   // initial nodes and parsed settings
+  std::vector<protocol::Slot> watched_slots;
+  bool jobs = false;  // views include atomic slot migration jobs
+  std::vector<Step> steps;
+  Json final_views;  // by node name
+  Json json;         // the complete source document
+};
+
+// Parses the text of a wait, such as "A sees B fail". Returns nullopt if it is malformed.
+std::optional<Condition> parse_condition(const std::string& text);
+
+// `file` is used in error messages. ERRORS: throws InputError, "FILE:LINE:COLUMN: ...".
+Transcript parse_transcript(std::string_view text, const std::string& file);
+// ERRORS: throws InputError if the file is unreadable or invalid.
+Transcript load_transcript(const std::string& path);
+
+// Returns the dialect name of a server, with its patch release: "redis 7.2.11" is "redis-7.2.11".
+// The result may be unknown to protocol::find_dialect().
+std::string make_dialect_name(std::string_view server);
+
+// Returns a fault without a target. Transcripts are recordings, and call a crash "kill".
+// REQUIRES: `keyword` is "kill", or valid for scenario::parse_fault_keyword().
+sim::Fault parse_recorded_fault(const std::string& keyword);
+
+}  // namespace slotlab::compare

@@ -1,0 +1,94 @@
+#include "tools/analysis/compare/view_json.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "models/protocol/server_text.h"
+
+namespace slotlab::compare {
+namespace {
+
+using protocol::SlotRange;
+
+std::vector<SlotRange> complement_ranges(std::vector<SlotRange> assigned) {
+  std::ranges::sort(assigned);
+  std::vector<SlotRange> gaps;
+  unsigned next = 0;
+  const auto add_gap = [&](unsigned end) {
+    if (next >= end) return;
+    gaps.push_back({static_cast<protocol::Slot>(next), static_cast<protocol::Slot>(end - 1)});
+  };
+  for (const SlotRange& range : assigned) {
+    add_gap(range.first);
+    next = std::max(next, range.last + 1u);
+  }
+  add_gap(protocol::kSlots);
+  return gaps;
+}
+
+Json open_slots_to_json(const std::vector<protocol::OpenSlot>& open_slots, const NameMap& names) {
+  Json out = Json::object();
+  for (const protocol::OpenSlot& open_slot : open_slots) {
+    out[std::to_string(open_slot.slot)] = names.find_name(open_slot.id);
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string format_ranges(const std::vector<SlotRange>& slots) {
+  std::string out;
+  for (const SlotRange& range : slots) {
+    out += (out.empty() ? "" : ",") + protocol::format_slot_range(range);
+  }
+  return out;
+}
+
+Json make_view_json(const properties::NodeSnapshot& snapshot, const NameMap& names) {
+  if (snapshot.status == sim::Status::paused) return {{"paused", true}};
+  if (snapshot.status >= sim::Status::down) return {{"down", true}};
+  if (!snapshot.view) return {{"unreachable", snapshot.error}};
+  const properties::LocalView& local = *snapshot.view;
+  const protocol::NodeLine& me = local.myself();
+  std::map<std::string, protocol::NodeLine> rows;
+  for (const protocol::NodeLine& line : local.nodes) rows[names.find_name(line.id)] = line;
+  const auto name_or = [&](const std::string& id, const char* fallback) {
+    return id.empty() ? fallback : names.find_name(id);
+  };
+  std::vector<SlotRange> owned;
+  Json owners = Json::object(), epochs = Json::object(), replicas = Json::object(),
+       failed = Json::object();
+  for (const auto& [name, row] : rows) {
+    owned.insert(owned.end(), row.slots.begin(), row.slots.end());
+    if (!row.slots.empty()) owners[name] = format_ranges(row.slots);
+    if (row.master) epochs[name] = row.epoch;
+    if (row.replica) {
+      replicas[name] = row.master_id.empty() ? Json(nullptr) : Json(names.find_name(row.master_id));
+    }
+    if (row.fail || row.pfail) failed[name] = row.fail ? "fail" : "fail?";
+  }
+  Json view = Json::object();
+  view["role"] = me.master ? "master" : "replica of " + name_or(me.master_id, "None");
+  view["state"] = local.state_ok ? "ok" : "fail";
+  view["currentEpoch"] = local.current_epoch;
+  view["configEpoch"] = local.config_epoch;
+  view["owners"] = owners;
+  if (const std::string unassigned = format_ranges(complement_ranges(owned)); !unassigned.empty()) {
+    view["unassigned"] = unassigned;
+  }
+  view["epochs"] = epochs;
+  view["replicas"] = replicas;
+  view["failed"] = failed;
+  view["migrating"] = open_slots_to_json(me.migrating, names);
+  view["importing"] = open_slots_to_json(me.importing, names);
+  // CLUSTER NODES reports a slot that is both migrating and importing only as migrating.
+  for (const protocol::OpenSlot& open : me.migrating)
+    view["importing"].erase(std::to_string(open.slot));
+  view["keys"] = Json::object();
+  for (const auto& [slot, keys] : snapshot.keys) view["keys"][std::to_string(slot)] = keys;
+  return view;
+}
+
+}  // namespace slotlab::compare

@@ -1,0 +1,25 @@
+// Generates the random walks of the model that `slotlab compare` replays.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/check/target.h"
+
+namespace slotlab::compare {
+
+inline constexpr std::size_t kWalkEvents = 80;
+
+struct Walk {
+  CheckTarget target;
+  std::vector<sim::Action> actions;
+};
+
+// Extends a scenario of fuzz::generate_scenario() with replicas, faults, server settings and
+// arbitrary commands, and takes up to `events` random events in it. The walk is shorter only if no
+// event is enabled. A longer walk from the same seed starts with the shorter one.
+// REQUIRES: `dialect` names a dialect.
+Walk generate_walk(std::uint64_t seed, const std::string& dialect, std::size_t events);
+
+}  // namespace slotlab::compare

@@ -1,0 +1,293 @@
+// The commands of a Driver. scheduler.cc has those that let time pass.
+#include "tools/analysis/learn/driver.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/operator/binding.h"
+#include "models/operator/operator.h"
+#include "models/protocol/resp.h"
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+#include "sim/drive/replay.h"
+#include "sim/trace/event_text.h"
+#include "tools/cluster/cluster.h"
+
+namespace slotlab::learn {
+namespace {
+
+constexpr std::size_t kMaxOperatorCommands = 1000;  // for one line
+
+// Matches whole words, so that "A" selects "A crashes" but not "MIGRATING".
+bool has_keywords(const std::string& label, const std::string& query) {
+  const auto is_separator = [](char c) { return c == ':' || c == '(' || c == ')'; };
+  std::string text = " " + to_lower(label) + " ";
+  std::ranges::replace_if(text, is_separator, ' ');
+  return std::ranges::all_of(split_whitespace(query), [&](std::string_view keyword) {
+    std::string word = to_lower(keyword);
+    std::ranges::replace_if(word, is_separator, ' ');
+    word.erase(word.find_last_not_of(' ') + 1);
+    return text.find(" " + word + " ") != text.npos;
+  });
+}
+
+// If several events have the keywords, prefers the one that contains `query` as it is.
+sim::Action find_event_by_keywords(const sim::World& world, const std::string& query) {
+  std::vector<sim::Action> matches, exact;
+  std::string labels;
+  for (const sim::Action action : world.enabled_actions()) {
+    const std::string text = format_event(world.describe(action));
+    if (!has_keywords(text, query)) continue;
+    matches.push_back(action);
+    labels += "\n    " + text;
+    if (text.find(query) != text.npos) exact.push_back(action);
+  }
+  if (exact.size() == 1) return exact.front();
+  if (matches.size() == 1) return matches.front();
+  if (matches.empty()) throw InputError("no enabled event matches " + quote_input(query));
+  throw InputError(fmt::format("{} match {}; add keywords to select one:{}",
+                               format_count(matches.size(), "enabled event"), quote_input(query),
+                               labels));
+}
+
+std::string format_reply_value(const protocol::Reply& reply, std::size_t indent) {
+  using Type = protocol::Reply::Type;
+  if (reply.type == Type::status) return reply.text;
+  if (reply.type == Type::error) return "(error) " + reply.text;
+  if (reply.type == Type::integer) return fmt::format("(integer) {}", reply.number);
+  if (reply.type == Type::nil) return "(nil)";
+  if (reply.type == Type::bulk && reply.text.ends_with('\n')) {  // INFO, CLUSTER NODES
+    std::string text = reply.text;
+    std::erase(text, '\r');
+    text.pop_back();
+    return text;
+  }
+  if (reply.type == Type::bulk) {
+    const std::string quoted = protocol::format_quoted({reply.text});
+    return quoted.starts_with('"') ? quoted : '"' + quoted + '"';
+  }
+  std::string text;
+  for (std::size_t i = 0; i < reply.items.size(); ++i) {
+    const std::string number = fmt::format("{}) ", i + 1);
+    if (i > 0) text += "\n" + std::string(indent, ' ');
+    text += number + format_reply_value(reply.items[i], indent + number.size());
+  }
+  return text.empty() ? "(empty array)" : text;
+}
+
+}  // namespace
+
+std::string format_reply(const protocol::Reply& reply, const protocol::Directory& directory) {
+  std::string text = format_reply_value(reply, 0);
+  for (const protocol::Identity& each : directory.identities) {
+    replace_all(text, each.id, each.name);
+    const std::string address = fmt::format(" {}:{}", each.ip, each.port);
+    if (reply.is_error() && text.ends_with(address)) replace_all(text, address, " " + each.name);
+  }
+  return text;
+}
+
+std::string format_event(const sim::EventLabel& label) {
+  return label.step.empty() ? label.text() : fmt::format("{} (step {})", label.text(), label.step);
+}
+
+Driver::Driver(std::shared_ptr<const Model> model)
+    : model_(std::move(model)),
+      world_(model_->system),
+      calls_(model_->consoles.size()),
+      versions_(model_->system->actor_count(), 1),
+      heartbeats_(model_->system->link_count()) {}
+
+const node::Node& Driver::get_node(sim::ActorId id) const {
+  SIM_ASSERT(is_node(id));
+  return static_cast<const node::Node&>(world_.actor(id));
+}
+
+sim::ActorId Driver::find_actor(const std::string& name) const {
+  const std::vector<std::string>& names = world_.system().spec().names;
+  const auto found = std::ranges::find(names, name);
+  return found == names.end() ? sim::kNoActor : static_cast<sim::ActorId>(found - names.begin());
+}
+
+std::vector<std::string> Driver::list_unanswered() const {
+  std::vector<std::string> lines;
+  for (const Call& call : calls_) {
+    if (!call.line.empty()) lines.push_back(call.line);
+  }
+  return lines;
+}
+
+std::string Driver::encode_state() const {
+  std::string text = world_.encode_state();
+  for (const auto& [from, to] : held_) text += fmt::format(" {}>{}", index(from), index(to));
+  return text;
+}
+
+std::vector<Answer> Driver::execute(const Line& line, const Observer& observer) {
+  const bool had_overflow = world_.capacity_hit();
+  observer_ = &observer;
+  answers_.clear();
+  std::visit([&](const auto& request) { run(line, request); }, line.request);
+  if (!std::holds_alternative<TakeEvent>(line.request)) {
+    deliver_routine_messages();
+    if (world_.capacity_hit() && !had_overflow) {
+      throw InputError("too many messages would be in flight; release them or let time pass first");
+    }
+  }
+  observer_ = nullptr;
+  return std::exchange(answers_, {});
+}
+
+void Driver::run(const Line& line, const RedisCommand& command) {
+  const sim::ActorId target = find_actor(command.node);
+  const sim::Status status = world_.environment().status[index(target)];
+  if (status != sim::Status::up) {
+    throw InputError(fmt::format("{} is {}", command.node, cluster::format_status(status)));
+  }
+  const auto call = std::ranges::find(calls_, std::string(), &Call::line);
+  if (call == calls_.end()) {
+    throw InputError(fmt::format("{} commands still wait for a reply", calls_.size()));
+  }
+  const sim::ActorId console = model_->consoles[static_cast<std::size_t>(call - calls_.begin())];
+  *call = {line.text, static_cast<const Console&>(world_.actor(console)).reply_count()};
+  auto message = std::make_shared<protocol::Command>();
+  message->args = oper::Binding{model_->roles->directory, {}}.resolve(command.command.args);
+
+  std::vector<sim::Fact> before;
+  const bool wants_views = observer_->level == sim::TraceLevel::local_views;
+  if (wants_views) before = sim::collect_local_views(world_);
+  sim::World::Event event = world_.call(console, target, std::move(message));
+  if (wants_views) {
+    const std::vector<sim::Fact> after = sim::collect_local_views(world_);
+    event.gained = sim::find_new_facts(before, after);
+    event.lost = sim::find_new_facts(after, before);
+  }
+  // The label of the operator's step that sends this command.
+  const std::string& name = world_.system().name(console);
+  event.label = {.from = name,
+                 .to = command.node,
+                 .description = command.command.command_text.value,
+                 .id = {.actor = name, .peer = command.node}};
+  for (const oper::CommandArg& arg : command.command.args) event.label.id.args.push_back(arg.text);
+  record({std::move(event), true});
+  complete_migrate_commands();
+}
+
+void Driver::run(const Line&, const LinkCommand& command) {
+  const NodePair pair{find_actor(command.from), find_actor(command.to)};
+  const std::string route = fmt::format("from {} to {}", command.from, command.to);
+  if (command.kind == LinkCommand::Kind::release) {
+    if (held_.erase(pair) == 0) throw InputError("the messages " + route + " are not held");
+    return;
+  }
+  std::vector<PendingMessage> messages = list_messages();
+  std::erase_if(messages, [&](const PendingMessage& each) {
+    const sim::LinkSpec& link = world_.system().spec().links[each.link];
+    return NodePair(link.from, link.to) != pair ||
+           (!command.connection.empty() && command.connection != connection_name(link.stream));
+  });
+  if (command.kind == LinkCommand::Kind::hold) {
+    if (!held_.insert(pair).second) throw InputError("the messages " + route + " are already held");
+    for (const PendingMessage& each : messages) {
+      if (each.heartbeat) take(*each.heartbeat);  // so that it can become stale
+    }
+    return;
+  }
+  if (messages.empty()) throw InputError("no message " + route + " would change anything");
+  const PendingMessage& message = messages.front();
+  if (message.heartbeat) take(*message.heartbeat);
+  const sim::Action delivery = sim::Action::make(sim::ActionKind::deliver, message.link);
+  if (!world_.is_enabled(delivery)) {
+    throw InputError(command.to + " cannot receive it now: it is paused, blocked or partitioned");
+  }
+  // A heartbeat that equals the last message is not queued again.
+  for (std::size_t i = 0; i <= message.position && world_.is_enabled(delivery); ++i) take(delivery);
+}
+
+void Driver::run(const Line&, const TakeEvent& request) {
+  const std::optional<sim::EventId> id = sim::parse_event_id(request.query);
+  std::optional<sim::Action> action = id ? sim::find_action(world_, *id) : std::nullopt;
+  if (!action) action = find_event_by_keywords(world_, request.query);
+  if (action->kind() == sim::ActionKind::step) {
+    for (const sim::EnabledStep& step : world_.enabled_steps(sim::ActorId(action->a()))) {
+      // A heartbeat may be sent at any time, but other timers take their time.
+      if (step.code != action->b() || sim::needs_capacity(step.guard)) continue;
+      const auto known = deadlines_.find(*action);
+      now_ = std::max(now_, known == deadlines_.end() ? now_ + step.delay_min : known->second);
+    }
+  }
+  take(*action);
+  if (action->kind() == sim::ActionKind::fault) update_timers();
+}
+
+void Driver::run(const Line& line, const sim::Fault& fault) {
+  const sim::ActorId actor = find_actor(fault.actor);
+  const sim::Status status = world_.environment().status[index(actor)];
+  if (fault.kind != sim::FaultKind::partition) {
+    if (fault.recovery && status == sim::Status::permanently_down) {
+      throw InputError(fault.actor + " is permanently down");
+    }
+    cluster::check_process_fault(fault, status);
+  } else if (fault.actor == fault.peer) {
+    throw InputError("expected two different nodes");
+  } else if (world_.system().is_open(world_.environment(), actor, find_actor(fault.peer)) ==
+             fault.recovery) {
+    throw InputError(fault.recovery ? "the nodes are not partitioned"
+                                    : "the nodes are already partitioned");
+  }
+  const std::optional<sim::Action> action = sim::find_action(world_, fault);
+  if (!action) throw FaultNotAllowed(fmt::format("'{}' is not allowed here", line.text));
+  take(*action);
+  update_timers();
+}
+
+// Sends one command. Returns false if the actor has ended, waits, or cannot reach its node.
+bool Driver::step_operator(sim::ActorId id) {
+  for (const sim::EnabledStep& step : world_.enabled_steps(id)) {
+    const auto action =
+        sim::Action::make(sim::ActionKind::step, static_cast<std::uint32_t>(id), step.code);
+    if (!world_.is_enabled(action)) continue;
+    take(action);
+    complete_migrate_commands();
+    return true;
+  }
+  return false;
+}
+
+void Driver::run(const Line&, const serve::StepOperator& request) {
+  std::vector<sim::ActorId> actors = model_->roles->operators;
+  if (model_->roles->clients != sim::kNoActor) actors.push_back(model_->roles->clients);
+  if (actors.empty()) throw InputError("the scenario has no operator; type the commands yourself");
+  const sim::ActorId id = request.name.empty() ? actors.front() : find_actor(request.name);
+  if (std::ranges::count(actors, id) == 0) {
+    throw InputError("the scenario has no operator " + quote_input(request.name));
+  }
+  const std::string& name = world_.system().name(id);
+  const auto* runner = dynamic_cast<const oper::Operator*>(&world_.actor(id));
+  std::size_t steps = request.count;
+  if (!request.until.empty()) {
+    const oper::Plan plan = runner != nullptr ? runner->plan() : oper::Plan();
+    const auto last =
+        std::ranges::find(plan, Sourced<std::string>{request.until}, &oper::Step::label);
+    const auto end = static_cast<std::size_t>(last - plan.begin()) + 1;
+    if (last == plan.end() || end <= runner->phase()) {
+      throw InputError(fmt::format("{} has no further step {}", name, quote_input(request.until)));
+    }
+    steps = end - runner->phase();
+  }
+  for (std::size_t sent = 0; steps > 0 && sent < kMaxOperatorCommands; ++sent) {
+    // A step that migrates keys repeats its commands until none is left.
+    const bool repeats = runner != nullptr && runner->is_running() &&
+                         runner->plan()[runner->phase()].move.has_value();
+    const std::uint32_t phase = world_.actor(id).phase();
+    if (!step_operator(id)) {
+      if (sent > 0) return;
+      const bool has_ended = runner != nullptr && !runner->is_running();
+      throw InputError(name + (has_ended ? " has ended" : " waits for a node or has ended"));
+    }
+    if (!repeats || world_.actor(id).phase() != phase) --steps;
+  }
+}
+
+}  // namespace slotlab::learn

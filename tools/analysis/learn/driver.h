@@ -1,0 +1,137 @@
+// The state of a session, as a value: a World, a clock, and the links that the user holds.
+//
+// Time passes only on request. Messages in flight then arrive first, and each timer fires after its
+// shortest delay. A heartbeat is sent only if it has an effect, so a cluster can settle.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "models/node/node.h"
+#include "sim/system/world.h"
+#include "tools/analysis/learn/model.h"
+
+namespace slotlab::learn {
+
+// The reply to a typed command.
+struct Answer {
+  std::string line;   // Line::text of the command
+  std::string reply;  // see format_reply()
+};
+
+struct EventRecord {
+  sim::World::Event event;
+  // A command, a fault, or a change of a node's slots, keys, role, epochs, failure flags, election
+  // or atomic migrations.
+  bool is_visible = false;
+  std::vector<Answer> answers = {};
+};
+
+// The first message on a link that will visibly change its receiver. It may be a heartbeat that is
+// due, but not yet sent.
+struct PendingMessage {
+  sim::LinkId link = sim::kNoLink;
+  sim::MessagePtr message = {};
+  std::size_t position = 0;                   // the number of messages ahead of it
+  std::optional<sim::Action> heartbeat = {};  // the step that sends it
+};
+
+// A scenario's fault rules do not allow a fault that is otherwise possible.
+struct FaultNotAllowed : InputError {
+  using InputError::InputError;
+};
+
+class Driver {
+ public:
+  struct Observer {
+    sim::TraceLevel level = sim::TraceLevel::none;
+    std::function<void(Driver&, const EventRecord&)> on_event = nullptr;  // after each event
+  };
+
+  explicit Driver(std::shared_ptr<const Model> model);
+
+  // Returns the replies that arrived meanwhile, also to earlier commands.
+  // REQUIRES: the model was built with the line's Redis command, if any.
+  // ERRORS: throws InputError if the line is not possible now. The state is then unspecified.
+  std::vector<Answer> execute(const Line& line, const Observer& observer);
+
+  std::vector<PendingMessage> list_messages();
+  // Returns the time until the next visible change, or nullopt if the cluster has settled.
+  std::optional<sim::Duration> find_next_change() const;
+
+  const Model& model() const { return *model_; }
+  const sim::World& world() const { return world_; }
+  const node::Node& get_node(sim::ActorId id) const;
+  sim::ActorId find_actor(const std::string& name) const;  // kNoActor if there is none
+  sim::Instant now() const { return now_; }
+  using NodePair = std::pair<sim::ActorId, sim::ActorId>;
+  const std::set<NodePair>& held() const { return held_; }
+  std::vector<std::string> list_unanswered() const;  // the lines that wait for a reply
+  std::size_t event_count() const { return event_count_; }
+  // Equal encodings mean equal states, apart from the clock.
+  std::string encode_state() const;
+
+ private:
+  enum class Effect : std::uint8_t { none, routine, visible };
+  struct Heartbeat {
+    std::size_t sender_version = 0, receiver_version = 0;
+    Effect effect = Effect::none;
+    sim::MessagePtr message = {};
+  };
+  struct Due {
+    sim::Action action;
+    sim::Instant at;
+  };
+  struct Call {
+    std::string line = {};  // empty: the console is free
+    std::size_t replies = 0;
+  };
+
+  void run(const Line& line, const RedisCommand& command);
+  void run(const Line& line, const LinkCommand& command);
+  void run(const Line& line, const NextChange&);
+  void run(const Line& line, const TakeEvent& request);
+  void run(const Line& line, const sim::Fault& fault);
+  void run(const Line& line, const serve::StepOperator& request);
+  void run(const Line& line, const serve::Advance& request);
+  void run(const Line& line, const serve::Settle&);
+
+  bool take(sim::Action action);  // returns whether the event is visible
+  void record(EventRecord record);
+  // Executes the events that are due within `limit`. Returns true if it stopped at a visible one.
+  bool pass_time(sim::Duration limit, bool stops_at_change);
+  std::optional<Due> find_due_event();
+  std::optional<Due> update_timers();
+  const Heartbeat& predict_heartbeat(sim::ActorId sender, const sim::EnabledStep& step);
+  std::optional<PendingMessage> find_queued_message(sim::LinkId link) const;
+  bool can_flow(sim::LinkId link) const;
+  void complete_migrate_commands();
+  void deliver_routine_messages();
+  bool step_operator(sim::ActorId id);
+  bool is_node(sim::ActorId id) const { return sim::index(id) < model_->roles->nodes.size(); }
+
+  std::shared_ptr<const Model> model_;
+  sim::World world_;
+  sim::Instant now_;
+  std::set<NodePair> held_;
+  std::map<sim::Action, sim::Instant> deadlines_;
+  std::vector<Call> calls_;            // by console
+  std::vector<std::size_t> versions_;  // by actor; increases when a handler runs
+  std::vector<Heartbeat> heartbeats_;  // by link; valid while both versions are current
+  std::size_t event_count_ = 0;
+  const Observer* observer_ = nullptr;  // set during execute()
+  std::vector<Answer> answers_;
+};
+
+// Formats a reply as redis-cli does, with node names for IDs and for the address in a redirection.
+std::string format_reply(const protocol::Reply& reply, const protocol::Directory& directory);
+
+// Returns the event's text with the label of its step, as `take` matches it.
+std::string format_event(const sim::EventLabel& label);
+
+}  // namespace slotlab::learn

@@ -1,0 +1,298 @@
+#include "tools/analysis/learn/level.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <bit>
+
+#include "models/properties/goal.h"
+#include "models/scenario/reader.h"
+#include "sim/base/text.h"
+
+namespace slotlab::learn {
+namespace {
+
+using scenario::MapReader;
+using scenario::Value;
+
+std::string read_text(const MapReader& map, std::string_view key) {
+  const auto value = map.find(key);
+  return value ? value->text() : "";
+}
+
+std::vector<Value> read_items(const MapReader& map, std::string_view key) {
+  const auto value = map.find(key);
+  if (!value) return {};
+  std::vector<Value> items = value->list_or_one("an item");
+  if (items.size() > 32) value->fail("expected at most 32 items");
+  return items;
+}
+
+std::vector<std::string> read_texts(const MapReader& map, std::string_view key) {
+  std::vector<std::string> texts;
+  for (const Value& item : read_items(map, key)) texts.push_back(item.text());
+  return texts;
+}
+
+std::vector<Condition> read_conditions(const MapReader& top, std::string_view key) {
+  std::vector<Condition> conditions;
+  for (const Value& item : read_items(top, key)) {
+    const MapReader map = item.map({"text", "state", "sent", "reply", "settled", "before"});
+    conditions.push_back({map.require("text").text(), read_text(map, "state"),
+                          read_texts(map, "sent"), read_texts(map, "reply"),
+                          map.find("settled") && map.require("settled").flag()});
+    if (const auto goal = map.find("before")) {
+      conditions.back().before = static_cast<std::size_t>(goal->number(1, 32));
+    }
+  }
+  return conditions;
+}
+
+constexpr std::uint32_t bit(std::size_t i) { return std::uint32_t{1} << i; }
+
+bool reconfigures_cluster(const oper::Command& command) {
+  static const std::set<std::string> kQueries = {
+      "COUNTKEYSINSLOT", "GETKEYSINSLOT", "HELP", "INFO", "KEYSLOT", "MYID",
+      "NODES",           "SHARDS",        "SLOTS"};
+  const std::string name = to_upper(command.args[0].text);
+  if (name != "CLUSTER") return name == "CONFIG" || name == "DEBUG";
+  return command.args.size() < 2 || !kQueries.contains(to_upper(command.args[1].text));
+}
+
+class HintSearch {
+ public:
+  HintSearch(const Level& level, const Session& session, std::size_t max_events)
+      : level_(level),
+        session_(session),
+        referee_(level, session.driver().model()),
+        events_left_(max_events) {
+    for (const LevelStep& step : level.steps) moves_.push_back(session.parse(step.line));
+    for (const std::string& move : level.moves) moves_.push_back(session.parse(move));
+  }
+
+  Hint run(const Progress& progress, bool uses_deliveries) {
+    // By goals reached, then length, then age.
+    std::multimap<std::pair<int, std::size_t>, State> frontier;
+    std::set<std::string> visited;
+    frontier.emplace(std::pair(0, 0), State{session_.driver(), progress, {}});
+    while (!frontier.empty()) {
+      State state = std::move(frontier.extract(frontier.begin()).mapped());
+      for (const Line& move : list_moves(state, uses_deliveries)) {
+        if (events_left_ == 0) return {};
+        std::optional<State> next = follow(state, move);
+        if (!next || next->progress.mistake) continue;
+        if (is_solved(level_, next->progress)) return {Hint::Result::found, next->lines};
+        const Progress& reached = next->progress;
+        const std::string suffix = fmt::format(" {} {}", reached.goals, reached.steps);
+        if (!visited.insert(next->driver.encode_state() + suffix).second) continue;
+        const std::pair rank(-std::popcount(reached.goals), next->lines.size());
+        frontier.emplace(rank, std::move(*next));
+      }
+    }
+    return {Hint::Result::unreachable};
+  }
+
+ private:
+  struct State {
+    Driver driver;
+    Progress progress;
+    std::vector<std::string> lines;
+  };
+
+  std::vector<Line> list_moves(State& state, bool uses_deliveries) const {
+    std::vector<Line> moves;
+    for (std::size_t i = 0; i < moves_.size(); ++i) {
+      if (i < level_.steps.size() && (state.progress.steps & bit(i)) != 0) continue;
+      // Each write advances the replication offset, so repeating one never repeats a state.
+      const auto* command = std::get_if<RedisCommand>(&moves_[i].request);
+      if (command && command->is_write && std::ranges::count(state.lines, moves_[i].text) > 0) {
+        continue;
+      }
+      moves.push_back(moves_[i]);
+    }
+    const sim::System& system = state.driver.world().system();
+    const auto add = [&](const char* name, sim::ActorId from, sim::ActorId to) {
+      moves.push_back(
+          session_.parse(fmt::format("{} {} {}", name, system.name(from), system.name(to))));
+    };
+    for (const auto& [from, to] : state.driver.held()) add("release", from, to);
+    if (!uses_deliveries) return moves;
+    for (const PendingMessage& message : state.driver.list_messages()) {
+      const sim::LinkSpec& link = system.spec().links[message.link];
+      add("deliver", link.from, link.to);
+    }
+    return moves;
+  }
+
+  std::optional<State> follow(const State& state, const Line& move) {
+    std::optional<State> next;
+    std::size_t events = 1;
+    try {
+      referee_.require_allowed(move, state.progress);
+      next = state;
+      const std::vector<Answer> answers = next->driver.execute(move, {});
+      events += next->driver.event_count() - state.driver.event_count();
+      referee_.update(next->driver, answers, next->progress);
+      next->lines.push_back(move.text);
+    } catch (const InputError&) {  // not possible in this state
+      next.reset();
+    }
+    events_left_ -= std::min(events_left_, events);
+    return next;
+  }
+
+  const Level& level_;
+  const Session& session_;
+  Referee referee_;
+  std::vector<Line> moves_;  // the steps come first
+  std::size_t events_left_;
+};
+
+}  // namespace
+
+std::string normalize_line(const std::string& line) {
+  std::string text;
+  for (const std::string_view word : split_whitespace(line)) text += to_upper(word) + " ";
+  return text;
+}
+
+Level parse_level(std::string_view text, const std::string& file) {
+  const scenario::Tree tree = scenario::parse_tree(text, file);
+  const MapReader top = Value(tree, tree.at, file, "the level")
+                            .map({"title", "intro", "lesson", "scenario", "setup", "steps", "goals",
+                                  "any-order", "mistakes", "moves", "solution", "hide", "procedure",
+                                  "node", "slot", "commands", "crash-map"});
+  Level level;
+  level.title = top.require("title").text();
+  level.intro = top.require("intro").text();
+  level.lesson = read_text(top, "lesson");
+  level.scenario = fmt::format("title: \"{}\"\n{}", level.title, top.require("scenario").text());
+  level.setup = read_texts(top, "setup");
+  for (const Value& item : read_items(top, "steps")) {
+    const MapReader map = item.map({"text", "line", "done"});
+    level.steps.push_back(
+        {map.require("text").text(), map.require("line").text(), read_text(map, "done")});
+  }
+  level.goals = read_conditions(top, "goals");
+  level.mistakes = read_conditions(top, "mistakes");
+  level.moves = read_texts(top, "moves");
+  level.solution = read_texts(top, "solution");
+  level.hidden = read_texts(top, "hide");
+  level.crash_map = read_texts(top, "crash-map");
+  level.procedure = read_text(top, "procedure");
+  level.node = read_text(top, "node");
+  if (const auto slot = top.find("slot")) {
+    level.slot = static_cast<protocol::Slot>(slot->number(0, protocol::kSlots - 1));
+  }
+  if (const auto commands = top.find("commands")) {
+    level.commands =
+        static_cast<Level::Commands>(commands->choice({"any", "steps", "steps-in-order"}));
+  }
+  if (const auto flag = top.find("any-order")) level.has_ordered_goals = !flag->flag();
+  return level;
+}
+
+bool is_solved(const Level& level, const Progress& progress) {
+  return !level.goals.empty() &&
+         static_cast<std::size_t>(std::popcount(progress.goals)) == level.goals.size();
+}
+
+Referee::Referee(const Level& level, const Model& model) : level_(level) {
+  const auto compile = [&](const std::string& expression) {
+    if (expression.empty()) return;
+    predicates_[expression] =
+        properties::parse_goal(expression, model.roles, model.system->spec().names);
+  };
+  for (const LevelStep& step : level.steps) compile(step.done);
+  for (const Condition& goal : level.goals) compile(goal.state);
+  for (const Condition& mistake : level.mistakes) compile(mistake.state);
+}
+
+void Referee::require_allowed(const Line& line, const Progress& progress) const {
+  const auto* command = std::get_if<RedisCommand>(&line.request);
+  if (command == nullptr || level_.commands == Level::Commands::any ||
+      is_solved(level_, progress)) {
+    return;
+  }
+  const auto step = std::ranges::find_if(level_.steps, [&](const LevelStep& each) {
+    return normalize_line(each.line) == normalize_line(line.text);
+  });
+  if (step == level_.steps.end()) {
+    if (!reconfigures_cluster(command->command)) return;
+    throw InputError(level_.steps.empty()
+                         ? "this level needs no command that reconfigures the cluster"
+                         : "that is not one of this level's steps; check the node before the '>'");
+  }
+  const auto first_open = static_cast<std::ptrdiff_t>(std::countr_one(progress.steps));
+  if (level_.commands == Level::Commands::steps_in_order &&
+      step - level_.steps.begin() > first_open) {
+    throw InputError(
+        fmt::format("this level keeps the documented order: step {} comes first", first_open + 1));
+  }
+}
+
+bool Referee::is_met(const Condition& condition, const Driver& driver,
+                     const std::vector<Answer>& answers) const {
+  const auto matches = [&](const Answer& answer) {
+    const std::string line = normalize_line(answer.line);
+    const auto is_sent = [&](const auto& part) { return line.find(to_upper(part)) != line.npos; };
+    const auto is_replied = [&](const auto& part) { return answer.reply.find(part) != line.npos; };
+    return std::ranges::all_of(condition.sent, is_sent) &&
+           std::ranges::all_of(condition.reply, is_replied);
+  };
+  const bool needs_answer = !condition.sent.empty() || !condition.reply.empty();
+  if (needs_answer && std::ranges::none_of(answers, matches)) return false;
+  if (!condition.state.empty() && !predicates_.at(condition.state)(driver.world())) return false;
+  return !condition.settled || !driver.find_next_change();
+}
+
+void Referee::update_steps(const Driver& driver, const std::vector<Answer>& answers,
+                           Progress& progress) const {
+  for (std::size_t i = 0; i < level_.steps.size(); ++i) {
+    const LevelStep& step = level_.steps[i];
+    const auto succeeds = [&](const Answer& answer) {
+      return normalize_line(answer.line) == normalize_line(step.line) &&
+             !answer.reply.starts_with("(error)");
+    };
+    if (step.done.empty() ? std::ranges::any_of(answers, succeeds)
+                          : predicates_.at(step.done)(driver.world())) {
+      progress.steps |= bit(i);
+    }
+  }
+}
+
+void Referee::update(const Driver& driver, const std::vector<Answer>& answers,
+                     Progress& progress) const {
+  update_steps(driver, answers, progress);
+  if (progress.mistake || is_solved(level_, progress)) return;
+  for (std::size_t i = 0; i < level_.mistakes.size(); ++i) {
+    const std::size_t before = level_.mistakes[i].before;
+    if (before > 0 && (progress.goals & bit(before - 1)) != 0) continue;
+    if (!is_met(level_.mistakes[i], driver, answers)) continue;
+    progress.mistake = i;
+    return;
+  }
+  for (std::size_t i = 0; i < level_.goals.size(); ++i) {
+    if ((progress.goals & bit(i)) != 0) continue;
+    if (is_met(level_.goals[i], driver, answers)) {
+      progress.goals |= bit(i);
+    } else if (level_.has_ordered_goals) {
+      return;
+    }
+  }
+}
+
+Hint find_hint(const Level& level, Session session, const Progress& progress,
+               std::size_t max_events) {
+  if (is_solved(level, progress)) return {Hint::Result::found};
+  if (progress.mistake) return {Hint::Result::unreachable};
+  std::vector<std::string> lines = level.moves;
+  for (const LevelStep& step : level.steps) lines.push_back(step.line);
+  session.prepare(lines);
+  // Single deliveries multiply the states, and few solutions need them.
+  HintSearch search(level, session, max_events);
+  const Hint coarse = search.run(progress, false);
+  return coarse.result == Hint::Result::unreachable ? search.run(progress, true) : coarse;
+}
+
+}  // namespace slotlab::learn

@@ -1,0 +1,96 @@
+// The levels of `slotlab learn`: their file format, the progress of an attempt, and hints. See
+// docs/reference/learn.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/learn/session.h"
+
+namespace slotlab::learn {
+
+// Tested after each line. All parts that are given must hold.
+struct Condition {
+  std::string text = {};                // for the learner
+  std::string state = {};               // a goal expression; see models/properties/goal.h
+  std::vector<std::string> sent = {};   // parts of a command that was just answered, in any case
+  std::vector<std::string> reply = {};  // parts of its reply
+  bool settled = false;
+  std::size_t before = 0;  // unless 0, holds only until the goal with this number is reached
+};
+
+struct LevelStep {
+  std::string text, line;
+  std::string done;  // a goal expression; empty: the step is done when `line` succeeds
+};
+
+struct Level {
+  enum class Commands : std::uint8_t { any, steps, steps_in_order };
+  std::string title, intro, lesson;
+  std::string scenario;
+  std::vector<std::string> setup;  // lines that run before the learner's
+  std::vector<LevelStep> steps;
+  std::vector<Condition> goals;     // at most 32; empty for the sandbox
+  std::vector<Condition> mistakes;  // each makes the level unsolvable until it is undone
+  std::vector<std::string> moves;   // the lines that a hint may use besides the steps
+  std::vector<std::string> solution;
+  std::vector<std::string> hidden;     // parts of the page that the level does not need
+  std::vector<std::string> crash_map;  // the processes that it shows; see map_crashes()
+  std::string procedure;               // if set, the learner edits this text; see check_procedure()
+  std::string node;                    // the console's initial node
+  std::optional<protocol::Slot> slot;
+  Commands commands = Commands::any;  // restricts the commands that reconfigure the cluster
+  bool has_ordered_goals = true;
+};
+
+// Returns a text that is equal for lines that differ only in case and spacing.
+std::string normalize_line(const std::string& line);
+
+// ERRORS: throws InputError with the position in `file`.
+Level parse_level(std::string_view text, const std::string& file);
+
+struct Progress {
+  std::uint32_t goals = 0, steps = 0;  // bit i is set once element i has been completed
+  std::optional<std::size_t> mistake = {};
+};
+bool is_solved(const Level& level, const Progress& progress);
+
+// Judges lines by the rules of a level.
+class Referee {
+ public:
+  // `level` must outlive the referee, which is valid for the drivers of `model`.
+  // ERRORS: throws InputError for an invalid goal expression.
+  Referee(const Level& level, const Model& model);
+
+  // ERRORS: throws InputError with the reason if the level does not allow the line.
+  void require_allowed(const Line& line, const Progress& progress) const;
+  // Account for a line that has left `driver` in its state and has received `answers`.
+  void update_steps(const Driver& driver, const std::vector<Answer>& answers,
+                    Progress& progress) const;
+  void update(const Driver& driver, const std::vector<Answer>& answers, Progress& progress) const;
+
+ private:
+  bool is_met(const Condition& condition, const Driver& driver,
+              const std::vector<Answer>& answers) const;
+
+  const Level& level_;
+  std::map<std::string, sim::Predicate> predicates_;  // by expression
+};
+
+struct Hint {
+  enum class Result : std::uint8_t {
+    found,
+    unreachable,  // no sequence of the level's steps, its moves and deliveries solves it
+    unknown,      // the budget ran out
+  };
+  Result result = Result::unknown;
+  std::vector<std::string> lines = {};  // a solution from the current state
+};
+
+// Searches best-first, by goals reached and then by length, for about `max_events` events.
+Hint find_hint(const Level& level, Session session, const Progress& progress,
+               std::size_t max_events);
+
+}  // namespace slotlab::learn

@@ -1,0 +1,112 @@
+#include "tools/analysis/learn/model.h"
+
+#include <algorithm>
+
+#include "models/scenario/build.h"
+#include "sim/base/assert.h"
+#include "sim/base/text.h"
+
+namespace slotlab::learn {
+namespace {
+
+constexpr std::size_t kConsoles = 4;
+
+// Whether the two commands need the same model. The number of arguments bounds a MIGRATE's keys.
+bool is_same_kind(const oper::Command& a, const oper::Command& b) {
+  if (a.slots != b.slots || a.args.size() != b.args.size()) return false;
+  const std::size_t words = equals_ignore_case(a.args[0].text, "CLUSTER") ? 3 : 1;
+  for (std::size_t i = 0; i < std::min(words, a.args.size()); ++i) {
+    if (!equals_ignore_case(a.args[i].text, b.args[i].text)) return false;
+  }
+  return true;
+}
+
+// An exported session already has an operator named "console".
+std::vector<std::string> choose_console_names(const scenario::Scenario& scenario) {
+  std::vector<std::string> used = scenario.node_names(), names;
+  for (const scenario::OperatorSpec& each : scenario.operators) used.push_back(each.name.value);
+  for (std::size_t n = 1; names.size() < kConsoles; ++n) {
+    const std::string name = n == 1 ? "console" : "console" + std::to_string(n);
+    if (std::ranges::count(used, name) == 0) names.push_back(name);
+  }
+  return names;
+}
+
+}  // namespace
+
+void Console::take(sim::StepCode, sim::Effects&) { SIM_ASSERT(false); }
+
+void Console::receive(sim::ActorId, std::uint8_t, const sim::Message& message, sim::Effects&) {
+  const auto* response = dynamic_cast<const protocol::ReplyMessage*>(&message);
+  if (response != nullptr && !response->solicited) return;
+  last_reply_ = response != nullptr ? response->reply : protocol::Reply::error("connection closed");
+  ++reply_count_;
+}
+
+bool Extensions::add(const RedisCommand& command) {
+  for (const RedisCommand& known : commands) {
+    if (is_same_kind(known.command, command.command)) return false;
+  }
+  commands.push_back(command);
+  return true;
+}
+
+void allow_many_elections(scenario::Scenario& scenario) {
+  if (scenario::has_failure_detection(scenario) && !scenario.servers.max_elections) {
+    scenario.servers.max_elections = 254;
+  }
+}
+
+void append_console_step(scenario::OperatorSpec& console, const RedisCommand& command) {
+  oper::Step& step = console.steps.emplace_back();
+  step.label.value = console.name.value + " " + std::to_string(console.steps.size());
+  step.to.value = command.node;
+  step.send = command.command;
+  step.error_policy = oper::kContinueOnFailure;
+}
+
+std::shared_ptr<const Model> build_model(scenario::Scenario scenario, const std::string& dialect,
+                                         const Extensions& extensions) {
+  std::size_t added_rules = 0;
+  for (const auto kind :
+       {sim::FaultKind::crash, sim::FaultKind::pause, sim::FaultKind::partition}) {
+    if (!extensions.has_all_faults) break;
+    if (kind == sim::FaultKind::partition && scenario.nodes.size() < 2) continue;
+    scenario::FaultSpec& fault = scenario.faults.emplace_back();
+    fault.kind = kind;
+    fault.any = true;
+    fault.max_count = 254;
+    ++added_rules;
+  }
+  // The settings of the nodes follow from this operator's steps. A Console then replaces it.
+  const std::vector<std::string> names = choose_console_names(scenario);
+  scenario::OperatorSpec& declared = scenario.operators.emplace_back();
+  declared.name.value = names.front();
+  for (const RedisCommand& command : extensions.commands) append_console_step(declared, command);
+  allow_many_elections(scenario);
+  const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
+
+  auto model = std::make_shared<Model>();
+  auto roles = std::make_shared<properties::ActorRoles>(*compiled.roles);
+  sim::SystemSpec spec = compiled.system->spec();
+  model->consoles.push_back(roles->operators.back());
+  roles->operators.pop_back();
+  spec.actors[sim::index(model->consoles.front())] = std::make_shared<Console>();
+  for (std::size_t i = 1; i < names.size(); ++i) {
+    model->consoles.push_back(static_cast<sim::ActorId>(spec.actors.size()));
+    spec.names.push_back(names[i]);
+    spec.actors.push_back(std::make_shared<Console>());
+  }
+  model->scenario_fault_rules = spec.faults.size() - added_rules;
+  model->system = std::make_shared<const sim::System>(std::move(spec));
+  model->roles = roles;
+  model->dialect = compiled.dialect;
+  for (const scenario::CheckSpec& check : scenario.checks) {
+    if (check.modality == sim::Modality::leads_to) continue;  // has no value in a single state
+    model->properties.push_back(
+        properties::make_property(check.property.value, check.modality, roles));
+  }
+  return model;
+}
+
+}  // namespace slotlab::learn

@@ -1,0 +1,65 @@
+// The system that a session runs: the one that `slotlab check` explores, plus consoles that send
+// the typed commands. A console behaves like an operator, so a session is also a run of the
+// scenario that has those commands as steps.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "models/properties/registry.h"
+#include "models/protocol/command.h"
+#include "models/scenario/scenario.h"
+#include "tools/analysis/learn/line.h"
+
+namespace slotlab::learn {
+
+// Takes no steps, and keeps the last reply. The reply is not part of the system's state.
+class Console final : public sim::Actor {
+ public:
+  std::size_t reply_count() const { return reply_count_; }
+  const protocol::Reply& last_reply() const { return last_reply_; }
+
+  std::unique_ptr<sim::Actor> clone() const override { return std::make_unique<Console>(*this); }
+  void encode(sim::Encoder&) const override {}
+  void enabled_steps(std::vector<sim::EnabledStep>&) const override {}
+  void take(sim::StepCode, sim::Effects&) override;
+  void receive(sim::ActorId, std::uint8_t, const sim::Message& message, sim::Effects&) override;
+  sim::EventLabel describe_step(sim::StepCode) const override { return {}; }
+  std::string describe_message(const sim::Message&) const override { return {}; }
+
+ private:
+  std::size_t reply_count_ = 0;
+  protocol::Reply last_reply_;
+};
+
+// The additions to a scenario. The model tracks only what its commands and faults can observe.
+struct Extensions {
+  std::vector<RedisCommand> commands = {};
+  bool has_all_faults = false;  // any node may crash or pause, and any two may be partitioned
+
+  // Returns false if an earlier command has the same name and slots.
+  bool add(const RedisCommand& command);
+};
+
+struct Model {
+  std::shared_ptr<const sim::System> system;
+  properties::ActorRolesPtr roles;  // without the consoles
+  std::vector<sim::Property> properties;
+  std::vector<sim::ActorId> consoles;    // a command that waits for its reply occupies one
+  std::size_t scenario_fault_rules = 0;  // the rules of Extensions::has_all_faults follow
+  std::string dialect;
+};
+
+// An empty `dialect` selects the scenario's first.
+// ERRORS: throws InputError for an unknown dialect or a scenario with a script.
+std::shared_ptr<const Model> build_model(scenario::Scenario scenario, const std::string& dialect,
+                                         const Extensions& extensions);
+
+// Lifts the default bound on elections, which is meant for a search.
+void allow_many_elections(scenario::Scenario& scenario);
+
+// Appends a step to an operator that stands for a console.
+void append_console_step(scenario::OperatorSpec& console, const RedisCommand& command);
+
+}  // namespace slotlab::learn

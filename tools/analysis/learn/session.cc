@@ -1,0 +1,182 @@
+#include "tools/analysis/learn/session.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/scenario/build.h"
+#include "models/scenario/load.h"
+#include "models/scenario/write.h"
+#include "sim/base/assert.h"
+#include "sim/drive/replay.h"
+#include "sim/trace/event_text.h"
+#include "tools/analysis/check/make_trace.h"
+
+namespace slotlab::learn {
+namespace {
+
+// A slot that no node owns would take the whole cluster down, from the first line on.
+void require_known_slots(const scenario::Scenario& scenario, const oper::Command& command) {
+  std::vector<protocol::SlotRange> known = scenario::named_slots(scenario);
+  std::ranges::sort(known);
+  for (const protocol::SlotRange range : command.slots) {
+    std::uint32_t missing = range.first;
+    for (const protocol::SlotRange each : known) {
+      if (each.first <= missing && missing <= each.last) missing = each.last + 1U;
+    }
+    if (missing > range.last) continue;
+    throw InputError(fmt::format(
+        "the scenario does not have slot {}; add it to the 'slots' of a master", missing));
+  }
+}
+
+void add_console_step(scenario::Scenario& scenario, const std::string& name,
+                      const RedisCommand& command) {
+  auto console = std::ranges::find(scenario.operators, Sourced<std::string>{name},
+                                   &scenario::OperatorSpec::name);
+  if (console == scenario.operators.end()) {
+    console = scenario.operators.emplace(console);
+    console->name.value = name;
+  }
+  append_console_step(*console, command);
+}
+
+void add_injected_fault(std::vector<scenario::FaultSpec>& faults, const sim::World::Event& event) {
+  scenario::FaultSpec fault;
+  fault.kind = event.action.fault_kind();
+  fault.actors = {{event.label.id.actor}};
+  if (!event.label.id.peer.empty()) fault.actors.push_back({event.label.id.peer});
+  for (scenario::FaultSpec& known : faults) {
+    if (known.kind != fault.kind || known.actors != fault.actors) continue;
+    ++known.max_count;
+    return;
+  }
+  faults.push_back(std::move(fault));
+}
+
+}  // namespace
+
+Session::Session(Setup setup)
+    : setup_(std::move(setup)),
+      scenario_(std::make_shared<const scenario::Scenario>(
+          scenario::load_for_serving(setup_.text, setup_.name))),
+      driver_(build_model(*scenario_, setup_.dialect, extensions_)) {}
+
+Line Session::parse(std::string_view text, const std::string& default_node) const {
+  const std::vector<std::string> nodes = scenario_->node_names();
+  Line line = parse_line(text, nodes, std::ranges::count(nodes, default_node) ? default_node : "");
+  if (const auto* command = std::get_if<RedisCommand>(&line.request)) {
+    require_known_slots(*scenario_, command->command);
+  }
+  return line;
+}
+
+Driver Session::replay(const Extensions& extensions) const {
+  Driver result(build_model(*scenario_, setup_.dialect, extensions));
+  for (const Line& line : lines_) {
+    try {
+      result.execute(line, {});
+    } catch (const InputError& error) {
+      throw InputError(fmt::format("this needs a more detailed model, in which '{}' fails: {}",
+                                   line.text, error.what()));
+    }
+  }
+  return result;
+}
+
+void Session::prepare(const std::vector<std::string>& lines) {
+  Extensions extended = extensions_;
+  for (const std::string& text : lines) {
+    try {
+      const Line line = parse(text);
+      if (const auto* command = std::get_if<RedisCommand>(&line.request)) extended.add(*command);
+    } catch (const InputError&) {  // reported when the line is executed
+    }
+  }
+  if (extended.commands.size() == extensions_.commands.size()) return;
+  driver_ = replay(extended);
+  extensions_ = std::move(extended);
+}
+
+std::vector<Answer> Session::execute(const Line& line, const Driver::Observer& observer) {
+  Extensions extended = extensions_;
+  const auto* command = std::get_if<RedisCommand>(&line.request);
+  Driver next = command != nullptr && extended.add(*command) ? replay(extended) : driver_;
+  std::vector<Answer> answers;
+  try {
+    answers = next.execute(line, observer);
+  } catch (const FaultNotAllowed&) {
+    if (!setup_.allows_all_faults || extended.has_all_faults) throw;
+    extended.has_all_faults = true;
+    next = replay(extended);
+    answers = next.execute(line, observer);
+  }
+  driver_ = std::move(next);
+  extensions_ = std::move(extended);
+  lines_.push_back(line);
+  return answers;
+}
+
+void Session::undo_to(std::size_t count) {
+  SIM_ASSERT(count <= lines_.size());
+  lines_.erase(lines_.begin() + static_cast<std::ptrdiff_t>(count), lines_.end());
+  driver_ = replay(extensions_);
+}
+
+sim::Trace Session::export_trace() const {
+  scenario::Scenario extended = *scenario_;
+  std::vector<scenario::FaultSpec> faults;
+  std::vector<sim::TraceEvent> events;
+  Driver rerun(build_model(*scenario_, setup_.dialect, extensions_));
+  const Model& model = rerun.model();
+  for (const Line& line : lines_) {
+    const auto on_event = [&](Driver&, const EventRecord& record) {
+      const sim::World::Event& event = record.event;
+      events.push_back(sim::make_trace_event(event.label));
+      if (std::ranges::count(model.consoles, rerun.find_actor(event.label.from)) > 0) {
+        add_console_step(extended, event.label.from, std::get<RedisCommand>(line.request));
+      } else if (event.action.kind() == sim::ActionKind::fault &&
+                 event.action.rule() >= model.scenario_fault_rules) {
+        add_injected_fault(faults, event);
+      }
+    };
+    rerun.execute(line, {sim::TraceLevel::notes, on_event});
+  }
+  extended.faults.insert(extended.faults.end(), faults.begin(), faults.end());
+  if (!setup_.dialect.empty() && extended.dialects.size() == 1 &&
+      std::ranges::all_of(extended.expects, [](const auto& e) { return e.dialect.empty(); })) {
+    extended.dialects.front().value = model.dialect;
+  }
+
+  // Prefer the scenario that differs least from the original.
+  std::vector<std::string> texts = {setup_.text, scenario::to_yaml(extended)};
+  allow_many_elections(extended);
+  texts.push_back(scenario::to_yaml(extended));
+  std::string problem;
+  for (const std::string& text : texts) {
+    try {
+      const CheckTarget target = parse_target(setup_.name, text, model.dialect, SearchKind::full);
+      sim::World world(target.system);
+      if (const auto error = sim::replay(world, events).error) {
+        problem = "it does not allow the event " + sim::format_event_id(error->event);
+        continue;
+      }
+      sim::Trace trace = make_empty_trace(target, "replay");
+      trace.events = std::move(events);
+      return trace;
+    } catch (const InputError& error) {
+      problem = error.message();
+    }
+  }
+  throw InputError("a scenario file cannot express this session: " + problem);
+}
+
+std::vector<std::string> list_trace_lines(const sim::Trace& trace) {
+  std::vector<std::string> lines;
+  for (const sim::TraceEvent& event : trace.events) {
+    lines.push_back("take " + sim::format_event_id(event.id));
+  }
+  return lines;
+}
+
+}  // namespace slotlab::learn

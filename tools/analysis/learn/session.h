@@ -1,0 +1,63 @@
+// A session: a cluster, a clock and a list of commands. The state is a function of the scenario and
+// the lines, so undoing, branching and sharing a session all mean replaying a list of lines.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sim/trace/trace.h"
+#include "tools/analysis/learn/driver.h"
+
+namespace slotlab::learn {
+
+struct Setup {
+  std::string name;          // the file name in errors and traces
+  std::string text;          // the scenario; `check` and `expect` are optional
+  std::string dialect = {};  // empty: the scenario's first
+  // Allows crashes, pauses and partitions that the scenario does not list.
+  bool allows_all_faults = true;
+  bool operator==(const Setup&) const = default;
+};
+
+class Session {
+ public:
+  // ERRORS: throws InputError for an invalid scenario or dialect.
+  explicit Session(Setup setup);
+
+  // ERRORS: see parse_line(). Also rejects a slot that the scenario does not have.
+  Line parse(std::string_view text, const std::string& default_node = {}) const;
+  // Extends the model for the Redis commands among `lines`. execute() does so on demand, but each
+  // extension replays the session. Ignores invalid lines.
+  void prepare(const std::vector<std::string>& lines);
+  // ERRORS: throws InputError if the line is not possible now. The session is then unchanged, but
+  // the observer may have received events.
+  std::vector<Answer> execute(const Line& line, const Driver::Observer& observer = {});
+  // Keeps the first `count` lines. REQUIRES: count <= lines().size().
+  void undo_to(std::size_t count);
+
+  const Setup& setup() const { return setup_; }
+  const scenario::Scenario& scenario() const { return *scenario_; }
+  const std::vector<Line>& lines() const { return lines_; }
+  const Driver& driver() const { return driver_; }
+  Driver& driver() { return driver_; }
+
+  // Returns the run as a trace. Its scenario has the typed commands as steps of further operators,
+  // and allows the injected faults.
+  // ERRORS: throws InputError if a scenario file cannot express the run.
+  sim::Trace export_trace() const;
+
+ private:
+  Driver replay(const Extensions& extensions) const;
+
+  Setup setup_;
+  std::shared_ptr<const scenario::Scenario> scenario_;
+  Extensions extensions_;
+  Driver driver_;
+  std::vector<Line> lines_;
+};
+
+// Returns the lines that execute the events of a trace.
+std::vector<std::string> list_trace_lines(const sim::Trace& trace);
+
+}  // namespace slotlab::learn

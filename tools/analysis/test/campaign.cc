@@ -1,0 +1,230 @@
+#include "tools/analysis/test/campaign.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "models/scenario/requests.h"
+#include "sim/base/quantities.h"
+#include "sim/os/pinned_workers.h"
+#include "sim/parallel/batch.h"
+#include "tools/analysis/test/fault_plan.h"
+#include "tools/analysis/test/test_runner.h"
+
+namespace slotlab::test {
+namespace {
+
+constexpr std::size_t kRunsPerWorker = 64;  // between two progress reports
+constexpr double kMaxWorkersPerThread = 16, kMaxWorkers = 64;
+
+// One entry per run. It is empty if the run was interrupted, and otherwise has one element.
+using RunResults = std::vector<std::vector<TestRun>>;
+
+std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& options) {
+  std::vector<scenario::Assumption> list;
+  if (options.binaries.empty()) {
+    scenario::Scenario served = serve::prepare_for_serving(options.scenario);
+    served.operators.clear();
+    list = cluster::list_served_assumptions(std::move(served), options.dialect.value_or(""));
+  }
+  for (const auto& [name, binary] : options.binaries) {
+    list.push_back({"server-binary", binary.description() + " in simulated time"});
+  }
+  list.push_back({"one-schedule", "one message schedule per seed while the program runs"});
+  if (options.max_faults > 0) list.push_back({"nodes-recover", "crashed nodes restart eventually"});
+  return list;
+}
+
+// A scenario's faults are honoured if the fault plan has their kind.
+std::vector<std::string> list_untested(const ToolTestOptions& options) {
+  using enum scenario::Feature;
+  std::vector honoured = {client_access, clients, crash, pause, drop_reply, abort};
+  if (!options.binaries.empty()) honoured.insert(honoured.end(), {server_options, binaries});
+  if (options.binaries.empty()) honoured.push_back(full_sync);
+  std::vector<std::string> untested = scenario::list_unhonoured(options.scenario, honoured);
+  constexpr std::string_view kChecked[] = {kSlotHasOwner, kOneOwner,         kViewsAgree,
+                                           kNoOpenSlots,  kNoOrphanedKeys,   kNoKeyLoss,
+                                           kNoLostWrites, cluster::kStateOk, "linearizable"};
+  for (const scenario::CheckSpec& check : options.scenario.checks) {
+    // The default properties have no line. A goal is about the operator, which is replaced.
+    if (check.property.at.line == 0 || check.modality == sim::Modality::sometimes) continue;
+    if (std::ranges::count(kChecked, check.name()) == 0)
+      untested.push_back("property " + check.name());
+  }
+  return untested;
+}
+
+// A run that waits leaves its core idle. Aims at a load of one half, so that the program's own
+// timeouts do not expire.
+unsigned count_workers(const ToolTestOptions& options, std::span<const TestRun> baselines,
+                       double cpu_seconds) {
+  if (!options.adds_threads) return options.threads;
+  double waited = 0;
+  for (const TestRun& run : baselines)
+    waited += static_cast<double>(run.outcome.real_wait_us) / 1e6;
+  const double factor = std::min(waited / (2 * std::max(cpu_seconds, 0.01)), kMaxWorkersPerThread);
+  return std::max(options.threads,
+                  static_cast<unsigned>(std::min(factor * options.threads, kMaxWorkers)));
+}
+
+class Campaign {
+ public:
+  Campaign(const ToolTestOptions& options, const AnalysisContext& context)
+      : options_(options), context_(context), search_(options) {}
+  CampaignResult run_all();
+
+ private:
+  std::uint64_t budget() const { return options_.budget.value_or(kDefaultBudget); }
+  std::vector<TestRun> run_one(TestRunner& runner, const RunRequest& request) const;
+  TestRun run_baseline(std::uint64_t seed);
+  bool run_baselines();
+  RunResults run_batch(std::span<const PlannedRun> batch);
+  void run_plan(const FaultPlan& plan);
+  void run_faults();
+  Status compute_status() const;
+
+  const ToolTestOptions& options_;
+  const AnalysisContext& context_;
+  GossipSearch search_;
+  CampaignResult result_;
+  unsigned workers_ = 1;  // runs with faults that execute in parallel
+};
+
+std::vector<TestRun> Campaign::run_one(TestRunner& runner, const RunRequest& request) const {
+  const bool has_faults = !request.faults.empty();
+  std::vector<TestRun> result;
+  try {
+    result.push_back(runner.run(
+        request, has_faults ? &result_.baselines[request.seed - options_.seed] : nullptr));
+  } catch (const os::Interrupted&) {
+    return {};
+  }
+  if (options_.is_interrupted()) return {};  // the signal may have ended this run
+  if (has_faults && options_.requested.empty() && request.faults.size() == options_.max_faults) {
+    result.front().commands = std::vector<ToolCommand>();
+    result.front().resolved = std::vector<Violation>();
+  }
+  return result;
+}
+
+// Every rank runs it, so that all report an error in the input. All use the result of rank 0, so
+// that they derive the same plan even from a nondeterministic program.
+TestRun Campaign::run_baseline(std::uint64_t seed) {
+  context_.on_progress("fault-free run with seed " + std::to_string(seed));
+  RunResults results = sim::run_local_batch({.is_pinned = true}, 1, [&](std::size_t) {
+    TestRunner runner(options_, search_);
+    return run_one(runner, {.seed = seed});
+  });
+  sim::share_results(context_.communicator, results);
+  if (results.front().empty()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
+  results.front().front().request.seed = seed;
+  return std::move(results.front().front());
+}
+
+// Returns whether faults should be injected. Further seeds may use a quarter of the budget.
+bool Campaign::run_baselines() {
+  const unsigned count = options_.requested.empty() ? options_.seed_count : 1;
+  std::uint64_t cost = 0;
+  for (unsigned i = 0; i < count && cost <= budget() / 4; ++i) {
+    const TestRun& run = result_.baselines.emplace_back(run_baseline(options_.seed + i));
+    if (run.outcome.compute_status(options_.fail_on) == Status::failed || run.outcome.timed_out ||
+        run.commands.size() >= kMaxRunCommands) {
+      return false;
+    }
+    cost += kRunOverhead + run.commands.size();
+  }
+  return true;
+}
+
+RunResults Campaign::run_batch(std::span<const PlannedRun> batch) {
+  const sim::Workers workers{.threads = workers_,
+                             .ranks = context_.communicator,
+                             .is_pinned = true,
+                             .threads_per_rank = true};
+  // Each thread creates one runner, whose cluster serves all its runs.
+  return sim::run_batch(workers, batch.size(),
+                        [&, runner = std::shared_ptr<TestRunner>()](std::size_t i) mutable {
+                          if (options_.is_interrupted()) return std::vector<TestRun>();
+                          if (!runner) runner = std::make_shared<TestRunner>(options_, search_);
+                          return run_one(*runner, batch[i].request);
+                        });
+}
+
+// Works in batches, because only the calling thread may report progress. Ranks may have different
+// numbers of threads, so they use a single batch.
+void Campaign::run_plan(const FaultPlan& plan) {
+  const std::size_t count = plan.runs.size();
+  const std::size_t size =
+      context_.communicator != nullptr ? count : kRunsPerWorker * options_.threads;
+  std::set<std::size_t> groups;
+  for (std::size_t first = 0; first < count; first += size) {
+    context_.on_progress(format_number(first) + " of " + format_count(count, "run"));
+    const auto batch = std::span(plan.runs).subspan(first, std::min(size, count - first));
+    RunResults results = run_batch(batch);
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      if (results[i].empty()) {
+        ++result_.missing;
+        continue;
+      }
+      result_.runs.push_back(std::move(results[i].front()));
+      result_.runs.back().request = batch[i].request;
+      groups.insert(batch[i].group);
+    }
+  }
+  result_.coverage.points += plan.point_count;
+  result_.coverage.groups += plan.group_count;
+  result_.coverage.points_run = result_.runs.size();
+  result_.coverage.groups_run += groups.size();
+  if (!options_.budget && count < plan.group_count) result_.exceeds_budget = true;
+}
+
+void Campaign::run_faults() {
+  if (!options_.requested.empty()) {
+    const RunRequest request{.seed = options_.seed, .faults = options_.requested};
+    return run_plan({.runs = {{request}}, .point_count = 1, .group_count = 1});
+  }
+  if (options_.max_faults >= 1) run_plan(plan_faults(options_, result_.baselines, budget()));
+  if (options_.max_faults >= 2 && result_.missing == 0) {
+    run_plan(plan_faults(options_, result_.runs, budget()));
+  }
+}
+
+Status Campaign::compute_status() const {
+  Status worst =
+      result_.missing > 0 || result_.exceeds_budget ? Status::inconclusive : Status::passed;
+  for (const std::vector<TestRun>* runs : {&result_.baselines, &result_.runs}) {
+    for (const TestRun& run : *runs) {
+      const Status status = run.outcome.compute_status(options_.fail_on);
+      if (status == Status::failed) return status;
+      if (status == Status::inconclusive) worst = status;
+    }
+  }
+  return worst;
+}
+
+CampaignResult Campaign::run_all() {
+  result_.assumptions = list_assumptions(options_);
+  const double cpu_before = os::cpu_seconds_with_children();
+  if (run_baselines()) {
+    workers_ =
+        count_workers(options_, result_.baselines, os::cpu_seconds_with_children() - cpu_before);
+    run_faults();
+  }
+  if (const auto ignored = list_untested(options_); !ignored.empty()) {
+    result_.baselines.front().outcome.add_inconclusive(
+        fmt::format("the test ignores the scenario's {}", fmt::join(ignored, ", ")));
+  }
+  result_.status = compute_status();
+  return std::move(result_);
+}
+
+}  // namespace
+
+CampaignResult run_campaign(const ToolTestOptions& options, const AnalysisContext& context) {
+  return Campaign(options, context).run_all();
+}
+
+}  // namespace slotlab::test

@@ -1,0 +1,196 @@
+#include "tools/analysis/test/causes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "models/protocol/server_text.h"
+#include "tools/analysis/test/invariant_monitor.h"
+
+namespace slotlab::test {
+namespace {
+
+// Whether a node executed an equal command after command number `after`.
+bool is_executed(std::span<const ToolCommand> commands, const ToolCommand& command,
+                 std::uint64_t after) {
+  return std::ranges::any_of(commands.subspan(after), [&](const ToolCommand& each) {
+    return each.executed && each.error.empty() && each.is_same_request(command);
+  });
+}
+
+// Describes command `number`. For EXEC, describes the commands of its transaction.
+std::string describe_command(const TestRun& run, std::uint64_t number) {
+  if (number == 0) return "";
+  const ToolCommand& command = run.commands.at(number - 1);
+  if (!equals_ignore_case(command.args[0], "EXEC")) return command.describe();
+  constexpr std::uint64_t kMaxTransactionShown = 6;
+  std::string text = command.text();
+  for (std::uint64_t n = number - 1; n > 0 && number - n <= kMaxTransactionShown; --n) {
+    const ToolCommand& earlier = run.commands[n - 1];
+    if (earlier.node != command.node) continue;
+    text = earlier.text() + ", " + text;
+    if (equals_ignore_case(earlier.args[0], "MULTI")) break;
+  }
+  return command.node + ": " + text;
+}
+
+// Returns the number of the command that resolves the same violation in the fault-free run, or 0.
+std::uint64_t find_resolving_command(const Violation& violation, const TestRun& run,
+                                     const TestRun& baseline) {
+  if (&run == &baseline) return violation.until;
+  for (const Violation& each : baseline.resolved) {
+    if (each.property != violation.property || each.origin != violation.origin) continue;
+    if (each.origin == Violation::Origin::initial_state ||
+        baseline.commands.at(each.since - 1)
+            .is_same_request(run.commands.at(violation.since - 1))) {
+      return each.until;
+    }
+  }
+  return 0;
+}
+
+std::string describe_cause(const Violation& violation, const TestRun& run,
+                           const TestRun& baseline) {
+  if (violation.property == kSlotsServed)
+    return "the owner failed before its replica had learned that it owns the slot";
+  const std::string trigger = describe_command(run, violation.since);
+  if (violation.origin == Violation::Origin::after_exit) {
+    return "the violation arises after the program exits" +
+           (trigger.empty() ? "" : "; its last change was " + trigger);
+  }
+  const std::uint64_t number = find_resolving_command(violation, run, baseline);
+  const std::string resolver = describe_command(baseline, number);
+  if (violation.origin == Violation::Origin::initial_state) {
+    return violation.property + " is violated in the initial state" +
+           (number == 0 ? "" : ", and " + resolver + " did not follow");
+  }
+  if (number == 0 || resolver == trigger)
+    return violation.property + " is violated after " + trigger;
+  return is_executed(run.commands, baseline.commands[number - 1], violation.since)
+             ? fmt::format("{} was executed before {}", trigger, resolver)
+             : fmt::format("{} was executed, but {} did not follow", trigger, resolver);
+}
+
+// Describes the first change that no node executed although the program continued after it.
+std::optional<std::string> find_ignored_failure(const TestRun& run) {
+  const std::span<const ToolCommand> commands = run.first_commands();
+  for (std::size_t i = 0; i + 1 < commands.size(); ++i) {
+    const ToolCommand& command = commands[i];
+    if (command.is_mutating && !command.executed && !is_executed(commands, command, i + 1)) {
+      return command.describe() + " was never executed, but the program continued";
+    }
+  }
+  return std::nullopt;
+}
+
+std::set<std::string> list_errors(const TestRun& run) {
+  std::set<std::string> errors;
+  for (const ToolCommand& command : run.first_commands()) {
+    if (!command.error.empty()) errors.insert(command.describe() + command.error);
+  }
+  return errors;
+}
+
+// Returns whether the program sent this command again after a redirection.
+bool is_redirected(const ToolCommand& command, std::span<const ToolCommand> later) {
+  return protocol::parse_redirection(command.error) &&
+         std::ranges::find(later, command.args, &ToolCommand::args) != later.end();
+}
+
+// Returns the last command with an error reply, or null. In a run with faults, skips errors that
+// also occur without them.
+const ToolCommand* find_last_error(const TestRun& run, const TestRun& baseline) {
+  const std::set<std::string> usual =
+      &run == &baseline ? std::set<std::string>() : list_errors(baseline);
+  const ToolCommand* const end = run.commands.data() + run.commands.size();
+  const auto last =
+      std::find_if(run.commands.rbegin(), run.commands.rend(), [&](const ToolCommand& command) {
+        return !command.error.empty() && !usual.contains(command.describe() + command.error) &&
+               !is_redirected(command, {&command + 1, end});
+      });
+  return last == run.commands.rend() ? nullptr : &*last;
+}
+
+}  // namespace
+
+std::optional<std::string> find_failed_change(std::span<const ToolCommand> commands,
+                                              const TestRun& baseline) {
+  const std::set<std::string> usual = list_errors(baseline);
+  for (const ToolCommand& command : commands) {
+    if (!command.is_mutating) continue;
+    if (!command.executed) return command.describe() + " got no reply";
+    if (!command.error.empty() && !usual.contains(command.describe() + command.error))
+      return command.describe() + " failed";
+  }
+  return std::nullopt;
+}
+
+// Any node counts, because a program may skip one that is down. MIGRATE depends on the traffic.
+std::optional<std::string> find_omitted_change(std::span<const ToolCommand> commands,
+                                               const TestRun& baseline) {
+  std::set<protocol::Args> sent;
+  for (const ToolCommand& command : commands) sent.insert(command.args);
+  for (const ToolCommand& command : baseline.first_commands()) {
+    if (command.is_mutating && equals_ignore_case(command.args[0], "CLUSTER") &&
+        !sent.contains(command.args)) {
+      return "it never sent " + command.text();
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> find_extra_opening(std::span<const ToolCommand> commands,
+                                              const TestRun& baseline) {
+  std::map<std::pair<std::string, std::string>, const ToolCommand*> open;  // by node and slot
+  for (const ToolCommand& command : commands) {
+    const protocol::Args& args = command.args;
+    if (args.size() < 4 || to_upper(args[0] + " " + args[1]) != "CLUSTER SETSLOT") continue;
+    const std::string action = to_upper(args[3]);
+    if (action != "IMPORTING" && action != "MIGRATING") {
+      open.erase({command.node, args[2]});
+    } else if (command.error.empty()) {
+      open[{command.node, args[2]}] = &command;
+    }
+  }
+  for (const auto& entry : open) {
+    const auto is_same = [&](const ToolCommand& each) {
+      return each.is_same_request(*entry.second);
+    };
+    if (std::ranges::none_of(baseline.first_commands(), is_same)) {
+      return "it never undid " + entry.second->describe();
+    }
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline) {
+  std::vector<std::string> out;
+  if (run.commands.empty() || run.outcome.violations.empty()) return out;
+  const auto add = [&](std::string message) {
+    if (std::ranges::find(out, message) == out.end()) out.push_back(std::move(message));
+  };
+  for (const Violation& violation : run.outcome.violations) {
+    if (violation.origin == Violation::Origin::none || violation.severity != run.outcome.severity())
+      continue;
+    add(describe_cause(violation, run, baseline));
+  }
+  if (const auto message = find_ignored_failure(run)) add(*message);
+  if (const ToolCommand* last = find_last_error(run, baseline)) {
+    add(fmt::format("{} failed: {}", last->describe(), last->error));
+  }
+  const auto last_change =
+      std::find_if(run.commands.rbegin(), run.commands.rend(),
+                   [](const ToolCommand& command) { return command.is_mutating; });
+  if (last_change == run.commands.rend()) {
+    add("the program sent only read-only commands");
+  } else if (out.empty()) {
+    add("the program's last change was " + last_change->describe() +
+        (last_change->executed ? "" : ", which got no reply"));
+  }
+  return out;
+}
+
+}  // namespace slotlab::test

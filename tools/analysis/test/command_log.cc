@@ -1,0 +1,134 @@
+#include "tools/analysis/test/command_log.h"
+
+#include <set>
+
+#include "models/node/replies.h"
+#include "models/protocol/key_slot.h"
+#include "models/protocol/node_names.h"
+#include "sim/base/printable.h"
+
+namespace slotlab::test {
+namespace {
+
+constexpr std::size_t kMaxRecordedArgs = 18;
+constexpr std::size_t kMaxRecordedBytes = 256;    // per argument
+constexpr std::size_t kReplyCopyInterval = 5000;  // half of the server's log
+constexpr std::size_t kMinAddressBytes = 11;      // "127.0.0.1:1"
+
+bool is_subcommand(const protocol::Args& args, std::string_view name) {
+  return args.size() > 1 && equals_ignore_case(args[0], "CLUSTER") &&
+         equals_ignore_case(args[1], name);
+}
+
+}  // namespace
+
+bool may_mutate(const protocol::Args& args) {
+  static const std::set<std::string> kCommands = {
+      "asking",    "auth",  "client", "command", "config", "dbsize", "dump", "echo", "exists",
+      "get",       "hello", "info",   "keys",    "mget",   "ping",   "pttl", "quit", "readonly",
+      "readwrite", "role",  "scan",   "select",  "time",   "ttl",    "type", "wait"};
+  static const std::set<std::string> kSubcommands = {"count-failure-reports",
+                                                     "countkeysinslot",
+                                                     "getkeysinslot",
+                                                     "getslotmigrations",
+                                                     "help",
+                                                     "info",
+                                                     "keyslot",
+                                                     "links",
+                                                     "myid",
+                                                     "myshardid",
+                                                     "nodes",
+                                                     "replicas",
+                                                     "shards",
+                                                     "slaves",
+                                                     "slot-stats",
+                                                     "slots"};
+  if (equals_ignore_case(args[0], "FUNCTION") && args.size() > 1)
+    return !equals_ignore_case(args[1], "DUMP") && !equals_ignore_case(args[1], "LIST");
+  if (!equals_ignore_case(args[0], "CLUSTER")) return !kCommands.contains(to_lower(args[0]));
+  if (is_subcommand(args, "MIGRATION") && args.size() > 2)
+    return !equals_ignore_case(args[2], "STATUS");
+  return args.size() > 1 && !kSubcommands.contains(to_lower(args[1]));
+}
+
+bool is_unmodelled(const ToolCommand& command) {
+  static const std::string kSuffix = node::not_modelled("").text.substr(sizeof "ERR");
+  return command.error.ends_with(kSuffix);
+}
+
+bool is_unmodelled_write(const ToolCommand& command) {
+  return is_unmodelled(command) &&
+         (command.is_mutating || equals_ignore_case(command.args[0], "CONFIG"));
+}
+
+std::vector<std::string> list_migrated_keys(const protocol::Args& args) {
+  if (args.size() < 6 || !equals_ignore_case(args[0], "MIGRATE")) return {};
+  if (!args[3].empty()) return {args[3]};
+  const auto keyword = std::ranges::find_if(
+      args, [](const std::string& arg) { return equals_ignore_case(arg, "KEYS"); });
+  return {keyword == args.end() ? keyword : keyword + 1, args.end()};
+}
+
+std::optional<protocol::Slot> find_command_slot(const protocol::Args& args) {
+  if (is_subcommand(args, "SETSLOT") && args.size() > 2) return protocol::parse_slot(args[2]);
+  const std::vector<std::string> keys = list_migrated_keys(args);
+  if (keys.empty()) return std::nullopt;
+  return protocol::key_slot(keys.front());
+}
+
+CommandLog::CommandLog(serve::ClusterServer& server)
+    : server_(server), identities_(server.list_identities()) {}
+
+std::string CommandLog::substitute_names(std::string text) const {
+  using Form = protocol::AddressForm;
+  if (text.size() < kMinAddressBytes) return text;
+  for (const auto form : {Form::with_bus, Form::client, Form::arguments}) {
+    text = protocol::replace_addresses(std::move(text), identities_, form);
+  }
+  return protocol::replace_ids(std::move(text), identities_);
+}
+
+std::optional<std::size_t> CommandLog::find_node(const std::string& host,
+                                                 const std::string& port) const {
+  const auto number = read_number<std::uint16_t>(port);
+  for (std::size_t i = 0; number && i < server_.node_count(); ++i) {
+    const cluster::Endpoint& node = server_.cluster().endpoints()[i];
+    const bool is_hostname = !host.empty() && host == server_.scenario().nodes[i].hostname;
+    if (node.port == *number && (host == node.ip || host == "localhost" || is_hostname)) return i;
+  }
+  return std::nullopt;
+}
+
+const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& args) {
+  if (commands_.size() % kReplyCopyInterval == 0) copy_replies();
+  const std::vector<cluster::Endpoint>& nodes = server_.cluster().endpoints();
+  ToolCommand command{.node = nodes[node].name, .args = {}, .is_mutating = may_mutate(args)};
+  for (std::size_t i = 0; i < args.size(); ++i) {
+    if (i >= kMaxRecordedArgs || args[i].size() > kMaxRecordedBytes) {
+      command.args.emplace_back("...");
+      command.is_truncated = true;
+      break;
+    }
+    const auto peer = i + 1 < args.size() ? find_node(args[i], args[i + 1]) : std::nullopt;
+    command.args.push_back(peer ? nodes[*peer].name : substitute_names(args[i]));
+    if (peer) i += is_subcommand(args, "MEET") ? 2U : 1U;  // skip the port and the bus port
+  }
+  return commands_.emplace_back(std::move(command));
+}
+
+void CommandLog::copy_replies() {
+  for (const serve::LogEntry& entry : server_.log()) {
+    ToolCommand& command = commands_.at(entry.number - 1);
+    if (command.executed || entry.reply.empty()) continue;
+    command.executed = true;
+    if (entry.reply.starts_with('-'))
+      command.error = printable(substitute_names(entry.reply.substr(1)));
+  }
+}
+
+const std::vector<ToolCommand>& CommandLog::commands() {
+  copy_replies();
+  return commands_;
+}
+
+}  // namespace slotlab::test

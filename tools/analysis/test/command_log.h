@@ -1,0 +1,44 @@
+// Records and classifies the commands of a program under test. Node names replace IDs and
+// addresses, so that the results do not depend on port numbers.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/test/test_run.h"
+#include "tools/cluster/serve/cluster_server.h"
+
+namespace slotlab::test {
+
+// Returns false for commands that are known to change neither the cluster nor a key.
+bool may_mutate(const protocol::Args& args);
+// Returns whether a model node rejected the command because only a real server implements it.
+bool is_unmodelled(const ToolCommand& command);
+// The same, for a command that could change the cluster, a key or a setting.
+bool is_unmodelled_write(const ToolCommand& command);
+// Returns the keys of a MIGRATE command with a host and a port, or none for another command.
+std::vector<std::string> list_migrated_keys(const protocol::Args& args);
+// Returns the slot of CLUSTER SETSLOT or MIGRATE, or nullopt for another command.
+std::optional<protocol::Slot> find_command_slot(const protocol::Args& args);
+
+class CommandLog {
+ public:
+  explicit CommandLog(serve::ClusterServer& server);
+
+  // Call for each command, before the server logs it.
+  const ToolCommand& append(std::size_t node, const protocol::Args& args);
+  // Returns all commands, with the replies that have been produced so far.
+  const std::vector<ToolCommand>& commands();
+  std::string substitute_names(std::string text) const;
+
+ private:
+  std::optional<std::size_t> find_node(const std::string& host, const std::string& port) const;
+  void copy_replies();
+
+  serve::ClusterServer& server_;
+  std::vector<protocol::Identity> identities_;
+  std::vector<ToolCommand> commands_;
+};
+
+}  // namespace slotlab::test

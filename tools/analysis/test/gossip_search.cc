@@ -1,0 +1,105 @@
+#include "tools/analysis/test/gossip_search.h"
+
+#include <fmt/format.h>
+
+#include "models/scenario/import.h"
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/search.h"
+#include "tools/analysis/test/invariant_monitor.h"
+#include "tools/cluster/monitor/quiescence.h"
+
+namespace slotlab::test {
+namespace {
+
+bool is_searchable(const ClusterSnapshot& members) {
+  const auto knows_all = [&](const NodeSnapshot& node) {
+    return node.view->nodes.size() == members.nodes.size() &&
+           std::ranges::none_of(node.view->nodes, &protocol::NodeLine::handshake);
+  };
+  return are_all_running(members) && std::ranges::all_of(members.nodes, knows_all) &&
+         properties::evaluate_property(kSlotHasOwner, members).verdict == sim::Verdict::holds;
+}
+
+std::string encode_epochs_and_flags(const ClusterSnapshot& members) {
+  std::string out;
+  for (const NodeSnapshot& node : members.nodes) {
+    out += fmt::format("\n{}", node.view->current_epoch);
+    for (const protocol::NodeLine& line : node.view->nodes) {
+      out += fmt::format(" {} {:d}{:d}{:d}", line.epoch, line.replica, line.pfail, line.fail);
+    }
+  }
+  return out;
+}
+
+// Removes the nodes that no view lists as a master or as the peer of an open slot.
+ClusterSnapshot remove_replicas(ClusterSnapshot members) {
+  std::set<std::string> kept;
+  for (const NodeSnapshot& node : members.nodes) {
+    for (const protocol::NodeLine& line : node.view->nodes) {
+      kept.insert(line.replica ? line.master_id : line.id);
+      for (const protocol::OpenSlot& open : line.migrating) kept.insert(open.id);
+      for (const protocol::OpenSlot& open : line.importing) kept.insert(open.id);
+    }
+  }
+  const auto is_removed = [&](const protocol::NodeLine& line) { return !kept.contains(line.id); };
+  std::erase_if(members.nodes,
+                [&](const NodeSnapshot& node) { return is_removed(node.view->myself()); });
+  for (NodeSnapshot& node : members.nodes) std::erase_if(node.view->nodes, is_removed);
+  return members;
+}
+
+sim::PropertyResult search_gossip(scenario::Scenario scenario, const ToolTestOptions& options) {
+  scenario::CheckSpec check;
+  check.property.value = kSlotHasOwner;
+  scenario.checks = {check};
+  sim::ExploreOptions explore;
+  explore.max_states = options.max_states;
+  explore.budget.interrupt = options.interrupt;
+  return slotlab::search(make_target(scenario), ExhaustiveSearch{explore})
+      .search.properties.front();
+}
+
+}  // namespace
+
+sim::PropertyResult GossipSearch::search(const ClusterSnapshot& members, const std::string& dialect,
+                                         protocol::Slot slot) {
+  const std::string key =
+      std::to_string(slot) + encode_topology(members) + encode_epochs_and_flags(members);
+  std::unique_lock lock(mutex_);
+  if (results_.contains(key)) return results_.at(key);
+  lock.unlock();
+  std::vector<scenario::NodesTable> tables;
+  for (const NodeSnapshot& node : members.nodes) {
+    tables.push_back({node.name, {node.view->nodes, node.view->current_epoch, 0}});
+  }
+  const scenario::ImportOptions import{.dialect = dialect, .slots = {{slot, slot}}};
+  sim::PropertyResult result =
+      search_gossip(scenario::import_tables(std::move(tables), import).scenario, options_);
+  lock.lock();
+  return results_.emplace(key, std::move(result)).first->second;
+}
+
+void GossipSearch::check(serve::ClusterServer& server, protocol::Slot slot, TestOutcome& outcome) {
+  const ClusterSnapshot members = cluster::select_members(server.cluster().snapshot());
+  if (!server.has_model_nodes() || !is_searchable(members)) {
+    outcome.search_skipped = true;
+    return;
+  }
+  sim::PropertyResult result = search(members, server.options().dialect, slot);
+  if (result.verdict == sim::Verdict::inconclusive) {
+    outcome.search_skipped = true;
+    result = search(remove_replicas(members), server.options().dialect, slot);
+  }
+  if (result.verdict == sim::Verdict::violated) {
+    outcome.add({.property = kSlotHasOwner,
+                 .text = result.explanation + " in some gossip interleaving",
+                 .origin = Violation::Origin::after_exit});
+  } else if (result.verdict != sim::Verdict::holds) {
+    outcome.add_inconclusive(
+        fmt::format("the search of gossip interleavings after the program's exit stopped at {}; "
+                    "raise the state limit",
+                    format_count(options_.max_states, "state")));
+  }
+}
+
+}  // namespace slotlab::test

@@ -1,0 +1,91 @@
+#include "tools/analysis/test/placeholders.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+
+#include "models/protocol/node_names.h"
+
+namespace slotlab::test {
+namespace {
+
+using PlaceholderValues = std::map<std::string, std::string>;
+
+void add_hash_tags(const scenario::NodeSpec& node, PlaceholderValues& values) {
+  for (const scenario::KeysInSlot& keys : node.keys) {
+    for (const auto& key : keys.names) {
+      const std::size_t open = key.value.find('{'), close = key.value.find('}', open);
+      if (close == std::string::npos) continue;
+      const std::string tag = key.value.substr(open + 1, close - open - 1);
+      values.emplace(tag, "{" + tag + "}");
+    }
+  }
+}
+
+PlaceholderValues list_placeholders(serve::ClusterServer& server, const std::string& directory) {
+  PlaceholderValues values = protocol::list_node_placeholders(server.list_identities());
+  values["directory"] = directory;
+  std::vector<std::string> seeds;
+  for (std::size_t i = 0; i < server.node_count(); ++i) {
+    const cluster::Endpoint& node = server.cluster().endpoints()[i];
+    values[node.name] = node.address();
+    const auto& specs = server.scenario().nodes;
+    const bool is_spare =
+        !specs[i].joined && std::ranges::any_of(specs, &scenario::NodeSpec::joined);
+    if (!specs[i].replica_of && !is_spare) seeds.push_back(node.address());
+    add_hash_tags(specs[i], values);
+  }
+  values["seeds"] = fmt::format("{}", fmt::join(seeds, ","));
+  return values;
+}
+
+bool is_placeholder_name(std::string_view text) {
+  const auto is_name_char = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-';
+  };
+  return !text.empty() && std::isalpha(static_cast<unsigned char>(text.front())) != 0 &&
+         std::ranges::all_of(text, is_name_char);
+}
+
+std::string expand_argument(std::string_view rest, const PlaceholderValues& values) {
+  std::string out;
+  for (std::size_t open; (open = rest.find('{')) != std::string_view::npos;) {
+    out += rest.substr(0, open);
+    rest.remove_prefix(open + 1);
+    const std::string name(rest.substr(0, rest.find('}')));
+    const bool is_name =
+        name.size() < rest.size() && (values.contains(name) || is_placeholder_name(name));
+    if (!is_name || out.ends_with('$')) {
+      out += '{';
+      continue;
+    }
+    rest.remove_prefix(name.size() + 1);
+    if (out.ends_with('{') && rest.starts_with('}')) {
+      out += name;
+    } else if (values.contains(name)) {
+      out += values.at(name);
+    } else {
+      throw InputError(fmt::format(
+          "unknown placeholder '{{{0}}}'; expected {{NODE}}, {{NODE.id}}, {{NODE.host}} or "
+          "{{NODE.port}} for a node of the scenario, {{seeds}} or {{directory}}. To pass the "
+          "braces to the program, write '{{{{{0}}}}}'",
+          name));
+    }
+  }
+  return out.append(rest);
+}
+
+}  // namespace
+
+std::vector<std::string> expand_placeholders(std::vector<std::string> args,
+                                             serve::ClusterServer& server,
+                                             const std::string& directory) {
+  const PlaceholderValues values = list_placeholders(server, directory);
+  for (std::string& arg : args) arg = expand_argument(arg, values);
+  return args;
+}
+
+}  // namespace slotlab::test

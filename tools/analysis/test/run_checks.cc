@@ -1,0 +1,295 @@
+#include "tools/analysis/test/run_checks.h"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "models/properties/goal.h"
+#include "models/protocol/key_slot.h"
+#include "sim/base/printable.h"
+
+namespace slotlab::test {
+namespace {
+
+using sim::Verdict;
+using Origin = Violation::Origin;
+
+// A command such as CLUSTER FAILOVER or MIGRATESLOTS takes effect some time after its reply.
+constexpr unsigned kSamplesPerMutation = 12;
+// With more slots, keys are listed only at the end. That affects the causes, not the verdict.
+constexpr std::size_t kMaxMonitoredKeySlots = 16;
+
+}  // namespace
+
+RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& server, CommandLog& log,
+                     TestRun& run, const TestRun* baseline)
+    : options_(options),
+      server_(server),
+      log_(log),
+      run_(run),
+      baseline_(baseline),
+      monitor_(server.cluster(), server.scenario()),
+      traffic_(options, server.cluster(), monitor_.history(), position_),
+      initial_(take_snapshot(/*with_keys=*/true)),
+      initial_topology_(encode_topology(initial_)),
+      starts_without_slots_(add_assigned_slots({}, initial_).empty()) {
+  if (options.goal) evaluate_goal(initial_);  // report an invalid goal before the program starts
+  observe(/*with_keys=*/true);
+  position_.origin = Origin::none;
+}
+
+ClusterSnapshot RunChecks::take_snapshot(bool with_keys) {
+  return with_keys ? monitor_.take_snapshot(traffic_.key_slots()) : monitor_.take_snapshot();
+}
+
+// Updates the invariants, and returns the members of the cluster.
+ClusterSnapshot RunChecks::observe(bool with_keys) {
+  ClusterSnapshot members = monitor_.select_members(take_snapshot(with_keys));
+  invariants_.observe(members, position_);
+  if (with_keys && are_all_running(members)) {
+    const properties::SnapshotResult orphan = monitor_.evaluate(kNoOrphanedKeys, members, {});
+    invariants_.record(
+        kNoOrphanedKeys,
+        orphan.verdict == Verdict::violated ? std::optional(orphan.explanation) : std::nullopt,
+        position_);
+    const std::optional<std::string> key = traffic_.find_missing_key(members);
+    // The absence of another key has another cause.
+    if (is_violated(kNoKeyLoss) && invariants_.active().at(kNoKeyLoss).text != key) {
+      invariants_.record(kNoKeyLoss, std::nullopt, position_);
+    }
+    invariants_.record(kNoKeyLoss, key, position_);
+  }
+  return members;
+}
+
+void RunChecks::record_command(std::uint64_t number, const ToolCommand& command,
+                               const protocol::Args& args) {
+  if (!command.is_mutating) return;
+  position_ = {Origin::command, number};
+  last_slot_ = find_command_slot(args);
+  if (!command.is_migrate() && !equals_ignore_case(args[0], "CLUSTER")) traffic_.watch_ttls();
+  const bool is_empty_slot =
+      last_slot_ && !std::ranges::binary_search(traffic_.key_slots(), *last_slot_);
+  remaining_samples_ = is_empty_slot ? 1 : kSamplesPerMutation;
+  // The SHUTDOWN of a model node is an injected crash.
+  if (!server_.has_model_nodes() || !equals_ignore_case(args[0], "SHUTDOWN")) {
+    monitor_.record_command(command.node, args);
+  }
+}
+
+bool RunChecks::sample() {
+  if (remaining_samples_ == 0) return false;
+  --remaining_samples_;
+  const std::vector<protocol::Slot>& slots = traffic_.key_slots();
+  const bool affects_keys = !last_slot_ || std::ranges::binary_search(slots, *last_slot_);
+  const bool lists_keys = affects_keys && slots.size() <= kMaxMonitoredKeySlots;
+  observe(lists_keys);
+  if (affects_keys) traffic_.run_round(last_slot_);
+  return true;
+}
+
+void RunChecks::record_exit() {
+  observe(/*with_keys=*/true);
+  position_.origin = Origin::after_exit;
+}
+
+void RunChecks::settle() {
+  const auto advance = [&](sim::Duration time) {
+    server_.advance(time);
+    return true;
+  };
+  if (monitor_.await_quiescence({.advance = advance}) != cluster::Quiescence::reached) {
+    run_.outcome.add_inconclusive("the cluster did not become quiescent");
+  }
+}
+
+// After a fault has caused a failover, the goal's name for the old master denotes the new one. This
+// does not apply to a replica that the program also promotes without faults.
+void RunChecks::exchange_failed_over_names(ClusterSnapshot& snapshot) const {
+  const std::vector<std::string> masters = list_masters(snapshot);
+  std::set<std::string> exchanged;
+  for (const auto& [name, successor, follows_fault] : monitor_.history().failovers()) {
+    const std::size_t old_master = server_.cluster().find_fault_target(name);
+    if (baseline_ == nullptr || !follows_fault || masters[old_master] != successor) continue;
+    const std::size_t new_master = server_.cluster().find_fault_target(successor);
+    if (baseline_->final_masters[old_master] == successor || !exchanged.insert(name).second)
+      continue;
+    std::swap(snapshot.nodes[old_master].name, snapshot.nodes[new_master].name);
+  }
+}
+
+properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) const {
+  if (*options_.goal == kUnchangedGoal) {
+    if (position_.command == 0 || encode_topology(snapshot) == initial_topology_)
+      return {Verdict::holds};
+    if (baseline_ == nullptr ||
+        std::ranges::none_of(monitor_.history().failovers(), &cluster::Failover::follows_fault)) {
+      return {Verdict::violated};
+    }
+    return {.explanation = "the program's changes cannot be separated from those of the failover"};
+  }
+  // A controller may also restore the original roles, in which case nothing is exchanged.
+  exchange_failed_over_names(snapshot);
+  return properties::evaluate_goal(*options_.goal, snapshot);
+}
+
+std::optional<std::string> RunChecks::observe_goal() {
+  const ClusterSnapshot members = observe(/*with_keys=*/false);
+  for (const char* property : {kSlotHasOwner, kOneOwner, kViewsAgree, kNoOpenSlots}) {
+    if (is_violated(property)) return std::nullopt;
+  }
+  if (evaluate_goal(take_snapshot(/*with_keys=*/true)).verdict != Verdict::holds)
+    return std::nullopt;
+  return encode_topology(members);
+}
+
+void RunChecks::check_failovers() {
+  for (const UnservedSlot& slot : find_unserved_slots(observe(/*with_keys=*/false))) {
+    if (slot.failed_over) run_.outcome.add(position_.make_violation(kSlotsServed, slot.text));
+  }
+}
+
+void RunChecks::check_owners() {
+  observe(/*with_keys=*/true);
+  if (!is_violated(kSlotHasOwner)) return;
+  const Violation& violation = invariants_.active().at(kSlotHasOwner);
+  if (violation.origin != Origin::initial_state) run_.outcome.add(violation);
+}
+
+properties::Rating RunChecks::rate(const Violation& violation, const ClusterSnapshot& members,
+                                   bool must_be_complete) const {
+  // Damage from the start is part of the task, and so are all slots of a new cluster.
+  return monitor_.rate(
+      violation.property, members, invariants_.slots(),
+      {.is_unfinished = violation.origin == Origin::initial_state || starts_without_slots_,
+       .was_interrupted = !must_be_complete});
+}
+
+void RunChecks::check_values(const ClusterSnapshot& members, bool must_be_complete) {
+  for (WrongRead& read : traffic_.take_wrong_reads()) run_.outcome.add(std::move(read.violation));
+  const std::optional<std::string> unserved = traffic_.read_all_keys(members);
+  for (const WrongRead& read : traffic_.take_wrong_reads()) {
+    Violation violation = read.violation;
+    violation.origin = Origin::none;
+    properties::Rating rating{violation.severity, violation.excuse};
+    if (position_.command == 0) rating = {};  // the program has left the damage as it was
+    const bool is_lost = cluster::has_copy(read.key, members) != true;
+    if (read.is_missing) {
+      const char* property = is_lost ? kNoKeyLoss : kNoOrphanedKeys;
+      violation = is_violated(property) ? invariants_.active().at(property) : Violation{property};
+      violation.text = printable(read.key) +
+                       (is_lost ? " is lost" : " is stored on a node that does not serve it");
+    }
+    // Finishing the migration of an open slot makes its keys readable.
+    const protocol::Slot slot = protocol::key_slot(read.key);
+    if (rating.excuse.empty() && !is_lost && violation.property != kNoKeyLoss) {
+      const auto open = monitor_.evaluate(kNoOpenSlots, members, {{slot, slot}});
+      rating = properties::classify({.is_unfinished = open.verdict == Verdict::violated,
+                                     .was_interrupted = !must_be_complete});
+    }
+    run_.outcome.add(violation.rated(rating));
+  }
+  if (unserved && run_.outcome.severity() <= sim::Severity::transient) {
+    run_.outcome.add_inconclusive("no node serves the key " + printable(*unserved));
+  }
+}
+
+void RunChecks::check_cluster(const ClusterSnapshot& members) {
+  for (const cluster::CheckResults& results :
+       {monitor_.check_failovers(), monitor_.check_state(members, invariants_.slots())}) {
+    for (const cluster::Violation& each : results.violations) {
+      run_.outcome.add({each.check, printable(each.explanation), each.severity});
+    }
+    for (const auto& [check, reason] : results.incomplete) {
+      run_.outcome.add_inconclusive(fmt::format("cannot check {}: {}", check, reason));
+    }
+  }
+}
+
+// Traffic shows nothing about a program that moves only slots without keys.
+void RunChecks::check_traffic_coverage(const ClusterSnapshot& snapshot) {
+  const auto find_claimant = [](const ClusterSnapshot& state, protocol::Slot slot) {
+    for (const NodeSnapshot& node : state.nodes) {
+      if (node.view && node.view->find_owner(slot) == &node.view->myself()) return node.name;
+    }
+    return std::string();
+  };
+  const auto has_moved = [&](protocol::Slot slot) {
+    const std::string from = find_claimant(initial_, slot), to = find_claimant(snapshot, slot);
+    return !from.empty() && !to.empty() && from != to &&
+           std::ranges::none_of(monitor_.history().failovers(), [&](const auto& failover) {
+             return failover.master == from && failover.successor == to;
+           });
+  };
+  if (std::ranges::any_of(traffic_.key_slots(), has_moved)) return;
+  for (protocol::Slot slot = 0; slot < protocol::kSlots; ++slot) {
+    if (!has_moved(slot)) continue;
+    return run_.outcome.add_inconclusive(fmt::format(
+        "--traffic checks nothing: slot {} has moved, but no slot with keys; add 'keys' for it to "
+        "the scenario",
+        slot));
+  }
+}
+
+void RunChecks::check_views(const ClusterSnapshot& members, bool must_be_complete) {
+  for (auto [property, violation] : invariants_.active()) {
+    // check_values() decides whether a key is lost or unreachable.
+    if (violation.property == kNoKeyLoss) continue;
+    violation.text = printable(log_.substitute_names(violation.text));
+    run_.outcome.add(violation.rated(rate(violation, members, must_be_complete)));
+  }
+  for (const UnservedSlot& slot : find_unserved_slots(members)) {
+    run_.outcome.add({kSlotsServed, slot.text});
+  }
+  for (const Violation& violation : invariants_.resolved()) {
+    const bool is_invariant =
+        violation.property == kSlotHasOwner || violation.property == kOneOwner;
+    if (is_invariant && violation.origin != Origin::initial_state) run_.outcome.add(violation);
+  }
+  if (!invariants_.undecided().empty())
+    run_.outcome.add_inconclusive(printable(invariants_.undecided()));
+}
+
+std::optional<Violation> RunChecks::find_unmet_goal() {
+  const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
+  if (options_.goal) {
+    const properties::SnapshotResult goal = evaluate_goal(snapshot);
+    if (goal.verdict == Verdict::inconclusive)
+      run_.outcome.add_inconclusive(printable(goal.explanation));
+    if (goal.verdict != Verdict::violated) return std::nullopt;
+    return Violation{"goal", fmt::format("the goal is not met: {} (final state: {})",
+                                         *options_.goal, describe_roles(snapshot))};
+  }
+  if (encode_topology(snapshot) == initial_topology_) {
+    return Violation{"goal",
+                     "the program changed no slot, role or membership (if that is intended, state "
+                     "the goal 'unchanged')"};
+  }
+  if (!options_.scenario.servers.require_full_coverage) return std::nullopt;
+  const auto coverage = properties::evaluate_property(kSlotHasOwner, snapshot);
+  if (coverage.verdict != Verdict::violated) return std::nullopt;
+  return Violation{kSlotHasOwner, coverage.explanation};
+}
+
+std::optional<Violation> RunChecks::find_open_slot() {
+  observe(/*with_keys=*/false);
+  if (!is_violated(kNoOpenSlots)) return std::nullopt;
+  Violation violation = invariants_.active().at(kNoOpenSlots);
+  violation.text = printable(log_.substitute_names(violation.text));
+  return violation;
+}
+
+void RunChecks::check_end_state(bool must_be_complete) {
+  const ClusterSnapshot members = observe(/*with_keys=*/true);
+  const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
+  check_views(members, must_be_complete);
+  if (auto unmet = must_be_complete ? find_unmet_goal() : std::nullopt) run_.outcome.add(*unmet);
+  check_cluster(members);
+  check_values(members, must_be_complete);
+  if (options_.traffic && baseline_ == nullptr) check_traffic_coverage(snapshot);
+  run_.resolved = invariants_.resolved();
+  run_.final_masters = list_masters(snapshot);
+  run_.outcome.client_writes = traffic_.acknowledged_writes();
+}
+
+}  // namespace slotlab::test

@@ -1,0 +1,77 @@
+// Checks the goal and the clients' data during one test run, and attributes violations to commands.
+// cluster::Monitor rates them.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/analysis/test/command_log.h"
+#include "tools/analysis/test/traffic.h"
+#include "tools/cluster/monitor/monitor.h"
+
+namespace slotlab::test {
+
+class RunChecks {
+ public:
+  // Adds its results to `run`. `baseline` is the fault-free run, or null if this is one.
+  // REQUIRES: the cluster is in its initial state. ERRORS: throws InputError for an invalid goal.
+  RunChecks(const ToolTestOptions& options, serve::ClusterServer& server, CommandLog& log,
+            TestRun& run, const TestRun* baseline);
+
+  // Call before a fault is injected.
+  void record_fault() { observe(/*with_keys=*/true); }
+  // Call just before a node executes a command of the program.
+  void record_command(std::uint64_t number, const ToolCommand& command, const protocol::Args& args);
+  // Evaluates the properties and lets the clients run, unless the last mutating command is old.
+  // Returns false in that case.
+  bool sample();
+  void record_exit();
+  // Advances time until the cluster is quiescent, or else marks the run as inconclusive.
+  void settle();
+
+  void observe_views() { observe(/*with_keys=*/false); }
+  // Refers to the last observation.
+  bool is_violated(const char* property) const { return invariants_.active().contains(property); }
+  // Returns the encoded topology if the goal holds and no property of the views is violated.
+  std::optional<std::string> observe_goal();
+
+  // The following require a quiescent cluster.
+  // Reports slots that a crashed master took with it although it has been replaced.
+  void check_failovers();
+  // Reports slots without an owner.
+  void check_owners();
+  // Describes how the cluster misses the stated or the default goal.
+  std::optional<Violation> find_unmet_goal();
+  std::optional<Violation> find_open_slot();
+  // Reports all damage. Unless `must_be_complete`, an unfinished task is only `documented`.
+  void check_end_state(bool must_be_complete);
+
+ private:
+  ClusterSnapshot take_snapshot(bool with_keys);
+  ClusterSnapshot observe(bool with_keys);
+  void exchange_failed_over_names(ClusterSnapshot& snapshot) const;
+  properties::SnapshotResult evaluate_goal(ClusterSnapshot snapshot) const;
+  properties::Rating rate(const Violation& violation, const ClusterSnapshot& members,
+                          bool must_be_complete) const;
+  void check_views(const ClusterSnapshot& members, bool must_be_complete);
+  void check_values(const ClusterSnapshot& members, bool must_be_complete);
+  void check_cluster(const ClusterSnapshot& members);
+  void check_traffic_coverage(const ClusterSnapshot& snapshot);
+
+  const ToolTestOptions& options_;
+  serve::ClusterServer& server_;
+  CommandLog& log_;
+  TestRun& run_;
+  const TestRun* baseline_;
+  RunPosition position_;
+  cluster::Monitor monitor_;
+  InvariantMonitor invariants_;
+  Traffic traffic_;
+  ClusterSnapshot initial_;
+  std::string initial_topology_;
+  bool starts_without_slots_ = false;
+  std::optional<protocol::Slot> last_slot_;  // of the last mutating command
+  unsigned remaining_samples_ = 1;
+};
+
+}  // namespace slotlab::test

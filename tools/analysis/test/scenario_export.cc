@@ -1,0 +1,107 @@
+#include "tools/analysis/test/scenario_export.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include <utility>
+
+#include "models/node/modules.h"
+#include "models/protocol/key_slot.h"
+#include "models/scenario/default_checks.h"
+#include "models/scenario/load.h"
+#include "models/scenario/write.h"
+#include "sim/base/input_error.h"
+#include "sim/base/text.h"
+#include "tools/cluster/serve/cluster_server.h"
+
+namespace slotlab::test {
+namespace {
+
+using protocol::Args;
+
+bool is_step(const ToolCommand& command) {
+  const Args& args = command.args;
+  if (equals_ignore_case(args[0], "CLUSTER")) return command.is_mutating;
+  const auto specs = node::command_specs();
+  return std::ranges::any_of(specs, [&](const node::CommandSpec& spec) {
+    return spec.name == to_lower(args[0]) && spec.has('w');
+  });
+}
+
+// Converts a command such as `MIGRATE B "" 0 5000 REPLACE KEYS k` into a step for the slot of k.
+// Returns nullopt for other commands.
+std::optional<oper::MigrateKeys> parse_migrate(const std::string& from, const Args& args) {
+  if (!equals_ignore_case(args[0], "MIGRATE") || args.size() < 5) return std::nullopt;
+  const auto matches = [](std::string_view arg) {
+    return [arg](const std::string& each) { return equals_ignore_case(each, arg); };
+  };
+  const auto keys = std::ranges::find_if(args, matches("KEYS"));
+  const std::string& key = args[2].empty() && args.end() - keys > 1 ? *(keys + 1) : args[2];
+  return oper::MigrateKeys{.slot = {.value = protocol::key_slot(key), .at = {}},
+                           .from = {.value = from, .at = {}},
+                           .to = {.value = args[1], .at = {}},
+                           .replace = std::ranges::any_of(args, matches("REPLACE"))};
+}
+
+oper::Plan make_steps(const TestRun& test_run) {
+  oper::Plan steps;
+  for (std::size_t i = 0; i < test_run.first_command_count; ++i) {
+    const ToolCommand& command = test_run.commands[i];
+    const Args& args = command.args;
+    if (!command.executed || !is_step(command)) continue;
+    if (command.is_truncated && !command.is_migrate()) {
+      throw InputError(fmt::format("cannot record a scenario: command {} is too long", i + 1));
+    }
+    oper::Step step;
+    step.label.value = std::to_string(i + 1);
+    step.to.value = command.node;
+    step.move = parse_migrate(command.node, args);
+    // Merge consecutive batches of one slot into one step.
+    if (step.move && !steps.empty() && steps.back().move &&
+        steps.back().move->slot == step.move->slot && steps.back().move->from == step.move->from &&
+        steps.back().move->to == step.move->to) {
+      steps.back().move->replace = steps.back().move->replace || step.move->replace;
+      continue;
+    }
+    if (!step.move) {
+      step.send.emplace();
+      step.send->command_text.value = command.text();
+    }
+    // The program continued after an error reply.
+    if (!command.error.empty() && i + 1 < test_run.first_command_count) {
+      step.error_policy.on_error = oper::OnError::proceed;
+    }
+    steps.push_back(std::move(step));
+  }
+  return steps;
+}
+
+}  // namespace
+
+std::string export_scenario(const ToolTestOptions& options, const TestRun& test_run) {
+  scenario::Scenario scenario = serve::prepare_for_serving(options.scenario);
+  scenario.title = "Commands recorded by slotlab test";
+  scenario.description = fmt::format("Checks all interleavings of the commands sent by: {}",
+                                     fmt::join(options.program, " "));
+  if (options.dialect) scenario.dialects = {{.value = *options.dialect, .at = {}}};
+  scenario.servers.password.clear();  // the steps neither authenticate nor use addresses
+  scenario.servers.prefer_hostnames = false;
+  scenario.operators.clear();
+  scenario::OperatorSpec& program = scenario.operators.emplace_back();
+  program.name.value = "program";
+  program.may_abort = true;
+  program.steps = make_steps(test_run);
+  if (program.steps.empty())
+    throw InputError("cannot record a scenario: the program changed nothing");
+  for (const char* property : {"slot-has-owner", "one-owner", "no-key-loss"}) {
+    add_check(scenario, sim::Modality::always, property);
+  }
+  add_check(scenario, sim::Modality::sometimes, "procedure-done");
+  const std::string text = scenario::to_yaml(scenario);
+  scenario::load_text(text, "recorded scenario");  // throws if the result does not load
+  return text;
+}
+
+}  // namespace slotlab::test

@@ -1,0 +1,260 @@
+#include "tools/analysis/test/supervisor.h"
+
+#include <functional>
+#include <utility>
+
+#include "sim/base/printable.h"
+
+namespace slotlab::test {
+namespace {
+
+// Periods in cluster time. Each also requires kCommandsPerPeriod commands, so that a program that
+// sleeps for long gets to act, or else kSilentPeriod.
+constexpr sim::Duration kGoalPeriod = sim::seconds(10);
+constexpr sim::Duration kStallPeriod = sim::seconds(120);  // plus 10 node timeouts
+constexpr std::uint64_t kCommandsPerPeriod = 30;
+constexpr sim::Duration kSilentPeriod = sim::seconds(3600);
+
+constexpr sim::Duration kEndlessCpuTime = sim::seconds(5);
+constexpr sim::Duration kGoalCheckInterval = sim::milliseconds(20);
+constexpr std::size_t kMaxRecentRequests = 1000;
+
+// Returns a time within which a failed master is normally replaced.
+sim::Duration compute_failover_time(const ToolTestOptions& options) {
+  return options.node_timeouts(2) + sim::seconds(3);
+}
+
+// redis-cli colours its output even in a pipe.
+std::string remove_colour_codes(std::string text) {
+  for (std::size_t start = 0; (start = text.find("\x1b[", start)) != std::string::npos;) {
+    const std::size_t end = text.find_first_not_of("0123456789;", start + 2);
+    if (end != std::string::npos && text[end] == 'm') {
+      text.erase(start, end + 1 - start);
+    } else {
+      ++start;
+    }
+  }
+  return text;
+}
+
+std::string format_invocation(const Invocation& invocation) {
+  switch (invocation.ending) {
+    case Ending::exited:
+      return "status " + std::to_string(invocation.status);
+    case Ending::killed:
+      return "killed";
+    case Ending::timed_out:
+      return "timed out";
+    case Ending::spinning:
+      return "stopped in an endless loop";
+    case Ending::stalled:
+      return "stopped without progress";
+    case Ending::goal_reached:
+      return "stopped at the goal";
+    case Ending::shortened:
+    case Ending::too_long:
+      break;
+  }
+  return "stopped early";
+}
+
+}  // namespace
+
+Supervisor::Supervisor(const ToolTestOptions& options, serve::SocketFrontend& frontend,
+                       CommandLog& log, RunChecks& checks, TestRun& run)
+    : options_(options),
+      frontend_(frontend),
+      server_(frontend.server()),
+      log_(log),
+      checks_(checks),
+      run_(run) {
+  for (const TestFault& fault : run.request.faults) {
+    for (const serve::FaultTrigger& trigger : fault.triggers) server_.add_trigger(trigger);
+    last_fault_command_ = std::max(last_fault_command_, fault.command());
+  }
+}
+
+Invocation Supervisor::invoke(const std::vector<std::string>& args) {
+  using Outcome = serve::ProgramResult::Outcome;
+  ending_.reset();
+  recent_requests_.clear();
+  last_progress_ = last_change_ = now();
+  const serve::ProgramResult result = frontend_.run_program(
+      {.args = args,
+       .timeout = sim::microseconds(static_cast<std::uint64_t>(options_.timeout_seconds * 1e6)),
+       .count_progress = [this] { return progress_; },
+       .on_wait = [this](sim::Duration time, bool is_real) { wait(time, is_real); }});
+  Invocation invocation{.status = result.status};
+  if (result.outcome == Outcome::killed) invocation.ending = ending_.value_or(Ending::killed);
+  if (result.outcome == Outcome::timed_out) invocation.ending = classify_timeout(result.cpu_time);
+  checks_.record_exit();
+  TestOutcome& outcome = run_.outcome;
+  if (!outcome.termination.empty()) outcome.termination += ", then ";
+  outcome.termination += format_invocation(invocation);
+  outcome.output = printable_lines(log_.substitute_names(remove_colour_codes(result.output)));
+  if (invocation.ending == Ending::timed_out) outcome.timed_out = true;
+  if (invocation.ending == Ending::spinning) {
+    outcome.add({"program-succeeds",
+                 "the program loops endlessly: it computes for the whole --timeout without "
+                 "sending a command"});
+  }
+  if (invocation.ending == Ending::shortened) outcome.stopped_at = server_.command_count() + 1;
+  return invocation;
+}
+
+void Supervisor::record_progress() {
+  ++progress_;
+  real_wait_ = {};
+  last_progress_ = now();
+}
+
+bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
+  stop_if_done();
+  if (ending_) return false;
+  current_ = &log_.append(node, args);
+  if (current_->is_migrate() || equals_ignore_case(args[0], "CLUSTER") ||
+      to_upper(args[0]).starts_with("RESTORE")) {
+    // The log truncates long commands, so that they look alike.
+    const std::uint64_t request =
+        std::hash<std::string>()(current_->node + protocol::format_quoted(args));
+    if (recent_requests_.size() >= kMaxRecentRequests) recent_requests_.clear();
+    if (recent_requests_.insert(request).second) record_progress();
+  }
+  record_faults(server_.command_count() + 1);
+  return true;
+}
+
+void Supervisor::prepare_command(const protocol::Args& args) {
+  checks_.sample();
+  checks_.record_command(server_.command_count(), *current_, args);
+  if (const auto slot = find_command_slot(args)) last_slot_ = slot;
+}
+
+void Supervisor::record_faults(std::uint64_t command) {
+  for (const TestFault& fault : run_.request.faults) {
+    if (fault.command() != command) continue;
+    record_progress();
+    last_fault_ = last_change_ = now();
+    for (const serve::FaultTrigger& trigger : fault.triggers) {
+      const auto* action = std::get_if<serve::InjectFault>(&trigger.action);
+      if (action == nullptr || action->fault.actor.empty() || action->fault.recovery) continue;
+      const sim::Fault& injected = action->fault;
+      checks_.record_fault();
+      recoveries_.push_back(injected);
+      recoveries_.back().recovery = true;
+    }
+  }
+}
+
+bool Supervisor::recover_nodes() {
+  bool has_recovered = false;
+  for (const sim::Fault& recovery : std::exchange(recoveries_, {})) {
+    try {
+      server_.inject(recovery);
+      has_recovered = true;
+    } catch (const cluster::FaultError&) {
+      continue;  // a trigger has already ended this fault
+    }
+  }
+  return has_recovered;
+}
+
+// Samples densely at first, because the effects of the last command appear within milliseconds.
+void Supervisor::wait(sim::Duration time, bool is_real) {
+  if (is_real) {
+    // Runtimes also wait while they start. Ignoring that keeps short programs deterministic.
+    if (server_.command_count() == 0) return;
+    run_.outcome.real_wait_us += time.us;
+    real_wait_ = real_wait_ + time;
+    // A controller that waits for a node must get it back before the timeout.
+    const bool is_late = static_cast<double>(real_wait_.us) >= options_.timeout_seconds * 1e6 / 2;
+    if (options_.controller && is_late && !recoveries_.empty())
+      time = compute_failover_time(options_);
+  }
+  const sim::Instant end = now().time + time;
+  for (sim::Duration step = sim::milliseconds(1); now().time + step < end; step = step + step) {
+    server_.advance(step);
+    if (!checks_.sample()) break;
+  }
+  if (now().time < end) server_.advance(end - now().time);
+  if (now().time < end) skipped_time_ = skipped_time_ + (end - now().time);
+  stop_if_done();
+}
+
+void Supervisor::follow_controller() {
+  const bool has_failed_over = now().time >= last_fault_.time + compute_failover_time(options_);
+  if (has_failed_over && recover_nodes()) {
+    record_progress();
+    last_change_ = now();
+  }
+  // Gossip that stalls forever would prevent every controller from converging.
+  if (server_.command_count() == last_fault_command_ + kCommandsPerPeriod) {
+    server_.set_pace(sim::milliseconds(1));
+  }
+  const bool follows_mutation = current_ != nullptr && current_->is_mutating;
+  if (now().time < next_goal_check_ && !(goal_topology_ && follows_mutation)) return;
+  next_goal_check_ = now().time + kGoalCheckInterval;
+  std::optional<std::string> topology = checks_.observe_goal();
+  if (!topology || topology != goal_topology_) last_change_ = now();
+  goal_topology_ = std::move(topology);
+}
+
+bool Supervisor::has_elapsed(Timestamp since, sim::Duration time) const {
+  const bool has_acted = now().command >= since.command + kCommandsPerPeriod;
+  return now().time >= since.time + (has_acted ? time : time + kSilentPeriod);
+}
+
+// Returns whether the goal has held for most of the time since the last progress.
+bool Supervisor::keeps_goal() const {
+  const sim::Duration idle = now().time - last_progress_.time;
+  return goal_topology_ && 2 * (now().time - last_change_.time).us >= idle.us;
+}
+
+// Stopping the program is itself a fault, so it happens between two migrations if possible.
+bool Supervisor::should_shorten() const {
+  const std::uint64_t count = server_.command_count();
+  if (!run_.request.shorten || count < last_fault_command_ + kShortenedTail) return false;
+  checks_.observe_views();
+  if (checks_.is_violated(kSlotHasOwner)) return false;
+  return !checks_.is_violated(kNoOpenSlots) || count >= last_fault_command_ + 2 * kShortenedTail;
+}
+
+std::optional<Ending> Supervisor::find_ending() const {
+  if (server_.command_count() >= kMaxRunCommands) return Ending::too_long;
+  if (server_.command_count() < last_fault_command_) return std::nullopt;
+  if (should_shorten()) return Ending::shortened;
+  if (goal_topology_ && recoveries_.empty() && has_elapsed(last_change_, kGoalPeriod)) {
+    return Ending::goal_reached;
+  }
+  // A program with real timers may be waiting for one, however much cluster time has passed.
+  const bool can_stall =
+      (options_.controller || last_fault_command_ > 0) && !run_.outcome.used_real_time();
+  if (can_stall && !keeps_goal() &&
+      has_elapsed(last_progress_, kStallPeriod + options_.node_timeouts(10))) {
+    return Ending::stalled;
+  }
+  return std::nullopt;
+}
+
+void Supervisor::stop_if_done() {
+  if (ending_) return;
+  if (options_.controller) follow_controller();
+  ending_ = find_ending();
+  if (ending_) frontend_.kill_program();
+}
+
+Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
+  // With a fault, the fault-free run has shown that the program does not need that much.
+  const bool is_busy = static_cast<double>(cpu_time.us) >= options_.timeout_seconds * 1e6 / 2;
+  if (is_busy && (last_fault_command_ > 0 || cpu_time >= kEndlessCpuTime)) return Ending::spinning;
+  const sim::Duration idle = now().time - last_progress_.time;
+  if (options_.controller && !recoveries_.empty()) return Ending::timed_out;
+  // A controller that sends few commands, or none after its task, is stopped by the timeout.
+  if (keeps_goal()) return Ending::goal_reached;
+  const bool can_stall = options_.controller || last_fault_command_ > 0;
+  const bool has_polled = now().command > last_progress_.command + 1;
+  return can_stall && has_polled && idle >= compute_failover_time(options_) ? Ending::stalled
+                                                                            : Ending::timed_out;
+}
+
+}  // namespace slotlab::test

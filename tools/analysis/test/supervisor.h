@@ -1,0 +1,92 @@
+// Follows a program through one test run. It passes the program's commands and waits to the checks,
+// ends the faults that outlast them, and stops a program that has finished or is stuck.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tools/analysis/test/run_checks.h"
+#include "tools/cluster/serve/socket_frontend.h"
+
+namespace slotlab::test {
+
+inline constexpr std::uint64_t kMaxRunCommands = 1'000'000;
+
+// The reason why an invocation of the program ended.
+enum class Ending : std::uint8_t {
+  exited,
+  killed,        // by an injected fault
+  timed_out,     // in wall-clock time
+  spinning,      // it used CPU time for the whole timeout, without sending anything
+  stalled,       // it made no progress although the cluster had time to recover
+  goal_reached,  // a controller has kept the goal for long enough
+  shortened,     // see RunRequest::shorten
+  too_long,      // it sent kMaxRunCommands commands
+};
+
+struct Invocation {
+  Ending ending = Ending::exited;
+  int status = 0;  // valid for `exited`
+};
+
+class Supervisor {
+ public:
+  Supervisor(const ToolTestOptions& options, serve::SocketFrontend& frontend, CommandLog& log,
+             RunChecks& checks, TestRun& run);
+
+  // Runs the program once, and records its termination and output in the run.
+  Invocation invoke(const std::vector<std::string>& args);
+  // Restarts, resumes and reconnects the targets of faults. Returns false if there is none.
+  bool recover_nodes();
+  // The number of the command since which a controller has kept the goal.
+  std::uint64_t goal_command() const { return last_change_.command; }
+  // The slot of the last SETSLOT or MIGRATE.
+  std::optional<protocol::Slot> last_slot() const { return last_slot_; }
+
+  // The hooks of serve::ClusterServerOptions.
+  bool admit_command(std::size_t node, const protocol::Args& args);
+  void prepare_command(const protocol::Args& args);
+
+ private:
+  struct Timestamp {
+    sim::Instant time;
+    std::uint64_t command = 0;
+  };
+
+  Timestamp now() const {
+    return {server_.cluster().now() + skipped_time_, server_.command_count()};
+  }
+  bool has_elapsed(Timestamp since, sim::Duration time) const;
+  void wait(sim::Duration time, bool is_real);
+  void record_progress();
+  void record_faults(std::uint64_t command);
+  void follow_controller();
+  bool keeps_goal() const;
+  bool should_shorten() const;
+  std::optional<Ending> find_ending() const;
+  Ending classify_timeout(sim::Duration cpu_time) const;
+  void stop_if_done();
+
+  const ToolTestOptions& options_;
+  serve::SocketFrontend& frontend_;
+  serve::ClusterServer& server_;
+  CommandLog& log_;
+  RunChecks& checks_;
+  TestRun& run_;
+  const ToolCommand* current_ = nullptr;
+  std::optional<Ending> ending_;             // set once this class has stopped the program
+  std::set<std::uint64_t> recent_requests_;  // hashes
+  std::uint64_t progress_ = 0;
+  std::uint64_t last_fault_command_ = 0;
+  std::vector<sim::Fault> recoveries_;
+  std::optional<std::string> goal_topology_;  // set while a controller's goal holds
+  Timestamp last_progress_, last_fault_, last_change_;
+  sim::Duration real_wait_;     // since the last progress
+  sim::Duration skipped_time_;  // waits during which model nodes had no timer, and so no clock
+  sim::Instant next_goal_check_;
+  std::optional<protocol::Slot> last_slot_;
+};
+
+}  // namespace slotlab::test

@@ -1,0 +1,136 @@
+// The faults, commands and outcome of one run of a program under test.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "models/properties/violation.h"
+#include "models/protocol/resp.h"
+#include "sim/base/text.h"
+#include "sim/property/severity.h"
+#include "tools/analysis/context.h"
+#include "tools/cluster/serve/actions.h"
+
+namespace slotlab::test {
+
+// A fault that is injected when the cluster receives the program's nth command.
+struct TestFault {
+  std::string text;                           // for reports: "reply dropped"
+  std::vector<serve::FaultTrigger> triggers;  // at least one, all at the same command
+  // For a generated fault, that command in the run from which the fault was derived.
+  std::string command_text = {}, command_shape = {};
+  std::uint64_t command() const { return triggers.front().command; }
+};
+
+struct ToolCommand {
+  std::string node;
+  protocol::Args args;        // a node name replaces each ID, and each pair of host and port
+  std::string error = {};     // the error reply, if any; one line, also with names
+  bool executed = false;      // the node produced a reply
+  bool is_mutating = false;   // it is not known to be read-only
+  bool is_truncated = false;  // `args` is incomplete
+
+  std::string text() const { return protocol::format_quoted(args); }
+  std::string describe() const { return node + ": " + text(); }
+  bool is_same_request(const ToolCommand& other) const {
+    return node == other.node && args == other.args;
+  }
+  bool is_migrate() const { return equals_ignore_case(args.front(), "MIGRATE"); }
+  auto members() { return std::tie(node, args, error, executed, is_mutating, is_truncated); }
+};
+
+struct Violation {
+  // `none` is for requirements that no single command violates, such as the goal.
+  enum class Origin : std::uint8_t { none, initial_state, command, after_exit };
+
+  std::string property;   // "slot-has-owner"
+  std::string text = {};  // "slot 7 has no owner"
+  sim::Severity severity = sim::Severity::permanent;
+  Origin origin = Origin::none;
+  std::uint64_t since = 0;  // number of the last mutating command before it began
+  std::uint64_t until = 0;  // the same for its end; 0 unless it ended while the program ran
+  std::string excuse = {};  // see properties::Rating
+
+  Violation rated(const properties::Rating& rating) const {
+    Violation copy = *this;
+    copy.severity = rating.severity;
+    copy.excuse = rating.excuse;
+    return copy;
+  }
+  auto members() { return std::tie(property, text, severity, origin, since, until, excuse); }
+};
+
+// The result of one run.
+struct TestOutcome {
+  std::vector<Violation> violations;      // at most one per property
+  std::vector<std::string> causes;        // see causes.h
+  std::string termination;                // how the program ended: "status 0"
+  std::vector<std::string> inconclusive;  // reasons why the run was not fully checked
+  std::vector<std::string> inapplicable;  // generated faults that were impossible in their state
+  bool timed_out = false;
+  bool search_skipped = false;      // see gossip_search.h
+  std::uint64_t real_wait_us = 0;   // for which the cluster followed the real clock
+  std::uint64_t stopped_at = 0;     // the command at which a shortened run ended, or 0
+  std::uint64_t client_writes = 0;  // acknowledged ones
+  std::string output;               // of the program; truncated and escaped
+
+  // If so, the run may not be reproducible.
+  bool used_real_time() const { return real_wait_us > 0; }
+  // Keeps the first of the most severe violations of each property.
+  void add(Violation violation) {
+    const auto known = std::ranges::find(violations, violation.property, &Violation::property);
+    if (known == violations.end()) {
+      violations.push_back(std::move(violation));
+    } else if (known->severity < violation.severity) {
+      *known = std::move(violation);
+    }
+  }
+  void add_inconclusive(std::string reason) {
+    if (std::ranges::count(inconclusive, reason) == 0) inconclusive.push_back(std::move(reason));
+  }
+  // Returns the worst severity, or nullopt if there is no violation.
+  std::optional<sim::Severity> severity() const {
+    if (violations.empty()) return std::nullopt;
+    return std::ranges::max_element(violations, {}, &Violation::severity)->severity;
+  }
+  Status compute_status(sim::Severity fail_on) const {
+    if (severity() >= fail_on) return Status::failed;
+    return !timed_out && inconclusive.empty() ? Status::passed : Status::inconclusive;
+  }
+  auto members() {
+    return std::tie(violations, causes, termination, inconclusive, inapplicable, timed_out,
+                    search_skipped, real_wait_us, stopped_at, client_writes, output);
+  }
+};
+
+struct RunRequest {
+  std::uint64_t seed = 1;
+  std::vector<TestFault> faults = {};
+  bool shorten = false;  // stop the program kShortenedTail commands after the last fault
+};
+inline constexpr std::uint64_t kShortenedTail = 100;
+
+struct TestRun {
+  RunRequest request;
+  std::vector<ToolCommand> commands = {};  // discarded once a generated run has been analysed
+  // The number of commands in the first invocation; for a controller, until it reached the goal.
+  std::size_t first_command_count = 0;
+  std::vector<Violation> resolved = {};         // violations that ended while the program ran
+  std::vector<std::string> final_masters = {};  // of each node; "" unless it ends as a replica
+  TestOutcome outcome = {};
+
+  std::span<const ToolCommand> first_commands() const {
+    return std::span(commands).first(std::min(first_command_count, commands.size()));
+  }
+  // Omits `request`, which every MPI rank computes itself.
+  auto members() {
+    return std::tie(commands, first_command_count, resolved, final_masters, outcome);
+  }
+};
+
+}  // namespace slotlab::test

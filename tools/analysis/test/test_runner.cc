@@ -1,0 +1,200 @@
+#include "tools/analysis/test/test_runner.h"
+
+#include <fmt/format.h>
+
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
+#include "tools/analysis/test/causes.h"
+#include "tools/analysis/test/placeholders.h"
+#include "tools/cluster/process/process_cluster.h"
+
+namespace slotlab::test {
+namespace {
+
+constexpr const char* kProgramSucceeds = "program-succeeds";
+constexpr unsigned kMaxControllerRestarts = 3;
+
+bool has_succeeded(const Invocation& invocation) {
+  return invocation.ending == Ending::exited && invocation.status == 0;
+}
+
+// Returns false if a limit ended the program, which might otherwise have completed its task.
+bool is_conclusive(const Invocation& invocation) {
+  return invocation.ending != Ending::timed_out && invocation.ending != Ending::too_long;
+}
+
+}  // namespace
+
+// The order of CLUSTER NODES is fixed when a node starts, so another seed needs another cluster.
+void TestRunner::prepare_cluster(std::uint64_t seed) {
+  if (frontend_ && server().options().seed == seed) return server().reset();
+  serve::ClusterServerOptions options;
+  options.dialect = options_.dialect.value_or(options_.scenario.dialects.front().value);
+  options.binaries = options_.binaries;
+  options.interrupt = options_.interrupt;
+  options.scenario = serve::prepare_for_serving(options_.scenario);
+  options.scenario.operators.clear();  // the program is the operator
+  options.seed = seed;
+  options.manual_clock = true;
+  options.admit_command = [this](std::size_t node, const protocol::Args& args) {
+    return supervisor_->admit_command(node, args);
+  };
+  options.prepare_command = [this](const protocol::Args& args) {
+    supervisor_->prepare_command(args);
+  };
+  frontend_.emplace(std::move(options), serve::FrontendOptions{.interrupt = options_.interrupt});
+  args_ = expand_placeholders(options_.program, server(), directory_.path().string());
+}
+
+Invocation TestRunner::invoke() {
+  server().set_pace(sim::milliseconds(1));
+  const Invocation invocation = supervisor_->invoke(args_);
+  if (invocation.ending == Ending::too_long) {
+    run_.outcome.add_inconclusive("the program was stopped after " +
+                                  format_count(kMaxRunCommands, "command"));
+  }
+  const auto slot = supervisor_->last_slot();
+  if (slot && !options_.controller && invocation.ending != Ending::shortened) {
+    search_.check(server(), *slot, run_.outcome);
+  } else {
+    run_.outcome.search_skipped = true;
+  }
+  return invocation;
+}
+
+// Checks that the fault-free run used the cluster and succeeded.
+void TestRunner::check_success(const Invocation& invocation) {
+  if (!is_conclusive(invocation)) return;
+  if (server().command_count() == 0) {
+    run_.outcome.add({kProgramSucceeds, "the program sent no command"});
+  } else if (invocation.ending == Ending::exited && invocation.status != 0) {
+    run_.outcome.add(
+        {kProgramSucceeds, fmt::format("the program exited with status {}", invocation.status)});
+  }
+}
+
+// Describes the part of its task that the program did not carry out. Call before nodes recover.
+std::optional<std::string> TestRunner::find_incomplete_work(const TestRun& baseline) {
+  if (auto failure = find_failed_change(log_->commands(), baseline)) return failure;
+  auto opening = find_extra_opening(log_->commands(), baseline);
+  if (opening && checks_->find_open_slot()) return opening;
+  // A command is not always needed: a node that is down can be removed without resetting it.
+  auto omission = find_omitted_change(log_->commands(), baseline);
+  if (omission && !checks_->find_open_slot() && !checks_->find_unmet_goal()) omission.reset();
+  return omission;
+}
+
+// A fault may undo the task. The program must not report success if it did not carry it out.
+void TestRunner::check_reported_success(const std::optional<std::string>& reason) {
+  if (!reason && !options_.goal) return;
+  std::optional<Violation> unmet = checks_->find_unmet_goal();
+  if (!unmet && reason) unmet = checks_->find_open_slot();
+  if (!unmet) return;
+  const Violation violation{"goal", fmt::format("the program exited with status 0{}, but {}",
+                                                reason ? " although " + *reason : "", unmet->text)};
+  run_.outcome.add(
+      violation.rated(properties::classify({.is_unfinished = true, .was_interrupted = !reason})));
+}
+
+void TestRunner::run_tool(const TestRun* baseline) {
+  Invocation invocation = invoke();
+  run_.first_command_count = server().command_count();
+  settle();
+  if (run_.request.faults.empty()) {
+    check_success(invocation);
+    checks_->check_end_state(is_conclusive(invocation));
+    if (!options_.rerun || run_.outcome.compute_status(options_.fail_on) != Status::passed) return;
+  }
+  if (!options_.rerun) checks_->check_failovers();
+  const bool reports_success = !options_.rerun && has_succeeded(invocation);
+  const auto incomplete_work = reports_success ? find_incomplete_work(*baseline) : std::nullopt;
+  if (supervisor_->recover_nodes()) settle();
+  if (options_.rerun) {
+    checks_->check_owners();
+    invocation = invoke();
+    supervisor_->recover_nodes();
+    settle();
+  } else if (reports_success) {
+    check_reported_success(incomplete_work);
+  }
+  if (invocation.ending == Ending::stalled) {
+    const Violation violation{kProgramSucceeds, "the program keeps waiting without progress"};
+    run_.outcome.add(violation.rated(
+        properties::classify({.is_unfinished = true, .was_interrupted = !options_.rerun})));
+  }
+  checks_->check_end_state(options_.rerun && is_conclusive(invocation));
+}
+
+// As under a process supervisor, a controller that ends after a fault is started again.
+void TestRunner::run_controller() {
+  Invocation invocation = invoke();
+  run_.first_command_count = server().command_count();
+  if (invocation.ending == Ending::goal_reached) {
+    // Keep some fault points even if the goal holds from the start.
+    const std::size_t count = std::max<std::size_t>(supervisor_->goal_command(), 2);
+    run_.first_command_count = std::min(run_.first_command_count, count);
+  }
+  if (run_.request.faults.empty()) check_success(invocation);
+  for (unsigned i = 0; i < kMaxControllerRestarts && !run_.request.faults.empty(); ++i) {
+    if (invocation.ending != Ending::exited && invocation.ending != Ending::killed) break;
+    settle();
+    if (supervisor_->recover_nodes()) settle();
+    if (has_succeeded(invocation) && checks_->observe_goal()) break;
+    invocation = invoke();
+  }
+  if (invocation.ending == Ending::stalled) {
+    run_.outcome.add(
+        {"goal", "the controller does not reach a stable, healthy state with " + *options_.goal});
+  }
+  supervisor_->recover_nodes();
+  settle();
+  checks_->check_end_state(is_conclusive(invocation));
+}
+
+void TestRunner::check_servers() {
+  for (const cluster::ServerFailure& failure : server().cluster().failures()) {
+    run_.outcome.add({describe_server_failure(failure).check,
+                      fmt::format("the server {} failed: {}", failure.node, failure.summary)});
+  }
+}
+
+void TestRunner::check_faults_fired() {
+  for (const serve::UnfiredFault& fault : server().unfired_faults()) {
+    // In real time, the number of commands for which a program polls varies between runs.
+    if (options_.requested.empty() && (fault.reached || run_.outcome.used_real_time())) {
+      run_.outcome.inapplicable.push_back(fault.text);
+    } else {
+      run_.outcome.add_inconclusive("fault never fired: " + printable(fault.text));
+    }
+  }
+}
+
+TestRun TestRunner::run(const RunRequest& request, const TestRun* baseline) {
+  checks_.reset();  // it listens to the cluster
+  prepare_cluster(request.seed);
+  directory_.clear();
+  run_ = {.request = request};
+  log_.emplace(server());
+  checks_.emplace(options_, server(), *log_, run_, baseline);
+  supervisor_.emplace(options_, *frontend_, *log_, *checks_, run_);
+  if (options_.controller) {
+    run_controller();
+  } else {
+    run_tool(baseline);
+  }
+  check_servers();
+  check_faults_fired();
+  run_.commands = log_->commands();
+  for (const ToolCommand& command : run_.commands) {
+    if (!is_unmodelled_write(command)) continue;
+    const std::string name = printable(to_upper(command.args[0]));
+    run_.outcome.add_inconclusive("model nodes do not implement the program's " + name +
+                                  "; use --server");
+  }
+  std::ranges::stable_sort(run_.outcome.violations, std::greater(), &Violation::severity);
+  run_.outcome.causes = find_causes(run_, baseline != nullptr ? *baseline : run_);
+  if (run_.outcome.compute_status(options_.fail_on) == Status::passed) run_.outcome.output = {};
+  return std::move(run_);
+}
+
+}  // namespace slotlab::test

@@ -1,0 +1,51 @@
+// Runs a real program against a simulated cluster and injects faults at its commands. Every run
+// starts from the scenario's initial state.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/os/temporary_directory.h"
+#include "tools/analysis/test/gossip_search.h"
+#include "tools/analysis/test/supervisor.h"
+
+namespace slotlab::test {
+
+// Owns a cluster and executes one run at a time. One thread must create, use and destroy it.
+class TestRunner {
+ public:
+  TestRunner(const ToolTestOptions& options, GossipSearch& search)
+      : options_(options), search_(search) {}
+
+  // `baseline` is the fault-free run with the same seed; null exactly if there are no faults.
+  // ERRORS: throws InputError.
+  TestRun run(const RunRequest& request, const TestRun* baseline);
+
+ private:
+  serve::ClusterServer& server() const { return frontend_->server(); }
+  void prepare_cluster(std::uint64_t seed);
+  void settle() { checks_->settle(); }
+  Invocation invoke();
+  void run_tool(const TestRun* baseline);
+  void run_controller();
+  void check_success(const Invocation& invocation);
+  std::optional<std::string> find_incomplete_work(const TestRun& baseline);
+  void check_reported_success(const std::optional<std::string>& reason);
+  void check_servers();
+  void check_faults_fired();
+
+  const ToolTestOptions& options_;
+  GossipSearch& search_;
+  os::TemporaryDirectory directory_;
+  std::optional<serve::SocketFrontend> frontend_;
+  std::vector<std::string> args_;  // the program's argv, with placeholders expanded
+  // The current run.
+  TestRun run_;
+  std::optional<CommandLog> log_;
+  std::optional<RunChecks> checks_;
+  std::optional<Supervisor> supervisor_;
+};
+
+}  // namespace slotlab::test

@@ -1,0 +1,141 @@
+#include "tools/analysis/test/topology.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <span>
+
+#include "models/protocol/key_slot.h"
+
+namespace slotlab::test {
+namespace {
+
+std::vector<protocol::SlotRange> merge_ranges(std::vector<protocol::SlotRange> ranges) {
+  std::ranges::sort(ranges, {}, &protocol::SlotRange::first);
+  std::vector<protocol::SlotRange> merged;
+  for (const protocol::SlotRange range : ranges) {
+    if (merged.empty() || range.first > merged.back().last + 1) merged.push_back(range);
+    merged.back().last = std::max(merged.back().last, range.last);
+  }
+  return merged;
+}
+
+// Returns the first slot of `owner` that no running node claims.
+std::optional<protocol::Slot> find_exclusive_slot(const NodeSnapshot& owner,
+                                                  const ClusterSnapshot& snapshot) {
+  std::vector<protocol::SlotRange> served;
+  for (const NodeSnapshot& node : snapshot.nodes) {
+    if (node.status == sim::Status::down) continue;
+    if (!node.view) return std::nullopt;
+    std::ranges::copy(node.view->myself().slots, std::back_inserter(served));
+  }
+  served = merge_ranges(std::move(served));
+  for (const protocol::SlotRange range : owner.view->myself().slots) {
+    const auto cover =
+        std::ranges::lower_bound(served, range.first, {}, &protocol::SlotRange::last);
+    if (cover == served.end() || cover->first > range.first) return range.first;
+    if (cover->last < range.last) return static_cast<protocol::Slot>(cover->last + 1);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::string encode_topology(const ClusterSnapshot& snapshot) {
+  std::string out;
+  for (const NodeSnapshot& node : snapshot.nodes) {
+    out += '\n';
+    if (!node.view) continue;
+    for (const protocol::NodeLine& line : node.view->nodes) {
+      if (line.handshake) continue;
+      out += ';' + line.id + line.master_id;
+      for (const auto& range : line.slots) out += fmt::format(" {}-{}", range.first, range.last);
+      for (const auto& open : line.migrating) out += fmt::format(" {}>{}", open.slot, open.id);
+      for (const auto& open : line.importing) out += fmt::format(" {}<{}", open.slot, open.id);
+    }
+  }
+  return out;
+}
+
+std::vector<protocol::SlotRange> add_assigned_slots(std::vector<protocol::SlotRange> slots,
+                                                    const ClusterSnapshot& snapshot) {
+  for (const NodeSnapshot& node : snapshot.nodes) {
+    if (!node.view) continue;
+    for (const protocol::NodeLine& line : node.view->nodes) {
+      std::ranges::copy(line.slots, std::back_inserter(slots));
+    }
+  }
+  return merge_ranges(std::move(slots));
+}
+
+std::vector<std::string> list_masters(const ClusterSnapshot& snapshot) {
+  std::vector<std::string> masters;
+  for (const NodeSnapshot& node : snapshot.nodes) {
+    const auto master = std::ranges::find_if(snapshot.nodes, [&](const NodeSnapshot& peer) {
+      return node.view && peer.view && node.view->myself().master_id == peer.view->myself().id;
+    });
+    masters.push_back(master == snapshot.nodes.end() ? "" : master->name);
+  }
+  return masters;
+}
+
+std::string describe_roles(const ClusterSnapshot& snapshot) {
+  constexpr std::size_t kMaxRangesShown = 4;
+  const std::vector<std::string> masters = list_masters(snapshot);
+  std::string text;
+  for (std::size_t i = 0; i < snapshot.nodes.size(); ++i) {
+    const NodeSnapshot& node = snapshot.nodes[i];
+    text += (i == 0 ? "" : "; ") + node.name;
+    if (!node.view || node.status == sim::Status::down) {
+      text += " unavailable";
+    } else if (!masters[i].empty()) {
+      text += " replica of " + masters[i];
+    } else if (node.view->myself().slots.empty()) {
+      text += node.view->nodes.size() == 1 ? " alone" : " without slots";
+    } else {
+      const std::vector<protocol::SlotRange> ranges = merge_ranges(node.view->myself().slots);
+      for (const auto [first, last] :
+           std::span(ranges).first(std::min(ranges.size(), kMaxRangesShown))) {
+        text += first == last ? fmt::format(" {}", first) : fmt::format(" {}-{}", first, last);
+      }
+      if (ranges.size() > kMaxRangesShown) text += " ...";
+    }
+  }
+  return text;
+}
+
+bool are_all_running(const ClusterSnapshot& snapshot) {
+  return std::ranges::all_of(snapshot.nodes, [](const NodeSnapshot& node) {
+    return node.status == sim::Status::up && node.view;
+  });
+}
+
+bool is_stored(const std::string& key, const ClusterSnapshot& snapshot) {
+  return std::ranges::any_of(snapshot.nodes, [&](const NodeSnapshot& node) {
+    const auto keys = node.keys.find(protocol::key_slot(key));
+    return node.view && node.view->myself().master && keys != node.keys.end() &&
+           std::ranges::binary_search(keys->second, key);
+  });
+}
+
+std::vector<UnservedSlot> find_unserved_slots(const ClusterSnapshot& snapshot) {
+  std::vector<UnservedSlot> out;
+  for (const NodeSnapshot& owner : snapshot.nodes) {
+    if (owner.status != sim::Status::down || !owner.view) continue;
+    const auto slot = find_exclusive_slot(owner, snapshot);
+    if (!slot) continue;
+    const auto successor = std::ranges::find_if(snapshot.nodes, [&](const NodeSnapshot& peer) {
+      if (peer.status != sim::Status::up || peer.view->myself().slots.empty()) return false;
+      const protocol::NodeLine* last_seen = owner.view->find_node(peer.view->myself().id);
+      return last_seen != nullptr && last_seen->master_id == owner.view->myself().id;
+    });
+    out.push_back(
+        {fmt::format("slot {} is not served: its owner {} is unavailable", *slot, owner.name),
+         successor != snapshot.nodes.end()});
+    if (out.back().failed_over)
+      out.back().text += ", and " + successor->name + " was promoted without it";
+  }
+  return out;
+}
+
+}  // namespace slotlab::test

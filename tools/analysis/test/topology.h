@@ -1,0 +1,43 @@
+// Queries about the slots, roles and members in a snapshot.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/properties/snapshot.h"
+
+namespace slotlab::test {
+
+using properties::ClusterSnapshot;
+using properties::NodeSnapshot;
+
+// Encodes every node's view of slot owners, open slots, membership and roles, but not epochs or
+// keys. The result is only meant to be compared with another one of the same cluster.
+std::string encode_topology(const ClusterSnapshot& snapshot);
+
+// Returns `slots` and the slots that any view assigns, as ascending, disjoint ranges.
+std::vector<protocol::SlotRange> add_assigned_slots(std::vector<protocol::SlotRange> slots,
+                                                    const ClusterSnapshot& snapshot);
+
+// Returns the name of each node's master, or "" for a node that is not known to be a replica.
+std::vector<std::string> list_masters(const ClusterSnapshot& snapshot);
+
+// Describes each node as it sees itself: "A 1-5461; B 0 5462-10922; A1 replica of A".
+std::string describe_roles(const ClusterSnapshot& snapshot);
+
+// Returns whether every node is up and its view is known.
+bool are_all_running(const ClusterSnapshot& snapshot);
+
+// Returns whether a master lists the key.
+bool is_stored(const std::string& key, const ClusterSnapshot& snapshot);
+
+// A slot that is claimed only by a master that is down.
+struct UnservedSlot {
+  std::string text;          // "slot 0 is not served: ..."
+  bool failed_over = false;  // a replica of that master was promoted without the slot
+};
+// Returns the first such slot of each master.
+std::vector<UnservedSlot> find_unserved_slots(const ClusterSnapshot& snapshot);
+
+}  // namespace slotlab::test

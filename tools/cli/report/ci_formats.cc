@@ -1,0 +1,97 @@
+#include "tools/cli/report/ci_formats.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/export/escape.h"
+
+namespace slotlab::cli {
+namespace {
+
+const char* sarif_rule_id(ExitStatus status) {
+  switch (status) {
+    case ExitStatus::bad_input:
+      return "bad-input";
+    case ExitStatus::inconclusive:
+      return "inconclusive";
+    default:
+      return "unexpected-verdict";
+  }
+}
+
+std::string format_test_case_name(const TestReportCase& test_case) {
+  return test_case.dialect.empty() ? test_case.file
+                                   : fmt::format("{} ({})", test_case.file, test_case.dialect);
+}
+
+}  // namespace
+
+std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
+  const auto count = [&](ExitStatus status) {
+    return std::count_if(cases.begin(), cases.end(), [&](const TestReportCase& test_case) {
+      return test_case.status == status;
+    });
+  };
+  std::string text = fmt::format(
+      "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
+      "<testsuites>\n  <testsuite name=\"slotlab\" tests=\"{}\" failures=\"{}\" errors=\"{}\" "
+      "skipped=\"0\">\n",
+      cases.size(), count(ExitStatus::failure),
+      count(ExitStatus::bad_input) + count(ExitStatus::inconclusive));
+  for (const TestReportCase& test_case : cases) {
+    text +=
+        fmt::format("    <testcase classname=\"{}\" name=\"{}\"", sim::escape_xml(test_case.file),
+                    sim::escape_xml(format_test_case_name(test_case)));
+    if (test_case.status == ExitStatus::success) {
+      text += test_case.note.empty()
+                  ? "/>\n"
+                  : fmt::format(">\n      <system-out>{}</system-out>\n    </testcase>\n",
+                                sim::escape_xml(test_case.note));
+      continue;
+    }
+    // Inconclusive is an error: CI systems show a skipped case as a pass.
+    const char* element = test_case.status == ExitStatus::failure ? "failure" : "error";
+    const std::string type =
+        test_case.severity ? fmt::format(" type=\"{}\"", severity_name(*test_case.severity)) : "";
+    text += fmt::format(">\n      <{0}{1} message=\"{2}\">{3}</{0}>\n    </testcase>\n", element,
+                        type, sim::escape_xml(test_case.summary), sim::escape_xml(test_case.text));
+  }
+  return text + "  </testsuite>\n</testsuites>\n";
+}
+
+Json make_sarif_report(const std::vector<TestReportCase>& cases) {
+  Json rules = Json::array();
+  const auto add_rule = [&](const char* id, const char* description) {
+    rules.push_back({{"id", id}, {"shortDescription", {{"text", description}}}});
+  };
+  add_rule("unexpected-verdict", "A property's verdict differs from the scenario's expectation.");
+  add_rule("bad-input", "The scenario file is invalid.");
+  add_rule("inconclusive", "The search ended without a verdict.");
+  Json results = Json::array();
+  for (const TestReportCase& test_case : cases) {
+    if (test_case.status == ExitStatus::success) continue;
+    Json location;
+    location["physicalLocation"] = {{"artifactLocation", {{"uri", test_case.file}}},
+                                    {"region", {{"startLine", std::max(test_case.line, 1u)}}}};
+    results.push_back(
+        {{"ruleId", sarif_rule_id(test_case.status)},
+         {"level", test_case.status == ExitStatus::inconclusive ? "warning" : "error"},
+         {"message",
+          {{"text", fmt::format("{}: {}", format_test_case_name(test_case), test_case.summary)}}},
+         {"locations", Json::array({location})}});
+    if (test_case.severity) {
+      results.back()["properties"] = {{"severity", severity_name(*test_case.severity)}};
+    }
+  }
+  Json run;
+  run["tool"] = {{"driver", {{"name", "slotlab"}, {"rules", rules}}}};
+  run["results"] = results;
+  Json json;
+  json["$schema"] = "https://json.schemastore.org/sarif-2.1.0.json";
+  json["version"] = "2.1.0";
+  json["runs"] = Json::array({run});
+  return json;
+}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,489 @@
+#include "tools/cli/report/test_report.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <map>
+#include <set>
+
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+#include "tools/analysis/test/command_log.h"
+#include "tools/cli/report/assumptions.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/test_replay.h"
+#include "tools/cli/report/wrap.h"
+
+namespace slotlab::cli {
+namespace {
+
+using test::CampaignResult;
+using test::TestOutcome;
+using test::TestRun;
+using test::ToolTestOptions;
+using RunGroup = std::vector<const TestRun*>;
+
+constexpr std::size_t kMaxCausesShown = 3;
+constexpr std::size_t kMaxRowsShown = 12;      // per group of runs
+constexpr std::size_t kMaxFaultsShown = 16;    // per row
+constexpr std::size_t kMaxCommandsShown = 60;  // of a single run
+
+bool is_incomplete(const TestOutcome& outcome) {
+  return outcome.timed_out || !outcome.inconclusive.empty();
+}
+
+bool is_clean(const TestOutcome& outcome) {
+  return outcome.violations.empty() && !is_incomplete(outcome);
+}
+
+// Returns the names of the properties that are violated with at least this severity.
+std::set<std::string> list_violated_properties(const TestOutcome& outcome,
+                                               std::optional<sim::Severity> severity) {
+  std::set<std::string> out;
+  for (const test::Violation& each : outcome.violations) {
+    if (each.severity >= severity) out.insert(each.property);
+  }
+  return out;
+}
+
+// Groups the runs that are not clean by their worst violations, the most severe group first.
+std::vector<RunGroup> group_runs(const std::vector<TestRun>& runs) {
+  using Key = std::tuple<std::optional<sim::Severity>, bool, bool, std::set<std::string>>;
+  std::map<Key, RunGroup, std::greater<>> groups;
+  for (const TestRun& run : runs) {
+    const TestOutcome& outcome = run.outcome;
+    if (is_clean(outcome)) continue;
+    groups[{outcome.severity(), outcome.timed_out, !outcome.inconclusive.empty(),
+            list_violated_properties(outcome, outcome.severity())}]
+        .push_back(&run);
+  }
+  std::vector<RunGroup> out;
+  for (auto& [key, group] : groups) out.push_back(std::move(group));
+  return out;
+}
+
+std::size_t count_runs(const CampaignResult& result, bool (*test)(const TestOutcome&)) {
+  return static_cast<std::size_t>(std::ranges::count_if(result.baselines, test, &TestRun::outcome) +
+                                  std::ranges::count_if(result.runs, test, &TestRun::outcome));
+}
+
+std::string format_outcome(const ToolTestOptions& options, const TestOutcome& outcome) {
+  std::string text;
+  // Apply the colour after wrapping, so that escape sequences do not count as columns.
+  const auto add = [&](const std::string& label, bool fails, const std::string& detail) {
+    text +=
+        (fails ? red(label) : yellow(label)) + wrap_text(label + "  ", detail).substr(label.size());
+  };
+  for (const test::Violation& each : outcome.violations) {
+    add(to_upper(sim::severity_name(each.severity)), each.severity >= options.fail_on,
+        each.excuse.empty() ? each.text : each.text + ", because " + each.excuse);
+  }
+  for (const std::string& reason : outcome.inconclusive) add("INCONCLUSIVE", false, reason);
+  if (outcome.timed_out) {
+    add("TIMEOUT", false,
+        fmt::format("the program made no progress for {} s; raise --timeout{}",
+                    options.timeout_seconds,
+                    options.controller ? "" : ", or use --controller if it never exits"));
+  }
+  return text;
+}
+
+// Formats the faults of a run, which is listed under the command of the last one.
+std::string format_run_faults(const TestRun& run) {
+  const std::vector<test::TestFault>& faults = run.request.faults;
+  std::string text;
+  for (std::size_t i = 0; i + 1 < faults.size(); ++i) {
+    text += fmt::format("{} (command {}), then ", faults[i].text, faults[i].command());
+  }
+  return text + faults.back().text;
+}
+
+// Formats the most frequent causes in a group of runs.
+std::string format_causes(const RunGroup& group) {
+  std::vector<std::pair<std::string, std::size_t>> counts;
+  for (const TestRun* run : group) {
+    for (const std::string& cause : run->outcome.causes) {
+      const auto it = std::ranges::find(counts, cause, &std::pair<std::string, std::size_t>::first);
+      it == counts.end() ? void(counts.emplace_back(cause, 1)) : void(++it->second);
+    }
+  }
+  std::ranges::stable_sort(counts, std::greater(), &std::pair<std::string, std::size_t>::second);
+  if (group.size() > 1 && counts.size() > kMaxCausesShown) counts.resize(kMaxCausesShown);
+  std::string text;
+  for (const auto& [cause, count] : counts) {
+    const std::string share = count < group.size() ? " (" + format_count(count, "run") + ")" : "";
+    text += wrap_text(text.empty() ? "Cause:  " : "        ", cause + share);
+  }
+  return text;
+}
+
+// Formats the faults at commands that differ only in slots and keys.
+std::string format_fault_row(const RunGroup& row) {
+  std::vector<std::string> faults;
+  std::set<std::uint64_t> commands;
+  for (const TestRun* run : row) {
+    commands.insert(run->request.faults.back().command());
+    const std::string fault = format_run_faults(*run);
+    if (std::ranges::count(faults, fault) == 0) faults.push_back(fault);
+  }
+  if (const std::size_t count = faults.size(); count > kMaxFaultsShown) {
+    faults.resize(kMaxFaultsShown);
+    faults.push_back(fmt::format("and {} more", count - kMaxFaultsShown));
+  }
+  const test::RunRequest& first = row.front()->request;
+  return fmt::format(
+      "{:>4}  {}{}{}\n{}", first.faults.back().command(), first.faults.back().command_text,
+      first.seed == 1 ? "" : fmt::format(" (seed {})", first.seed),
+      commands.size() == 1 ? "" : fmt::format(" (and {} similar)", commands.size() - 1),
+      wrap_list("        ", faults));
+}
+
+std::string format_run_group(const ToolTestOptions& options, const RunGroup& group) {
+  std::vector<RunGroup> rows;
+  std::map<std::string, std::size_t> row_by_shape;
+  for (const TestRun* run : group) {
+    const auto [entry, is_new] =
+        row_by_shape.emplace(run->request.faults.back().command_shape, rows.size());
+    if (is_new) rows.emplace_back();
+    rows[entry->second].push_back(run);
+  }
+  std::string text = format_outcome(options, group.front()->outcome);
+  text +=
+      fmt::format("{} of this kind, by command and fault:\n", format_count(group.size(), "run"));
+  for (std::size_t i = 0; i < std::min(rows.size(), kMaxRowsShown); ++i)
+    text += format_fault_row(rows[i]);
+  if (rows.size() > kMaxRowsShown) {
+    text += fmt::format("      ({}; see --json)\n",
+                        format_count(rows.size() - kMaxRowsShown, "other command"));
+  }
+  return text + format_causes(group) + "Replay: " + format_replay_command(options, *group.front()) +
+         "\n";
+}
+
+// Lists the first and the last commands of a run.
+std::string format_command_log(const TestRun& run) {
+  const std::size_t count = run.first_commands().size();
+  std::string text;
+  for (std::size_t i = 0; i < count; ++i) {
+    if (count > kMaxCommandsShown && i == kMaxCommandsShown / 2) {
+      text += fmt::format("      ({}; see --json)\n",
+                          format_count(count - kMaxCommandsShown, "other command"));
+      i += count - kMaxCommandsShown;
+    }
+    text += fmt::format("{:>4}  {}\n", i + 1, run.commands[i].describe());
+  }
+  return text.empty() ? text : "Commands:\n" + text;
+}
+
+std::string format_program_output(const ToolTestOptions& options, const TestRun& run) {
+  if (run.outcome.compute_status(options.fail_on) == Status::passed) return "";
+  std::string_view output = run.outcome.output;
+  if (output.ends_with('\n')) output.remove_suffix(1);
+  if (output.empty()) return "Program output: none\n";
+  return fmt::format("Program output:\n  | {}\n", fmt::join(split(output, '\n'), "\n  | "));
+}
+
+std::string format_test_run(const ToolTestOptions& options, const TestRun& run) {
+  std::string text = fmt::format(
+      "{} (seed {}): {}, {}\n",
+      run.request.faults.empty() ? "Without faults" : "With injected faults", run.request.seed,
+      format_count(run.first_command_count, "command"), run.outcome.termination);
+  if (is_clean(run.outcome)) return text + "no slot, key or write is lost, no slot is left open\n";
+  return text + format_outcome(options, run.outcome) + format_causes({&run}) +
+         format_program_output(options, run);
+}
+
+// Returns the first of the worst fault-free runs.
+const TestRun& select_baseline(const ToolTestOptions& options, const CampaignResult& result) {
+  return *std::ranges::max_element(result.baselines, {}, [&](const TestRun& run) {
+    return std::tuple(run.outcome.severity() >= options.fail_on, is_incomplete(run.outcome),
+                      run.outcome.severity());
+  });
+}
+
+// Returns the run whose commands are reported.
+const TestRun& select_listed_run(const ToolTestOptions& options, const CampaignResult& result) {
+  const bool is_requested = !options.requested.empty() && !result.runs.empty();
+  return is_requested ? result.runs.front() : select_baseline(options, result);
+}
+
+// Returns the reason why planned runs are missing, or "".
+std::string describe_missing_runs(const CampaignResult& result) {
+  if (result.missing > 0) {
+    return fmt::format("interrupted after {} of {} with faults", format_number(result.runs.size()),
+                       format_count(result.runs.size() + result.missing, "run"));
+  }
+  if (!result.exceeds_budget) return "";
+  return "the default budget does not cover every group of fault points; choose one with --budget";
+}
+
+std::string format_run_totals(const std::vector<TestRun>& runs) {
+  std::map<std::string, std::size_t> counts = {{"permanent", 0}, {"clean", 0}};
+  for (const TestRun& run : runs) {
+    const auto severity = run.outcome.severity();
+    if (is_incomplete(run.outcome) && severity != sim::Severity::permanent) {
+      ++counts["inconclusive"];
+    } else if (severity) {
+      ++counts[sim::severity_name(*severity)];
+    } else {
+      ++counts[run.outcome.inapplicable.empty() ? "clean" : "inapplicable"];
+    }
+  }
+  std::vector<std::string> parts;
+  for (const char* name :
+       {"permanent", "documented", "transient", "clean", "inconclusive", "inapplicable"}) {
+    if (counts.contains(name)) parts.push_back(format_number(counts[name]) + " " + name);
+  }
+  return wrap_list(format_count(runs.size(), "run") + " with faults: ", parts);
+}
+
+std::size_t count_shortened_runs(const CampaignResult& result) {
+  return count_runs(result, [](const TestOutcome& each) { return each.stopped_at != 0; });
+}
+
+std::size_t count_real_time_runs(const CampaignResult& result) {
+  return count_runs(result, [](const TestOutcome& each) { return each.used_real_time(); });
+}
+
+std::string format_test_coverage(const ToolTestOptions& options, const CampaignResult& result) {
+  const test::Coverage& coverage = result.coverage;
+  std::vector<std::string> parts = {format_count(result.baselines.size(), "seed")};
+  if (options.requested.empty() && coverage.points > 0) {
+    parts.push_back(fmt::format("{} of {}", format_number(coverage.points_run),
+                                format_count(coverage.points, "fault point")));
+    parts.push_back(fmt::format("{} of {} of equivalent points", format_number(coverage.groups_run),
+                                format_count(coverage.groups, "group")));
+  }
+  if (const std::uint64_t writes = result.baselines.front().outcome.client_writes) {
+    parts.push_back(format_count(writes, "client write") + " in the first run");
+  }
+  std::string text = wrap_list("Coverage:   ", parts);
+  if (const std::size_t count = count_real_time_runs(result)) {
+    text +=
+        wrap_text("Timing:     ",
+                  fmt::format("not deterministic: in {}, the program waited on a real timer and "
+                              "the cluster followed the real clock, so a replay may differ",
+                              format_count(count, "run")));
+  }
+  return text;
+}
+
+// Returns the names of the reads that model nodes rejected in the fault-free runs. A rejected write
+// is part of the verdict.
+std::set<std::string> list_unmodelled_commands(const CampaignResult& result) {
+  std::set<std::string> names;
+  for (const TestRun& run : result.baselines) {
+    for (const test::ToolCommand& command : run.commands) {
+      if (!test::is_unmodelled(command) || test::is_unmodelled_write(command)) continue;
+      names.insert(printable(to_upper(command.args[0])));
+    }
+  }
+  return names;
+}
+
+// Qualifies a passing verdict.
+std::string format_pass_limits(const ToolTestOptions& options, const CampaignResult& result) {
+  std::string text;
+  if (result.coverage.groups_run < result.coverage.groups) {
+    text += fmt::format("Only a sample: --budget covers {} of {} of fault points.\n",
+                        format_number(result.coverage.groups_run),
+                        format_count(result.coverage.groups, "group"));
+  }
+  if (count_runs(result, [](const TestOutcome& each) { return !each.violations.empty(); }) > 0) {
+    text += fmt::format("Violations milder than {} do not fail the test; see --fail-on.\n",
+                        sim::severity_name(options.fail_on));
+  }
+  return text;
+}
+
+std::vector<std::string> list_unchecked(const ToolTestOptions& options,
+                                        const CampaignResult& result) {
+  std::vector<std::string> out;
+  const TestRun& baseline = result.baselines.front();
+  if (baseline.outcome.client_writes == 0) {
+    out.emplace_back(options.traffic ? "concurrent client writes (none succeeded)"
+                                     : "concurrent client writes (--traffic)");
+  }
+  if (std::ranges::none_of(baseline.commands, &test::ToolCommand::is_migrate)) {
+    out.emplace_back("key transfer by MIGRATE (none was sent)");
+  }
+  if (const std::set<std::string> names = list_unmodelled_commands(result); !names.empty()) {
+    out.push_back(
+        fmt::format("the effect of {} (not modelled; use --server)", fmt::join(names, " and ")));
+  }
+  for (const scenario::CheckSpec& check : options.scenario.checks) {
+    if (check.modality != sim::Modality::sometimes || check.name() == "procedure-done") continue;
+    out.push_back("whether a run reaches " + check.name());
+  }
+  if (!options.goal) out.emplace_back("the intended result (--goal)");
+  if (result.runs.empty()) {
+    out.emplace_back("any fault");
+  } else if (!options.requires_recovery()) {
+    out.emplace_back("completion after a fault (--rerun)");
+  }
+  if (const std::size_t count = count_shortened_runs(result)) {
+    out.push_back(fmt::format("the end of {} stopped at least {} commands after the fault",
+                              format_count(count, "run"), test::kShortenedTail));
+  }
+  if (const std::size_t count =
+          count_runs(result, [](const TestOutcome& each) { return each.search_skipped; })) {
+    out.push_back("other orders of gossip after the program ends (" + format_count(count, "run") +
+                  ")");
+  }
+  return out;
+}
+
+Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
+  const TestOutcome& outcome = run.outcome;
+  const Status status = outcome.compute_status(options.fail_on);
+  Json faults = Json::array(), violations = Json::array();
+  for (const test::TestFault& fault : run.request.faults) {
+    faults.push_back({{"command", fault.command()}, {"fault", fault.text}});
+  }
+  for (const test::Violation& each : outcome.violations) {
+    violations.push_back({{"property", each.property},
+                          {"severity", sim::severity_name(each.severity)},
+                          {"text", each.text},
+                          {"excuse", text_or_null(each.excuse)}});
+  }
+  return {{"seed", run.request.seed},
+          {"faults", std::move(faults)},
+          {"status", result_status_name(status)},
+          {"severity", outcome.severity() ? Json(sim::severity_name(*outcome.severity())) : Json()},
+          {"commands", run.first_command_count},
+          {"termination", outcome.termination},
+          {"client_writes", outcome.client_writes},
+          {"violations", std::move(violations)},
+          {"violated", list_violated_properties(outcome, sim::Severity::documented)},
+          {"inconclusive", outcome.inconclusive},
+          {"inapplicable", outcome.inapplicable},
+          {"causes", outcome.causes},
+          {"output", status == Status::passed ? Json() : Json(outcome.output)},
+          {"replay", format_replay_command(options, run)}};
+}
+
+std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {
+  std::string text = fmt::format("{}: {}\n", to_upper(result_status_name(result.status)),
+                                 fmt::join(options.program, " "));
+  if (const std::string reason = describe_missing_runs(result); !reason.empty())
+    text += reason + "\n";
+  if (result.status == Status::passed) text += format_pass_limits(options, result);
+  const TestRun& baseline = select_baseline(options, result);
+  text += "\n" + format_test_run(options, baseline);
+  if (baseline.request.seed != options.seed)
+    text += "Replay: " + format_replay_command(options, baseline) + "\n";
+  if (result.runs.empty()) {
+    text += format_command_log(baseline);
+  } else if (!options.requested.empty()) {
+    text += "\n" + format_test_run(options, result.runs.front()) +
+            format_command_log(result.runs.front());
+  } else {
+    text += "\n" + format_run_totals(result.runs);
+    for (const RunGroup& group : group_runs(result.runs))
+      text += "\n" + format_run_group(options, group);
+  }
+  text += "\n" + format_test_coverage(options, result);
+  const std::vector<std::string> unchecked = list_unchecked(options, result);
+  if (!unchecked.empty()) text += wrap_list("Not checked: ", unchecked);
+  return text + format_assumptions(result.assumptions);
+}
+
+Json campaign_details_to_json(const ToolTestOptions& options, const CampaignResult& result) {
+  Json baselines = Json::array(), runs = Json::array(), commands = Json::array();
+  for (const TestRun& run : result.baselines) baselines.push_back(test_run_to_json(options, run));
+  for (const TestRun& run : result.runs) runs.push_back(test_run_to_json(options, run));
+  for (const test::ToolCommand& command : select_listed_run(options, result).first_commands()) {
+    commands.push_back({{"node", command.node}, {"command", command.text()}});
+  }
+  return {{"target", options.scenario.file},
+          {"program", options.program},
+          {"interrupted", result.missing > 0},
+          {"runs_planned", result.runs.size() + result.missing},
+          {"coverage",
+           {{"points", result.coverage.points},
+            {"points_run", result.coverage.points_run},
+            {"groups", result.coverage.groups},
+            {"groups_run", result.coverage.groups_run},
+            {"shortened_runs", count_shortened_runs(result)}}},
+          {"real_time_runs", count_real_time_runs(result)},
+          {"commands", std::move(commands)},
+          {"baselines", std::move(baselines)},
+          {"runs", std::move(runs)}};
+}
+
+std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
+                                            const CampaignResult& result) {
+  std::vector<TestReportCase> cases;
+  const auto add = [&](const std::string& name, ExitStatus status, const std::string& text) {
+    cases.push_back({.file = options.scenario.file + ", " + name,
+                     .dialect = options.dialect.value_or(""),
+                     .status = status,
+                     .summary = text.substr(0, text.find('\n')),
+                     .text = text});
+  };
+  const auto add_run = [&](const TestRun& run) {
+    const ExitStatus status = to_exit_status(run.outcome.compute_status(options.fail_on));
+    if (status == ExitStatus::success && !run.outcome.inapplicable.empty()) return;
+    std::string name = fmt::format("seed {}", run.request.seed);
+    for (const test::TestFault& fault : run.request.faults) {
+      name += fmt::format(", command {}: {}", fault.command(), fault.text);
+    }
+    add(name, status,
+        strip_colours(format_outcome(options, run.outcome)) + format_causes({&run}) +
+            format_program_output(options, run) + format_replay_command(options, run));
+    if (status == ExitStatus::failure) cases.back().severity = run.outcome.severity();
+  };
+  std::ranges::for_each(result.baselines, add_run);
+  std::ranges::for_each(result.runs, add_run);
+  if (const std::string reason = describe_missing_runs(result); !reason.empty()) {
+    add("remaining runs", ExitStatus::inconclusive, reason);
+  }
+  return cases;
+}
+
+// Counts the run in the findings that it has, and notes what it left unchecked.
+void add_test_run(const ToolTestOptions& options, const TestRun& run, Report& report) {
+  for (const test::Violation& each : run.outcome.violations) {
+    if (each.severity < options.fail_on) continue;
+    auto found = std::ranges::find_if(report.findings, [&](const ReportedFinding& other) {
+      return other.property == each.property && other.severity == each.severity;
+    });
+    if (found == report.findings.end()) {
+      found = report.findings.insert(found, {.property = each.property,
+                                             .severity = each.severity,
+                                             .outcome = each.text,
+                                             .cause = join_with_spaces(run.outcome.causes),
+                                             .seed = run.request.seed,
+                                             .commands = {format_replay_command(options, run)}});
+    }
+    found->details["runs"] = found->details.value("runs", 0) + 1;
+  }
+  std::vector<std::string> reasons = run.outcome.inconclusive;
+  if (run.outcome.timed_out) reasons.emplace_back("the end of a run that timed out");
+  for (const std::string& reason : reasons) {
+    if (std::ranges::count(report.unchecked, reason) == 0) report.unchecked.push_back(reason);
+  }
+}
+
+}  // namespace
+
+Report make_test_report(const ToolTestOptions& options, const CampaignResult& result) {
+  Report report{.format = "slotlab-test/4",
+                .status = result.status,
+                .assumptions = result.assumptions,
+                .details = campaign_details_to_json(options, result),
+                .text = format_campaign(options, result),
+                .cases = make_test_cases(options, result)};
+  if (const std::string reason = describe_missing_runs(result); !reason.empty())
+    report.unchecked = {reason};
+  for (const TestRun& run : result.baselines) add_test_run(options, run, report);
+  for (const TestRun& run : result.runs) add_test_run(options, run, report);
+  std::ranges::copy(list_unchecked(options, result), std::back_inserter(report.unchecked));
+  return report;
+}
+
+}  // namespace slotlab::cli

@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""Compares the verdicts, severities and state counts of two builds on the shipped scenarios.
+"""Compares the results of two builds on the shipped scenarios.
 
-A refactoring must not change them. Equal results do not show that either build is correct. Exits
-with status 0 if all are equal, 1 if one differs, and 2 if a build fails.
+For each scenario and dialect, it compares the verdicts, severities, causes and state counts. For
+each scenario, it also compares the exit status and the default text report. A refactoring must not
+change them. Equal results do not show that either build is correct. Exits with status 0 if all are
+equal, 1 if one differs, and 2 if a build fails.
 """
 
 import argparse
 import concurrent.futures
+import difflib
 import json
 import pathlib
 import subprocess
@@ -15,25 +18,46 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
-def collect_results(program, options):
-    """Returns {(scenario, dialect, quantity): value}."""
+def run_check(program, options, *arguments):
     limits = ["--threads", "1", "--max-states", options.max_states]
-    run = subprocess.run([program, "check", options.scenarios, "--json", *limits],
+    run = subprocess.run([program, "check", *arguments, *limits],
                          cwd=ROOT, text=True, capture_output=True, check=False)
     if run.returncode not in (0, 1, 3):
         print(f"{program}: exit status {run.returncode}\n{run.stderr}", file=sys.stderr)
         sys.exit(2)
+    return run
+
+
+def collect_results(program, options):
+    """Returns {"scenario dialect quantity": value}."""
     results = {}
-    for case in json.loads(run.stdout)["cases"]:
-        name = (case["file"], case["dialect"])
-        results[(*name, "error")] = case["error"]
-        case = case.get("check") or {"states": 0, "transitions": 0, "properties": []}
+    cases = json.loads(run_check(program, options, options.scenarios, "--json").stdout)["cases"]
+    for case in cases:
+        name = f"{case['file']} {case['dialect']}"
+        results[f"{name} status"] = case["error"] or case["status"]
+        check = case.get("check") or {"states": 0, "transitions": 0, "properties": []}
         for count in ("states", "transitions"):
-            results[(*name, count)] = case[count]
-        for each in case["properties"]:
-            verdict = " ".join(filter(None, (each["verdict"], each["severity"])))
-            results[(*name, each["name"])] = verdict
+            results[f"{name} {count}"] = check[count]
+        for each in check["properties"]:
+            for key in ("verdict", "severity", "outcome", "cause"):
+                results[f"{name} {each['name']} {key}"] = each[key]
+    for file in sorted({case["file"] for case in cases if not case["error"]}):
+        run = run_check(program, options, file)
+        results[f"{file} exit status"] = run.returncode
+        results[f"{file} report"] = run.stdout
     return results
+
+
+def print_differences(old, new):
+    """Returns the number of differences."""
+    keys = sorted(old.keys() | new.keys())
+    changed = [key for key in keys if old.get(key) != new.get(key)]
+    for key in changed:
+        before, after = (str(results.get(key, "absent")).splitlines() for results in (old, new))
+        lines = list(difflib.unified_diff(before, after, lineterm="", n=0))[2:]
+        print(key, *(f"  {line}" for line in lines if not line.startswith("@@")), sep="\n")
+    print(f"{len(changed)} of {len(keys)} results differ")
+    return len(changed)
 
 
 def main():
@@ -44,12 +68,7 @@ def main():
     options = parser.parse_args()
     with concurrent.futures.ThreadPoolExecutor() as pool:
         old, new = pool.map(lambda program: collect_results(program, options), options.programs)
-    keys = sorted(old.keys() | new.keys())
-    changed = [key for key in keys if old.get(key) != new.get(key)]
-    for key in changed:
-        print(f"{' '.join(key)}: {old.get(key, 'absent')} -> {new.get(key, 'absent')}")
-    print(f"{len(changed)} of {len(keys)} verdicts and counts differ")
-    return 1 if changed else 0
+    return 1 if print_differences(old, new) else 0
 
 
 if __name__ == "__main__":

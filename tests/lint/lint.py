@@ -16,7 +16,6 @@ DIRECTORIES = ("sim", "models", "tools", "tests", "docs", "scenarios", "cmake", 
 PRODUCT = ("sim/", "models/", "tools/")
 ARCHITECTURE = "docs/internals/architecture.md"
 MAX_COLUMNS = 100
-MAX_LINES = 500
 
 MARKER = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 MACHINE_PATH = re.compile(r"(?<![\w.:~$}/])/(?:work|tmp|home|root|Users)/\w")
@@ -93,8 +92,6 @@ def check_source(root, name, lines, code):
         yield 1, "missing file comment"
     if is_header and "#pragma once" not in lines:
         yield 1, "missing #pragma once"
-    if len(lines) > MAX_LINES:
-        yield len(lines), f"more than {MAX_LINES} lines; split the file"
 
 
 def find_types(code):

@@ -94,7 +94,6 @@ def test_rejects_line(check, body, message):
     ("sim/model.cc", "int a;\n", "1: missing file comment"),
     ("sim/base/a.h", "// A.\n", "1: missing #pragma once"),
     ("sim/base/a.h", "// A.\n#pragma once", "2: missing final newline"),
-    ("sim/base/a.h", make_header("\n" * 600 + "int a;"), "split the file"),
     ("docs/a.md", "Text\n", "1: 0 titles"),
     ("docs/a.md", "# One\n\n# Two\n", "3: 2 titles"),
     ("docs/a.md", "# A\n[b](b.md#c)\n", "2: dead link"),

@@ -26,7 +26,7 @@ nav:
   - Reference: reference
   - Internals: internals
   - Findings: findings.md
-  - Fuzzing campaign: campaign.md
+  - Further failures: campaign.md
 
 plugins: [search]
 hooks: [docs/mkdocs/pages.py, docs/mkdocs/learn.py]

@@ -34,7 +34,7 @@ std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemVi
 std::set<std::optional<std::string>> list_final_values(const client::Clients& clients,
                                                        const std::string& key);
 
-// See docs/internals/decisions/0010-lost-keys.md for the losses that count as violations.
+// See docs/internals/decisions.md for the losses that count as violations.
 bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);
 std::string explain_no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);
 bool linearizable(const ActorRoles& roles, const sim::SystemView& view);

@@ -1,6 +1,6 @@
 // The only rules that give a violation its severity. The observers of a run (DamageMonitor for the
 // model, cluster::Monitor for a running cluster) collect facts; they decide nothing.
-// See docs/reference/severity.md.
+// See docs/reference/results.md.
 #pragma once
 
 #include <string>

@@ -1,7 +1,7 @@
 // Bystander reduction. A scenario usually involves two or three nodes of a much larger cluster.
 // Masters that no command, fault or view mentions are bystanders: they matter only as
 // gossip relays and observers, and through their epochs. The reduction keeps representatives of
-// each class of equivalent bystanders. See docs/internals/reductions.md for the soundness argument.
+// each class of equivalent bystanders. See docs/internals/search.md for the soundness argument.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
 # Interleaves one client's commands with the whole documented procedure. The client retries without
-# limit, so only the cluster bounds the number of redirections. docs/reference/redirections.md lists
+# limit, so only the cluster bounds the number of redirections. docs/reference/protocol.md lists
 # the tightest bound for each client policy and each scenario in this directory.
 title: Redirections with SETSLOT NODE on the destination first
 description: In the documented order, the number of redirections per command is bounded.

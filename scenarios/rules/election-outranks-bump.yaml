@@ -1,5 +1,5 @@
 # A proposed fix for findings/step-4-undoes-failover.yaml.
-# See docs/internals/proposed-fixes.md.
+# See docs/campaign.md.
 title: An import and an election take the same epoch
 description: An election that skips an epoch outranks the bump of the master that it replaces.
 dialect: [redis-8, redis-8+election-outranks-bump]    # +rule: with that rule

@@ -1,5 +1,5 @@
 # A proposed fix for findings/failover-before-all-have-heard.yaml.
-# See docs/internals/proposed-fixes.md.
+# See docs/campaign.md.
 title: A stale observer gives a migrated slot to the source's successor
 description: The demoted master's header shows which slots the successor has.
 dialect: [redis-8, redis-8+failover-moves-listed-slots]    # +rule: with that rule

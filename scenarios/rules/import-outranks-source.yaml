@@ -1,5 +1,5 @@
 # A proposed fix for findings/two-reshards-at-once.yaml.
-# See docs/internals/proposed-fixes.md.
+# See docs/campaign.md.
 title: The source of an import has a greater epoch than its destination knows
 description: The destination can bump its epoch again instead of releasing the slot.
 dialect: [redis-8, redis-8+import-outranks-source]    # +rule: with that rule

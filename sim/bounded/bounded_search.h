@@ -1,6 +1,6 @@
 // Searches a system that is too large for sim::explore(): first all runs with up to 0, 1, 2, ...
 // delays (delay_scheduler.h), then coverage-guided random walks. It finds counterexamples and
-// witnesses, but never proves a property. See docs/internals/delay-bounding.md.
+// witnesses, but never proves a property. See docs/internals/search.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The severity of a violation. It describes a run, not a property: the same property can be
-// violated briefly in one run and permanently in another. See docs/reference/severity.md.
+// violated briefly in one run and permanently in another. See docs/reference/results.md.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // Maps runs of a reduced search to runs of the concrete system. A search that drops inert messages
-// (docs/internals/reductions.md) omits their deliveries. Reinserting these no-op deliveries makes
+// (docs/internals/search.md) omits their deliveries. Reinserting these no-op deliveries makes
 // the run replayable without changing any local state.
 #pragma once
 

@@ -3,7 +3,7 @@
 // A message is inert in local state l if delivering it causes no state change and no output in
 // every state reachable from l in the receiver's local transition graph. The search runs in rounds.
 // Each round uses the graph known at its start. At its end, every drop is validated against the
-// current graph, and another round starts if any drop was unsound. See docs/internals/reductions.md
+// current graph, and another round starts if any drop was unsound. See docs/internals/search.md
 // for the soundness argument and its conditions.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Strict parser for trace files. Any deviation from docs/reference/trace-format.md is an error with
+// Strict parser for trace files. Any deviation from docs/reference/formats.md is an error with
 // a source location, because a misread trace would replay a different run.
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 // Trace files: the events of a run and its scenario in one human-readable, replayable text
 // file. States are not stored; replay recomputes them. format_trace() and parse_trace() round-trip,
 // and checksums detect corrupted or edited files. The format is specified in
-// docs/reference/trace-format.md.
+// docs/reference/formats.md.
 #pragma once
 
 #include <cstdint>

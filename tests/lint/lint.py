@@ -16,6 +16,7 @@ DIRECTORIES = ("sim", "models", "tools", "tests", "docs", "scenarios", "cmake", 
 PRODUCT = ("sim/", "models/", "tools/")
 ARCHITECTURE = "docs/internals/architecture.md"
 MAX_COLUMNS = 100
+MAX_PAGES = 35
 
 MARKER = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 MACHINE_PATH = re.compile(r"(?<![\w.:~$}/])/(?:work|tmp|home|root|Users)/\w")
@@ -163,14 +164,40 @@ def check_vocabulary(name, lines):
             yield number, f"nonstandard term '{match[0]}'; use: {replacements[match.lastindex - 1]}"
 
 
+def list_anchors(lines):
+    """Returns the anchor of each heading, as GitHub and the site derive it."""
+    headings = [line.lstrip("#").strip() for _, line in enumerate_prose(lines)
+                if re.match(r"#+ ", line)]
+    return [re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings]
+
+
+def find_link_error(path, link):
+    """Returns why a relative link in the page at `path` has no single target, or None."""
+    name, _, anchor = link.partition("#")
+    target = path.parent / name if name else path
+    if not target.exists():
+        return f"dead link to {name}"
+    if anchor and target.suffix == ".md":
+        count = list_anchors(target.read_text("utf-8", "replace").split("\n")).count(anchor)
+        if count != 1:
+            return f"{count} headings match {link}; expected one"
+    return None
+
+
 def check_document(path, lines):
     titles = [number for number, line in enumerate_prose(lines) if re.match(r"# \S", line)]
     if len(titles) != 1:
         yield titles[1] if titles else 1, f"{len(titles)} titles; expected one"
     for number, line in enumerate_prose(lines):
-        for target in re.findall(r"\]\(([^):#\s]+)[)#]", line):
-            if not (path.parent / target).exists():
-                yield number, f"dead link to {target}"
+        for link in re.findall(r"\]\(([^):\s]+)\)", line):
+            if error := find_link_error(path, link):
+                yield number, error
+
+
+def check_page_count(files):
+    pages = [name for name in files if name.startswith("docs/") and name.endswith(".md")]
+    if len(pages) > MAX_PAGES:
+        yield 1, f"docs has {len(pages)} pages; the limit is {MAX_PAGES}, so extend an existing one"
 
 
 def check_scenario(lines):
@@ -211,6 +238,7 @@ def check_file(root, name, files, defining_files):
         yield from check_scenario(lines)
     if name == ARCHITECTURE:
         yield from check_directory_table(lines, files)
+        yield from check_page_count(files)
 
 
 def check_tree(root):

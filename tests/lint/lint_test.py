@@ -97,6 +97,8 @@ def test_rejects_line(check, body, message):
     ("docs/a.md", "Text\n", "1: 0 titles"),
     ("docs/a.md", "# One\n\n# Two\n", "3: 2 titles"),
     ("docs/a.md", "# A\n[b](b.md#c)\n", "2: dead link"),
+    ("docs/a.md", "# A\n[b](#b)\n```\n# B\n```\n", "2: 0 headings match #b"),
+    ("docs/a.md", "# A\n[b](a.md#b)\n## B\n### `B`\n", "2: 2 headings match a.md#b"),
     ("docs/a.md", b"\xff\xfe", "not UTF-8"),
     ("scenarios/a.yaml", "title: A\n", "needs 'description'"),
     ("scenarios/a.yaml", "description: A\n", "needs 'title'"),
@@ -107,6 +109,14 @@ def test_rejects_file(check, name, text, message):
     assert message in error
 
 
+def test_limits_the_number_of_pages(check):
+    pages = {f"docs/{number}.md": "# A\n" for number in range(lint.MAX_PAGES - 1)}
+    pages[lint.ARCHITECTURE] = "# A\n"
+    assert check(pages) == []
+    [error] = check({**pages, "docs/a/b.md": "# B\n"})
+    assert "36 pages" in error
+
+
 def test_accepts_conforming_files(check):
     assert check({
         **LISTING,
@@ -115,7 +125,7 @@ def test_accepts_conforming_files(check):
         "sim/model.cc": "int a;\n",
         "sim/os/a.h": make_header("#include <chrono>\n#include <sys/prctl.h>"),
         "sim/search/a.cc": "// A.\n#include <thread>\nboost::unordered_flat_map<int, int> m;\n",
-        "docs/a.md": f"# A\n[a](a.md)\n| {'x' * 120} |\n```\n# {'y' * 120}\n```\n",
+        "docs/a.md": f"# A\n[a](a.md#a)\n| {'x' * 120} |\n```\n# {'y' * 120}\n```\n",
         "scenarios/a.yaml": "title: A\ndescription: B\n",
         "tests/data/a.yaml": b"\xff\xfe"}) == []
 

@@ -68,7 +68,7 @@ def test_sample_of_former_differences_agrees(slotlab, live_options):
 
 
 def test_thousand_walks(slotlab, live_options):
-    """docs/internals/directed-replay.md lists the known differences."""
+    """docs/internals/conformance.md lists the known differences."""
     args = (live_options.server, "--against", "model", "--only", "walk", "--walks", 1000)
     result = slotlab.run("compare", *args, "--seed", 1000000, "--json", timeout=7200)
     assert result.returncode in (0, 1), result.stderr

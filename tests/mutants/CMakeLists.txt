@@ -1,4 +1,4 @@
-# Mutation testing of models/node (docs/internals/mutation-testing.md). Built only on request.
+# Mutation testing of models/node (docs/internals/conformance.md). Built only on request.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
      ${PROJECT_SOURCE_DIR}/models/node/*.cc)
 # local_view.cc only formats state for display.

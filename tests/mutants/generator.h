@@ -1,5 +1,5 @@
 // Generates the runs of `slotlab compare` from the instrumented model, and measures which branches
-// the suite takes. See docs/internals/suite.md.
+// the suite takes. See docs/internals/conformance.md.
 #pragma once
 
 #include <nlohmann/json.hpp>

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the mutation score of models/node; see docs/internals/mutation-testing.md.
+"""Measures the mutation score of models/node; see docs/internals/conformance.md.
 
 Exit status: 0 if the whole sample was measured, whatever the score; 1 if reasons.toml is stale,
 or if --branches finds a branch without a run; 2 if the measurement failed; 3 if --minutes ran out.
@@ -325,7 +325,7 @@ def main():
     parser.add_argument("--minutes", type=float, default=math.inf, help="wall clock limit")
     parser.add_argument("--minimum", type=int, default=0, help="lowest passing score, in percent")
     parser.add_argument("--jobs", type=int, default=2, help="number of parallel processes")
-    group = parser.add_argument_group("the suite of `compare` (docs/internals/suite.md)")
+    group = parser.add_argument_group("the suite of `compare` (docs/internals/conformance.md)")
     group.add_argument("--branches", action="store_true", help="list the branches without a run")
     group.add_argument("--generate", action="store_true", help="generate runs for each --server")
     group.add_argument("--attempts", type=int, default=12000, help="of --generate, per server")

@@ -1,5 +1,5 @@
 // Executes the scripts of the suite's generator on the instrumented model, with and without
-// mutants. See docs/internals/suite.md.
+// mutants. See docs/internals/conformance.md.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 """Generates the runs of `slotlab compare`, and checks that they take each branch of models/node.
 
-See docs/internals/suite.md.
+See docs/internals/conformance.md.
 """
 
 import collections

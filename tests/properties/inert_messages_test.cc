@@ -34,7 +34,7 @@ RC_GTEST_PROP(InertMessagesHuge, PreservesReachableLocalStatesInRandomScenarios,
   RC_PRE(is_small_enough(compiled.system));
   const sim::testing::ReachableSet full =
       sim::testing::explore_all(compiled.system, {}, kMaxFullStates);
-  // The soundness argument assumes that no link overflows (docs/internals/reductions.md).
+  // The soundness argument assumes that no link overflows (docs/internals/search.md).
   RC_PRE(!full.too_large && !full.capacity_hit);
   const sim::testing::ReachableSet reduced =
       sim::testing::explore_all(compiled.system, {.drop_inert = true}, kMaxReducedStates);

@@ -67,7 +67,7 @@ enum class Verdict : std::uint8_t {
   bounded,       // No violation with up to Report::completed_delays delays. This is not a proof.
 };
 
-// In ascending order. See docs/reference/severity.md.
+// In ascending order. See docs/reference/results.md.
 enum class Severity : std::uint8_t {
   transient,   // The cluster recovers by itself, and nothing is lost.
   documented,  // A loss that the server's documentation permits.

@@ -1,4 +1,4 @@
-// Process exit statuses, common to all commands. See docs/reference/errors.md.
+// Process exit statuses, common to all commands. See docs/reference/results.md.
 #pragma once
 
 #include "tools/analysis/context.h"

@@ -1,4 +1,4 @@
-// Request routing; see docs/reference/redirections.md.
+// Request routing; see docs/reference/protocol.md.
 #include "models/node/serving/routing.h"
 
 #include <fmt/format.h>

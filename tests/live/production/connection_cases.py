@@ -11,7 +11,7 @@ from .lab import NEVER, PASSWORD, case
 from .nodes import SLOTS, Node, Proxy, raw
 
 MONITOR = "+info +ping +cluster|nodes +cluster|info"
-REFERENCE = pathlib.Path(__file__).parents[3] / "docs/reference/repair.md"
+REFERENCE = pathlib.Path(__file__).parents[3] / "docs/reference/diagnose.md"
 
 
 @case("requirepass", None)
@@ -53,7 +53,8 @@ def documented_rules(lab):
     a, b, _ = lab.cluster(password=PASSWORD)
     lab.migrate(a, b, lab.half(100)[-1:], "COPY")
     lab.put(lab.strand(101)[0], "SET", "newer")
-    lab.log_in("repair", re.search(r"ACL SETUSER .*?~\* (.*?)```", REFERENCE.read_text(), re.S)[1])
+    section = REFERENCE.read_text().split("ACL rules of `repair`\n")[1]
+    lab.log_in("repair", re.search(r"ACL SETUSER .*?~\* (.*?)```", section, re.S)[1])
     assert lab.repair()["duplicates"] == 2
 
 

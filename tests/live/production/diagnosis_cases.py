@@ -83,7 +83,7 @@ def acl_for_diagnosis(lab):
         lab.fill(100, db=1)
     lab.half(count=300)
     lab.strand(101)
-    page = REFERENCE.with_name("diagnose.md").read_text()
+    page = REFERENCE.read_text()
     required = re.search(r"ACL SETUSER .*?>PASSWORD (.*?)```", page, re.S)[1].split()
     extra = "Redis 8.4" if lab.product == "redis" else "Valkey 9"
     if lab.version >= ((8, 4) if lab.product == "redis" else (9, 0)):

@@ -1,4 +1,4 @@
-// The table in docs/reference/replicas.md must match the expectations in scenarios/replicas.
+// The table in docs/reference/protocol.md must match the expectations in scenarios/replicas.
 // `slotlab check scenarios` verifies the expectations themselves.
 #include <gtest/gtest.h>
 
@@ -36,7 +36,7 @@ std::vector<std::string> find_code_spans(const std::string& text) {
 }
 
 TEST(ReplicasTable, MatchesScenarioExpectations) {
-  std::ifstream document(kRoot / "docs/reference/replicas.md");
+  std::ifstream document(kRoot / "docs/reference/protocol.md");
   std::set<std::string> documented;
   std::string file;
   for (std::string line; std::getline(document, line);) {

@@ -15,7 +15,7 @@ using testing::ReachableSet;
 RC_GTEST_PROP(InertMessages, PreservesReachableLocalStates, ()) {
   const std::shared_ptr<const System> system = testing::random_system();
   const ReachableSet full = explore_all(system, {});
-  // The soundness argument assumes that no link overflows (docs/internals/reductions.md).
+  // The soundness argument assumes that no link overflows (docs/internals/search.md).
   RC_PRE(!full.capacity_hit);
   const ReachableSet reduced = explore_all(system, {.drop_inert = true});
   RC_ASSERT(reduced.combinations == full.combinations);

@@ -1,5 +1,5 @@
 // Tests the trace format: round trips, error locations, robustness against arbitrary input, and the
-// example in docs/reference/trace-format.md.
+// example in docs/reference/formats.md.
 #include "sim/trace/trace.h"
 
 #include <gtest/gtest.h>
@@ -47,7 +47,7 @@ Trace timed_trace() {
 }
 
 TEST(FormatTrace, ReproducesDocumentedExample) {
-  std::ifstream file("docs/reference/trace-format.md");
+  std::ifstream file("docs/reference/formats.md");
   std::stringstream document;
   document << file.rdbuf();
   const std::string text = document.str();
@@ -55,7 +55,7 @@ TEST(FormatTrace, ReproducesDocumentedExample) {
   const std::size_t end = text.find("```", begin);
   ASSERT_NE(end, std::string::npos);
   const std::string example = text.substr(begin, end - begin);
-  EXPECT_EQ(format_trace(parse_trace(example, "trace-format.md")), example);
+  EXPECT_EQ(format_trace(parse_trace(example, "formats.md")), example);
 }
 
 TEST(FormatTrace, WritesHeadersEventsAndScenarioInOrder) {

@@ -151,7 +151,7 @@ def test_json_keys_are_documented(slotlab):
         assert report["format"] == "slotlab-check/3"
         for item in report["properties"]:
             assert list(item) == PROPERTY_KEYS
-    document = (ROOT / "docs/reference/json.md").read_text(encoding="utf-8")
+    document = (ROOT / "docs/reference/formats.md").read_text(encoding="utf-8")
     for key in CHECK_KEYS + PROPERTY_KEYS:
         assert f"`{key}`" in document
 

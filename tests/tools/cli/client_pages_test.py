@@ -12,8 +12,9 @@ from harness import ROOT
 PAGES = ROOT / "docs/howto/clients"
 
 
-def run_example(slotlab, page, language, *interpreter):
-    text = (PAGES / page).read_text(encoding="utf-8")
+def run_example(slotlab, library, language, *interpreter):
+    page = (PAGES / "README.md").read_text(encoding="utf-8")
+    text = page.split(f"\n## {library}\n")[1].split("\n## ")[0]
     (code,) = re.findall(rf"^```{language}\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
     code = code.replace("./slotlab-serve.cjs", str(PAGES / "slotlab-serve.cjs"))
     environment = os.environ | {
@@ -34,12 +35,12 @@ def run_example(slotlab, page, language, *interpreter):
 
 
 def test_redis_py(slotlab):
-    run_example(slotlab, "redis-py.md", "python", sys.executable, "-c")
+    run_example(slotlab, "redis-py", "python", sys.executable, "-c")
 
 
-@pytest.mark.parametrize("page", ["ioredis.md", "node-redis.md", "valkey-glide.md"])
-def test_node_client(slotlab, page):
-    run_example(slotlab, page, "js", "node", "-e")
+@pytest.mark.parametrize("library", ["ioredis", "node-redis", "valkey-glide"])
+def test_node_client(slotlab, library):
+    run_example(slotlab, library, "js", "node", "-e")
 
 
 def test_node_helper_works_without_a_client_library(slotlab):

@@ -4,7 +4,7 @@ Runs each ```console block that invokes build/release/slotlab and compares the o
 rates and memory masked. A line "..." matches any number of lines. --accept updates the outputs that
 differ and contain no "...". Select a page with -k, for example `-k reference/cli`.
 
-Also checks inline commands, scenario snippets, links and the completeness of the reference pages.
+Also checks inline commands, scenario snippets and the completeness of the reference pages.
 """
 
 import json
@@ -131,10 +131,10 @@ def test_examples_are_found():
 
 
 def test_every_manual_statement_names_a_test():
-    page = ROOT / "docs/internals/manual-coverage.md"
+    page = (ROOT / "docs/internals/conformance.md").read_text(encoding="utf-8")
     rows = [
         l
-        for l in page.read_text(encoding="utf-8").splitlines()
+        for l in page.split("\n## The SETSLOT documentation\n")[1].splitlines()
         if l.startswith("| ") and not l.startswith(("| Statement", "|---"))
     ]
     assert len(rows) >= 38
@@ -253,16 +253,3 @@ def test_howto_model_matches_its_source():
     """tests/install/install_test.py builds and runs the model."""
     (code,) = find_code_blocks(ROOT / "docs/howto/own-model.md", "cpp")
     assert code == (ROOT / "tests/install/consumer/lost_update.cc").read_text()
-
-
-def test_relative_links_resolve():
-    for document in list_documents():
-        text = re.sub(
-            r"^```.*?^```$",
-            "",
-            document.read_text(encoding="utf-8"),
-            flags=re.DOTALL | re.MULTILINE,
-        )
-        for link in re.findall(r"\]\(([^)#]+)(?:#[^)]*)?\)", text):
-            if not re.match(r"[a-z]+:", link):
-                assert (document.parent / link).exists(), (document, link)

@@ -135,7 +135,7 @@ def test_suite_explains_each_case(slotlab):
 
 
 def test_json_keys_are_documented(slotlab):
-    document = (ROOT / "docs/reference/json.md").read_text(encoding="utf-8")
+    document = (ROOT / "docs/reference/formats.md").read_text(encoding="utf-8")
     report = explain(slotlab, WRONG_ORDER)
     for key in [*report, *report["deciding_orderings"][0], *report["nearest_safe_run"]]:
         assert f"`{key}`" in document

@@ -1,4 +1,4 @@
-"""Checks all scenarios with and without each fix of docs/internals/proposed-fixes.md.
+"""Checks all scenarios with and without each fix of docs/campaign.md.
 
 --accept updates the page's tables.
 """
@@ -14,7 +14,7 @@ import pytest
 from catalog import format_table, replace_block
 from harness import ROOT
 
-PAGE = ROOT / "docs/internals/proposed-fixes.md"
+PAGE = ROOT / "docs/campaign.md"
 MAX_STATES = 120_000
 SWITCHES = [
     "+import-outranks-source",

@@ -1,4 +1,4 @@
-"""Checks the table in docs/reference/redirections.md; --accept updates it.
+"""Checks the table in docs/reference/protocol.md; --accept updates it.
 
 For each scenario and client policy, a linear search finds the smallest bound for which
 bounded-redirects holds. A policy that can exceed MAX_REDIRECTS counts as unbounded.
@@ -12,7 +12,7 @@ import subprocess
 
 from harness import ROOT
 
-DOCUMENT = ROOT / "docs/reference/redirections.md"
+DOCUMENT = ROOT / "docs/reference/protocol.md"
 DIRECTORY = ROOT / "scenarios" / "redirections"
 SCENARIOS = [
     "right-order",

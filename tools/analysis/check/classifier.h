@@ -1,5 +1,5 @@
 // Determines the severity of a violation: continues its run without further faults until the
-// cluster is quiescent, and inspects the damage that remains. See docs/reference/severity.md.
+// cluster is quiescent, and inspects the damage that remains. See docs/reference/results.md.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // Options of a search. All search kinds give the same verdicts; see
-// docs/internals/reductions.md.
+// docs/internals/search.md.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // Chooses the searches of a check and their limits: the exhaustive search, delay-bounded levels
-// and guided walks. See docs/internals/delay-bounding.md.
+// and guided walks. See docs/internals/search.md.
 #pragma once
 
 #include "sim/bounded/bounded_search.h"

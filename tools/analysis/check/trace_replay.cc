@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::size_t kMaxListedEvents = 10;
 
-// Valid values of the `driver` header; see docs/reference/trace-format.md.
+// Valid values of the `driver` header; see docs/reference/formats.md.
 const std::vector<std::string> kTraceDrivers = {
     "exhaustive", "bounded", "timed", "random", "replay", sim::kSessionDriver, sim::kServerDriver};
 

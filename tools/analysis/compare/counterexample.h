@@ -1,5 +1,5 @@
 // Fuzzes a scenario on binaries, but does not leave a violation that it expects to chance: the
-// model's counterexample is replayed too. See docs/reference/fuzz-server.md.
+// model's counterexample is replayed too. See docs/reference/fuzz.md.
 #pragma once
 
 #include "tools/analysis/fuzz/server/campaign.h"

@@ -34,7 +34,7 @@ std::vector<SuiteEntry> list_timed_runs();
 // The JSON text of recorded transcripts; see embed_transcripts.cmake.
 std::span<const char* const> list_builtin_transcripts();
 // The text of tests/data/suite/generated.json, which `./dev mutants --generate` writes. Its runs
-// extend the directed ones to the remaining branches of the node. See docs/internals/suite.md.
+// extend the directed ones to the remaining branches of the node (docs/internals/conformance.md).
 const char* read_generated_runs();
 
 }  // namespace slotlab::compare

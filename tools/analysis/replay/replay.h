@@ -1,5 +1,5 @@
 // Directed replay: executes a run of the model on server binaries, one event at a time, and
-// compares the two after each event. See docs/internals/directed-replay.md.
+// compares the two after each event. See docs/internals/conformance.md.
 #pragma once
 
 #include <atomic>

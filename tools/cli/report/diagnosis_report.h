@@ -11,7 +11,7 @@ namespace slotlab::cli {
 // `explain`: include the checks of each step, and counterexamples.
 std::string format_diagnosis(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis,
                              const repair::RepairPlans& plans, bool explain);
-// docs/reference/json.md describes the report. It has no text.
+// docs/reference/formats.md describes the report. It has no text.
 Report summarize_diagnosis(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis,
                            const repair::RepairPlans& plans, bool explain);
 

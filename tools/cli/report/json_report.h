@@ -1,4 +1,4 @@
-// JSON output for --json. The keys are a public interface (docs/reference/json.md): any change that
+// JSON output. The keys are a public interface (docs/reference/formats.md): any change that
 // is visible to consumers must raise the version in "format".
 #pragma once
 

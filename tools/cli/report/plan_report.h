@@ -19,7 +19,7 @@ struct PlanReport {
 // The plan, its verdict and its risks, or the reason why there is none.
 std::string format_repair(const PlanReport& report);
 std::string format_unsafe_actions(const PlanReport& report);
-// Adds members to the finding's object; see docs/reference/json.md.
+// Adds members to the finding's object; see docs/reference/formats.md.
 void add_repair_json(const PlanReport& report, Json& json);
 
 // A wrapped paragraph after a label such as "Repair:". Empty if `text` is.

@@ -1,4 +1,4 @@
-// The result and the files of `slotlab repair`. docs/reference/repair.md describes their formats.
+// The result and the files of `slotlab repair`. docs/reference/diagnose.md describes their formats.
 #pragma once
 
 #include <optional>

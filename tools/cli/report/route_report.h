@@ -12,7 +12,7 @@ namespace slotlab::cli {
 std::string format_routes(const repair::RoutingResult& result);
 // One line per serving node, or per slot, with its keys in the order of the queries.
 std::string format_key_groups(const repair::RoutingResult& result, bool by_slot);
-// docs/reference/json.md describes the object.
+// docs/reference/formats.md describes the object.
 Json routes_to_json(const repair::RoutingResult& result);
 
 }  // namespace slotlab::cli

@@ -1,6 +1,6 @@
 // Repairs a running cluster: diagnoses it, executes one verified plan with oper::Operator, and
 // repeats until the diagnosis is clean. It keeps no state between calls, so an interrupted repair
-// is resumed by calling it again. See docs/reference/repair.md.
+// is resumed by calling it again. See docs/reference/diagnose.md.
 #pragma once
 
 #include <cstdint>

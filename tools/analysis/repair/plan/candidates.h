@@ -1,5 +1,5 @@
 // Generates candidate repair plans and common unsafe actions. Candidates are unverified until the
-// checker has accepted them (verification.h). docs/reference/repair.md describes the strategy.
+// checker has accepted them (verification.h). docs/reference/diagnose.md describes the strategy.
 #pragma once
 
 #include <string>

@@ -88,8 +88,8 @@ std::vector<std::string> version_names();  // dialect_names(), then the intermed
 std::string_view rule_name(Rule rule);     // such as "bump-on-import"
 std::string_view rule_description(Rule rule);
 std::optional<Rule> find_rule(std::string_view name);
-// Returns true if the rule affects slot ownership. scenarios/rules has a scenario for each such
-// rule.
+// Returns true if the rule affects slot ownership. Each such rule decides the verdict of some
+// built-in scenario.
 bool rule_affects_ownership(Rule rule);
 
 }  // namespace slotlab::protocol

@@ -3,10 +3,7 @@
 title: Valkey 9 atomic slot migration with a crash
 description: After a crash and restart, the slot still has an owner and all its keys.
 dialect: valkey-9
-cluster:
-  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
-  B: {epoch: 2, slots: [anchor]}
-  C: {epoch: 3, slots: [anchor]}
+cluster: {masters: 3, keys: {3300: ["{b}1"]}}    # A, B and C; A owns slot 3300
 operator:
   fair: true
   steps:

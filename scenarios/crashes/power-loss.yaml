@@ -5,19 +5,9 @@ title: Documented order with a power loss
 description: The epoch bump forces an fsync, which makes step 4 durable.
 dialect: redis-7.0
 
-cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
-  B: {epoch: 2, slots: [anchor]}       # the destination
-  C: {epoch: 3, slots: [anchor]}       # a bystander
+cluster: {masters: 3, keys: {}}    # A, B and C; A owns slot 7
 
-operator:
-  steps:
-    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
-    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, migrate-keys: 7, from: A, to: B}
-    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
+operator: {migrate: 7, from: A, to: B}    # the documented steps 1 to 6
 
 faults:
   - {crash: any, power-loss: true, restart: anytime}

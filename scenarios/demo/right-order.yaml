@@ -16,15 +16,7 @@ cluster:
 
 servers: {failure-detection: true}
 
-operator:
-  fair: true
-  steps:
-    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
-    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, migrate-keys: 7, from: A, to: B}
-    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
+operator: {migrate: 7, from: A, to: B, fair: true}    # the documented steps 1 to 6
 
 faults:
   - {crash: B, restart: never}

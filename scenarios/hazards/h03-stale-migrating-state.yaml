@@ -4,7 +4,7 @@
 # owner changes.
 title: The migrating state remains after the migration
 description: Step 5 is required even though gossip propagates the new owner.
-dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
+dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0, redis-7.0+bus-clears-migrating]
 
 cluster:
   A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
@@ -21,11 +21,16 @@ operator:
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree, no-open-slots]
+  leads-to: [{procedure-done: no-open-slots}]
   sometimes: [procedure-done]
 
 expect:
   slot-has-owner: holds
   views-agree: holds
   no-open-slots: violated
-  valkey-8.0: {no-open-slots: holds}
+  procedure-done leads to no-open-slots: violated
   procedure-done: reached
+  valkey-8.0: {no-open-slots: holds, procedure-done leads to no-open-slots: holds}
+  redis-7.0+bus-clears-migrating:
+    no-open-slots: holds
+    procedure-done leads to no-open-slots: holds

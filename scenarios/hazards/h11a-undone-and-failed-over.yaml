@@ -2,10 +2,12 @@
 # change. The replica receives one heartbeat in between and records that its master does not claim
 # the slot (owner_not_claiming_slot). The bit survives its promotion, so a delayed heartbeat makes
 # it return the slot to the old master, which is about to become its replica. No node then claims
-# the slot.
+# the slot. It is sufficient to clear the bit either when a slot is assigned or when it is
+# unassigned.
 title: Failover after a reverted slot assignment
 description: Unassigning a slot must clear its not-claiming bit.
-dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
+dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0,
+          redis-7.0+addslot-clears-not-claiming, redis-7.0+delslot-clears-not-claiming]
 
 cluster:
   A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates

@@ -3,7 +3,7 @@
 # the master within seconds and ignore its claims.
 title: CLUSTER FORGET of a live master
 description: The server version determines whether FORGET affects one node or all nodes.
-dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
+dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0, redis-7.0+forget-gossiped]
 
 cluster:
   A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
@@ -26,6 +26,9 @@ expect:
   procedure-done leads to views-agree: holds
   procedure-done leads to state-ok: holds
   redis-7.2:
+    procedure-done leads to views-agree: violated
+    procedure-done leads to state-ok: violated
+  redis-7.0+forget-gossiped:
     procedure-done leads to views-agree: violated
     procedure-done leads to state-ok: violated
   valkey-8.0:

@@ -4,10 +4,7 @@ title: Step 4 omitted
 description: Step 4 creates the new owner; steps 5 and 6 only propagate the change.
 dialect: redis-7.0
 
-cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
-  B: {epoch: 2, slots: [anchor]}       # the destination
-  C: {epoch: 3, slots: [anchor]}       # a bystander
+cluster: {masters: 3, keys: {}}    # A, B and C; A owns slot 7
 
 operator:
   fair: true

@@ -4,10 +4,7 @@ title: The cluster is partitioned into two groups
 description: One node on each side of the partition serves the same slot.
 dialect: redis-7.0
 
-cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
-  B: {epoch: 2, slots: [anchor]}       # the destination
-  C: {epoch: 3, slots: [anchor]}       # a bystander
+cluster: {masters: 3, keys: {}}    # A, B and C; A owns slot 7
 
 operator:
   fair: true

@@ -1,8 +1,8 @@
-# Same as bystander-partitioned-from-destination.yaml, but the partition may start at any time.
+# B and C may be permanently partitioned. Step 6 gives C the new owner, but not its config epoch.
 # After step 6, C receives a stale heartbeat from B without the slot and records that B does not
 # claim it. A stale heartbeat from A then reclaims the slot, regardless of epochs. B's next
 # heartbeat would correct this, but the link fails permanently first, so C maps the slot to A
-# indefinitely.
+# indefinitely. See also bystander-partitioned-without-step-6.yaml.
 title: Stale heartbeats undo step 6
 description: Delayed heartbeats can override SETSLOT NODE on a bystander.
 dialect: redis-7.0

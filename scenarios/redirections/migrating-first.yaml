@@ -4,10 +4,7 @@ title: Redirections with MIGRATING before IMPORTING
 description: If the source opens the slot first, the number of redirections is unbounded.
 dialect: redis-7.0
 
-cluster:
-  A: {epoch: 1, slots: [7, anchor], keys: {7: ["k{41432}"]}}    # anchor: a slot that never migrates
-  B: {epoch: 2, slots: [anchor]}
-  C: {epoch: 3, slots: [anchor]}
+cluster: {masters: 3, keys: {7: ["k{41432}"]}}    # A, B and C; A owns slot 7
 
 operator:
   may-abort: true

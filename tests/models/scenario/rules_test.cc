@@ -47,8 +47,8 @@ std::set<Rule> find_covered_rules(const Scenario& scenario) {
 
 TEST(Rules, EveryOwnershipRuleHasScenario) {
   std::set<Rule> covered;
-  const auto directory = std::filesystem::path("scenarios/rules");
-  for (const auto& file : std::filesystem::directory_iterator(directory)) {
+  for (const auto& file : std::filesystem::recursive_directory_iterator("scenarios")) {
+    if (file.path().extension() != ".yaml") continue;
     const std::set<Rule> found = find_covered_rules(load_file(file.path().string()));
     covered.insert(found.begin(), found.end());
   }

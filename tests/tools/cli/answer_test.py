@@ -253,7 +253,7 @@ def test_added_master_takes_no_slot_in_use(slotlab, write_file):
         ("findings/unsynced-replica-is-promoted", "migration moves A's replica A1 to C"),
         ("atomic/third-node-and-an-import", "third master C runs CLUSTER SETSLOT 3300 NODE C"),
         ("reports/late-rumour-reverts-a-finished-move", "O has missed the change and tells D"),
-        ("rules/foreign-keys-mark-importing", "B has leftover keys of A's slot 7"),
+        ("hazards/h16-restart-deletes-foreign-keys", "B has leftover keys of A's slot 7"),
         ("tools/one-right-after-the-other", "(4 > 3, from importing slot 7)"),
     ],
 )

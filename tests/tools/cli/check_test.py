@@ -156,6 +156,10 @@ def test_json_keys_are_documented(slotlab):
         assert f"`{key}`" in document
 
 
+def test_small_clusters_converge(slotlab):
+    assert slotlab.json("check", "tests/data/convergence")["totals"]["passed"] == 7
+
+
 def test_textbook_counts(slotlab):
     report = json.loads(slotlab.run("check", SMALL_MODEL, "--json").stdout)
     assert report["states"] == 2**3 + 4**3 + 6**3

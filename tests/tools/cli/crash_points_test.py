@@ -6,6 +6,22 @@ from harness import EQUAL_EPOCHS, ROOT, UNREACHABLE_FAULT, UNREACHABLE_STEP, WRO
 
 WITH_KEYS = "scenarios/manual/right-order-with-keys.yaml"
 WITH_REPLICAS = "scenarios/crashes/with-keys-and-replicas.yaml"
+ABORTED_MIGRATION = """title: The operator aborts after step {step}
+dialect: redis-7.0
+cluster: {{A: {{slots: [7, anchor]}}, B: {{slots: [anchor]}}, C: {{slots: [anchor]}}}}
+operator: {{migrate: 7, to: B, fair: true}}
+faults: [{{abort: operator, between-steps: [{step}, {next_step}]}}]
+check:
+  always: [slot-has-owner]
+  eventually-always: [views-agree, no-open-slots, procedure-terminates]
+  sometimes: [operator-aborted]
+expect:
+  slot-has-owner: holds
+  views-agree: holds
+  no-open-slots: {closed}
+  procedure-terminates: holds
+  operator-aborted: reached
+"""
 
 
 def list_outcomes(rows):
@@ -27,6 +43,20 @@ def analyze(slotlab, file, process, crash_kind, repair, *options):
 
 def list_lost_keys(state):
     return [key["key"] for key in state["keys"] if not key["nodes"]]
+
+
+# SOURCE: the documentation of CLUSTER SETSLOT. Only SETSLOT NODE closes the slot on a node.
+@pytest.mark.parametrize("step, open_on", [(1, "B"), (2, "AB"), (3, "AB"), (4, "A"), (5, "")])
+@pytest.mark.no_sanitize
+def test_abort_leaves_the_slot_open_until_step_5(slotlab, write_file, step, open_on):
+    closed = "violated" if open_on else "holds"
+    path = write_file(ABORTED_MIGRATION.format(step=step, next_step=step + 1, closed=closed))
+    assert slotlab.json("check", path)["as_expected"]
+    rows = slotlab.json("crash-points", path, "--process", "operator")["rows"]
+    (row,) = [each for each in rows if (each["when"], each["step"]) == ("before", str(step + 1))]
+    (state,) = [end["before_repair"] for end in row["end_states"]]
+    assert sorted(each["node"] for each in state["open_slots"]) == list(open_on)
+    assert state["properties"]["slot-has-owner"] and state["properties"]["views-agree"]
 
 
 @pytest.mark.no_sanitize

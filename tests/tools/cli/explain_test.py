@@ -60,10 +60,18 @@ def test_cause(slotlab, write_file, file, cause):
     assert explain(slotlab, write_file(text))["cause"] == cause
 
 
-def test_suggests_another_step_order(slotlab):
+def test_suggests_another_step_order(slotlab, write_file):
     slotlab.expect(0, "Send step 4 before step 5.", "check", WRONG_ORDER)
     # Reordering two steps does not help if the operator aborts between them.
-    assert "Fix:" not in slotlab.output("check", "scenarios/operator-stops/after-step-1.yaml")
+    path = write_file("""title: t
+dialect: redis-7.0
+cluster: {masters: 3, keys: {}}
+operator: {migrate: 7, to: B, fair: true}
+faults: [{abort: operator, between-steps: [1, 2]}]
+expect: {no-open-slots: violated}
+check: {eventually-always: [no-open-slots]}
+""")
+    assert "Fix:" not in slotlab.output("check", path)
 
 
 def test_trace_is_extended_until_the_violation_is_permanent(slotlab, tmp_path):

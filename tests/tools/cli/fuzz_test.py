@@ -83,9 +83,13 @@ def test_interrupt_is_inconclusive(slotlab):
 @pytest.mark.parametrize(
     "name, dialect, violated",
     (
-        ("no-collision-resolution", "redis-7.0-epoch-collision-resolved", "unique-epochs"),
         (
-            "update-to-replicas",
+            "epochs/source-and-destination-equal",
+            "redis-7.0-epoch-collision-resolved",
+            "unique-epochs",
+        ),
+        (
+            "rules/update-to-replicas",
             "redis-7.0-update-to-replicas",
             "procedure-done leads to views-agree",
         ),
@@ -93,7 +97,7 @@ def test_interrupt_is_inconclusive(slotlab):
 )
 @pytest.mark.no_sanitize
 def test_finds_seeded_bugs(slotlab, name, dialect, violated):
-    file = f"scenarios/rules/{name}.yaml"
+    file = f"scenarios/{name}.yaml"
     args = ("fuzz", file, "--property", violated, "--runs", "256", "--fail-on", "documented")
     slotlab.output(*args, "--dialect", dialect, status=1)
     slotlab.output(*args)  # with the rule enabled

@@ -1,4 +1,4 @@
-# Lesson 9, solution. Step 5 ran before step 4, and the destination is permanently down. The
+# Step 5 ran before step 4, and the destination is permanently down. The
 # operator assigns the slot back to the source. No other node claims it, so no epoch bump is needed.
 # In valkey-8.0, however, B may have claimed the slot with a new epoch when A released it. If only C
 # received that claim before B failed, C rejects A's claim indefinitely.

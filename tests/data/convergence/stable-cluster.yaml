@@ -1,4 +1,4 @@
-# Lesson 1. Three masters have identical views, and no command changes the configuration. The nodes
+# Three masters have identical views, and no command changes the configuration. The nodes
 # only exchange heartbeats that list the slots they claim.
 title: Three masters in a stable cluster
 description: Each node has a local view of slot ownership, and heartbeats carry the claims.

@@ -1,4 +1,4 @@
-# Lesson 9. The destination crashes between steps 5 and 4 of the wrong order. After B restarts, the
+# The destination crashes between steps 5 and 4 of the wrong order. After B restarts, the
 # operator retries step 4. B claims the slot with a new config epoch, and the cluster converges.
 title: Wrong order, repaired after the destination restarts
 description: Completing the procedure repairs the slot, provided that the destination restarts.

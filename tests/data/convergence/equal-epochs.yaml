@@ -1,4 +1,4 @@
-# Lesson 7. Claims with equal config epochs cannot be ordered, so the cluster detects such
+# Claims with equal config epochs cannot be ordered, so the cluster detects such
 # collisions and resolves them automatically.
 title: Two masters with the same config epoch
 description: The node with the smaller ID resolves an epoch collision by bumping its epoch.

@@ -6,16 +6,103 @@ import subprocess
 
 from harness import THREE_NODES, Connection, make_workspace
 
+# The exit status of each example, which is written without "slotlab" and on one line.
+STATUSES = {
+    # The documented order loses the slot if B crashes before its replica has the claim.
+    "check --crash B --between 4,5": 1,
+    "check --order 1,2,3,5,4,6 --out mine.yaml": 1,
+    "check --masters 4 --slots 0-99": 1,
+    # These scenarios expect their results.
+    "check epochs/collision": 0,
+    "check redirections/moved-ask-tryagain": 0,
+    "check demo/wrong-order --server redis-server": 0,
+    # A complete table is a success, whatever it shows.
+    "crash-points": 0,
+    "crash-points reshard --process operator --verbose": 0,
+    "crash-points manual/wrong-order --orders": 0,
+    # The wrong order loses the slot, and concurrent operations lose keys.
+    "fuzz manual/wrong-order": 1,
+    "fuzz --dialect redis-8 --count 10 --out violations": 1,
+    # Generated operations may or may not fail. A substitution selects a finding instead.
+    "fuzz --server redis-server --runs 10 --out violations": 1,
+    "fuzz big.trace --trace small.trace": 0,
+    # Only a run that is shown as text has a verdict.
+    "show run.trace": 1,
+    "show manual/wrong-order --seed 32": 1,
+    "show manual/wrong-order --format html -o page.html": 0,
+    "show manual/wrong-order --format scenario -o mine.yaml": 0,
+    "learn": 0,
+    "learn sandbox": 0,
+    "learn --list": 0,
+    "step": 0,
+    "step demo/right-order --do 'step until 4; crash B; settle'": 0,
+    "step run.trace --do 'goto 3; view'": 0,
+    "list": 0,
+    "list properties": 0,
+    # The substitute for the first example has equal sides. Redis 7.2.11 has other failover rules.
+    "compare src/valkey-server --against old/valkey-server": 0,
+    "compare redis-7.2.11 --against redis-7.2.4": 1,
+    "compare redis-server --against model": 0,
+    "compare tests/data/transcripts": 0,
+    "test serve/three-nodes --goal 'owner(0) = B' -- redis-cli --cluster reshard {A} "
+    "--cluster-from {A.id} --cluster-to {B.id} --cluster-slots 1 --cluster-yes": 0,
+    "test serve/six-nodes --server redis-server "
+    "--goal 'left(A1)' -- redis-cli --cluster del-node {A} {A1.id}": 0,
+    "serve serve/six-nodes": 0,
+    "serve serve/six-nodes --server redis-server": 0,
+    "serve serve/three-nodes --manual-clock --port 7000": 0,
+    # The cluster is healthy.
+    "diagnose --from 10.0.0.1:6379": 0,
+    "diagnose nodes-*.txt --keys 10.0.0.1:6379=4": 0,
+    "repair --from 10.0.0.1:6379 --dry-run": 0,
+    "repair --from 10.0.0.1:6379 --yes --journal repair.jsonl": 0,
+    "route user:1 user:2 '{user:1}:cart' --by slot": 0,
+    "route user:1 user:2 --from 10.0.0.1:6379": 0,
+    # One node's view does not confirm the replies of the others.
+    "route user:1 user:2 --nodes nodes.txt --by node": 3,
+}
 # Extra options that keep an example short.
-OPTIONS = {"fuzz": "--max-time 200ms", "test": "--faults 0", "learn": "--list"}
+OPTIONS = {"test": "--faults 0", "learn": "--list"}
 # Smaller inputs, and no fixed port.
 SUBSTITUTIONS = {
     "src/valkey-server --against old/valkey-server": "redis-8 --against redis-8 --only probe",
     "--against redis-7.2.4": "--against redis-7.2.4 --only probe",
     "--against model": "--against model --only walk --walks 1",
+    "--server redis-server --runs 10": "findings/two-reshards-at-once --server redis-server",
     " --port 7000": "",
     "tests/data/transcripts": "tests/data/transcripts/bumpepoch-alone.json",
 }
+
+
+def list_examples(slotlab):
+    """Returns the examples of all help pages, in the form of the keys of STATUSES."""
+    examples = []
+    for topic in [[], *([name] for name in slotlab.list_commands())]:
+        page = re.sub(r"\\\n *", "", slotlab.output(*topic, "--help"))
+        lines = page.split("Examples:\n")[1].split("\n\n")[0].splitlines()
+        assert lines, topic
+        examples += [re.fullmatch(r"  slotlab (.*)", line)[1] for line in lines]
+    return list(dict.fromkeys(examples))
+
+
+def run_example(slotlab, example, substitutions, directory):
+    command, _, args = example.partition(" ")
+    for old, new in substitutions.items():
+        args = args.replace(old, new)
+    return subprocess.run(
+        f"{shlex.quote(slotlab.path)} {command} {OPTIONS.get(command, '')} {args}",
+        shell=True,
+        cwd=directory,
+        input="",
+        text=True,
+        capture_output=True,
+        timeout=600,
+        check=False,
+    )
+
+
+def test_each_example_has_a_status(slotlab):
+    assert set(list_examples(slotlab)) == set(STATUSES)
 
 
 def test_examples_run(slotlab, tmp_path):
@@ -29,29 +116,13 @@ def test_examples_run(slotlab, tmp_path):
         for file in ("run.trace", "big.trace"):
             slotlab.run("fuzz", "scenarios/manual/wrong-order.yaml", "--trace", directory / file)
         substitutions = {**SUBSTITUTIONS, "10.0.0.1:6379": cluster.nodes["A"]}
-        for topic in [[], *([name] for name in slotlab.list_commands())]:
-            page = slotlab.output(*topic, "--help").replace("\\\n", "")
-            examples = page.split("Examples:\n")[1].split("\n\n")[0].splitlines()
-            assert examples, topic
-            for example in examples:
-                command, args = re.fullmatch(r"  slotlab (\S+)(.*)", example).groups()
-                for old, new in substitutions.items():
-                    args = args.replace(old, new)
-                line = f"{shlex.quote(slotlab.path)} {command} {OPTIONS.get(command, '')} {args}"
-                result = subprocess.run(
-                    line,
-                    shell=True,
-                    cwd=directory,
-                    input="",
-                    text=True,
-                    capture_output=True,
-                    timeout=600,
-                    check=False,
-                )
-                statuses = (0,) if command in ("list", "test") else (0, 1, 3)
-                if command == "check":
-                    statuses = (0, 1)
-                assert result.returncode in statuses, f"{example}\n{result.stderr}"
+        failures = []
+        for example in list_examples(slotlab):
+            result = run_example(slotlab, example, substitutions, directory)
+            if result.returncode != STATUSES[example]:
+                output = result.stdout[:500] + result.stderr
+                failures.append(f"{example}: exit status {result.returncode}\n{output}")
+        assert not failures, "\n".join(failures)
 
 
 def test_value_names_are_complete(slotlab):

@@ -243,25 +243,28 @@ def test_campaign(slotlab, write_file, name, release):
     assert_harmless(slotlab, write_file(text), servers, 1, expected)
 
 
-FIX_COVERS_MANY_SLOTS = """title: t
+# fix covers only slot 0, so its random order of slots does not matter. C and D own the next slots
+# alternately, which makes each nodes.conf long.
+FIX_WITH_LONG_CONFIG = f"""title: t
 cluster:
-  A: {replica-of: B}
-  B: {slots: [1000-4999], keys: {3989: 1}}
-  C: {slots: [0-999]}
-  D: {slots: [5000-16383]}
-servers: {node-timeout-ms: 2000}
+  A: {{replica-of: B}}
+  B: {{slots: [0], keys: {{0: 1}}}}
+  C: {{slots: {list(range(1, 2000, 2))}}}
+  D: {{slots: {[*range(2, 2000, 2), "2000-16383"]}}}
+servers: {{node-timeout-ms: 2000}}
 script:
-  - {pause: C, for: 500ms, background: true}
-  - {cli: fix A, background: true, on-error: continue}
-  - {to: A, send: CLUSTER FAILOVER, after: 100ms}
+  - {{pause: C, for: 500ms, background: true}}
+  - {{cli: fix A, background: true, on-error: continue}}
+  - {{to: A, send: CLUSTER FAILOVER, after: 100ms}}
 """
 
 
-def test_campaign_cause_of_a_long_fix(slotlab, write_file):
-    """A long nodes.conf is read at intervals. A gives up slot 3989 before D is due to be read."""
-    args = ["--server", install_server(CURRENT[0]), "--runs", 1]
-    report = run_to_verdict(slotlab, "fuzz", write_file(FIX_COVERS_MANY_SLOTS), *args)
-    assert report["findings"][0]["cause"].startswith("fix found no owner of slot 3989")
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_campaign_cause_of_a_long_fix(slotlab, write_file, seed):
+    """A long nodes.conf is read at intervals. A gives up slot 0 before its new owner is read."""
+    args = ["--server", install_server(CURRENT[0]), "--runs", 1, "--seed", seed]
+    report = run_to_verdict(slotlab, "fuzz", write_file(FIX_WITH_LONG_CONFIG), *args)
+    assert report["findings"][0]["cause"].startswith("fix found no owner of slot 0 ")
 
 
 def run_standalone(name, *args):

@@ -229,8 +229,9 @@ def test_documented_properties_and_faults_match_the_program(slotlab):
 
 def test_scenario_snippets_load(slotlab, tmp_path):
     """Each snippet replaces the same keys in the long example at the top of the page."""
-    short, complete, *snippets = find_code_blocks(ROOT / "docs/reference/scenario-format.md", "yaml")
-    snippets += [short, *find_code_blocks(ROOT / "docs/howto/own-rule.md", "yaml")]
+    page = ROOT / "docs/reference/scenario-format.md"
+    short, complete, *snippets = find_code_blocks(page, "yaml")
+    snippets += [short] + find_code_blocks(ROOT / "docs/howto/own-rule.md", "yaml")
     assert len(snippets) >= 6
     for snippet in [complete, *snippets]:
         sections = dict(

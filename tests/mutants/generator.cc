@@ -17,7 +17,7 @@
 namespace slotlab::generator {
 namespace {
 
-using compare::EventScript;
+using replay::EventScript;
 using Json = nlohmann::json;
 using Verdict = TrialResult::Kind;
 
@@ -78,7 +78,7 @@ class Generator {
       std::vector<Script> earlier;
       for (const Json& run : request_.at("runs")) {
         if (run.at("dialect") != dialect_) continue;
-        earlier.push_back({run.at("cluster"), compare::split_script(run.at("events"))});
+        earlier.push_back({run.at("cluster"), replay::split_script(run.at("events"))});
       }
       for (Script& script : earlier) evaluate({{std::move(script), 0}}, /*tries_all=*/true);
       std::vector<JoinedRun> runs;
@@ -160,11 +160,11 @@ class Generator {
     const Json request = {{"dialects", {dialect_}}, {"only", "transcript"}};
     for (const int n : list_suite_branches(request)) branch(n).is_covered = true;
     std::vector<compare::SuiteEntry> entries = compare::list_directed_runs();
-    for (const compare::Probe& probe : compare::list_probes()) {
+    for (const replay::Probe& probe : replay::list_probes()) {
       entries.push_back({"", probe.scenario, probe.events});
     }
     for (const compare::SuiteEntry& entry : entries) {
-      const auto played = play({entry.cluster, compare::split_script(entry.events)});
+      const auto played = play({entry.cluster, replay::split_script(entry.events)});
       if (!played) continue;
       add_to_corpus(*played);
       if (entry.name.empty()) continue;  // a probe allows fewer events than a directed run
@@ -445,7 +445,7 @@ Json list_suite_branches(const Json& request) {
     }
     // The measurement of a binary replays each probe with both values of its rule.
     const protocol::Dialect rules = *protocol::find_dialect(dialect);
-    for (const compare::Probe& probe : compare::list_probes()) {
+    for (const replay::Probe& probe : replay::list_probes()) {
       if (!options.only.empty()) break;
       const std::string other = rules.with(probe.rule, !rules.has(probe.rule)).name;
       const std::string name = fmt::format("probe/{}", protocol::rule_name(probe.rule));

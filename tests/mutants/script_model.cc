@@ -21,7 +21,7 @@
 namespace slotlab::generator {
 namespace {
 
-using compare::ScriptEvent;
+using replay::ScriptEvent;
 
 template <class Flags>
 std::vector<int> list_set_flags(const Flags& flags) {
@@ -90,17 +90,17 @@ std::optional<ScriptEvent> pick_enabled_event(const sim::World& world, const std
     by_kind[kind].push_back(sim::format_event_id(id) + (is_delivery ? ":" : ""));
   }
   if (by_kind.empty()) return std::nullopt;
-  return compare::split_script(pick_item(pick_item(by_kind, random).second, random)).front();
+  return replay::split_script(pick_item(pick_item(by_kind, random).second, random)).front();
 }
 
 // Returns false if a command could not be sent. It is removed, but its operator still has it.
 bool resolve_events(PlayedScript& played, const std::string& dialect, sim::Random& random) {
   Script& script = played.script;
   played.system =
-      scenario::build(compare::add_script_commands(find_cluster(script.cluster), script.events),
+      scenario::build(replay::add_script_commands(find_cluster(script.cluster), script.events),
                       {.dialect = dialect})
           .system;
-  compare::ScriptPlayer player(played.system);
+  replay::ScriptPlayer player(played.system);
   played.ends.clear();
   for (std::size_t i = 0; i < script.events.size();) {
     ScriptEvent& event = script.events[i];
@@ -113,7 +113,7 @@ bool resolve_events(PlayedScript& played, const std::string& dialect, sim::Rando
       ++i;
       continue;
     }
-    const bool is_command = !compare::find_connection(event).empty();
+    const bool is_command = !replay::find_connection(event).empty();
     script.events.erase(script.events.begin() + static_cast<std::ptrdiff_t>(i));
     if (is_command) return false;
   }

@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "sim/random/random.h"
-#include "tools/analysis/compare/event_script.h"
+#include "tools/analysis/replay/event_script.h"
 
 namespace slotlab::generator {
 
 struct Script {
   std::string cluster;  // see SuiteEntry
-  compare::EventScript events = {};
+  replay::EventScript events = {};
 };
 
 // A script on the original model.

@@ -30,8 +30,8 @@ ScriptVariator::ScriptVariator(const std::string& text, sim::Random& random) : r
   }
 }
 
-compare::EventScript ScriptVariator::make_events(const scenario::Scenario& cluster,
-                                                 const std::string& focus) {
+replay::EventScript ScriptVariator::make_events(const scenario::Scenario& cluster,
+                                                const std::string& focus) {
   constexpr protocol::Slot kSlotOfB = 3300, kSlotOfC = 7365;
   std::vector<std::pair<protocol::Slot, std::string>> slots;  // with their owners
   std::vector<std::pair<std::string, std::string>> replicas;  // with their masters
@@ -63,17 +63,17 @@ compare::EventScript ScriptVariator::make_events(const scenario::Scenario& clust
   replace_all(text, "$T", std::to_string(pick_item(slots, random_).first));
   replace_all(text, "$K", fmt::format("{}{}", tag, random_.bernoulli(2, 3) ? 1 : 3));
   replace_all(text, "$L", fmt::format("{}{}", tag, random_.between(2, 4)));
-  return compare::split_script(text);
+  return replay::split_script(text);
 }
 
 void ScriptVariator::insert_events(Script& script, std::size_t position, const std::string& focus) {
-  const compare::EventScript more = make_events(find_cluster(script.cluster), focus);
+  const replay::EventScript more = make_events(find_cluster(script.cluster), focus);
   script.events.insert(script.events.begin() + static_cast<std::ptrdiff_t>(position), more.begin(),
                        more.end());
 }
 
 Script ScriptVariator::vary(Script script, const Script& other) {
-  compare::EventScript& events = script.events;
+  replay::EventScript& events = script.events;
   if (random_.bernoulli(1, 10) && find_cluster(script.cluster).nodes.size() > 1) {
     const std::string line = kClusterOptions[random_.below(std::size(kClusterOptions))];
     if (script.cluster.find(line.substr(0, line.find(' '))) == line.npos) {

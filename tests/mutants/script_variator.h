@@ -32,7 +32,7 @@ class ScriptVariator {
   void insert_events(Script& script, std::size_t position, const std::string& focus);
 
  private:
-  compare::EventScript make_events(const scenario::Scenario& cluster, const std::string& focus);
+  replay::EventScript make_events(const scenario::Scenario& cluster, const std::string& focus);
 
   sim::Random& random_;
   std::vector<std::string> lines_;  // each as often as its weight

@@ -118,7 +118,7 @@ class SideComparer {
 
   void measure(Side& side) {
     context_.on_progress("measuring the rules of " + side.binary->description());
-    side.measured = measure_dialect(*side.binary, options_.interrupt);
+    side.measured = replay::measure_dialect(*side.binary, options_.interrupt);
     side.dialect = side.measured->name;
     check_interrupt();
   }
@@ -153,11 +153,12 @@ class SideComparer {
                           const std::vector<RunComparison>& results) {
     if (has_binaries()) {
       std::set<Rule> suspects;
-      for (const Probe& probe : list_probes()) {
+      for (const replay::Probe& probe : replay::list_probes()) {
         if (!has_equal_probe(probe.rule, probes, results)) suspects.insert(probe.rule);
       }
       context_.on_progress("measuring the rules of " + new_.binary->description());
-      new_.measured = remeasure_dialect(*new_.binary, *old_.measured, suspects, options_.interrupt);
+      new_.measured =
+          replay::remeasure_dialect(*new_.binary, *old_.measured, suspects, options_.interrupt);
       new_.dialect = new_.measured->name;
       check_interrupt();
     }
@@ -168,9 +169,9 @@ class SideComparer {
     }
   }
 
-  static RuleEvidence find_evidence(const Side& side, Rule rule) {
-    if (!side.binary) return RuleEvidence::measured;
-    if (!side.measured) return RuleEvidence::no_probe;
+  static replay::RuleEvidence find_evidence(const Side& side, Rule rule) {
+    if (!side.binary) return replay::RuleEvidence::measured;
+    if (!side.measured) return replay::RuleEvidence::no_probe;
     return side.measured->rules[static_cast<std::size_t>(rule)].evidence;
   }
 
@@ -183,11 +184,12 @@ class SideComparer {
     for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
       const auto rule = static_cast<Rule>(i);
       const std::string name(rule_name(rule));
-      if (find_evidence(old_, rule) != RuleEvidence::measured || find_change(name)) continue;
-      const bool is_changed = find_evidence(new_, rule) == RuleEvidence::measured &&
+      if (find_evidence(old_, rule) != replay::RuleEvidence::measured || find_change(name))
+        continue;
+      const bool is_changed = find_evidence(new_, rule) == replay::RuleEvidence::measured &&
                               std::ranges::count(changed_rules_, rule) > 0;
       const bool is_undecided = has_binaries() &&
-                                find_evidence(new_, rule) == RuleEvidence::undecided &&
+                                find_evidence(new_, rule) == replay::RuleEvidence::undecided &&
                                 has_equal_probe(rule, probes, results);
       suite.only = make_probe_name(rule) + kNewProbeSuffix;
       if ((!is_changed && !is_undecided) || (!selects_all && options_.only != suite.only)) continue;

@@ -11,15 +11,16 @@
 #include <vector>
 
 #include "tools/analysis/compare/mismatch.h"
-#include "tools/analysis/compare/probes.h"
 #include "tools/analysis/context.h"
+#include "tools/analysis/replay/probes.h"
 
 namespace slotlab::compare {
 
 struct Side {
   std::optional<cluster::ServerBinary> binary = {};
   std::string dialect = {};  // of the model; empty: as measured on the other side
-  std::optional<MeasuredDialect> measured = {};  // set by the comparison, unless it is not needed
+  std::optional<replay::MeasuredDialect> measured =
+      {};  // set by the comparison, unless it is not needed
 };
 
 struct CompareOptions {

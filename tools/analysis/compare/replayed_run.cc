@@ -131,12 +131,12 @@ std::string classify_command(const std::vector<std::string>& words) {
 }
 
 ReplayedRun::ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
-                         EventScript script)
+                         replay::EventScript script)
     : TestRun(std::move(run_name), std::move(run_dialect)),
-      scenario_(add_script_commands(std::move(cluster), script)),
+      scenario_(replay::add_script_commands(std::move(cluster), script)),
       script_(std::move(script)),
       system_(scenario::build(scenario_, {.dialect = dialect}).system),
-      actions_(resolve_script(script_, system_)) {}
+      actions_(replay::resolve_script(script_, system_)) {}
 
 ReplayedRun::ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect)
     : TestRun(fmt::format("walk/{}", walk_seed), run_dialect) {
@@ -249,11 +249,11 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
   // An operator cannot skip a command, so these are removed from the script.
   scenario::Scenario cluster = scenario_;
   cluster.operators.clear();
-  EventScript script = script_;
-  const auto try_script = [&](const EventScript& fewer) {
+  replay::EventScript script = script_;
+  const auto try_script = [&](const replay::EventScript& fewer) {
     return try_run(ReplayedRun(name, dialect, cluster, fewer));
   };
-  const auto count_actions = [&](const EventScript& part) {
+  const auto count_actions = [&](const replay::EventScript& part) {
     return ReplayedRun(name, dialect, cluster, part).actions_.size();
   };
   while (!script.empty() &&

@@ -92,19 +92,19 @@ bool SuiteOptions::selects(const std::string& name) const {
 
 std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options, const std::string& suffix) {
   std::vector<TestRunPtr> runs;
-  for (const Probe& probe : list_probes()) {
+  for (const replay::Probe& probe : replay::list_probes()) {
     const std::string name = fmt::format("probe/{}{}", rule_name(probe.rule), suffix);
     if (!options.selects(name)) continue;
-    insert_by_cluster(runs, std::make_shared<ReplayedRun>(name, options.dialect,
-                                                          load_script_cluster(probe.scenario),
-                                                          split_script(probe.events)));
+    insert_by_cluster(runs, std::make_shared<ReplayedRun>(
+                                name, options.dialect, replay::load_script_cluster(probe.scenario),
+                                replay::split_script(probe.events)));
   }
   return runs;
 }
 
 scenario::Scenario load_directed_cluster(const std::string& yaml) {
   constexpr std::uint8_t kMaxRepeats = 8;
-  scenario::Scenario cluster = load_script_cluster(yaml);
+  scenario::Scenario cluster = replay::load_script_cluster(yaml);
   scenario::FaultSpec& crash = cluster.faults.emplace_back();
   crash.any = true;
   crash.max_count = kMaxRepeats;
@@ -121,7 +121,7 @@ std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options) {
     if (!options.selects(name)) return;
     insert_by_cluster(runs, std::make_shared<ReplayedRun>(name, options.dialect,
                                                           load_directed_cluster(entry.cluster),
-                                                          split_script(entry.events)));
+                                                          replay::split_script(entry.events)));
   };
   for (const SuiteEntry& entry : list_directed_runs()) add("directed", entry);
   const protocol::Dialect dialect = *protocol::find_dialect(options.dialect);

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/compare/probe_table.h"
 #include "tools/analysis/compare/test_run.h"
+#include "tools/analysis/replay/probe_table.h"
 
 namespace slotlab::compare {
 

@@ -16,7 +16,7 @@ struct SuiteEntry {
 };
 
 // Runs of the model through migrations, claims, elections and failure detection. The notation is
-// that of event_script.h. Any node may crash, and may suspect any other.
+// that of replay/event_script.h. Any node may crash, and may suspect any other.
 std::vector<SuiteEntry> list_directed_runs();
 
 // Runs in virtual time, for the length of timers and for commands that the model lacks:

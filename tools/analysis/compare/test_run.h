@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/compare/event_script.h"
 #include "tools/analysis/compare/suite_tables.h"
 #include "tools/analysis/compare/transcript.h"
+#include "tools/analysis/replay/event_script.h"
 #include "tools/analysis/replay/replay.h"
 #include "tools/cluster/process/process_cluster.h"
 
@@ -111,7 +111,7 @@ class ReplayedRun final : public TestRun {
  public:
   // `cluster` is the result of load_script_cluster().
   ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
-              EventScript script);
+              replay::EventScript script);
   ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect);
 
   bool is_timed() const override { return false; }
@@ -132,7 +132,7 @@ class ReplayedRun final : public TestRun {
 
  private:
   scenario::Scenario scenario_;
-  EventScript script_;  // empty for a walk
+  replay::EventScript script_;  // empty for a walk
   std::shared_ptr<const sim::System> system_;
   std::vector<sim::Action> actions_;
 };

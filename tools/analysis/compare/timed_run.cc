@@ -267,10 +267,10 @@ class TimedRun final : public TestRun {
   Transcript transcript_;
 };
 
-CommandStep make_timed_command(const ScriptEvent& event) {
+CommandStep make_timed_command(const replay::ScriptEvent& event) {
   CommandStep command;
-  command.node = find_receiver(event);
-  command.connection = find_connection(event);
+  command.node = replay::find_receiver(event);
+  command.connection = replay::find_connection(event);
   for (const std::string& word : std::span(event).subspan(1)) {
     command.args.push_back(word == "''" ? "" : word);
   }
@@ -279,13 +279,13 @@ CommandStep make_timed_command(const ScriptEvent& event) {
   return command;
 }
 
-void add_timed_steps(const ScriptEvent& event, Transcript& transcript) {
+void add_timed_steps(const replay::ScriptEvent& event, Transcript& transcript) {
   const auto add = [&](Step::Action action) {
     transcript.steps.push_back({.action = std::move(action), .line = 0, .script = nullptr});
   };
   const std::string& word = event[0];
   const std::vector<std::string> rest(event.begin() + 1, event.end());
-  if (!find_connection(event).empty()) return add(make_timed_command(event));
+  if (!replay::find_connection(event).empty()) return add(make_timed_command(event));
   if (word == "reply") return add(DeferredReplyStep{.name = rest[0], .reply = nullptr});
   if (word == "sleep") return add(SleepStep{.ms = read_number<std::uint32_t>(rest[0]).value()});
   if (word == "wait") {
@@ -317,14 +317,15 @@ TestRunPtr make_timed_run(std::string name, std::string dialect, Transcript tran
 Transcript make_timed_transcript(const SuiteEntry& entry) {
   Transcript transcript;
   transcript.file = transcript.name = entry.name;
-  transcript.cluster = load_script_cluster(entry.cluster);
+  transcript.cluster = replay::load_script_cluster(entry.cluster);
   transcript.options = transcript.cluster.servers.options;
   transcript.watched_slots = {3300};
   char digit = '1';
   for (scenario::NodeSpec& node : transcript.cluster.nodes) {
     node.id.emplace().value = std::string(40, digit++);
   }
-  for (const ScriptEvent& event : split_script(entry.events)) add_timed_steps(event, transcript);
+  for (const replay::ScriptEvent& event : replay::split_script(entry.events))
+    add_timed_steps(event, transcript);
   return transcript;
 }
 

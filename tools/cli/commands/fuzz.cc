@@ -10,7 +10,7 @@
 #include "sim/base/input_error.h"
 #include "tools/analysis/check/scenario_files.h"
 #include "tools/analysis/check/trace_replay.h"
-#include "tools/analysis/compare/counterexample.h"
+#include "tools/analysis/fuzz/server/counterexample.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/server_option.h"
@@ -226,7 +226,7 @@ Report run_server_fuzz(const FuzzOptions& options) {
     if (!options.file || options.seed || options.stop_at) {
       return fuzz::server::fuzz_servers(campaign, progress.make_context());
     }
-    return compare::fuzz_with_counterexample(campaign, !options.runs, progress.make_context());
+    return fuzz::server::fuzz_with_counterexample(campaign, !options.runs, progress.make_context());
   }();
   std::vector<FindingCommands> commands;
   for (const fuzz::server::Finding& finding : result.findings) {

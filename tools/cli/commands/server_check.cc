@@ -24,7 +24,7 @@ class BinaryCheck final : public ServerCheck {
       wait_for_debugger(*event, label.text(), targets);
     };
     if (options.measures_dialect) {
-      measured_ = compare::measure_dialect(binary_, &Interrupt::flag());
+      measured_ = replay::measure_dialect(binary_, &Interrupt::flag());
     }
   }
 
@@ -76,7 +76,7 @@ class BinaryCheck final : public ServerCheck {
  private:
   cluster::ServerBinary binary_;
   replay::ReplayOptions replay_;
-  std::optional<compare::MeasuredDialect> measured_;
+  std::optional<replay::MeasuredDialect> measured_;
 };
 
 }  // namespace

@@ -20,9 +20,9 @@ namespace {
 
 using compare::Change;
 using compare::Comparison;
-using compare::MeasuredDialect;
-using compare::RuleEvidence;
-using compare::RuleMeasurement;
+using replay::MeasuredDialect;
+using replay::RuleEvidence;
+using replay::RuleMeasurement;
 
 constexpr std::size_t kChangesWithRuns = 3;  // the others show only their last event
 constexpr std::size_t kMaxListedLostRuns = 5;

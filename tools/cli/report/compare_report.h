@@ -24,7 +24,7 @@ std::string format_comparison_junit(const compare::Comparison& result,
                                     const CompareInvocation& invocation);
 
 // Returns a paragraph that says which part of the dialect was measured.
-std::string format_measured_dialect(const compare::MeasuredDialect& dialect);
-Json measured_rules_to_json(const compare::MeasuredDialect& dialect);
+std::string format_measured_dialect(const replay::MeasuredDialect& dialect);
+Json measured_rules_to_json(const replay::MeasuredDialect& dialect);
 
 }  // namespace slotlab::cli

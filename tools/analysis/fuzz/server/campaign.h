@@ -59,7 +59,7 @@ struct CampaignResult {
   std::map<Signature, Occurrences> known;               // that the old binaries also have
   std::map<Signature, Occurrences> tolerated;           // below CampaignOptions::fail_on
   std::map<Signature, std::string> tolerated_outcomes;  // that of the first run of each
-  std::string counterexample;  // see compare::fuzz_with_counterexample(); untrusted
+  std::string counterexample;                           // see fuzz_with_counterexample(); untrusted
   std::uint64_t runs = 0;
   sim::Duration virtual_time;
   std::map<std::string, std::uint64_t> operations;  // by kind

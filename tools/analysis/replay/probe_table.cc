@@ -1,8 +1,8 @@
-#include "tools/analysis/compare/probe_table.h"
+#include "tools/analysis/replay/probe_table.h"
 
 #include "models/protocol/rules.h"
 
-namespace slotlab::compare {
+namespace slotlab::replay {
 namespace {
 
 using protocol::Rule;
@@ -156,6 +156,11 @@ std::vector<Probe> list_failover_probes() {
       {Rule::failover_pause_persists, kOneShard,
        "A1: CLUSTER FAILOVER; deliver A1 -> A:; step A1: manual-failover-timeout; gossip A1 A; "
        "A: SET {b}1 x"},
+  };
+}
+
+std::vector<Probe> list_election_probes() {
+  return {
       {Rule::vote_persisted, kTwoShards + "faults: [{crash: B, power-loss: true}]",
        kVoteRequest + "deliver A1 -> B:; crash B; restart B"},
       {Rule::denied_vote_updates, kTwoShards + "views: {B: {owners: {7365: B}}}",
@@ -171,6 +176,11 @@ std::vector<Probe> list_failover_probes() {
        "step A1: election-start; step A1: election-due"},
       {Rule::slotless_master_failover, kEmptyMaster,
        "A1: CLUSTER FAILOVER FORCE; step A1: election-start"},
+  };
+}
+
+std::vector<Probe> list_failure_detection_probes() {
+  return {
       {Rule::suspicion_counts_reports, kThreeMasters + kFailureDetection + "faults: [{crash: A}]",
        "crash A; step B: suspect A; gossip B C; step C: suspect A"},
       {Rule::any_report_checks_quorum,
@@ -197,10 +207,11 @@ std::vector<Probe> list_failover_probes() {
 
 std::vector<Probe> list_probes() {
   std::vector<Probe> probes = list_command_probes();
-  for (const std::vector<Probe>& more : {list_ownership_probes(), list_failover_probes()}) {
+  for (const std::vector<Probe>& more : {list_ownership_probes(), list_failover_probes(),
+                                         list_election_probes(), list_failure_detection_probes()}) {
     probes.insert(probes.end(), more.begin(), more.end());
   }
   return probes;
 }
 
-}  // namespace slotlab::compare
+}  // namespace slotlab::replay

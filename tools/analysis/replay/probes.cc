@@ -1,4 +1,4 @@
-#include "tools/analysis/compare/probes.h"
+#include "tools/analysis/replay/probes.h"
 
 #include <fmt/format.h>
 
@@ -8,11 +8,11 @@
 #include "models/protocol/rules.h"
 #include "models/scenario/build.h"
 #include "sim/os/pinned_workers.h"
-#include "tools/analysis/compare/event_script.h"
-#include "tools/analysis/compare/probe_table.h"
+#include "tools/analysis/replay/event_script.h"
+#include "tools/analysis/replay/probe_table.h"
 #include "tools/analysis/replay/replay.h"
 
-namespace slotlab::compare {
+namespace slotlab::replay {
 namespace {
 
 using protocol::RuleSet;
@@ -66,13 +66,13 @@ class DialectProber {
     return name;
   }
 
-  replay::ReplayResult replay(const Probe& probe, const scenario::Scenario& scenario,
-                              const RuleSet& rules) {
+  ReplayResult replay(const Probe& probe, const scenario::Scenario& scenario,
+                      const RuleSet& rules) {
     const auto system = scenario::build(scenario, {.dialect = format_name(rules)}).system;
     try {
-      return replay::replay_on_servers(scenario, *system,
-                                       resolve_script(split_script(probe.events), system), binary_,
-                                       {.interrupt = interrupt_, .cache = &cache_});
+      return replay_on_servers(scenario, *system,
+                               resolve_script(split_script(probe.events), system), binary_,
+                               {.interrupt = interrupt_, .cache = &cache_});
     } catch (const InputError& error) {  // an old server lacks one of the scenario's options
       return {.reason = error.what()};
     }
@@ -80,8 +80,8 @@ class DialectProber {
 
   // A replay ignores surplus heartbeats and timers that the model lacks. If both runs agree with
   // the binary, the one with more packets and events therefore describes it.
-  static std::size_t count_evidence(const replay::ReplayResult& replay) {
-    const bool agrees = replay.status == replay::ReplayStatus::confirmed;
+  static std::size_t count_evidence(const ReplayResult& replay) {
+    const bool agrees = replay.status == ReplayStatus::confirmed;
     return agrees ? 1 + replay.packets + replay.run_length : 0;
   }
 
@@ -93,16 +93,16 @@ class DialectProber {
     if (probe.implies) on[static_cast<std::size_t>(*probe.implies)] = true;
     const scenario::Scenario scenario =
         add_script_commands(load_script_cluster(probe.scenario), split_script(probe.events));
-    const replay::ReplayResult with = replay(probe, scenario, on);
-    const replay::ReplayResult without = replay(probe, scenario, off);
+    const ReplayResult with = replay(probe, scenario, on);
+    const ReplayResult without = replay(probe, scenario, off);
     // An inconclusive replay does not refute its run.
-    const auto is_open = [](const replay::ReplayResult& each) {
-      return each.status == replay::ReplayStatus::inconclusive;
+    const auto is_open = [](const ReplayResult& each) {
+      return each.status == ReplayStatus::inconclusive;
     };
     const std::size_t for_on = count_evidence(with), for_off = count_evidence(without);
     measurement.problem.clear();
     if (is_open(with) || is_open(without) || for_on + for_off == 0) {
-      const replay::Difference& found = (rules_[position] ? with : without).difference;
+      const Difference& found = (rules_[position] ? with : without).difference;
       measurement.evidence = RuleEvidence::undecided;
       measurement.problem = is_open(with) ? with.reason : without.reason;
       if (!measurement.problem.empty()) return;
@@ -122,7 +122,7 @@ class DialectProber {
   const RuleSet table_;
   RuleSet rules_;  // the table, corrected by the probes so far
   MeasuredDialect result_;
-  replay::ServerCache cache_;
+  ServerCache cache_;
 };
 
 }  // namespace
@@ -150,4 +150,4 @@ MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const Mea
   return result;
 }
 
-}  // namespace slotlab::compare
+}  // namespace slotlab::replay

@@ -1,4 +1,4 @@
-#include "tools/analysis/compare/counterexample.h"
+#include "tools/analysis/fuzz/server/counterexample.h"
 
 #include <fmt/format.h>
 
@@ -10,21 +10,18 @@
 #include "tools/analysis/check/continuation.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/violation.h"
-#include "tools/analysis/compare/probes.h"
 #include "tools/analysis/replay/confirmation.h"
+#include "tools/analysis/replay/probes.h"
 
-namespace slotlab::compare {
+namespace slotlab::fuzz::server {
 namespace {
-
-using fuzz::server::CampaignOptions;
-using fuzz::server::CampaignResult;
 
 constexpr std::size_t kMaxContinuedEvents = 300;
 
 struct CounterexampleTest {
   Status status = Status::passed;  // failed: a binary has the violation
   std::string text = {};           // what was done, as a sentence; empty if nothing
-  fuzz::server::Finding finding = {};
+  Finding finding = {};
 };
 
 bool expects_violation(const scenario::Scenario& scenario) {
@@ -101,7 +98,7 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
   const std::atomic<bool>* interrupt = options.budget.interrupt;
   context.on_progress("measuring the rules of " + binaries.at("").description());
   CheckTarget target =
-      make_target(*options.scenario, measure_dialect(binaries.at(""), interrupt).name);
+      make_target(*options.scenario, replay::measure_dialect(binaries.at(""), interrupt).name);
   prune_bystanders(target);
   SearchOptions search;
   search.threads = options.threads;
@@ -157,7 +154,7 @@ CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_
   if (is_replay_first) test = test_new_binary(options, context);
   CampaignOptions remaining = options;
   if (test.status == Status::failed) remaining.runs = 0;
-  CampaignResult result = fuzz::server::fuzz_servers(remaining, context);
+  CampaignResult result = fuzz_servers(remaining, context);
   if (!is_replay_first && result.status == Status::passed) test = test_new_binary(options, context);
   if (test.status != Status::inconclusive || result.findings.empty()) {
     result.counterexample = test.text;
@@ -172,4 +169,4 @@ CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_
   return result;
 }
 
-}  // namespace slotlab::compare
+}  // namespace slotlab::fuzz::server

@@ -4,14 +4,13 @@
 
 #include "tools/analysis/fuzz/server/campaign.h"
 
-namespace slotlab::compare {
+namespace slotlab::fuzz::server {
 
-// Like fuzz::server::fuzz_servers(). If the model can run `options.scenario` and the scenario
+// Like fuzz_servers(). If the model can run `options.scenario` and the scenario
 // expects a violation, this also searches the model with the measured rules of the binary. It
 // continues each counterexample until the cluster is quiescent, and replays all of that. A failure
 // in one part skips the other; `is_replay_first` selects their order.
-fuzz::server::CampaignResult fuzz_with_counterexample(const fuzz::server::CampaignOptions& options,
-                                                      bool is_replay_first,
-                                                      const AnalysisContext& context = {});
+CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_replay_first,
+                                        const AnalysisContext& context = {});
 
-}  // namespace slotlab::compare
+}  // namespace slotlab::fuzz::server

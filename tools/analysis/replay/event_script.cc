@@ -1,4 +1,4 @@
-#include "tools/analysis/compare/event_script.h"
+#include "tools/analysis/replay/event_script.h"
 
 #include <fmt/format.h>
 
@@ -13,7 +13,7 @@
 #include "sim/base/text.h"
 #include "sim/trace/event_text.h"
 
-namespace slotlab::compare {
+namespace slotlab::replay {
 namespace {
 
 constexpr std::size_t kMaxSettlingEvents = 60;
@@ -135,4 +135,4 @@ std::vector<sim::Action> resolve_script(const EventScript& script,
   return player.actions();
 }
 
-}  // namespace slotlab::compare
+}  // namespace slotlab::replay

@@ -11,7 +11,7 @@
 #include "models/protocol/dialect.h"
 #include "tools/cluster/process/server_binary.h"
 
-namespace slotlab::compare {
+namespace slotlab::replay {
 
 // How the value of a rule is known. Unless it is measured, it is assumed from the version.
 enum class RuleEvidence : std::uint8_t {
@@ -51,4 +51,4 @@ MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const Mea
                                   const std::set<protocol::Rule>& suspects,
                                   const std::atomic<bool>* interrupt = nullptr);
 
-}  // namespace slotlab::compare
+}  // namespace slotlab::replay

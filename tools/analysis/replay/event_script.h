@@ -17,7 +17,7 @@
 #include "models/scenario/scenario.h"
 #include "sim/system/world.h"
 
-namespace slotlab::compare {
+namespace slotlab::replay {
 
 using ScriptEvent = std::vector<std::string>;  // its words; not empty
 using EventScript = std::vector<ScriptEvent>;
@@ -55,4 +55,4 @@ class ScriptPlayer {
 std::vector<sim::Action> resolve_script(const EventScript& script,
                                         std::shared_ptr<const sim::System> system);
 
-}  // namespace slotlab::compare
+}  // namespace slotlab::replay

@@ -8,7 +8,7 @@
 
 #include "models/protocol/dialect.h"
 
-namespace slotlab::compare {
+namespace slotlab::replay {
 
 struct Probe {
   protocol::Rule rule;
@@ -21,4 +21,4 @@ struct Probe {
 // At most one per rule. A probe precedes those whose runs depend on its rule, where possible.
 std::vector<Probe> list_probes();
 
-}  // namespace slotlab::compare
+}  // namespace slotlab::replay

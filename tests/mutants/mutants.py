@@ -74,13 +74,14 @@ class Runner:
                 yield "unit tests", suite + name
             else:
                 suite = name
-        for kind, pattern in (
-            ("transcripts", "tests/data/transcripts/**/*.json"),
-            ("scenarios", "scenarios/**/*.yaml"),
-        ):
-            for path in sorted(ROOT.glob(pattern)):
-                if path.parent.name != "large":
-                    yield kind, path.relative_to(ROOT).as_posix()
+        for path in sorted(ROOT.glob("tests/data/transcripts/**/*.json")):
+            servers = json.loads(path.read_text(encoding="utf-8"))["server"]
+            for server in [servers] if isinstance(servers, str) else servers:
+                run = f"{server.replace(' ', '-')}/{path.relative_to(ROOT).as_posix()}"
+                yield "transcripts", run
+        for path in sorted(ROOT.glob("scenarios/**/*.yaml")):
+            if path.parent.name != "large":
+                yield "scenarios", path.relative_to(ROOT).as_posix()
 
     def measure_coverage(self, pool):
         """Runs every test on the original code. Omits the scenarios that exceed a limit."""
@@ -147,7 +148,7 @@ class SuiteRunner(Runner):
             dialect = self.measure_dialect(server)
             for name in self.send({"kind": "suite", "dialect": dialect}):
                 if name.startswith("transcript/"):
-                    transcripts.add(f"tests/data/{name.replace('/', 's/')}.json")
+                    transcripts.add(f"redis-7.0.15/tests/data/{name.replace('/', 's/')}.json")
                 else:
                     tests.append(({"run": name, "dialect": dialect}, server))
         self.runs = list(pool.map(measure_run, tests))

@@ -24,7 +24,7 @@
 #include "sim/os/pinned_workers.h"
 #include "tests/mutants/generator.h"
 #include "tests/mutants/mutation.h"
-#include "tools/analysis/compare/conform.h"
+#include "tools/analysis/compare/compare.h"
 #include "tools/analysis/compare/suite.h"
 #include "tools/analysis/replay/model_run.h"
 #include "tools/analysis/replay/replay.h"
@@ -48,7 +48,9 @@ struct Progress {
   std::array<char, 65536> replay;  // JSON text
 };
 
-const compare::Transcript& load_cached(const std::string& file) {
+// `run` is the name that `compare` gives a recorded run: "SERVER/FILE".
+const compare::Transcript& load_cached(const std::string& run) {
+  const std::string file = run.substr(run.find('/') + 1);
   static std::map<std::string, compare::Transcript> cache;
   const auto at = cache.find(file);
   return at != cache.end() ? at->second
@@ -141,8 +143,10 @@ Result run_test(const std::string& kind, const Json& test, Progress& progress) {
   }
   if (kind == "scenarios") return run_scenario(test);
   if (kind == "transcripts") {
-    const compare::Verdict verdict = compare::check_transcript(load_cached(test), {}).verdict;
-    return verdict == compare::Verdict::passed ? kPassed : kFailed;
+    const std::string run = test;
+    const compare::Comparison result = compare::compare_sides(
+        {.old_side = {.recordings = {load_cached(run)}}, .new_side = {}, .only = run});
+    return result.status == Status::passed ? kPassed : kFailed;
   }
   testing::GTEST_FLAG(filter) = test.get<std::string>();
   testing::GTEST_FLAG(catch_exceptions) = false;

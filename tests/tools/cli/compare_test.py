@@ -4,7 +4,7 @@ import json
 import shlex
 import xml.etree.ElementTree as xml
 
-from harness import ROOT, assert_rejected
+from harness import ROOT, TRANSCRIPT, assert_rejected
 
 TRANSCRIPTS = ROOT / "tests/data/transcripts"
 
@@ -13,7 +13,7 @@ def test_modified_transcript_fails(slotlab, tmp_path):
     good = TRANSCRIPTS / "addslots-guards.json"
     result = slotlab.run("compare", good)
     assert (result.returncode, result.stderr) == (0, "")
-    assert "1 transcript: 1 passed" in result.stdout
+    assert result.stdout.startswith("SAME: no difference in ")
     wrong = tmp_path / "wrong.json"
     text = good.read_text(encoding="utf-8")
     wrong.write_text(
@@ -22,24 +22,33 @@ def test_modified_transcript_fails(slotlab, tmp_path):
     result = slotlab.run("compare", wrong)
     assert result.returncode == 1
     assert "ERR Slot 100 is free" in result.stdout
-    assert json.loads(slotlab.run("compare", wrong, "--json").stdout)["differ"] == 1
+    assert len(slotlab.json("compare", wrong, status=1)["findings"]) == 1
 
 
 def test_report_locates_differences(slotlab, write_file):
     text = (ROOT / "tests/data/conform/small.json").read_text()
     path = write_file(text.replace('"OK"', '"KO"'), "reply.json")
-    assert slotlab.run("compare", path).stdout.splitlines()[:5] == [
-        f"differs          {path}  (redis-7.0)",
-        '  step 1 (line 12)  {"at": "B", "cmd": ["CLUSTER", "SETSLOT", "100", "IMPORTING", "@A"]}',
-        "    reply",
-        '      expected  {"type": "status", "value": "KO"}',
-        '      got       {"type": "status", "value": "OK"}',
-    ]
+    (finding,) = slotlab.json("compare", path, status=1)["findings"]
+    example = finding["example"]
+    assert example["run"] == f"redis-7.0.15/{path}"
+    assert example["events"][-1]["text"].endswith("SETSLOT 100 IMPORTING @A (line 12)")
+    assert json.loads(example["new"]) == {"type": "status", "value": "KO"}
+    assert json.loads(example["old"]) == {"type": "status", "value": "OK"}
+    assert slotlab.json(*shlex.split(example["command"])[1:], status=1)["findings"] == [finding]
     final = write_file("{}".join(text.rsplit('{"100": "A"}', 1)), "final.json")
     unknown = write_file(text.replace('"CLUSTER", "MYID"', '"FROBNICATE"'), "unknown.json")
-    report = json.loads(slotlab.run("compare", final, unknown, "--json").stdout)
-    assert report["transcripts"][0]["differences"][0]["step"] == "final"
-    assert report["not_run"] == 1
+    report = slotlab.json("compare", final, unknown, status=1)
+    assert report["findings"][0]["example"]["events"][-1]["text"] == "inspect A B"
+    assert report["unchecked"] == [
+        f"redis-7.0.15/{unknown}: the model does not implement FROBNICATE"
+    ]
+
+
+def test_one_incomplete_transcript_is_inconclusive(slotlab, write_file):
+    text = (ROOT / "tests/data/conform/small.json").read_text()
+    good = [write_file(text, f"good-{i}.json") for i in range(10)]
+    unknown = write_file(text.replace('"CLUSTER", "MYID"', '"FROBNICATE"'), "unknown.json")
+    slotlab.expect(3, "does not implement FROBNICATE", "compare", *good, unknown)
 
 
 def test_bad_input(slotlab, tmp_path):
@@ -51,16 +60,16 @@ def test_bad_input(slotlab, tmp_path):
         (["compare"], "expected NEW --against OLD"),
         (["compare", broken], "broken.json:"),
         (["compare", tmp_path / "none.json"], "none.json"),
-        (["compare", TRANSCRIPTS, "--walks", "3"], "--against"),
+        (["compare", TRANSCRIPT, "--walks", "3"], "only their recorded runs"),
         (["compare", "redis-8"], "add --against OLD"),
-        (["compare", "redis-8", "--against", "redis-8", "--server", "x"], "excludes"),
+        (["compare", TRANSCRIPT, "--against", TRANSCRIPT], "only one side"),
         (["compare", "redis-8", "redis-7.0", "--against", "redis-8"], "expected one"),
         (["compare", "redis-8", "--against", "redis-7.0+x"], "dialect"),
         (["compare", "redis-8", "--against", "model"], "must be a binary"),
         (["compare", "redis-8", "--against", "redis-8", "--debug"], "must be a binary"),
         (["compare", "redis-8", "--against", "redis-8", "--only", "x"], "selects no run"),
         (["compare", empty], "no transcripts"),
-        (["compare", TRANSCRIPTS, "--dialect", "x"], "dialect"),
+        (["compare", TRANSCRIPT, "--against", "redis-1.x"], "dialect"),
     ]:
         assert_rejected(slotlab.run(*args), message)
 

@@ -1,4 +1,4 @@
-"""Tests `slotlab compare TRANSCRIPT --server`."""
+"""Tests `slotlab compare TRANSCRIPT --against BINARY`."""
 
 import json
 
@@ -6,7 +6,7 @@ import pytest
 
 from harness import ROOT, TRANSCRIPT
 
-SERVER = ("--server", "redis-server")
+SERVER = ("--against", "redis-server", "--only", "redis-7.0.15")
 
 
 @pytest.fixture
@@ -14,18 +14,26 @@ def transcript():
     return json.loads((ROOT / TRANSCRIPT).read_text())
 
 
-def test_replies_of_the_binary_replace_the_recorded_ones(slotlab, write_file, transcript):
+def test_binary_is_compared_with_the_recorded_replies(slotlab, write_file, transcript):
+    slotlab.expect(0, "SAME", "compare", TRANSCRIPT, *SERVER)
     step = next(step for step in transcript["steps"] if "reply" in step)
     step["reply"] = {"type": "status", "value": "wrong"}
     path = write_file(json.dumps(transcript), "t.json")
-    slotlab.expect(1, "1 differs", "compare", path)
-    slotlab.expect(0, "1 passed", "compare", path, *SERVER)
+    slotlab.expect(1, 'new: {"type": "status", "value": "wrong"}', "compare", path, *SERVER)
+    args = ("compare", "redis-server", "--against", path, "--only", "redis-7.0.15")
+    slotlab.expect(1, 'old: {"type": "status", "value": "wrong"}', *args)
 
 
-def test_timeout_on_both_sides_is_inconclusive(slotlab, write_file, transcript):
+def test_timeout_of_a_recorded_wait_is_a_difference(slotlab, write_file, transcript):
     transcript["steps"].insert(0, {"wait": "A sees 100 at A", "timeout_s": 1})
     path = write_file(json.dumps(transcript), "t.json")
-    slotlab.expect(3, "0 replies and views compared", "compare", path, *SERVER)
+    slotlab.expect(1, "old: times out", "compare", path, *SERVER)
+
+
+def test_step_that_needs_the_model_is_inconclusive(slotlab, write_file, transcript):
+    transcript["steps"].insert(0, {"release": "A"})
+    path = write_file(json.dumps(transcript), "t.json")
+    slotlab.expect(3, "cannot run on a binary", "compare", path, *SERVER)
 
 
 @pytest.mark.parametrize("server", [(), SERVER])

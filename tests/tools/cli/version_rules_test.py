@@ -54,6 +54,17 @@ PATCH_RULES = {
 }
 TURN_ON_IN = ("redis-3.0", "redis-7.2")  # not all dialects, to limit the run time
 TRANSCRIPTS = ROOT / "tests/data/transcripts"
+# The recorded server of each dialect in which rules are flipped.
+SERVERS = {
+    "redis-3.0": "redis-3.0.7",
+    "redis-6.2": "redis-6.2.6",
+    "redis-7.0": "redis-7.0.15",
+    "redis-7.2": "redis-7.2.6",
+    "redis-8": "redis-8.6.2",
+    "redis-8.8": "redis-8.8.0",
+    "valkey-8.0": "valkey-8.0.1",
+    "valkey-9": "valkey-9.1.0",
+}
 
 
 def run_json(slotlab, *args):
@@ -71,11 +82,14 @@ def scenario_texts():
 
 @pytest.fixture
 def transcripts(slotlab):
-    """Transcript paths by dialect."""
+    """Transcript paths by server. All of them pass."""
+    report = run_json(slotlab, "compare", TRANSCRIPTS)
+    assert report["status"] == "passed", report["findings"]
     paths = {}
-    for item in run_json(slotlab, "compare", TRANSCRIPTS)["transcripts"]:
-        assert item["verdict"] == "passed", item["file"]
-        paths.setdefault(item["dialect"], []).append(item["file"])
+    for path in sorted(TRANSCRIPTS.rglob("*.json")):
+        servers = json.loads(path.read_text(encoding="utf-8"))["server"]
+        for server in [servers] if isinstance(servers, str) else servers:
+            paths.setdefault(server.replace(" ", "-"), []).append(path)
     return paths
 
 
@@ -95,7 +109,9 @@ def scenario_fails(slotlab, scenario_texts, dialect, flipped):
 
 
 def transcript_fails(slotlab, transcripts, dialect, flipped):
-    return run_json(slotlab, "compare", "--dialect", flipped, *transcripts[dialect])["differ"] > 0
+    server = SERVERS[dialect]
+    args = [*transcripts[server], "--against", flipped, "--only", server, "--fail-fast"]
+    return run_json(slotlab, "compare", *args)["status"] == "failed"
 
 
 def test_each_rule_has_a_case_or_is_listed(slotlab, scenario_texts, transcripts):

@@ -1,470 +1,232 @@
+// Decides which runs a comparison executes, and in which order:
+//
+//   1. the probes, which show the version rules in which the sides differ
+//   2. the directed runs, the timed runs and the walks
+//
+// If a side is recorded, its transcripts are the only runs. SideRunner executes the runs, and
+// ChangeFinder turns their mismatches into changes.
 #include "tools/analysis/compare/compare.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <mutex>
-#include <numeric>
 #include <span>
 #include <utility>
 
 #include "models/protocol/rules.h"
+#include "sim/base/assert.h"
 #include "sim/base/printable.h"
 #include "sim/os/clock.h"
-#include "sim/parallel/batch.h"
+#include "sim/os/pinned_workers.h"
+#include "tools/analysis/compare/change_finder.h"
+#include "tools/analysis/compare/side_runner.h"
 #include "tools/analysis/compare/suite.h"
 
 namespace slotlab::compare {
 namespace {
 
-using protocol::Rule;
-
-// A patch that draws one more random number changes gossip and election delays. A mismatch counts
-// only if the old side has the same value with all seeds, and the new side with none of them. For a
-// random value, the probability of that is at most 4^-seeds. A replay leaves little to chance.
-constexpr std::uint64_t kTimedSeeds = 8, kReplaySeeds = 5;
-constexpr std::uint64_t kSeedsAfterFailure = 3;  // they cannot change the exit status
 constexpr std::size_t kEarlyStopBatch = 16, kMaxBatch = 256;
-// The number of candidates that shrinking executes for the first changes.
-constexpr std::size_t kShrinkBudgets[] = {24, 8, 8};
-constexpr const char* kNewProbeSuffix = "/new";  // a probe in the dialect of the new side
 
-struct TaskOutput {
-  std::vector<RunComparison> runs;
-  std::string error;  // a value, so that all ranks stop together
-  bool is_interrupted = false;
-  auto members() { return std::tie(runs, error, is_interrupted); }
-};
+replay::RuleEvidence find_evidence(const Side& side, protocol::Rule rule) {
+  if (!side.binary) return replay::RuleEvidence::measured;  // the rules of the model are known
+  if (!side.measured) return replay::RuleEvidence::no_probe;
+  return side.measured->rules[static_cast<std::size_t>(rule)].evidence;
+}
 
-struct RecordPair {
-  Record old_record, new_record;
-  RunComparison compare() const { return compare_records(old_record, new_record); }
-};
+// Returns the rules whose probe was executed, and in which both sides agree with the model.
+std::set<protocol::Rule> find_equal_probes(std::span<const TestRunPtr> probes,
+                                           std::span<const RunComparison> results) {
+  std::set<std::string> equal_runs;
+  for (std::size_t i = 0; i < probes.size(); ++i) {
+    if (results[i].mismatches.empty() && results[i].lost.empty())
+      equal_runs.insert(probes[i]->name);
+  }
+  std::set<protocol::Rule> rules;
+  for (const replay::Probe& probe : replay::list_probes()) {
+    if (equal_runs.contains(make_probe_name(probe.rule))) rules.insert(probe.rule);
+  }
+  return rules;
+}
+
+Status decide_status(const Comparison& result) {
+  if (result.has_failed()) return Status::failed;
+  const std::size_t max_lost = result.has_recordings() ? 0 : result.count_runs() / 10;
+  const bool is_complete = !result.is_interrupted && result.lost.size() <= max_lost;
+  return is_complete ? Status::passed : Status::inconclusive;
+}
+
+std::string describe_empty_selection(const CompareOptions& options, bool has_recordings) {
+  if (options.only.empty()) return "there is nothing to compare";
+  const char* const groups =
+      has_recordings ? "a recorded server such as redis-7.0.15"
+                     : "probe, directed, generated, transcript, walk, timed (with two binaries)";
+  return "--only: " + quote_input(options.only) + " selects no run; expected " + groups +
+         ", or a name from a report";
+}
 
 class SideComparer {
  public:
   SideComparer(const CompareOptions& options, const AnalysisContext& context)
       : options_(options),
         context_(context),
-        old_(result_.old_side = options.old_side),
-        new_(result_.new_side = options.new_side) {}
+        result_{.old_side = options.old_side, .new_side = options.new_side},
+        suite_{.dialect = {},
+               .only = options.only,
+               .seed = options.seed,
+               .walks = options.walks,
+               .has_only_binaries = result_.count_binaries() == 2},
+        runner_(result_, options, context),
+        finder_(result_, runner_, options, context) {}
 
   Comparison run() {
     try {
-      execute_suite();
-      os::run_pinned_workers(1, [&](unsigned) { describe_changes(); });
+      if (result_.has_recordings()) {
+        compare_recordings();
+      } else {
+        compare_suite();
+      }
+      os::run_pinned_workers(1, [&](unsigned) { finder_.describe_changes(); });
     } catch (const os::Interrupted&) {
       result_.is_interrupted = true;
     }
     if (!result_.is_interrupted && result_.runs.empty()) {
-      throw InputError(
-          options_.only.empty()
-              ? "there is nothing to compare"
-              : "--only: " + quote_input(options_.only) +
-                    " selects no run; expected probe, directed, generated, "
-                    "transcript, walk, timed (with two binaries), or a name from a report");
+      throw InputError(describe_empty_selection(options_, result_.has_recordings()));
     }
-    if (has_failed()) {
-      result_.status = Status::failed;
-    } else if (!result_.is_interrupted && result_.lost.size() * 10 <= result_.count_runs()) {
-      result_.status = Status::passed;
-    }
+    result_.stopped_early = finder_.should_stop();
+    result_.status = decide_status(result_);
     return std::move(result_);
   }
 
  private:
-  bool has_binaries() const { return old_.binary && new_.binary; }
-  bool has_failed() const {
-    return std::ranges::count(result_.changes, false, &Change::is_accepted) > 0;
-  }
-  bool should_stop() { return result_.stopped_early = options_.stops_early && has_failed(); }
-  void check_interrupt() const {
-    if (options_.interrupt != nullptr && *options_.interrupt) throw os::Interrupted();
+  void compare_recordings() {
+    const Side& recorded = old_.is_recorded() ? old_ : new_;
+    Side& other = old_.is_recorded() ? new_ : old_;
+    if (other.binary) other.dialect = other.binary->dialect;
+    suite_.dialect = other.dialect;
+    compare_runs(make_recorded_runs(suite_, recorded.recordings));
   }
 
-  void execute_suite() {
-    select_dialect();
-    const SuiteOptions suite{.dialect = dialect_,
-                             .only = options_.only,
-                             .seed = options_.seed,
-                             .walks = options_.walks,
-                             .has_only_binaries = has_binaries()};
-    const std::vector<TestRunPtr> probes = make_probe_runs(suite);
-    const std::vector<TestRunPtr> directed = make_directed_runs(suite);
+  void compare_suite() {
+    suite_.dialect = select_dialect();
+    const std::vector<TestRunPtr> probes = make_probe_runs(suite_);
+    const std::vector<TestRunPtr> directed = make_directed_runs(suite_);
     std::vector<TestRunPtr> replayed = probes;
     replayed.insert(replayed.end(), directed.begin(), directed.end());
-    // Many of these have the same cluster, so one batch is faster.
-    std::vector<RunComparison> probed = execute_runs(options_.stops_early ? probes : replayed);
-    const std::vector<RunComparison> others(probed.begin() + std::ssize(probes), probed.end());
-    probed.resize(probes.size());
-    find_changed_rules(probes, probed);
-    attribute_runs(probes, probed);
-    report_changed_rules(suite, probes, probed);
-    options_.stops_early ? compare_runs(directed) : attribute_runs(directed, others);
-    if (should_stop()) return;
-    compare_runs(make_timed_runs(suite));
-    if (should_stop()) return;
+    if (options_.stops_early) {
+      evaluate_probes(probes, runner_.compare_batch(probes));
+      compare_runs(directed);
+    } else {
+      // Many of these have the same cluster, so one batch is faster.
+      const std::vector<RunComparison> results = runner_.compare_batch(replayed);
+      evaluate_probes(probes, std::span(results).first(probes.size()));
+      finder_.attribute_runs(directed, std::span(results).subspan(probes.size()));
+    }
+    if (!finder_.should_stop()) compare_runs(make_timed_runs(suite_));
+    if (!finder_.should_stop()) compare_walks(replayed);
+  }
+
+  void compare_walks(const std::vector<TestRunPtr>& replayed) {
     context_.on_progress("selecting walks");
-    const std::vector<std::uint64_t> seeds = select_walks(suite, replayed);
-    for (std::size_t first = 0; first < seeds.size() && !should_stop(); first += kMaxBatch) {
+    const std::vector<std::uint64_t> seeds = select_walks(suite_, replayed);
+    // A walk is generated when it is constructed, so only one batch exists at a time.
+    for (std::size_t first = 0; first < seeds.size() && !finder_.should_stop();
+         first += kMaxBatch) {
       std::vector<TestRunPtr> walks;
       for (std::size_t i = first; i < std::min(first + kMaxBatch, seeds.size()); ++i) {
-        check_interrupt();
-        walks.push_back(std::make_shared<ReplayedRun>(seeds[i], dialect_));
+        runner_.check_interrupt();
+        walks.push_back(std::make_shared<ReplayedRun>(seeds[i], suite_.dialect));
       }
       compare_runs(walks);
     }
   }
 
-  void measure(Side& side) {
+  void compare_runs(std::span<const TestRunPtr> runs) {
+    const std::size_t max_size = options_.stops_early ? kEarlyStopBatch : kMaxBatch;
+    while (!runs.empty() && !finder_.should_stop()) {
+      const std::span<const TestRunPtr> batch = runs.first(std::min(runs.size(), max_size));
+      finder_.attribute_runs(batch, runner_.compare_batch(batch));
+      runs = runs.subspan(batch.size());
+    }
+  }
+
+  // Returns the dialect of the model that generates the runs: that of the old side, unless only the
+  // new side is a model. Sets the dialects of both sides, except that of a second binary.
+  std::string select_dialect() {
+    if (result_.count_binaries() != 1) {
+      if (old_.binary) measure_rules(old_);
+      return old_.dialect;
+    }
+    Side& server = old_.binary ? old_ : new_;
+    Side& model = old_.binary ? new_ : old_;
+    if (model.dialect.empty() || options_.only != "walk") {
+      measure_rules(server);
+    } else {
+      server.dialect = server.binary->dialect;
+    }
+    if (model.dialect.empty()) model.dialect = server.dialect;
+    return model.dialect;
+  }
+
+  void measure_rules(Side& side) {
     context_.on_progress("measuring the rules of " + side.binary->description());
     side.measured = replay::measure_dialect(*side.binary, options_.interrupt);
     side.dialect = side.measured->name;
-    check_interrupt();
+    runner_.check_interrupt();
   }
 
-  // The runs come from the model of the old side, unless only the new side is a model.
-  void select_dialect() {
-    if (old_.binary.has_value() != new_.binary.has_value()) {
-      Side& server = old_.binary ? old_ : new_;
-      Side& model = old_.binary ? new_ : old_;
-      if (model.dialect.empty() || options_.only != "walk") measure(server);
-      if (model.dialect.empty()) model.dialect = server.dialect;
-      if (server.dialect.empty()) server.dialect = server.binary->dialect;
-      dialect_ = model.dialect;
-      return;
+  // Where a probe was equal, the new binary has the rule of the old one.
+  void measure_new_binary(const std::set<protocol::Rule>& equal_probes) {
+    std::set<protocol::Rule> suspects;
+    for (const replay::Probe& probe : replay::list_probes()) {
+      if (!equal_probes.contains(probe.rule)) suspects.insert(probe.rule);
     }
-    if (old_.binary) measure(old_);
-    dialect_ = old_.dialect;
+    context_.on_progress("measuring the rules of " + new_.binary->description());
+    new_.measured =
+        replay::remeasure_dialect(*new_.binary, *old_.measured, suspects, options_.interrupt);
+    new_.dialect = new_.measured->name;
+    runner_.check_interrupt();
   }
 
-  static std::string make_probe_name(Rule rule) { return fmt::format("probe/{}", rule_name(rule)); }
-  // Whether the probe was executed, and both sides agree with the model in it.
-  static bool has_equal_probe(Rule rule, const std::vector<TestRunPtr>& probes,
-                              const std::vector<RunComparison>& results) {
-    for (std::size_t i = 0; i < probes.size(); ++i) {
-      if (probes[i]->name != make_probe_name(rule)) continue;
-      return results[i].mismatches.empty() && results[i].lost.empty();
-    }
-    return false;
-  }
-
-  void find_changed_rules(const std::vector<TestRunPtr>& probes,
-                          const std::vector<RunComparison>& results) {
-    if (has_binaries()) {
-      std::set<Rule> suspects;
-      for (const replay::Probe& probe : replay::list_probes()) {
-        if (!has_equal_probe(probe.rule, probes, results)) suspects.insert(probe.rule);
-      }
-      context_.on_progress("measuring the rules of " + new_.binary->description());
-      new_.measured =
-          replay::remeasure_dialect(*new_.binary, *old_.measured, suspects, options_.interrupt);
-      new_.dialect = new_.measured->name;
-      check_interrupt();
-    }
-    const protocol::Dialect before = *protocol::find_dialect(old_.dialect);
-    const protocol::Dialect after = *protocol::find_dialect(new_.dialect);
+  void evaluate_probes(std::span<const TestRunPtr> probes, std::span<const RunComparison> results) {
+    const std::set<protocol::Rule> equal_probes = find_equal_probes(probes, results);
+    if (result_.count_binaries() == 2) measure_new_binary(equal_probes);
+    finder_.find_changed_rules();
+    finder_.attribute_runs(probes, results);
     for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
-      if (before.rules[i] != after.rules[i]) changed_rules_.push_back(static_cast<Rule>(i));
+      const auto rule = static_cast<protocol::Rule>(i);
+      report_unseen_rule(rule, equal_probes.contains(rule));
     }
   }
 
-  static replay::RuleEvidence find_evidence(const Side& side, Rule rule) {
-    if (!side.binary) return replay::RuleEvidence::measured;
-    if (!side.measured) return replay::RuleEvidence::no_probe;
-    return side.measured->rules[static_cast<std::size_t>(rule)].evidence;
-  }
+  // Adds a change if the measurements of a rule differ, although no probe has shown that.
+  void report_unseen_rule(protocol::Rule rule, bool has_equal_probe) {
+    using enum replay::RuleEvidence;
+    const std::string name(rule_name(rule));
+    const std::string new_probe = make_probe_name(rule) + kNewProbeSuffix;
+    const bool is_selected =
+        options_.only.empty() || options_.only == "probe" || options_.only == new_probe;
+    if (!is_selected || find_evidence(old_, rule) != measured || finder_.find_change(name)) return;
 
-  // A replay ignores surplus heartbeats, so some rules show only in a run of the side that has
-  // them.
-  void report_changed_rules(SuiteOptions suite, const std::vector<TestRunPtr>& probes,
-                            const std::vector<RunComparison>& results) {
-    const bool selects_all = suite.only.empty() || suite.only == "probe";
-    suite.dialect = new_.dialect;
-    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
-      const auto rule = static_cast<Rule>(i);
-      const std::string name(rule_name(rule));
-      if (find_evidence(old_, rule) != replay::RuleEvidence::measured || find_change(name))
-        continue;
-      const bool is_changed = find_evidence(new_, rule) == replay::RuleEvidence::measured &&
-                              std::ranges::count(changed_rules_, rule) > 0;
-      const bool is_undecided = has_binaries() &&
-                                find_evidence(new_, rule) == replay::RuleEvidence::undecided &&
-                                has_equal_probe(rule, probes, results);
-      suite.only = make_probe_name(rule) + kNewProbeSuffix;
-      if ((!is_changed && !is_undecided) || (!selects_all && options_.only != suite.only)) continue;
-      if (is_changed && old_.binary.has_value() == new_.binary.has_value()) {
-        const std::vector<TestRunPtr> runs = make_probe_runs(suite, kNewProbeSuffix);
-        attribute_runs(runs, execute_runs(runs));
-      }
-      if (find_change(name)) continue;
-      add_change(name, rule, nullptr, {});
-      result_.changes.back().is_undecided = is_undecided;
+    const bool is_changed = find_evidence(new_, rule) == measured && finder_.is_changed(rule);
+    const bool is_undecided =
+        find_evidence(new_, rule) == undecided && result_.count_binaries() == 2 && has_equal_probe;
+    if (!is_changed && !is_undecided) return;
+    if (is_changed && result_.count_binaries() != 1) {
+      // A replay ignores surplus heartbeats, so some rules show only in a run of the side that has
+      // them.
+      const std::vector<TestRunPtr> runs =
+          make_probe_runs({.dialect = new_.dialect, .only = new_probe}, kNewProbeSuffix);
+      finder_.attribute_runs(runs, runner_.compare_batch(runs));
     }
-  }
-
-  RecordPair execute(const TestRun& run, std::uint64_t seed, std::size_t last_event,
-                     ClusterCache& cache) const {
-    check_interrupt();
-    const Execution execution{seed, has_binaries(), last_event, options_.interrupt};
-    const auto execute_side = [&](const Side& side) {
-      if (side.binary) return run.execute(*side.binary, execution, cache);
-      // A replay has already compared the binary with the model.
-      if (!run.is_timed() && (old_.binary || new_.binary)) return Record();
-      return run.execute_model(side.dialect, execution);
-    };
-    return {execute_side(old_), execute_side(new_)};
-  }
-
-  std::vector<RunComparison> execute_runs(std::span<const TestRunPtr> runs) {
-    const std::vector<std::vector<std::size_t>> tasks = group_by_cluster(runs);
-    const sim::Workers workers{
-        .threads = options_.threads, .ranks = context_.communicator, .is_pinned = true};
-    std::vector<TaskOutput> outputs = sim::run_batch(
-        workers, tasks.size(), [&](std::size_t i) { return execute_task(runs, tasks[i]); });
-    std::vector<RunComparison> results(runs.size());
-    for (std::size_t i = 0; i < outputs.size(); ++i) {
-      TaskOutput& output = outputs[i];
-      if (!output.error.empty()) throw InputError(output.error);
-      if (output.is_interrupted) throw os::Interrupted();
-      for (std::size_t j = 0; j < tasks[i].size(); ++j) {
-        results[tasks[i][j]] = std::move(output.runs[j]);
-      }
-    }
-    return results;
-  }
-
-  TaskOutput execute_task(std::span<const TestRunPtr> runs, const std::vector<std::size_t>& task) {
-    TaskOutput output;
-    ClusterCache cache;
-    for (const std::size_t i : task) {
-      const TestRunPtr& run = runs[i];
-      try {
-        output.runs.push_back(execute(*run, options_.seed, SIZE_MAX, cache).compare());
-      } catch (const os::Interrupted&) {
-        output.is_interrupted = true;
-        break;
-      } catch (const InputError& error) {
-        output.error = fmt::format("{}: {}", run->name, error.what());
-        break;
-      }
-      const std::lock_guard guard(progress_mutex_);
-      context_.on_progress(fmt::format("run {}: {}", ++started_runs_, run->name));
-    }
-    return output;
-  }
-
-  void compare_runs(std::span<const TestRunPtr> runs) {
-    while (!runs.empty() && !should_stop()) {
-      const std::size_t size =
-          std::min(runs.size(), options_.stops_early ? kEarlyStopBatch : kMaxBatch);
-      attribute_runs(runs.first(size), execute_runs(runs.first(size)));
-      runs = runs.subspan(size);
-    }
-  }
-
-  // Assigns each run to the changes that it shows. The shortest run becomes the example.
-  void attribute_runs(std::span<const TestRunPtr> runs, const std::vector<RunComparison>& results) {
-    std::vector<std::size_t> order(runs.size());
-    std::iota(order.begin(), order.end(), std::size_t{0});
-    std::ranges::stable_sort(order, {}, [&](std::size_t i) {
-      return results[i].mismatches.empty() ? 0 : results[i].mismatches.front().event;
-    });
-    os::run_pinned_workers(1, [&](unsigned) {
-      ClusterCache cache;
-      for (const std::size_t i : order) {
-        if (!should_stop()) attribute_run(runs[i], results[i], cache);
-      }
-    });
-  }
-
-  // Whatever follows a run's first difference is taken for its consequence, except a crash. A field
-  // that differs from the start is ignored, because it would hide all others.
-  void attribute_run(const TestRunPtr& run, const RunComparison& result, ClusterCache& cache) {
-    ++result_.runs[run->name.substr(0, run->name.find('/'))];
-    result_.events += result.events;
-    if (!result.lost.empty()) result_.lost[run->name] = result.lost;
-    std::map<std::uint64_t, Repetition> repetitions;
-    std::set<std::string> initial_subjects;
-    bool is_explained = false, is_unstable = false;
-    for (const Mismatch& mismatch : result.mismatches) {
-      const std::string subject = mismatch.subject();
-      if (mismatch.event == 0 && !initial_subjects.empty()) initial_subjects.insert(subject);
-      if (subject != "crash" && (is_explained || initial_subjects.contains(subject))) continue;
-      if (mismatch.field == kImpossibleField &&
-          old_.binary.has_value() != new_.binary.has_value()) {
-        result_.lost[run->name] = old_.binary ? mismatch.old_value : mismatch.new_value;
-        continue;
-      }
-      const std::optional<Rule> rule = find_cause(*run, mismatch);
-      const std::string name = rule ? std::string(rule_name(*rule)) : select_name(mismatch);
-      if (!find_change(name)) {
-        if (!is_repeatable(*run, mismatch, repetitions, cache)) {
-          is_unstable = true;
-          if (mismatch.ends_run) result_.lost[run->name] = "its end depends on the seed";
-          continue;
-        }
-        add_change(name, rule, run, mismatch);
-      }
-      Change& change = *find_change(name);
-      // A rule that only the probes have shown so far gets its first example.
-      if (examples_.emplace(name, run).second) {
-        change.run = run->name;
-        change.mismatch = mismatch;
-      }
-      ++change.runs;
-      if (mismatch.event == 0) initial_subjects.insert(subject);
-      is_explained = mismatch.event > 0;
-    }
-    if (is_unstable) ++result_.unstable_runs;
-  }
-
-  // After a wait, the event that caused a mismatch is unknown.
-  std::string select_name(const Mismatch& mismatch) const {
-    for (const Change& change : result_.changes) {
-      if (mismatch.event_kind != "timed" || change.runs == 0) continue;
-      if (change.mismatch.subject() == mismatch.subject()) return change.name;
-    }
-    return mismatch.name();
-  }
-
-  // Returns a changed rule that makes the model differ at the same event.
-  std::optional<Rule> find_cause(const TestRun& run, const Mismatch& mismatch) const {
-    if (changed_rules_.empty() || mismatch.subject() == "crash") return std::nullopt;
-    for (const Rule rule : changed_rules_) {
-      const std::string probe = make_probe_name(rule);
-      const bool is_probe = run.name == probe || run.name == probe + kNewProbeSuffix;
-      if (is_probe && mismatch.event > 0 && (mismatch.ends_run || !old_.binary)) return rule;
-    }
-    const Execution execution{.seed = options_.seed, .last_event = mismatch.event};
-    const protocol::Dialect dialect = *protocol::find_dialect(run.dialect);
-    const Record original = run.execute_model(dialect.name, execution);
-    std::optional<Rule> earlier;
-    for (const Rule rule : changed_rules_) {
-      const Record other =
-          run.execute_model(dialect.with(rule, !dialect.has(rule)).name, execution);
-      for (const Mismatch& each : compare_records(original, other).mismatches) {
-        if (each.event == mismatch.event) return rule;
-        // The model does not show all that a binary does, and its timers have other lengths.
-        if (!earlier && each.event > 0 && (each.ends_run || run.is_timed())) earlier = rule;
-      }
-    }
-    return earlier;
-  }
-
-  struct Repetition {
-    std::size_t last_event = 0;
-    std::vector<Mismatch> mismatches;
-  };
-
-  bool is_repeatable(const TestRun& run, const Mismatch& mismatch,
-                     std::map<std::uint64_t, Repetition>& repetitions, ClusterCache& cache) const {
-    if (!has_binaries() && !run.is_timed()) return true;  // the model determines every value
-    context_.on_progress("repeating " + run.name);
-    const std::uint64_t count = has_failed()     ? kSeedsAfterFailure
-                                : run.is_timed() ? kTimedSeeds
-                                                 : kReplaySeeds;
-    for (std::uint64_t i = 1; i < count; ++i) {
-      if (!repetitions.contains(i) || repetitions[i].last_event < mismatch.event) {
-        // A replay may try the seeds that follow its own.
-        const RecordPair records = execute(run, options_.seed + 100 * i, mismatch.event, cache);
-        repetitions[i] = {mismatch.event, records.compare().mismatches};
-      }
-      const auto is_same = [&](const Mismatch& other) {
-        return other.event == mismatch.event && other.node == mismatch.node &&
-               other.field == mismatch.field && other.old_value == mismatch.old_value;
-      };
-      if (std::ranges::none_of(repetitions[i].mismatches, is_same)) return false;
-    }
-    return true;
-  }
-
-  Change* find_change(const std::string& name) {
-    const auto found = std::ranges::find(result_.changes, name, &Change::name);
-    return found == result_.changes.end() ? nullptr : &*found;
-  }
-
-  void add_change(const std::string& name, std::optional<Rule> rule, const TestRunPtr& run,
-                  const Mismatch& mismatch) {
-    result_.changes.push_back(
-        {.name = name,
-         .rule = rule,
-         .new_has_rule = rule && !protocol::find_dialect(old_.dialect)->has(*rule),
-         .is_accepted = options_.accepted.contains(name),
-         .run = run ? run->name : "",
-         .mismatch = mismatch});
-    if (run) examples_[name] = run;
-  }
-
-  void describe_changes() {
-    std::ranges::stable_sort(result_.changes, {}, [](const Change& change) {
-      return std::tuple(change.is_accepted, change.mismatch.subject() != "crash", change.runs == 0,
-                        !change.rule);
-    });
-    ClusterCache cache;
-    for (std::size_t i = 0; i < result_.changes.size(); ++i) {
-      Change& change = result_.changes[i];
-      if (change.runs == 0) continue;
-      context_.on_progress("shrinking " + change.run);
-      const bool shrinks = i < std::size(kShrinkBudgets) && !change.is_accepted;
-      const TestRunPtr run = describe_change(change, shrinks ? kShrinkBudgets[i] : 0, cache);
-      if (i > 0 || !options_.on_stop || !new_.binary) continue;
-      const std::size_t event = std::max<std::size_t>(change.mismatch.event, 1);
-      run->execute(*new_.binary,
-                   {options_.seed, has_binaries(), event, options_.interrupt,
-                    std::bind_front(options_.on_stop, event)},
-                   cache);
-    }
-  }
-
-  TestRunPtr describe_change(Change& change, std::size_t budget, ClusterCache& cache) const {
-    TestRunPtr run = examples_.at(change.name);
-    const Mismatch original = change.mismatch;
-    std::optional<RecordPair> records;  // of the last candidate that was accepted
-    const auto shows_change = [&](const TestRun& candidate) {
-      if (budget == 0) return false;
-      if (old_.binary || new_.binary) --budget;
-      RecordPair found = execute(candidate, options_.seed, SIZE_MAX, cache);
-      for (const Mismatch& each : found.compare().mismatches) {
-        if (each.name() != original.name() || each.field != original.field) continue;
-        change.mismatch = each;
-        records = std::move(found);
-        return true;
-      }
-      return false;
-    };
-    const TestRunPtr shrunk = budget > 0 ? run->shrink(original.event, shows_change) : nullptr;
-    if (records) run = shrunk;
-    if (!records) records = execute(*run, options_.seed, original.event, cache);
-    const auto& [old_record, new_record] = *records;
-    const Mismatch& mismatch = change.mismatch;
-    const std::vector<RecordedEvent>& events =
-        (old_record.events.size() > new_record.events.size() ? old_record : new_record).events;
-    for (std::size_t i = 0; i < std::min(mismatch.event, events.size()); ++i) {
-      change.events[i + 1] = events[i].text;
-    }
-    for (const std::size_t idle : run->list_idle_events()) {
-      if (idle != mismatch.event) change.events.erase(idle);
-    }
-    change.cluster = describe_cluster(run->scenario());
-    if (const auto& binary = new_.binary ? new_.binary : old_.binary) {
-      change.functions = list_server_functions(mismatch, *binary);
-    }
-    change.old_log = list_own_log_lines(mismatch, old_record, new_record);
-    change.new_log = list_own_log_lines(mismatch, new_record, old_record);
-    change.trace = run->format_trace();
-    return run;
+    if (!finder_.find_change(name)) finder_.add_change(name, rule).is_undecided = is_undecided;
   }
 
   const CompareOptions& options_;
   const AnalysisContext& context_;
   Comparison result_;
-  Side &old_, &new_;  // in `result_`
-  std::string dialect_;
-  std::vector<Rule> changed_rules_;             // measured or assumed
-  std::map<std::string, TestRunPtr> examples_;  // by the name of the change
-  std::mutex progress_mutex_;                   // guards the callback and `started_runs_`
-  std::size_t started_runs_ = 0;
+  Side& old_ = result_.old_side;
+  Side& new_ = result_.new_side;
+  SuiteOptions suite_;
+  SideRunner runner_;
+  ChangeFinder finder_;
 };
 
 }  // namespace
@@ -475,7 +237,12 @@ std::size_t Comparison::count_runs() const {
   return count;
 }
 
+bool Comparison::has_failed() const {
+  return std::ranges::count(changes, false, &Change::is_accepted) > 0;
+}
+
 Comparison compare_sides(const CompareOptions& options, const AnalysisContext& context) {
+  SIM_ASSERT(!options.old_side.is_recorded() || !options.new_side.is_recorded());
   if (options.walks.value_or(0) > 0 && !options.only.empty() && !options.only.starts_with("walk")) {
     throw InputError("--walks has no effect with --only " + quote_input(options.only));
   }

@@ -1,5 +1,6 @@
-// Compares the behaviour of two server binaries or dialects of the model. The result does not
-// depend on the number of threads or MPI ranks. See docs/reference/compare.md.
+// Compares the behaviour of two sides. A side is a server binary, a dialect of the model, or
+// recordings of real servers. The result does not depend on the number of threads or MPI ranks.
+// See docs/reference/compare.md.
 #pragma once
 
 #include <atomic>
@@ -16,11 +17,15 @@
 
 namespace slotlab::compare {
 
+// A side without a binary or recordings is the model.
 struct Side {
   std::optional<cluster::ServerBinary> binary = {};
-  std::string dialect = {};  // of the model; empty: as measured on the other side
-  std::optional<replay::MeasuredDialect> measured =
-      {};  // set by the comparison, unless it is not needed
+  std::vector<Transcript> recordings = {};  // their steps replace the suite
+  std::string dialect = {};  // of the model; empty: that of the binary or the recorded server
+  std::optional<replay::MeasuredDialect> measured = {};  // set by the comparison, if it is needed
+
+  bool is_recorded() const { return !recordings.empty(); }
+  bool is_model() const { return !binary && !is_recorded(); }
 };
 
 struct CompareOptions {
@@ -62,17 +67,24 @@ struct Comparison {
   std::vector<Change> changes = {};              // crashes first, accepted ones last
   std::map<std::string, std::size_t> runs = {};  // that were executed, by group
   std::size_t events = 0;
-  // Why a run was not compared to its end, by its name. More than 10 % of these are inconclusive.
+  std::size_t replies_and_views = 0;  // that timed runs have compared
+  // Why a run was not compared to its end, by its name. The result is inconclusive with more than
+  // 10 % of these, or with any of a recording.
   std::map<std::string, std::string> lost = {};
   std::size_t unstable_runs = 0;  // with a mismatch that depends on the servers' random numbers
   bool is_interrupted = false;
   bool stopped_early = false;
 
   std::size_t count_runs() const;
+  int count_binaries() const { return (old_side.binary ? 1 : 0) + (new_side.binary ? 1 : 0); }
+  bool has_recordings() const { return old_side.is_recorded() || new_side.is_recorded(); }
+  bool has_failed() const;  // a change is not accepted
 };
 
-// REQUIRES: a side has either a binary, or a valid dialect, or neither if the other has a binary.
-// ERRORS: throws InputError if a binary cannot be simulated, or `options.only` selects no run.
+// REQUIRES: at most one side is recorded. A model has a valid dialect, or none if the other side
+// is not a model.
+// ERRORS: throws InputError if a binary cannot be simulated, a recorded server has no dialect, or
+// `options.only` selects no run.
 Comparison compare_sides(const CompareOptions& options, const AnalysisContext& context = {});
 
 }  // namespace slotlab::compare

@@ -197,14 +197,20 @@ std::string Mismatch::name() const {
   return is_requested ? what : event_kind + "/" + what;
 }
 
+const std::vector<RecordedEvent>& select_longer_events(const Record& old_record,
+                                                       const Record& new_record) {
+  return (old_record.events.size() > new_record.events.size() ? old_record : new_record).events;
+}
+
 RunComparison compare_records(const Record& old_record, const Record& new_record) {
   const auto find_end = [](const Record& record) {
     return record.end ? record.end->event : SIZE_MAX;
   };
   const std::size_t limit = std::min(find_end(old_record), find_end(new_record));
-  const std::vector<RecordedEvent>& events =
-      (old_record.events.size() > new_record.events.size() ? old_record : new_record).events;
-  RunComparison result{.events = std::min(events.size(), limit)};
+  const std::vector<RecordedEvent>& events = select_longer_events(old_record, new_record);
+  RunComparison result{
+      .events = std::min(events.size(), limit),
+      .replies_and_views = std::min(old_record.replies_and_views, new_record.replies_and_views)};
   compare_observations(old_record, new_record, limit, result.mismatches);
   if (old_record.end && new_record.end && is_same_end(*old_record.end, *new_record.end)) {
     const Observation& end = *old_record.end;

@@ -30,10 +30,14 @@ struct RunComparison {
   std::vector<Mismatch> mismatches = {};  // the first of each field, by ascending event
   std::string lost = {};                  // why both sides ended early, or ""
   std::size_t events = 0;                 // that were compared
-  auto members() { return std::tie(mismatches, lost, events); }
+  std::size_t replies_and_views = 0;      // see Record
+  auto members() { return std::tie(mismatches, lost, events, replies_and_views); }
 };
 
 RunComparison compare_records(const Record& old_record, const Record& new_record);
+// Returns the events of the record that has more of them.
+const std::vector<RecordedEvent>& select_longer_events(const Record& old_record,
+                                                       const Record& new_record);
 
 // Returns the server functions that the model cites for such an event and field, as `binary` names
 // them. The first is the most likely cause.

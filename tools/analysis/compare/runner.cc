@@ -1,10 +1,8 @@
 #include "tools/analysis/compare/runner.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <map>
-#include <set>
+#include <optional>
 
 #include "models/protocol/key_slot.h"
 #include "sim/base/input_error.h"
@@ -43,15 +41,12 @@ class TranscriptRunner {
     }
   }
 
-  RunOutput run(const StepListener& on_step) {
+  void run(const StepListener& on_step) {
     for (const Step& step : transcript_.steps) {
-      output_.steps.push_back(std::visit(
-          [this](const auto& action) -> Json { return this->execute(action); }, step.action));
-      if ((on_step && !on_step(output_, names_)) || output_.wait_error) return output_;
+      const Json value = std::visit(
+          [this](const auto& action) -> Json { return this->execute(action); }, step.action);
+      if (!on_step({value, has_timed_out_}, names_) || has_timed_out_) return;
     }
-    execute(WaitStep{});  // waits for convergence
-    if (!output_.wait_error) output_.final_views = collect_views(transcript_.cluster.node_names());
-    return output_;
   }
 
  private:
@@ -75,9 +70,8 @@ class TranscriptRunner {
 
   Json execute(const WaitStep& step) {
     const sim::Duration limit = sim::seconds(step.timeout_s);
-    const std::string elapsed = fmt::format("{} s of virtual time", step.timeout_s);
     if (step.condition.kind == Condition::Kind::converged) {
-      if (!cluster_.wait_until_stable(limit)) output_.wait_error = "not converged after " + elapsed;
+      has_timed_out_ = !cluster_.wait_until_stable(limit);
     } else if (cluster_.advance(limit, [&] { return is_satisfied(step.condition); })) {
       cluster_.advance(kPollLatency);
       // The recorder numbered the jobs that it saw while polling.
@@ -85,7 +79,7 @@ class TranscriptRunner {
         require_model().query_jobs(step.condition.node);
       }
     } else {
-      output_.wait_error = "timed out after " + elapsed;
+      has_timed_out_ = true;
     }
     return nullptr;
   }
@@ -189,10 +183,7 @@ class TranscriptRunner {
 
   MigrationSteps& require_model() {
     if (migration_) return *migration_;
-    throw InputError(
-        fmt::format("{}: atomic slot migration steps cannot run on a binary; compare with the "
-                    "recorded replies instead",
-                    transcript_.file));
+    throw InputError("the steps of an atomic slot migration cannot run on a binary");
   }
 
   const Transcript& transcript_;
@@ -201,7 +192,7 @@ class TranscriptRunner {
   std::map<std::string, std::uint32_t> connections_;  // by their names in the transcript
   std::map<std::string, cluster::CallId> deferred_;   // by name
   std::optional<MigrationSteps> migration_;           // set if the cluster consists of model nodes
-  RunOutput output_;
+  bool has_timed_out_ = false;
 };
 
 struct RecordedResult {
@@ -216,49 +207,6 @@ struct RecordedResult {
     return nullptr;
   }
 };
-
-// Compares two values, ignoring the order of object keys.
-bool is_same_json(const Json& a, const Json& b) { return nlohmann::json(a) == nlohmann::json(b); }
-
-Json get_member(const Json& object, const std::string& key) {
-  return object.is_object() && object.contains(key) ? object[key] : Json(nullptr);
-}
-
-std::set<std::string> collect_keys(const Json& a, const Json& b) {
-  std::set<std::string> keys;
-  for (const Json* object : {&a, &b}) {
-    if (!object->is_object()) continue;
-    for (const auto& [key, value] : object->items()) keys.insert(key);
-  }
-  return keys;
-}
-
-// Reports each differing field separately, because whole views are too long to compare by eye.
-void compare_views(const Json& expected, const Json& got, Difference difference,
-                   std::vector<Difference>& out) {
-  for (const std::string& node : collect_keys(expected, got)) {
-    const Json expected_view = get_member(expected, node), actual_view = get_member(got, node);
-    for (const std::string& field : collect_keys(expected_view, actual_view)) {
-      difference.where = node + "." + field;
-      difference.expected = get_member(expected_view, field);
-      difference.got = get_member(actual_view, field);
-      if (!is_same_json(difference.expected, difference.got)) out.push_back(difference);
-    }
-  }
-}
-
-void compare_step(const Step& step, Difference difference, const Json& expected, const Json& got,
-                  std::vector<Difference>& out) {
-  if (is_same_json(expected, got)) return;
-  if (std::holds_alternative<ViewStep>(step.action)) {
-    compare_views(expected, got, std::move(difference), out);
-    return;
-  }
-  difference.where = "reply";
-  difference.expected = expected;
-  difference.got = got;
-  out.push_back(std::move(difference));
-}
 
 // Removes integers other than 0 and -1, because times and retry counts vary between runs.
 Json strip_numbers(Json reply) {
@@ -327,51 +275,15 @@ std::unique_ptr<cluster::ProcessCluster> start_servers(
   return servers;
 }
 
-RunOutput run_steps(const Transcript& transcript, cluster::Cluster& cluster,
-                    const StepListener& on_step) {
-  return TranscriptRunner(transcript, cluster).run(on_step);
+void run_steps(const Transcript& transcript, cluster::Cluster& cluster,
+               const StepListener& on_step) {
+  TranscriptRunner(transcript, cluster).run(on_step);
 }
 
-RunOutput get_recorded_output(const Transcript& transcript) {
-  RunOutput output;
+void read_recorded_steps(const Transcript& transcript, const StepListener& on_step) {
   for (const Step& step : transcript.steps) {
-    output.steps.push_back(std::visit(RecordedResult{}, step.action));
+    if (!on_step({.value = std::visit(RecordedResult{}, step.action)}, NameMap())) return;
   }
-  output.final_views = transcript.final_views;
-  return output;
-}
-
-std::vector<Difference> find_differences(const Transcript& transcript, const RunOutput& expected,
-                                         const RunOutput& got) {
-  std::vector<Difference> out;
-  const auto make_difference = [&](std::size_t i) {
-    return Difference{.step = i + 1,
-                      .line = transcript.steps[i].line,
-                      .where = {},
-                      .script = transcript.steps[i].script,
-                      .expected = nullptr,
-                      .got = nullptr};
-  };
-  const std::size_t common_steps = std::min(expected.steps.size(), got.steps.size());
-  for (std::size_t i = 0; i < common_steps; ++i) {
-    compare_step(transcript.steps[i], make_difference(i), expected.steps[i], got.steps[i], out);
-  }
-  // Compare only whether a wait timed out: the message depends on the backend.
-  if (expected.wait_error.has_value() != got.wait_error.has_value()) {
-    const bool at_end = got.steps.size() == transcript.steps.size() && got.final_views.is_null();
-    const std::size_t last = common_steps == 0 ? 0 : common_steps - 1;
-    const bool in_wait =
-        common_steps > 0 && std::holds_alternative<WaitStep>(transcript.steps[last].action);
-    Difference difference = at_end && !in_wait ? Difference{} : make_difference(last);
-    difference.where = "wait";
-    difference.expected = expected.wait_error.value_or("condition met");
-    difference.got = got.wait_error.value_or("condition met");
-    out.push_back(std::move(difference));
-  }
-  if (!expected.final_views.is_null() && !got.final_views.is_null()) {
-    compare_views(expected.final_views, got.final_views, Difference{}, out);
-  }
-  return out;
 }
 
 }  // namespace slotlab::compare

@@ -1,12 +1,9 @@
-// Runs a transcript's steps on any backend, and compares the results with the transcript or with
-// another run. Comparison is exact, after each reply is reduced according to its RecordMode.
+// Runs the steps of a transcript on any backend, and gives their results in the form that the
+// transcript has recorded.
 #pragma once
 
-#include <cstddef>
 #include <functional>
 #include <memory>
-#include <optional>
-#include <string>
 #include <vector>
 
 #include "tools/analysis/compare/name_map.h"
@@ -15,11 +12,9 @@
 
 namespace slotlab::compare {
 
-// The results of running a transcript.
-struct RunOutput {
-  std::vector<Json> steps;                // per executed step: its reply, views or keys, else null
-  Json final_views;                       // null if the run ended early
-  std::optional<std::string> wait_error;  // set if the run ended because a wait timed out
+struct StepResult {
+  Json value = nullptr;        // the reply, views or keys; null for other steps
+  bool has_timed_out = false;  // the condition of a wait was not met
 };
 
 // Returns the watched slots and the slots referenced by the transcript's commands, keys and waits.
@@ -34,26 +29,14 @@ std::unique_ptr<cluster::ProcessCluster> start_servers(
     const Transcript& transcript, const cluster::ServerBinary& binary,
     const sim::process::SimulationOptions& simulation);
 
-// Receives the output so far after each step. Returning false ends the run.
-using StepListener = std::function<bool(const RunOutput&, const NameMap&)>;
+// Receives the result of each step. Returning false ends the run.
+using StepListener = std::function<bool(const StepResult&, const NameMap&)>;
 
 // REQUIRES: `cluster` was started from `transcript.cluster`.
 // ERRORS: throws InputError if the backend cannot execute a step.
-RunOutput run_steps(const Transcript& transcript, cluster::Cluster& cluster,
-                    const StepListener& on_step = {});
-// Returns the results recorded in the transcript.
-RunOutput get_recorded_output(const Transcript& transcript);
-
-struct Difference {
-  std::size_t step = 0;  // 1-based; 0 for the final views
-  std::size_t line = 0;  // the step's line in the file; 0 for the final views
-  std::string where;     // "reply", "B.currentEpoch", "wait"
-  Json script;           // the step as written, without reply or views
-  Json expected, got;    // null if the value is missing
-};
-
-// Returns the differences in step order.
-std::vector<Difference> find_differences(const Transcript& transcript, const RunOutput& expected,
-                                         const RunOutput& got);
+void run_steps(const Transcript& transcript, cluster::Cluster& cluster,
+               const StepListener& on_step);
+// Like run_steps(), but with the results that the transcript has recorded.
+void read_recorded_steps(const Transcript& transcript, const StepListener& on_step);
 
 }  // namespace slotlab::compare

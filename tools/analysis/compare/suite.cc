@@ -11,6 +11,7 @@
 
 #include "models/protocol/server_text.h"
 #include "models/scenario/build.h"
+#include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/analysis/compare/json.h"
 
@@ -73,6 +74,13 @@ bool suits_dialect(const std::string& generated_for, const protocol::Dialect& di
          release == (dialect.descends_from(valkey_8_0) ? valkey_9 : redis_8);
 }
 
+std::string find_recorded_dialect(const Transcript& transcript, const std::string& server) {
+  if (const auto dialect = protocol::find_dialect(make_dialect_name(server))) return dialect->name;
+  throw InputError(fmt::format("{}: no dialect matches server {}; add --against with one of: {}",
+                               transcript.file, quote_input(server),
+                               fmt::join(protocol::dialect_names(), ", ")));
+}
+
 }  // namespace
 
 std::vector<std::vector<std::size_t>> group_by_cluster(std::span<const TestRunPtr> runs) {
@@ -90,10 +98,14 @@ bool SuiteOptions::selects(const std::string& name) const {
   return only.empty() || name == only || name.starts_with(only + "/");
 }
 
+std::string make_probe_name(protocol::Rule rule) {
+  return fmt::format("probe/{}", rule_name(rule));
+}
+
 std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options, const std::string& suffix) {
   std::vector<TestRunPtr> runs;
   for (const replay::Probe& probe : replay::list_probes()) {
-    const std::string name = fmt::format("probe/{}{}", rule_name(probe.rule), suffix);
+    const std::string name = make_probe_name(probe.rule) + suffix;
     if (!options.selects(name)) continue;
     insert_by_cluster(runs, std::make_shared<ReplayedRun>(
                                 name, options.dialect, replay::load_script_cluster(probe.scenario),
@@ -150,6 +162,25 @@ std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options) {
   if (!options.only.empty() && !options.only.starts_with("transcript")) return runs;
   for (const char* text : list_builtin_transcripts()) {
     add("transcript", parse_transcript(text, "built-in transcript"));
+  }
+  return runs;
+}
+
+std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
+                                           const std::vector<Transcript>& transcripts) {
+  std::vector<TestRunPtr> runs;
+  for (Transcript transcript : transcripts) {
+    // The final views were recorded after convergence.
+    transcript.steps.push_back({.action = WaitStep{.condition = {}, .text = "converged"}});
+    transcript.steps.push_back(
+        {.action = ViewStep{transcript.cluster.node_names(), transcript.final_views}});
+    for (const std::string& server : transcript.servers) {
+      const std::string name = make_dialect_name(server) + "/" + transcript.file;
+      if (!options.selects(name)) continue;
+      const std::string dialect =
+          options.dialect.empty() ? find_recorded_dialect(transcript, server) : options.dialect;
+      runs.push_back(make_timed_run(name, dialect, transcript));
+    }
   }
   return runs;
 }

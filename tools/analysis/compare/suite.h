@@ -28,6 +28,9 @@ struct SuiteOptions {
 // In the following lists, such runs are adjacent.
 std::vector<std::vector<std::size_t>> group_by_cluster(std::span<const TestRunPtr> runs);
 
+// Returns "probe/bump-on-import".
+std::string make_probe_name(protocol::Rule rule);
+inline constexpr const char* kNewProbeSuffix = "/new";  // a probe in the dialect of the new side
 // Returns one run for each probe. A `suffix` distinguishes those of another dialect.
 std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options,
                                         const std::string& suffix = {});
@@ -35,6 +38,11 @@ std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options,
 std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options);
 // Returns the groups "timed" and "transcript".
 std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options);
+// Returns a run "SERVER/FILE" for each server of each transcript, such as "redis-7.0.15/meet.json".
+// Without `options.dialect`, a run has the dialect of its server.
+// ERRORS: throws InputError if that is unknown.
+std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
+                                           const std::vector<Transcript>& transcripts);
 // Returns the seeds of the walks. `others` are the replayed runs of the suite.
 std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
                                         const std::vector<TestRunPtr>& others);

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/assert.h"
 #include "tools/analysis/compare/suite_tables.h"
 #include "tools/analysis/compare/transcript.h"
 #include "tools/analysis/replay/event_script.h"
@@ -32,7 +33,8 @@ struct Record {
   std::vector<replay::Observation> observations = {}, logs = {};  // by ascending event
   // Why the run could not continue: a crash, a timeout, or a value that the model does not predict.
   std::optional<replay::Observation> end = {};
-  std::string expected = {};  // the value with which it would have continued
+  std::string expected = {};          // the value with which it would have continued
+  std::size_t replies_and_views = 0;  // of a timed run: one per command, and per inspected node
 };
 
 // Keeps the latest cluster of each binary, so that runs share the cost of starting it. Only
@@ -52,6 +54,7 @@ struct ClusterCache {
 struct Execution {
   std::uint64_t seed = 1;
   bool observes = false;  // also record what only another binary can be compared with
+  bool is_exact = false;  // record all that a transcript has, such as the types of replies
   std::size_t last_event = SIZE_MAX;
   const std::atomic<bool>* interrupt = nullptr;
   // If set, it is called before `last_event`, and the servers wait until it returns.
@@ -75,6 +78,10 @@ class TestRun {
   virtual Record execute(const cluster::ServerBinary& binary, const Execution& execution,
                          ClusterCache& cache) const = 0;
   virtual Record execute_model(const std::string& model, const Execution& execution) const = 0;
+  // Returns what the real servers did. REQUIRES: the run is one of make_recorded_runs().
+  virtual Record read_recording(const Execution&) const {
+    SIM_ASSERT(false, name + " has no recording");
+  }
 
   // Returns a run from which events were removed, and that satisfies `accept`, or null if there is
   // none. `event` is the last one that matters.

@@ -1,4 +1,4 @@
-// Runs in virtual time, which are transcripts without their recorded results.
+// Runs in virtual time, which execute the steps of a transcript.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -42,6 +42,17 @@ std::string format_json_reply(const Json& reply) {
   return "[" + text + "]";
 }
 
+// Unlike the two above, this keeps the types. Only the order of an object's keys is lost.
+std::string format_exact_json(const Json& value) {
+  const nlohmann::json sorted(value);
+  return format_json_line(Json(sorted));
+}
+
+bool is_unknown_command_error(const Json& reply) {
+  const Json text = reply.is_object() ? reply.value("value", Json()) : Json();
+  return text.is_string() && text.get<std::string>().starts_with("ERR unknown command");
+}
+
 struct StepDescriber {
   RecordedEvent operator()(const CommandStep& step) const {
     return {fmt::format("client -> {}: {}", step.node, protocol::format_quoted(step.args)),
@@ -80,16 +91,17 @@ struct StepDescriber {
 // Turns the output of a transcript's steps into a record.
 class StepRecorder {
  public:
-  // `servers` is null for the model.
+  // `servers` is null for the model and for a recording.
   StepRecorder(const Transcript& transcript, const Execution& execution,
                cluster::ProcessCluster* servers, Record& record)
       : transcript_(transcript), execution_(execution), servers_(servers), record_(record) {}
 
-  void run(cluster::Cluster& cluster) {
+  // `source` calls its argument with the result of each step.
+  void run(const std::function<void(const StepListener&)>& source) {
     read_servers(nullptr);
     if (record_.end || !start_step()) return;
-    run_steps(transcript_, cluster, [&](const RunOutput& output, const NameMap& names) {
-      record_step(output, names);
+    source([&](const StepResult& result, const NameMap& names) {
+      record_step(result, names);
       read_servers(&names);
       std::ranges::move(log_.take(), std::back_inserter(record_.observations));
       return !record_.end && start_step();
@@ -100,7 +112,9 @@ class StepRecorder {
   bool start_step() {
     const std::size_t done = record_.events.size();
     if (done >= std::min(execution_.last_event, transcript_.steps.size())) return false;
-    record_.events.push_back(std::visit(StepDescriber(), transcript_.steps[done].action));
+    const Step& step = transcript_.steps[done];
+    RecordedEvent& event = record_.events.emplace_back(std::visit(StepDescriber(), step.action));
+    if (execution_.is_exact && step.line > 0) event.text += fmt::format(" (line {})", step.line);
     if (servers_ == nullptr || !execution_.on_stop || done + 1 != execution_.last_event)
       return true;
     std::vector<replay::DebugTarget> targets;
@@ -113,33 +127,50 @@ class StepRecorder {
     return true;
   }
 
-  void record_step(const RunOutput& output, const NameMap& names) {
+  void record_step(const StepResult& step, const NameMap& names) {
     const std::size_t event = record_.events.size();
     const Step::Action& action = transcript_.steps[event - 1].action;
-    const Json& result = output.steps.back();
-    if (output.wait_error) {
+    const Json& result = step.value;
+    if (step.has_timed_out) {
       const Condition& condition = std::get<WaitStep>(action).condition;
       record_.end = {event, condition.node, "wait", "times out"};
       record_.expected = "succeeds";
     } else if (const auto* command = std::get_if<CommandStep>(&action)) {
       if (!command->deferred_name.empty()) deferred_[command->deferred_name] = command;
+      ++record_.replies_and_views;
       record_reply(*command, result);
+      stop_at_missing_command(*command, result);
     } else if (const auto* deferred = std::get_if<DeferredReplyStep>(&action)) {
       if (deferred_.contains(deferred->name)) record_reply(*deferred_[deferred->name], result);
     } else if (std::holds_alternative<ViewStep>(action)) {
       for (const auto& [node, view] : result.items()) record_view(node, view, names);
+      record_.replies_and_views += result.size();
+    } else if (const auto* stored = std::get_if<StoredKeysStep>(&action);
+               stored != nullptr && execution_.is_exact) {
+      log_.add({event, stored->node, "keys stored", format_exact_json(result)});
     }
   }
 
   void record_reply(const CommandStep& command, const Json& reply) {
     log_.add({record_.events.size(), command.node,
-              "reply to " + replay::format_command_name(command.args), format_json_reply(reply)});
+              "reply to " + replay::format_command_name(command.args),
+              execution_.is_exact ? format_exact_json(reply) : format_json_reply(reply)});
+  }
+
+  // That the model lacks a recorded command is no difference, but nothing later can be compared.
+  void stop_at_missing_command(const CommandStep& command, const Json& reply) {
+    if (!execution_.is_exact || servers_ != nullptr) return;
+    if (!is_unknown_command_error(reply) || is_unknown_command_error(command.reply)) return;
+    record_.end = {record_.events.size(), "", kImpossibleField,
+                   "the model does not implement " + to_upper(command.args.front())};
+    record_.expected = "continues";
   }
 
   void record_view(const std::string& node, const Json& view, const NameMap& names) {
     replay::Fields fields;
     for (const auto& [key, value] : view.items()) {
-      fields[kViewFields.contains(key) ? kViewFields.at(key) : key] = format_json_value(value);
+      fields[kViewFields.contains(key) ? kViewFields.at(key) : key] =
+          execution_.is_exact ? format_exact_json(value) : format_json_value(value);
     }
     log_.update(record_.events.size(), node, "view", std::move(fields));
     if (servers_ == nullptr || !execution_.observes || !view.contains("role")) return;
@@ -156,7 +187,7 @@ class StepRecorder {
     };
     // A recorded transcript has its own reads, and a further one could delete an expired key.
     std::vector<std::string> keys;
-    if (transcript_.server.empty()) keys = {"{b}1", "{b}2"};
+    if (transcript_.servers.empty()) keys = {"{b}1", "{b}2"};
     log_.update(record_.events.size(), node, "replies",
                 replay::inspect_server({.query = query, .name_of = name_of, .keys = keys}));
   }
@@ -212,17 +243,34 @@ class TimedRun final : public TestRun {
       }
       entry.cluster->restore(*entry.start);
       if (is_debugged) entry.cluster->simulation().set_hang_cpu_time(sim::seconds(3600));
-      StepRecorder(transcript_, execution, entry.cluster.get(), record).run(*entry.cluster);
+      StepRecorder(transcript_, execution, entry.cluster.get(), record)
+          .run([&](const StepListener& on_step) {
+            run_steps(transcript_, *entry.cluster, on_step);
+          });
     });
   }
 
   Record execute_model(const std::string& model, const Execution& execution) const override {
-    return record_run([&](Record& record) {
+    const auto run = [&](Record& record) {
       cluster::SimulatedCluster nodes(
           transcript_.cluster,
           {.dialect = model, .seed = execution.seed, .slots = find_referenced_slots(transcript_)});
-      StepRecorder(transcript_, execution, nullptr, record).run(nodes);
+      StepRecorder(transcript_, execution, nullptr, record).run([&](const StepListener& on_step) {
+        run_steps(transcript_, nodes, on_step);
+      });
+    };
+    if (!execution.is_exact) return record_run(run);
+    Record record;
+    run(record);  // a transcript that the model rejects is bad input
+    return record;
+  }
+
+  Record read_recording(const Execution& execution) const override {
+    Record record;
+    StepRecorder(transcript_, execution, nullptr, record).run([&](const StepListener& on_step) {
+      read_recorded_steps(transcript_, on_step);
     });
+    return record;
   }
 
   TestRunPtr shrink(std::size_t event,
@@ -281,7 +329,7 @@ CommandStep make_timed_command(const replay::ScriptEvent& event) {
 
 void add_timed_steps(const replay::ScriptEvent& event, Transcript& transcript) {
   const auto add = [&](Step::Action action) {
-    transcript.steps.push_back({.action = std::move(action), .line = 0, .script = nullptr});
+    transcript.steps.push_back({.action = std::move(action)});
   };
   const std::string& word = event[0];
   const std::vector<std::string> rest(event.begin() + 1, event.end());

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <limits>
 #include <set>
 
@@ -23,6 +24,15 @@ using scenario::Value;
 std::string parse_string(const Value& value) {
   if (!value.is_scalar()) value.expected("a string");
   return value.tree().text;
+}
+
+// Parses one server, or a list of them.
+std::vector<std::string> parse_servers(const Value& value) {
+  if (value.is_scalar()) return {parse_string(value)};
+  std::vector<std::string> servers;
+  for (const Value& server : value.list("a server")) servers.push_back(parse_string(server));
+  if (servers.empty()) value.expected("at least one server");
+  return servers;
 }
 
 void parse_config(const Value& value, Transcript& transcript) {
@@ -319,7 +329,6 @@ bool parse_migration_step(const Transcript& transcript, const Value& value, cons
 Step parse_step(const Transcript& transcript, const Value& value) {
   Step step;
   step.line = value.at().line;
-  step.script = tree_to_json(value.tree());
   const MapReader map = value.open_map();
   if (map.find("cmd")) {
     step.action = parse_command(transcript, value);
@@ -330,7 +339,6 @@ Step parse_step(const Transcript& transcript, const Value& value) {
   } else if (!parse_migration_step(transcript, value, map, step)) {
     step.action = parse_fault(transcript, value);
   }
-  for (const char* result_key : {"reply", "saw", "found"}) step.script.erase(result_key);
   return step;
 }
 
@@ -418,7 +426,7 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
   transcript.file = transcript.cluster.file = file;
   transcript.json = tree_to_json(tree);
   transcript.name = map.require("name").text();
-  transcript.server = parse_string(map.require("server"));
+  transcript.servers = parse_servers(map.require("server"));
   transcript.cluster.servers.node_timeout_ms = 1000;  // the defaults during recording
   transcript.cluster.servers.replica_validity_factor = 0;
   if (const auto config = map.find("config")) parse_config(*config, transcript);
@@ -442,6 +450,31 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
 
 Transcript load_transcript(const std::string& path) {
   return parse_transcript(scenario::read_file(path), path);
+}
+
+std::vector<std::string> find_transcript_files(const std::vector<std::string>& paths) {
+  namespace fs = std::filesystem;
+  std::vector<std::string> files;
+  for (const std::string& path : paths) {
+    std::error_code error;
+    if (!fs::is_directory(path, error)) {
+      if (!fs::exists(path, error))
+        throw InputError(fmt::format("{}: no such file or directory", path));
+      files.push_back(path);
+      continue;
+    }
+    std::vector<std::string> found;
+    for (const auto& entry : fs::recursive_directory_iterator(path, error)) {
+      if (entry.path().extension() == ".json") found.push_back(entry.path().string());
+    }
+    if (error) throw InputError(fmt::format("{}: {}", path, error.message()));
+    if (found.empty()) {
+      throw InputError(fmt::format("{}: directory contains no transcripts (*.json)", path));
+    }
+    std::sort(found.begin(), found.end());
+    files.insert(files.end(), found.begin(), found.end());
+  }
+  return files;
 }
 
 sim::Fault parse_recorded_fault(const std::string& keyword) {

@@ -106,14 +106,13 @@ struct Step {
   using Action = std::variant<CommandStep, WaitStep, ViewStep, sim::Fault, HandoffStep,
                               DeferredReplyStep, HoldStep, StoredKeysStep, SleepStep>;
   Action action;
-  std::size_t line = 0;
-  Json script;  // the step as written, without its reply or views
+  std::size_t line = 0;  // 0 if it is not a step of a file
 };
 
 struct Transcript {
   std::string file;
   std::string name;
-  std::string server;                           // "redis 7.0.15"
+  std::vector<std::string> servers;             // that gave these results, such as "redis 7.0.15"
   std::vector<scenario::ServerOption> options;  // the settings as written, for server binaries
   scenario::Scenario cluster;                   // initial nodes and parsed settings
   std::vector<protocol::Slot> watched_slots;
@@ -130,6 +129,9 @@ std::optional<Condition> parse_condition(const std::string& text);
 Transcript parse_transcript(std::string_view text, const std::string& file);
 // ERRORS: throws InputError if the file is unreadable or invalid.
 Transcript load_transcript(const std::string& path);
+// Expands each directory in `paths` to the *.json files below it, sorted by path.
+// ERRORS: throws InputError for a missing path or a directory without transcripts.
+std::vector<std::string> find_transcript_files(const std::vector<std::string>& paths);
 
 // Returns the dialect name of a server, with its patch release: "redis 7.2.11" is "redis-7.2.11".
 // The result may be unknown to protocol::find_dialect().

@@ -1,23 +1,21 @@
-// `slotlab compare`: compares two server binaries or dialects, or the model with transcripts. The
-// comparisons are in tools/analysis/compare/.
+// `slotlab compare`: compares two sides, each a server binary, a dialect of the model or recorded
+// transcripts. The comparison is in tools/analysis/compare/.
 #include "tools/analysis/compare/compare.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <optional>
 
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
-#include "sim/base/quantities.h"
 #include "tools/analysis/check/target.h"
-#include "tools/analysis/compare/conform.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/compare_report.h"
-#include "tools/cli/report/conformance_report.h"
 #include "tools/cli/report/json_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
@@ -29,60 +27,35 @@ namespace {
 constexpr const char* kMeasuredModel = "model";
 
 struct CompareArguments {
-  std::vector<std::string> paths;  // the new side, or transcript files and directories
+  std::vector<std::string> paths;  // the new side; only transcripts may have several
   std::optional<std::string> against;
   std::vector<std::string> accepted;
   std::string only;
   std::optional<std::size_t> walks;
-  std::optional<std::string> server, dialect;  // for transcripts
   std::optional<std::string> junit;
   std::uint64_t seed = 1;
   unsigned threads = 1;
   bool fails_fast = false, debugs = false, json = false;
 };
 
-ExitStatus compare_transcripts(const CompareArguments& args) {
-  for (const std::string& path : args.paths) {
-    std::error_code error;
-    const std::filesystem::file_status status = std::filesystem::status(path, error);
-    const bool is_program =
-        is_regular_file(status) && !path.ends_with(".json") &&
-        (status.permissions() & std::filesystem::perms::owner_exec) != std::filesystem::perms::none;
-    if (is_program || (!exists(status) && protocol::find_dialect(path))) {
-      throw InputError(
-          fmt::format("compare: {} is not a transcript; add --against OLD", quote_input(path)));
-    }
+compare::Side load_recordings(const std::vector<std::string>& paths) {
+  compare::Side side;
+  for (const std::string& file : compare::find_transcript_files(paths)) {
+    side.recordings.push_back(compare::load_transcript(file));
   }
-  std::optional<cluster::ServerBinary> server;
-  if (args.server) server = cluster::validate_server(*args.server, &Interrupt::flag());
-  std::optional<ProgressLine> progress(!args.json);
-  std::size_t completed = 0;
-  const compare::ConformOptions options{.paths = args.paths,
-                                        .dialect = args.dialect,
-                                        .server = server,
-                                        .seed = args.seed,
-                                        .jobs = args.threads,
-                                        .interrupt = &Interrupt::flag()};
-  const compare::ConformReport report =
-      compare::conform(options, [&](const compare::Outcome& outcome) {
-        ++completed;
-        if (args.json) return;
-        progress->show_text(
-            fmt::format("{}: {}", format_count(completed, "transcript"), outcome.file));
-        if (outcome.verdict != compare::Verdict::passed) {
-          write_out(format_transcript_outcome(outcome));
-        }
-      });
-  progress.reset();
-  write_out(args.json ? format_json(conformance_to_json(report))
-                      : format_conformance_totals(report));
-  return to_exit_status(report.status());
+  return side;
+}
+
+bool names_transcripts(const std::string& path) {
+  std::error_code error;
+  return path.ends_with(".json") || std::filesystem::is_directory(path, error);
 }
 
 // A name such as "redis-7.2" is a dialect, even if a file has it too.
 compare::Side load_side(const std::string& name) {
   if (name == kMeasuredModel) return {};
   if (protocol::find_dialect(name)) return {.dialect = name};
+  if (names_transcripts(name)) return load_recordings({name});
   const std::size_t dash = name.find('-');
   const bool has_version = dash != name.npos && name.find_first_of("0123456789") == dash + 1;
   std::error_code error;
@@ -92,20 +65,58 @@ compare::Side load_side(const std::string& name) {
   return {.binary = cluster::identify_server(name)};
 }
 
-CompareInvocation describe_invocation(const CompareArguments& args) {
-  std::string command = fmt::format("slotlab compare {} --against {}", shell_quote(args.paths[0]),
-                                    shell_quote(*args.against));
-  if (args.seed != 1) command += fmt::format(" --seed {}", args.seed);
-  return {args.paths[0], *args.against, command, args.accepted};
+bool names_binary_or_dialect(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  const fs::file_status status = fs::status(path, error);
+  if (!exists(status)) return protocol::find_dialect(path).has_value();
+  return !names_transcripts(path) &&
+         (status.permissions() & fs::perms::owner_exec) != fs::perms::none;
 }
 
-ExitStatus compare_two_sides(const CompareArguments& args) {
-  if (args.paths.size() != 1) {
+// Only transcripts may be several, or lack --against.
+compare::Side load_new_side(const CompareArguments& args) {
+  if (args.against && args.paths.size() == 1) return load_side(args.paths[0]);
+  const auto other = std::ranges::find_if(args.paths, names_binary_or_dialect);
+  if (other == args.paths.end()) return load_recordings(args.paths);
+  if (args.against)
     throw InputError("compare: expected one server binary or dialect before --against");
+  throw InputError(
+      fmt::format("compare: {} is not a transcript; add --against OLD", quote_input(*other)));
+}
+
+CompareInvocation describe_invocation(const CompareArguments& args) {
+  std::string command = "slotlab compare";
+  for (const std::string& path : args.paths) command += " " + shell_quote(path);
+  if (args.against) command += " --against " + shell_quote(*args.against);
+  if (args.seed != 1) command += fmt::format(" --seed {}", args.seed);
+  const std::string new_name = args.paths[0] + (args.paths.size() > 1 ? " and others" : "");
+  return {new_name, args.against.value_or(kMeasuredModel), command, args.accepted};
+}
+
+void validate_sides(const compare::CompareOptions& options) {
+  const compare::Side &old_side = options.old_side, &new_side = options.new_side;
+  const bool lacks_dialect = old_side.dialect.empty() || new_side.dialect.empty();
+  if (old_side.is_model() && new_side.is_model() && lacks_dialect) {
+    throw InputError(
+        "compare: 'model' has the rules of the other side, which must be a binary or transcripts");
   }
+  if (old_side.is_recorded() && new_side.is_recorded()) {
+    throw InputError("compare: only one side can be transcripts");
+  }
+  if (options.walks && (old_side.is_recorded() || new_side.is_recorded())) {
+    throw InputError("--walks: transcripts have only their recorded runs; omit the option");
+  }
+}
+
+ExitStatus run_compare(const CompareArguments& args) {
+  if (args.paths.empty()) {
+    throw InputError("compare: expected NEW --against OLD, or a transcript file or directory");
+  }
+  const Interrupt interrupt;
   if (args.junit) require_writable("--junit", *args.junit);
-  compare::CompareOptions options{.old_side = load_side(*args.against),
-                                  .new_side = load_side(args.paths[0]),
+  compare::CompareOptions options{.old_side = load_side(args.against.value_or(kMeasuredModel)),
+                                  .new_side = load_new_side(args),
                                   .accepted = {args.accepted.begin(), args.accepted.end()},
                                   .only = args.only,
                                   .walks = args.walks,
@@ -113,10 +124,7 @@ ExitStatus compare_two_sides(const CompareArguments& args) {
                                   .stops_early = args.fails_fast,
                                   .threads = args.threads,
                                   .interrupt = &Interrupt::flag()};
-  const bool has_model = *args.against == kMeasuredModel || args.paths[0] == kMeasuredModel;
-  if (has_model && !options.old_side.binary && !options.new_side.binary) {
-    throw InputError("compare: 'model' has the rules of the other side, which must be a binary");
-  }
+  validate_sides(options);
   if (args.debugs && !options.new_side.binary) {
     throw InputError("--debug: the new side must be a binary");
   }
@@ -132,48 +140,36 @@ ExitStatus compare_two_sides(const CompareArguments& args) {
   return to_exit_status(result.status);
 }
 
-ExitStatus run_compare(const CompareArguments& args) {
-  if (args.paths.empty()) {
-    throw InputError("compare: expected NEW --against OLD, or a transcript file or directory");
-  }
-  const Interrupt interrupt;
-  return args.against ? compare_two_sides(args) : compare_transcripts(args);
-}
-
 void declare_compare_options(CLI::App& command, CompareArguments& args) {
   command.add_option("NEW", args.paths,
-                     "The changed server binary, or a dialect of the model. Without --against: "
-                     "transcript files or directories to run on the model");
-  CLI::Option* const against =
-      command
-          .add_option("--against", args.against,
-                      "The binary before the change, a dialect, or 'model' for the model with the "
-                      "measured rules of NEW")
-          ->type_name("OLD");
-  const std::vector<CLI::Option*> needing_sides = {
-      command
-          .add_option("--accept", args.accepted,
-                      "Allow an intended difference, by the name in the report; may be repeated")
-          ->type_name("NAME")
-          ->delimiter(',')
-          ->allow_extra_args(false),
-      command.add_flag("--fail-fast", args.fails_fast, "Stop at the first difference"),
-      command
-          .add_option("--only", args.only,
-                      "Execute one run, or one group: probe, directed, generated, timed, "
-                      "transcript or walk")
-          ->type_name("RUN"),
-      command.add_flag("--debug", args.debugs,
-                       "Pause NEW before the first difference, and print the commands that attach "
-                       "gdb"),
-      command
-          .add_option("--walks", args.walks,
-                      "Number of random walks (default: the 2 of 20 that cover most)")
-          ->type_name("N")
-          ->transform(count_validator(0, 1'000'000)),
-      command.add_option("--junit", args.junit, "Write the results to FILE as JUnit XML")
-          ->type_name("FILE")};
-  for (CLI::Option* const option : needing_sides) option->needs(against);
+                     "The changed server binary, a dialect of the model, or transcript files and "
+                     "directories");
+  command
+      .add_option("--against", args.against,
+                  "The binary before the change, a dialect, transcripts, or 'model' for the model "
+                  "with the rules of NEW (the default for transcripts)")
+      ->type_name("OLD");
+  command
+      .add_option("--accept", args.accepted,
+                  "Allow an intended difference, by the name in the report; may be repeated")
+      ->type_name("NAME")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  command.add_flag("--fail-fast", args.fails_fast, "Stop at the first difference");
+  command
+      .add_option("--only", args.only,
+                  "Execute one run, or one group: probe, directed, generated, timed, transcript, "
+                  "walk, or a recorded server")
+      ->type_name("RUN");
+  command.add_flag("--debug", args.debugs,
+                   "Pause NEW before the first difference, and print the commands that attach gdb");
+  command
+      .add_option("--walks", args.walks,
+                  "Number of random walks (default: the 2 of 20 that cover most)")
+      ->type_name("N")
+      ->transform(count_validator(0, 1'000'000));
+  command.add_option("--junit", args.junit, "Write the results to FILE as JUnit XML")
+      ->type_name("FILE");
   command
       .add_option("--seed", args.seed,
                   "Seed of the first walk, and of latencies and timers (default: 1)")
@@ -183,17 +179,7 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
   add_threads(command, args.threads);
   command.get_option("--threads")
       ->description("Runs to execute in parallel, 1 to 64 (default: one per CPU)")
-      ->group(against->get_group());
-  command
-      .add_option("--server", args.server,
-                  "Compare the model with this binary's replies instead of the recorded ones")
-      ->type_name("PATH");
-  add_dialect(command, args.dialect);
-  command.get_option("--dialect")
-      ->description("Server version to model (default: from the transcript)");
-  for (const char* const flag : {"--server", "--dialect"}) {
-    command.get_option(flag)->group("Transcripts")->excludes(against);
-  }
+      ->group(command.get_option("--against")->get_group());
 }
 
 }  // namespace

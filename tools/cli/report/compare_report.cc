@@ -44,6 +44,8 @@ std::vector<std::string> list_rule_switches(const MeasuredDialect& dialect, Pred
 }
 
 std::string describe_side(const compare::Side& side) {
+  if (side.is_recorded()) return format_count(side.recordings.size(), "transcript");
+  if (!side.binary && side.dialect.empty()) return "the model of each recorded server";
   if (!side.binary) {
     const std::string note = protocol::describe_approximation(side.dialect);
     return "the model of " + side.dialect + (note.empty() ? "" : " (" + note + ")");
@@ -99,7 +101,7 @@ std::string summarize_change(const Change& change) {
 }
 
 std::string format_compare_command(const CompareInvocation& invocation, const Change& change) {
-  return fmt::format("{} --only {}", invocation.command, shell_quote(change.run));
+  return fmt::format("{} --only {}", invocation.command, printable(shell_quote(change.run)));
 }
 
 std::string format_change(const Change& change, const CompareInvocation& invocation, bool shows_run,
@@ -162,10 +164,13 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   }
   std::vector<std::string> groups;
   for (const auto& [group, count] : result.runs) {
-    groups.push_back(fmt::format("{} {}", format_number(count), group));
+    groups.push_back(fmt::format("{} {}", format_number(count), printable(group)));
   }
+  const std::string compared = result.has_recordings()
+                                   ? format_number(result.replies_and_views) + " replies and views"
+                                   : format_count(result.events, "event");
   text += wrap_text("Compared:   ",
-                    fmt::format("{} in {} ({}){}", format_count(result.events, "event"),
+                    fmt::format("{} in {} ({}){}", compared,
                                 format_count(result.count_runs(), "run"), fmt::join(groups, ", "),
                                 result.stopped_early ? "; stopped at the first difference" : ""));
   if (result.unstable_runs > 0) {
@@ -176,9 +181,11 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   if (result.lost.empty()) return text;
   std::vector<std::string> names;
   for (const auto& entry : result.lost) names.push_back(entry.first);
+  const char* const tolerance =
+      result.has_recordings() ? "" : " on both sides, which is tolerated up to 10 %";
   text += wrap_text("Incomplete: ",
-                    fmt::format("{} ended early on both sides, which is tolerated up to 10 %: {}",
-                                format_count(names.size(), "run"), fmt::join(names, ", ")));
+                    printable(fmt::format("{} ended early{}: {}", format_count(names.size(), "run"),
+                                          tolerance, fmt::join(names, ", "))));
   // The reasons matter only if they decide the result.
   names.resize(result.status == Status::inconclusive ? std::min(names.size(), kMaxListedLostRuns)
                                                      : 0);
@@ -263,6 +270,7 @@ Json comparison_to_json(const Comparison& result, const CompareInvocation& invoc
                             {"events", result.events},
                             {"unstable_runs", result.unstable_runs},
                             {"interrupted", result.is_interrupted}}};
+  if (result.has_recordings()) report.details["replies_and_views"] = result.replies_and_views;
   for (const auto& [run, reason] : result.lost) report.unchecked.push_back(run + ": " + reason);
   Json json = report_to_json(report);
   for (const Change& change : result.changes) {

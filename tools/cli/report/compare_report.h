@@ -1,4 +1,4 @@
-// Formats the results of `slotlab compare NEW --against OLD`, and the measured dialect of a binary.
+// Formats the results of `slotlab compare`, and the measured dialect of a binary.
 #pragma once
 
 #include <string>

@@ -1,108 +1,125 @@
-// Tests that the conformance check detects differences and reports their locations.
+// Tests that a comparison with a recording detects differences and reports their locations.
 #include <algorithm>
 
 #include <gtest/gtest.h>
 
 #include "models/protocol/key_slot.h"
 #include "tests/tools/analysis/compare/small_transcript.h"
-#include "tools/analysis/compare/conform.h"
+#include "tools/analysis/compare/compare.h"
 #include "tools/analysis/compare/json.h"
+#include "tools/analysis/compare/runner.h"
 #include "tools/analysis/compare/view_json.h"
 
 namespace slotlab::compare {
 namespace compare_test {
 
-Outcome check_text(const std::string& text) {
-  return check_transcript(parse_transcript(text, "small.json"), ConformOptions{});
+// The recording is the old side.
+Comparison check_text(const std::string& text, const std::string& dialect = {}) {
+  return compare_sides({.old_side = {.recordings = {parse_transcript(text, "small.json")}},
+                        .new_side = {.dialect = dialect}});
 }
 
-TEST(Conform, PassesMatchingTranscript) {
-  const Outcome outcome = check_text(small_transcript());
-  EXPECT_EQ(outcome.verdict, Verdict::passed);
-  EXPECT_EQ(outcome.dialect, "redis-7.0");
-  EXPECT_EQ(outcome.compared, 5u);  // two replies, one view, two final views
+// Returns the only difference, or an empty one after a test failure.
+Change find_difference(const std::string& text, const std::string& dialect = {}) {
+  const Comparison result = check_text(text, dialect);
+  EXPECT_EQ(result.status, Status::failed);
+  EXPECT_EQ(result.changes.size(), 1u);
+  return result.changes.empty() ? Change{.name = {}} : result.changes.front();
 }
 
-TEST(Conform, DetectsReplyMismatch) {
-  const Outcome outcome =
-      check_text(edit_small_transcript("\"value\": \"OK\"", "\"value\": \"KO\""));
-  EXPECT_EQ(outcome.verdict, Verdict::differs);
-  ASSERT_EQ(outcome.differences.size(), 1u);
-  EXPECT_EQ(outcome.differences[0].line, 12u);
-  EXPECT_EQ(outcome.differences[0].expected["value"], "KO");
-  EXPECT_EQ(outcome.differences[0].got["value"], "OK");
+TEST(Recording, PassesMatchingTranscript) {
+  const Comparison result = check_text(small_transcript());
+  EXPECT_EQ(result.status, Status::passed);
+  EXPECT_EQ(result.replies_and_views, 5u);  // two replies, one view, two final views
 }
 
-TEST(Conform, ReportsViewMismatchPerField) {
-  const Outcome outcome =
-      check_text(edit_small_transcript("\"currentEpoch\": 2", "\"currentEpoch\": 3"));
-  ASSERT_EQ(outcome.differences.size(), 1u);
-  EXPECT_EQ(outcome.differences[0].step, 3u);
-  EXPECT_EQ(outcome.differences[0].where, "B.currentEpoch");
-  EXPECT_EQ(outcome.differences[0].expected, 3);
-  EXPECT_EQ(outcome.differences[0].got, 2);
+TEST(Recording, RunsInTheDialectOfEachServer) {
+  const std::string server = "\"redis 7.0.15\"";
+  std::string text = edit_small_transcript(server, "[\"redis 7.0.15\", \"redis 3.0.7\"]");
+  EXPECT_EQ(check_text(text).count_runs(), 2u);
+  const std::string command = "\"SETSLOT\", \"100\", \"IMPORTING\", \"@A\"]";
+  text.replace(text.find(command), command.size(), "\"SETSLOT\", \"100\", \"IMPORTING\", \"x\"]");
+  EXPECT_EQ(find_difference(text).runs, 2u);
+  EXPECT_THROW(check_text(edit_small_transcript(server, "[]")), InputError);
+  EXPECT_THROW(check_text(edit_small_transcript(server, "\"redis x\"")), InputError);
 }
 
-TEST(Conform, DetectsMissingAndExtraFields) {
-  const Outcome missing = check_text(edit_small_transcript("\"state\": \"ok\", ", ""));
-  ASSERT_EQ(missing.differences.size(), 1u);
-  EXPECT_TRUE(missing.differences[0].expected.is_null());
-  const Outcome extra =
-      check_text(edit_small_transcript("\"keys\"", "\"unassigned\": \"7\", \"keys\""));
-  ASSERT_EQ(extra.differences.size(), 1u);
-  EXPECT_TRUE(extra.differences[0].got.is_null());
+TEST(Recording, DetectsReplyMismatch) {
+  Change change = find_difference(edit_small_transcript("\"value\": \"OK\"", "\"value\": \"KO\""));
+  EXPECT_TRUE(change.events[1].ends_with("(line 12)"));
+  EXPECT_EQ(change.mismatch.old_value, R"({"type": "status", "value": "KO"})");
+  EXPECT_EQ(change.mismatch.new_value, R"({"type": "status", "value": "OK"})");
 }
 
-TEST(Conform, DetectsFinalViewMismatch) {
+TEST(Recording, DetectsTypeOfReply) {
+  EXPECT_EQ(find_difference(edit_small_transcript("\"status\"", "\"bulk\"")).mismatch.event, 1u);
+}
+
+TEST(Recording, ReportsViewMismatchPerField) {
+  const Mismatch mismatch =
+      find_difference(edit_small_transcript("\"currentEpoch\": 2", "\"currentEpoch\": 3")).mismatch;
+  EXPECT_EQ(mismatch.event, 3u);
+  EXPECT_EQ(mismatch.node, "B");
+  EXPECT_EQ(mismatch.field, "current epoch");
+  EXPECT_EQ(mismatch.old_value, "3");
+  EXPECT_EQ(mismatch.new_value, "2");
+}
+
+TEST(Recording, DetectsMissingAndExtraFields) {
+  const std::string missing = edit_small_transcript("\"failed\": {}, ", "");
+  EXPECT_EQ(find_difference(missing).mismatch.old_value, "none");
+  const std::string extra = edit_small_transcript("\"keys\"", "\"unassigned\": \"7\", \"keys\"");
+  EXPECT_EQ(find_difference(extra).mismatch.new_value, "none");
+}
+
+TEST(Recording, DetectsStoredKeys) {
+  const std::string text = edit_small_transcript(
+      "{\"wait\": \"converged\"}", R"({"stored": "A", "keys": ["k"], "found": ["k"]})");
+  EXPECT_EQ(find_difference(text).mismatch.field, "keys stored");
+}
+
+TEST(Recording, DetectsFinalViewMismatch) {
   std::string text = small_transcript();
   text.replace(text.rfind("{\"100\": \"A\"}"), 12, "{}");
-  const Outcome outcome = check_text(text);
-  ASSERT_EQ(outcome.differences.size(), 1u);
-  EXPECT_EQ(outcome.differences[0].step, 0u);
-  EXPECT_EQ(outcome.differences[0].where, "B.importing");
+  const Mismatch mismatch = find_difference(text).mismatch;
+  EXPECT_EQ(mismatch.event, 6u);  // four steps, a wait for convergence, the final views
+  EXPECT_EQ(mismatch.node, "B");
+  EXPECT_EQ(mismatch.field, "state of slots: importing from");
 }
 
-TEST(Conform, DetectsWaitTimeout) {
-  const Outcome outcome = check_text(edit_small_transcript(
-      "{\"wait\": \"converged\"}", "{\"wait\": \"A is down\", \"timeout_s\": 5}"));
-  ASSERT_EQ(outcome.differences.size(), 1u);
-  EXPECT_EQ(outcome.differences[0].step, 4u);
-  EXPECT_EQ(outcome.differences[0].where, "wait");
-  EXPECT_EQ(outcome.differences[0].got, "timed out after 5 s of virtual time");
+TEST(Recording, DetectsWaitTimeout) {
+  const std::string text = edit_small_transcript("{\"wait\": \"converged\"}",
+                                                 "{\"wait\": \"A is down\", \"timeout_s\": 5}");
+  const Mismatch mismatch = find_difference(text).mismatch;
+  EXPECT_EQ(mismatch.event, 4u);
+  EXPECT_EQ(mismatch.field, "wait");
+  EXPECT_EQ(mismatch.new_value, "times out");
 }
 
-TEST(Conform, UsesRequestedDialect) {
-  ConformOptions options;
-  options.dialect = "redis-3.0";
-  const Transcript transcript = parse_transcript(
+TEST(Recording, UsesRequestedDialect) {
+  const std::string text =
       edit_small_transcript("[\"CLUSTER\", \"SETSLOT\", \"100\", \"IMPORTING\", \"@A\"]",
-                            "[\"CLUSTER\", \"ADDSLOTSRANGE\", \"0\"]"),
-      "small.json");
-  const Outcome outcome = check_transcript(transcript, options);
-  ASSERT_FALSE(outcome.differences.empty());
-  EXPECT_EQ(outcome.differences[0].got["value"],
-            "ERR Wrong CLUSTER subcommand or number of arguments");
-  options.dialect = "redis-9.9";
-  EXPECT_THROW(check_transcript(transcript, options), InputError);
+                            "[\"CLUSTER\", \"ADDSLOTSRANGE\", \"0\"]");
+  EXPECT_EQ(find_difference(text, "redis-3.0").mismatch.new_value,
+            R"({"type": "error", "value": "ERR Wrong CLUSTER subcommand or number of arguments"})");
 }
 
-TEST(Conform, ReportsUnimplementedCommands) {
+TEST(Recording, ReportsUnimplementedCommands) {
   const std::string known_to_the_server = edit_small_transcript(
       "[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
       "[\"FROBNICATE\", \"k\"], \"reply\": {\"type\": \"status\", \"value\": \"OK\"}");
-  const Outcome outcome = check_text(known_to_the_server);
-  EXPECT_EQ(outcome.verdict, Verdict::not_run);
-  EXPECT_EQ(outcome.unknown_commands, std::vector<std::string>{"FROBNICATE"});
-  EXPECT_EQ(ConformReport{{outcome}}.status(), Status::inconclusive);
+  const Comparison result = check_text(known_to_the_server);
+  EXPECT_EQ(result.status, Status::inconclusive);
+  EXPECT_EQ(result.lost.at("redis-7.0.15/small.json"), "the model does not implement FROBNICATE");
   // An earlier difference is still reported.
   std::string both = known_to_the_server;
   both.replace(both.find("\"OK\""), 4, "\"KO\"");
-  EXPECT_EQ(check_text(both).verdict, Verdict::differs);
+  EXPECT_EQ(check_text(both).status, Status::failed);
   // If the server also rejects the command as unknown, the replies are compared as usual.
   const std::string unknown_to_the_server = edit_small_transcript(
       "[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
       "[\"FROBNICATE\"], \"reply\": {\"type\": \"error\", \"value\": \"ERR unknown command\"}");
-  EXPECT_NE(check_text(unknown_to_the_server).verdict, Verdict::not_run);
+  EXPECT_TRUE(check_text(unknown_to_the_server).lost.empty());
 }
 
 TEST(ReferencedSlots, IncludeWatchedSlotsArgumentsAndKeys) {

@@ -25,7 +25,7 @@ std::string get_edit_error(std::string_view from, std::string_view to) {
 TEST(TranscriptParser, ParsesAllSections) {
   const Transcript t = parse_transcript(small_transcript(), "t.json");
   EXPECT_EQ(t.name, "small");
-  EXPECT_EQ(t.server, "redis 7.0.15");
+  EXPECT_EQ(t.servers, std::vector<std::string>{"redis 7.0.15"});
   EXPECT_FALSE(t.cluster.servers.persist_keys);
   EXPECT_EQ(t.watched_slots, std::vector<protocol::Slot>{100});
   ASSERT_EQ(t.cluster.nodes.size(), 2u);
@@ -37,8 +37,6 @@ TEST(TranscriptParser, ParsesAllSections) {
   EXPECT_EQ(command.args.back(), "@A");
   EXPECT_EQ(command.reply["value"], "OK");
   EXPECT_EQ(t.steps[0].line, 12u);
-  EXPECT_EQ(t.steps[0].script.dump(),
-            R"({"at":"B","cmd":["CLUSTER","SETSLOT","100","IMPORTING","@A"]})");
   EXPECT_EQ(std::get<ViewStep>(t.steps[2].action).nodes, std::vector<std::string>{"B"});
   EXPECT_EQ(std::get<WaitStep>(t.steps[3].action).timeout_s, 40u);
   EXPECT_EQ(t.final_views["A"]["configEpoch"], 1);

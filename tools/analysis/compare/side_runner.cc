@@ -1,0 +1,82 @@
+#include "tools/analysis/compare/side_runner.h"
+
+#include <fmt/format.h>
+
+#include <tuple>
+
+#include "sim/os/clock.h"
+#include "sim/parallel/batch.h"
+#include "tools/analysis/compare/suite.h"
+
+namespace slotlab::compare {
+
+struct SideRunner::TaskOutput {
+  std::vector<RunComparison> runs;
+  std::string error;  // a value, so that all ranks stop together
+  bool is_interrupted = false;
+  auto members() { return std::tie(runs, error, is_interrupted); }
+};
+
+void SideRunner::check_interrupt() const {
+  if (options_.interrupt != nullptr && *options_.interrupt) throw os::Interrupted();
+}
+
+RecordPair SideRunner::execute(const TestRun& run, std::uint64_t seed, std::size_t last_event,
+                               ClusterCache& cache) const {
+  check_interrupt();
+  const Execution execution{.seed = seed,
+                            .observes = comparison_.count_binaries() == 2,
+                            .is_exact = comparison_.has_recordings(),
+                            .last_event = last_event,
+                            .interrupt = options_.interrupt};
+  const auto execute_side = [&](const Side& side) {
+    if (side.binary) return run.execute(*side.binary, execution, cache);
+    if (side.is_recorded()) return run.read_recording(execution);
+    // A replay has already compared the binary with the model.
+    if (!run.is_timed() && comparison_.count_binaries() > 0) return Record();
+    return run.execute_model(side.dialect.empty() ? run.dialect : side.dialect, execution);
+  };
+  return {execute_side(comparison_.old_side), execute_side(comparison_.new_side)};
+}
+
+std::vector<RunComparison> SideRunner::compare_batch(std::span<const TestRunPtr> runs) {
+  const std::vector<std::vector<std::size_t>> tasks = group_by_cluster(runs);
+  const sim::Workers workers{
+      .threads = options_.threads, .ranks = context_.communicator, .is_pinned = true};
+  std::vector<TaskOutput> outputs = sim::run_batch(
+      workers, tasks.size(), [&](std::size_t i) { return execute_task(runs, tasks[i]); });
+  std::vector<RunComparison> results(runs.size());
+  for (std::size_t i = 0; i < outputs.size(); ++i) {
+    TaskOutput& output = outputs[i];
+    if (!output.error.empty()) throw InputError(output.error);
+    if (output.is_interrupted) throw os::Interrupted();
+    for (std::size_t j = 0; j < tasks[i].size(); ++j) {
+      results[tasks[i][j]] = std::move(output.runs[j]);
+    }
+  }
+  return results;
+}
+
+// `task` has the indices of runs that share one start of their servers.
+SideRunner::TaskOutput SideRunner::execute_task(std::span<const TestRunPtr> runs,
+                                                const std::vector<std::size_t>& task) {
+  TaskOutput output;
+  ClusterCache cache;
+  for (const std::size_t i : task) {
+    const TestRun& run = *runs[i];
+    try {
+      output.runs.push_back(execute(run, options_.seed, SIZE_MAX, cache).compare());
+    } catch (const os::Interrupted&) {
+      output.is_interrupted = true;
+      break;
+    } catch (const InputError& error) {
+      output.error = fmt::format("{}: {}", run.name, error.what());
+      break;
+    }
+    const std::lock_guard guard(progress_mutex_);
+    context_.on_progress(fmt::format("run {}: {}", ++finished_runs_, run.name));
+  }
+  return output;
+}
+
+}  // namespace slotlab::compare

@@ -17,7 +17,7 @@
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/run_verdicts.h"
 #include "tools/analysis/check/trace_replay.h"
-#include "tools/analysis/fuzz/seed_search.h"
+#include "tools/analysis/fuzz/fuzz.h"
 #include "tools/cli/program.h"
 
 namespace slotlab::cli {
@@ -71,11 +71,13 @@ Verdicts search_verdicts(const std::string& text, SearchKind kind) {
 
 // Runs a random search. Properties for which it finds no violation are inconclusive.
 Verdicts random_search_verdicts(const std::string& text, std::size_t properties) {
-  const CheckTarget target = parse_target("random.yaml", text, std::nullopt, SearchKind::exact);
-  const fuzz::SeedResults results = fuzz::search_seeds(
-      target, {.runs = 20, .max_events = 100, .fail_on = sim::Severity::transient});
+  const fuzz::FuzzResult result =
+      fuzz::fuzz_scenario(parse_target("random.yaml", text, std::nullopt, SearchKind::exact),
+                          {.runs = 20, .max_events = 100, .fail_on = sim::Severity::transient});
   Verdicts verdicts(properties, sim::Verdict::inconclusive);
-  for (const auto& failure : results.failures) verdicts[failure.property] = sim::Verdict::violated;
+  for (const fuzz::Finding& finding : result.findings) {
+    verdicts[*finding.result.selected_property] = sim::Verdict::violated;
+  }
   return verdicts;
 }
 

@@ -202,7 +202,6 @@ def test_documented_exit_statuses(slotlab, tmp_path):
         (("step", trace, "--do", "check"), 0),
         (("check", wrong, "--explain"), 0),
         (("fuzz", wrong), 1),
-        (("fuzz", trace), 0),
         (("check", wrong, "--goal", "unowned"), 0),
         (("show", wrong, "--format", "dot"), 0),
         (("crash-points", wrong, "--orders", "--keep", "1<2<3<4<6"), 0),

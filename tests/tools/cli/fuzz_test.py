@@ -1,5 +1,6 @@
-"""Tests random search, scenario generation, goals and shrinking."""
+"""Tests random search, scenario generation and goals."""
 
+import json
 import os
 import pty
 import re
@@ -15,11 +16,10 @@ from harness import (
     UNREACHABLE_FAULT,
     UNREACHABLE_STEP,
     WRONG_ORDER,
-    save_counterexample,
 )
 
 # For redis-7.0, seed 2 generates two migrations in which one node is both source and target.
-TWO_MIGRATIONS = ("fuzz", "--seed", "2", "--count", "1")
+TWO_MIGRATIONS = ("fuzz", "--dialect", "redis-7.0", "--seed", "2", "--count", "1")
 
 
 @pytest.mark.no_sanitize
@@ -29,16 +29,12 @@ def test_result_is_reproducible_at_any_thread_count(slotlab):
     [finding] = one["findings"]
     again = slotlab.json(*finding["reproduce"].split()[1:], status=1)
     assert (again["status"], again["findings"]) == ("failed", [finding])
-    assert [fault["name"] for fault in one["statistics"]["faults"]] == [
-        "abort of operator",
-        "permanent crash of B between steps 5 and 4",
-    ]
 
 
 @pytest.mark.no_sanitize
 def test_reports_faults_that_were_never_injected(slotlab):
     args = ("fuzz", WRONG_ORDER, "--property", "slot-has-owner", "--events", "1", "--runs", "64")
-    slotlab.expect(3, "never injected, so not tested: permanent crash of B", *args)
+    slotlab.expect(3, "but no run ", *args)
 
 
 # A generated scenario gets its runs twice: without and with a fault.
@@ -63,7 +59,7 @@ def test_used_time_budget_passes(slotlab):
 @pytest.mark.parametrize("file", ([RIGHT_ORDER], []))
 def test_zero_runs_are_inconclusive(slotlab, file):
     args = ("fuzz", *file, "--events", "1M", "--max-time", "1ms", "--threads", "1")
-    slotlab.expect(3, "INCONCLUSIVE: no violation in 0 runs", *args)
+    slotlab.expect(3, "INCONCLUSIVE no violation in 0 runs", *args)
 
 
 def test_interrupt_is_inconclusive(slotlab):
@@ -76,7 +72,7 @@ def test_interrupt_is_inconclusive(slotlab):
         report = process.communicate()[0].decode()
     os.close(reader)
     assert process.returncode == 3
-    assert re.search(r"INCONCLUSIVE: no violation in [1-9].* \(interrupted\)", report), report
+    assert re.search(r"INCONCLUSIVE  no violation in [1-9].* \(interrupted\)", report), report
 
 
 # Covers an idle operator, a liveness property, and faults in a quiescent cluster.
@@ -123,7 +119,7 @@ expect: {slot-has-owner: violated}
     tolerated = slotlab.json(*args)["tolerated"]
     assert tolerated == [{"property": "slot-has-owner", "severity": "transient"}]
     [finding] = slotlab.json(*args, "--fail-on", "transient", status=1)["findings"]
-    assert (finding["severity"], finding["minimal"]) == ("transient", True)
+    assert finding["severity"] == "transient"
 
 
 # A deadlock is a liveness violation without a cycle.
@@ -134,16 +130,19 @@ def test_finds_deadlock(slotlab):
 
 
 @pytest.mark.no_sanitize
-def test_known_finding_is_rediscovered_and_can_be_suppressed(slotlab, tmp_path):
+def test_known_finding_is_rediscovered(slotlab, tmp_path):
     report = slotlab.json(*TWO_MIGRATIONS, "--out", tmp_path, status=1)
     assert {finding["property"] for finding in report["findings"]} == {"no-key-loss"}
     finding = report["findings"][0]
-    assert "epoch kept: already the greatest" in finding["signature"]
-    assert not {"epoch bumped", "slot ~: assigned to the claimant"} & set(finding["signature"])
+    assert "still claims slot 3300 with a higher config epoch" in finding["cause"]
+    assert finding["found_in"] == [{"seed": 2, "operations": "reshard + migration"}]
     assert slotlab.json(*finding["reproduce"].split()[1:], status=1) == report
-    for file in ("scenarios/findings/two-reshards-at-once.yaml", f"{tmp_path}/violation-1.yaml"):
-        known = slotlab.json(*TWO_MIGRATIONS, "--known", file)
-        assert [finding["known"] for finding in known["findings"]] == [file]
+
+
+def test_default_dialect_is_that_of_check(slotlab):
+    generated = slotlab.run("fuzz", "--count", 1, "--runs", 1, "--events", 1, "--json").stdout
+    checked = slotlab.run("check", "--delays", 0, "--max-states", 1, "--json").stdout
+    assert json.loads(generated)["dialect"] == json.loads(checked)["dialect"]
 
 
 @pytest.mark.parametrize("dialect", ("redis-3.0", "redis-8", "valkey-9"))
@@ -158,38 +157,26 @@ def test_generated_counterexamples_replay_from_their_files(slotlab, tmp_path, di
 
 @pytest.mark.no_sanitize
 def test_generated_scenarios_are_reproducible_at_any_thread_count(slotlab):
-    args = ("fuzz", "--count", "12", "--runs", "4", "--events", "100", "--threads")
+    args = ("fuzz", "--dialect", "redis-7.0", "--count", "12", "--runs", "4", "--events", "100", "--threads")
     assert slotlab.json(*args, "1", status=1) == slotlab.json(*args, "3", status=1)
 
 
 def test_invalid_options(slotlab):
     slotlab.expect_error("unknown dialect 'redis-1'", "fuzz", "--dialect", "redis-1")
-    slotlab.expect_error("nowhere", "fuzz", "--known", "nowhere")
     slotlab.expect_error("--trace requires FILE", "fuzz", "--trace", "a.trace")
     slotlab.expect_error("--count", "fuzz", RIGHT_ORDER, "--count", "1")
     slotlab.expect_error("--runs", "fuzz", RIGHT_ORDER, "--runs", "0")
 
 
-def save_passing_trace(slotlab, tmp_path):
-    path = tmp_path / "quiet.trace"
-    slotlab.output("show", RIGHT_ORDER, "--seed", "1", "--trace", path)
-    return path
-
-
 @pytest.mark.no_sanitize
-def test_shrinks_a_trace(slotlab, tmp_path):
-    big = save_counterexample(slotlab, tmp_path)
-    small = tmp_path / "small.trace"
-    [finding] = slotlab.json("fuzz", big, "--trace", small)["findings"]
+def test_counterexample_is_shrunk_and_replays(slotlab, tmp_path):
+    trace = tmp_path / "small.trace"
+    [finding] = slotlab.json("fuzz", WRONG_ORDER, "--trace", trace, status=1)["findings"]
     # Without the fault, the violation would be transient.
     assert finding["severity"] == "permanent"
-    assert finding["shrunk"] == {"faults": 1, "events": 5, "switches": 1}
-    slotlab.output("show", small, status=1)
-    first = small.read_bytes()
-    slotlab.output("fuzz", big, "--trace", small)
-    assert small.read_bytes() == first
-    slotlab.expect_error("violates no property", "fuzz", save_passing_trace(slotlab, tmp_path))
-    slotlab.expect_error("can only be shrunk", "fuzz", big, "--runs", 2)
+    assert len(finding["trace"]) == 5  # steps 1, 2, 3 and 5, and the crash
+    slotlab.output("show", trace, status=1)
+    slotlab.expect_error("is a trace, expected a scenario", "fuzz", trace)
 
 
 @pytest.mark.parametrize(
@@ -240,18 +227,13 @@ def test_out_does_not_overwrite_files(slotlab, tmp_path):
     existing = [tmp_path / "violation-1.yaml", tmp_path / "violation-2.trace"]
     for path in existing:
         path.write_text(UNREACHABLE_STEP)
-    slotlab.expect(1, "violation-3.trace", *TWO_MIGRATIONS, "--known", tmp_path, "--out", tmp_path)
+    slotlab.expect(1, "violation-3.trace", *TWO_MIGRATIONS, "--out", tmp_path)
     assert [path.read_text() for path in existing] == [UNREACHABLE_STEP] * 2
     slotlab.output("show", tmp_path / "violation-3.trace", status=1)
 
 
-def test_shrinking_times_out(slotlab, tmp_path):
-    trace = tmp_path / "run.trace"
-    slotlab.run("show", WRONG_ORDER, "--seed", 32, "--trace", trace)
-    slotlab.expect(3, "shrinking stopped early", "fuzz", trace, "--max-time", "1ms")
-
-
-def test_counterexample_names_its_cause_and_delays(slotlab):
-    output = slotlab.output("fuzz", "scenarios/manual/wrong-order.yaml", status=1)
-    assert "step 5 (SETSLOT NODE on A) runs before step 4" in output.partition("Cause:")[2]
-    assert "Delays:     none needed" in output
+def test_counterexample_has_the_report_of_check(slotlab):
+    fuzzed = slotlab.output("fuzz", WRONG_ORDER, status=1)
+    checked = slotlab.output("check", WRONG_ORDER)
+    assert "step 5 (SETSLOT NODE on A) runs before step 4" in " ".join(fuzzed.split())
+    assert fuzzed.split("\n\n")[0] == checked.split("\n\n")[0]

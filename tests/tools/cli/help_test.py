@@ -113,8 +113,7 @@ def test_examples_run(slotlab, tmp_path):
             for file in (f"nodes-{name}.txt", "nodes.txt"):
                 (directory / file).write_text(connection.call("CLUSTER", "NODES"))
             connection.close()
-        for file in ("run.trace", "big.trace"):
-            slotlab.run("fuzz", "scenarios/manual/wrong-order.yaml", "--trace", directory / file)
+        slotlab.run("fuzz", "scenarios/manual/wrong-order.yaml", "--trace", directory / "run.trace")
         substitutions = {**SUBSTITUTIONS, "10.0.0.1:6379": cluster.nodes["A"]}
         failures = []
         for example in list_examples(slotlab):

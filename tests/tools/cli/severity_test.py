@@ -174,7 +174,8 @@ def test_redirection_loop_is_permanent_unless_it_ends(slotlab, write_file):
 
 
 def test_fuzz_folds_routine_events(slotlab):
-    slotlab.expect(1, "(events ", "fuzz", DEMO / "undone-failover.yaml")
+    output = slotlab.expect(1, "B1 is promoted", "fuzz", DEMO / "undone-failover.yaml")
+    assert "HEARTBEAT" not in output and len(output.splitlines()) < 50
 
 
 # The slot is lost only after MSET, which always overflows the replication link.

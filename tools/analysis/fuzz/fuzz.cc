@@ -3,149 +3,321 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
+#include "models/scenario/write.h"
+#include "sim/base/assert.h"
+#include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
-#include "tools/analysis/check/make_trace.h"
+#include "sim/parallel/batch.h"
+#include "tools/analysis/check/search.h"
 #include "tools/analysis/check/step_coverage.h"
-#include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/check/violation.h"
-#include "tools/analysis/fuzz/make_result.h"
+#include "tools/analysis/fuzz/scenario_generator.h"
 
 namespace slotlab::fuzz {
 namespace {
 
-// `driver` and `seed` identify the original run.
-Finding make_shrunk_finding(const CheckTarget& target, const ShrinkResult& shrunk,
-                            std::size_t property, const std::string& driver,
-                            std::optional<std::uint64_t> seed) {
-  Finding finding = make_finding(target, shrunk.run, property);
-  finding.shrunk = shrunk.summary;
-  finding.trace.settings.emplace_back("shrunk-from",
-                                      seed ? fmt::format("{}, seed {}", driver, *seed) : driver);
+// The runs of a generated scenario continue after a violation, because they may find others.
+constexpr std::size_t kMaxFailuresPerScenario = 4;
+constexpr std::uint64_t kScenariosPerWorker = 32;  // in one batch
+
+// The members() functions list the data that is sent between ranks; see sim/parallel/wire.h.
+
+struct ViolatingRun {
+  std::string property = {};
+  sim::Modality modality = sim::Modality::always;  // a scenario may check a name in several
+  sim::Severity severity = sim::Severity::permanent;
+  sim::Run run = {};       // empty if the violation is tolerated
+  std::uint64_t seed = 0;  // of the generated scenario, or else of the runs
+  bool has_fault = false;  // the generated scenario allows one
+  auto members() {
+    return std::tie(property, modality, severity, run.actions, run.cycle_start, seed, has_fault);
+  }
+};
+
+// The results of one or more searches.
+struct Sample {
+  RunStatistics statistics;
+  std::vector<ViolatingRun> failures, tolerated;
+  std::optional<sim::StopCause> stopped_by;  // set if the budget cancelled any work
+  std::string unchecked;                     // why the runs may have missed a violation
+
+  void add(const Sample& other) {
+    statistics.scenarios += other.statistics.scenarios;
+    statistics.runs += other.statistics.runs;
+    statistics.unsettled_runs += other.statistics.unsettled_runs;
+    statistics.events += other.statistics.events;
+    failures.insert(failures.end(), other.failures.begin(), other.failures.end());
+    for (const ViolatingRun& violation : other.tolerated) {
+      const auto is_same = [&](const ViolatingRun& known) {
+        return known.property == violation.property && known.severity == violation.severity;
+      };
+      if (std::ranges::none_of(tolerated, is_same)) tolerated.push_back(violation);
+    }
+    // An interrupt makes the result inconclusive, so a time limit must not hide it.
+    if (!stopped_by || other.stopped_by == sim::StopCause::interrupt) stopped_by = other.stopped_by;
+    if (unchecked.empty()) unchecked = other.unchecked;
+  }
+  auto members() { return std::tie(statistics, failures, tolerated, stopped_by, unchecked); }
+};
+
+// Executes runs, up to and including the first with a violation of at least options.fail_on.
+CheckResult search_walks(const CheckTarget& target, const RunOptions& options,
+                         const AnalysisContext& context) {
+  BoundedSearch request{.options = {.max_level_work = 0,
+                                    .max_total_work = UINT64_MAX,
+                                    .max_walks = options.runs,
+                                    .max_walk_events = static_cast<std::size_t>(options.max_events),
+                                    .settles_every_walk = true,
+                                    .seed = options.seed,
+                                    .stop_at = options.fail_on,
+                                    .shrinks_counterexamples = false,
+                                    .threads = options.threads,
+                                    .budget = options.budget,
+                                    .communicator = context.communicator,
+                                    .progress = context.on_progress}};
+  if (options.property) request.properties = {*options.property};
+  return search(target, request);
+}
+
+Sample summarize_walks(const CheckResult& walked, const RunOptions& options) {
+  Sample sample;
+  sample.statistics = {.runs = walked.bounded->walks,
+                       .unsettled_runs = walked.walks.unsettled,
+                       .events = walked.walks.events};
+  const std::optional<sim::StopCause> cause = walked.search.stopped_by;
+  if (cause != sim::StopCause::states) sample.stopped_by = cause;  // the levels had no budget
+  for (std::size_t i = 0; i < walked.search.properties.size(); ++i) {
+    const sim::PropertyResult& property = walked.search.properties[i];
+    if (property.modality == sim::Modality::sometimes) continue;
+    if (!walked.gaps[i].empty()) sample.unchecked = walked.gaps[i];
+    if (!property.severity) continue;
+    if (property.severity < options.fail_on) {
+      sample.tolerated.push_back({.property = property.name, .severity = *property.severity});
+    } else if (property.run) {
+      sample.failures.push_back(
+          {property.name, property.modality, *property.severity, *property.run, options.seed});
+    }
+  }
+  if (!walked.unchecked().empty()) sample.unchecked = walked.unchecked();
+  return sample;
+}
+
+// Describes a step, fault or goal of the scenario that the runs do not confirm, or returns "".
+// REQUIRES: at least one run completed.
+std::string describe_untested_part(const CheckTarget& target, const CheckResult& walked,
+                                   const RunOptions& options) {
+  if (!walked.unchecked().empty()) return walked.unchecked();
+  const sim::SearchCoverage& coverage = walked.walks.coverage;
+  const std::string step = describe_unreached_step(*target.scenario, [&](std::size_t i) {
+    return coverage.max_phase[sim::index(target.roles->operators[i])];
+  });
+  if (!step.empty()) return step;
+  for (std::size_t rule = 0; rule < coverage.injected.size(); ++rule) {
+    if (coverage.injected[rule] > 0) continue;
+    return fmt::format("no run injects the fault '{}'", target.system->spec().faults[rule].name);
+  }
+  if (options.property) return {};
+  for (std::size_t i = 0; i < target.properties.size(); ++i) {
+    const sim::PropertyResult& goal = walked.search.properties[i];
+    if (goal.modality != sim::Modality::sometimes) continue;
+    const sim::Verdict found = goal.run ? sim::Verdict::holds : sim::Verdict::violated;
+    if (found == find_expected_verdict(target, i, found)) continue;
+    return goal.run ? fmt::format("a run reaches '{}', which should be unreachable", goal.name)
+                    : fmt::format("no run reaches the goal '{}'", goal.name);
+  }
+  return {};
+}
+
+// Shrinks and explains the run. That takes little time, so only an interrupt stops it.
+Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const RunOptions& options) {
+  Finding finding;
+  finding.seed = failure.seed;
+  CheckTarget& target = finding.target = std::move(scenario);
+  target.has_expectations = false;
+  CheckResult& result = finding.result;
+  result.verdict = sim::Verdict::violated;
+  result.status = Status::failed;
+  result.assumptions = target.assumptions;
+  result.unexpected.resize(target.properties.size());
+  result.timelines.resize(target.properties.size());
+  for (const sim::Property& property : target.properties) {
+    sim::PropertyResult& verdict = result.search.properties.emplace_back();
+    verdict.name = property.name;
+    verdict.modality = property.modality;
+    if (property.name != failure.property || property.modality != failure.modality) continue;
+    verdict.verdict = sim::Verdict::violated;
+    verdict.run = failure.run;
+    verdict.found_by = sim::SearchStage::walk;
+    result.selected_property = result.search.properties.size() - 1;
+  }
+  const std::size_t index = result.selected_property.value();
+  const sim::Budget budget{.interrupt = options.budget.interrupt};
+  summarize_violations(target, budget, result);
+  explain_violations(target, budget, result);
+  result.timelines[index] = make_timeline(target.system, *result.search.properties[index].run);
   return finding;
 }
 
-// Describes a step or fault of the scenario that no run tested, or returns an empty string.
-// REQUIRES: at least one run completed.
-std::string describe_untested_part(const CheckTarget& target, const SeedResults& seeds) {
-  if (!seeds.unchecked.empty()) return seeds.unchecked;
-  const std::string step = describe_unreached_step(
-      *target.scenario, [&](std::size_t i) { return seeds.completed_steps[i]; });
-  if (!step.empty()) return step;
-  for (const FaultCount& fault : seeds.statistics.faults) {
-    if (fault.injected == 0) return fmt::format("no run injects the fault '{}'", fault.name);
+// Adds what `sample` has besides its failures, and sets the status.
+// REQUIRES: result.findings is final.
+void finish_result(const Sample& sample, const RunOptions& options, FuzzResult& result) {
+  result.statistics = sample.statistics;
+  result.stopped_by = sample.stopped_by;
+  for (const ViolatingRun& each : sample.tolerated) {
+    result.tolerated.push_back({.property = each.property, .severity = each.severity, .text = {}});
   }
-  return {};
-}
-
-// Describes a `sometimes` property that the runs do not confirm, or returns an empty string.
-std::string describe_unexpected_goal(const CheckTarget& target, const SeedResults& seeds) {
-  for (std::size_t i = 0; i < target.properties.size(); ++i) {
-    if (target.properties[i].modality != sim::Modality::sometimes) continue;
-    const bool is_reached = std::ranges::count(seeds.reached_goals, i) > 0;
-    const sim::Verdict found = is_reached ? sim::Verdict::holds : sim::Verdict::violated;
-    if (found == find_expected_verdict(target, i, found)) continue;
-    const std::string& name = target.properties[i].name;
-    return is_reached ? fmt::format("a run reaches '{}', which should be unreachable", name)
-                      : fmt::format("no run reaches the goal '{}'", name);
+  result.assumptions.push_back({"sampled", "sampled runs (not exhaustive) of at most " +
+                                               format_count(options.max_events, "random event")});
+  if (!result.findings.empty()) {
+    result.status = Status::failed;
+    return;
   }
-  return {};
+  if (result.coverage_gap.empty()) result.coverage_gap = sample.unchecked;
+  const bool used_budget = !sample.stopped_by || sample.stopped_by == sim::StopCause::time;
+  if (used_budget && sample.statistics.runs > 0 && result.coverage_gap.empty()) {
+    result.status = Status::passed;
+  }
 }
 
-bool has_new_finding(const FuzzResult& result) {
-  return std::ranges::any_of(result.findings,
-                             [](const Finding& finding) { return finding.known_file.empty(); });
+// Runs on the calling thread. Adds a fault only if the runs without one pass, since their
+// violations would hide those that need it.
+Sample fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
+                               const RunOptions& options) {
+  Sample sample;
+  sample.stopped_by = options.budget.exhausted();
+  for (const bool has_fault : {false, true}) {
+    if (sample.stopped_by || !sample.failures.empty()) break;
+    const CheckTarget target =
+        make_target(make_scenario(generate_scenario(seed, dialect, has_fault)));
+    RunOptions rest = options;
+    rest.seed = 1;
+    rest.threads = 1;
+    while (rest.runs > 0 && sample.failures.size() < kMaxFailuresPerScenario &&
+           !sample.stopped_by) {
+      const Sample found = summarize_walks(search_walks(target, rest, {}), rest);
+      rest.seed += found.statistics.runs;
+      rest.runs -= found.statistics.runs;
+      sample.add(found);
+    }
+    for (ViolatingRun& failure : sample.failures) {
+      failure.seed = seed;
+      failure.has_fault = has_fault;
+    }
+  }
+  sample.statistics.scenarios = sample.statistics.runs > 0 ? 1 : 0;
+  return sample;
 }
 
-Status evaluate_random_search(const FuzzResult& result) {
-  if (has_new_finding(result)) return Status::failed;
-  if (!result.coverage_gap.empty()) return Status::inconclusive;
-  const bool used_budget = !result.stopped_by || result.stopped_by == sim::StopCause::time;
-  return used_budget && result.statistics->runs > 0 ? Status::passed : Status::inconclusive;
+// Groups the failures by whether they had a fault, then by their property.
+std::vector<std::vector<ViolatingRun>> group_failures(const std::vector<ViolatingRun>& failures) {
+  std::map<std::pair<bool, std::string>, std::vector<ViolatingRun>> by_kind;
+  for (const ViolatingRun& each : failures)
+    by_kind[{each.has_fault, each.property}].push_back(each);
+  std::vector<std::vector<ViolatingRun>> groups;
+  for (auto& entry : by_kind) groups.push_back(std::move(entry.second));
+  return groups;
+}
+
+// The example is the shortest of the most severe runs.
+Finding make_group_finding(const std::vector<ViolatingRun>& group, const std::string& dialect,
+                           const RunOptions& options) {
+  const ViolatingRun& example = *std::ranges::min_element(group, {}, [](const ViolatingRun& each) {
+    return std::pair(-static_cast<int>(each.severity), each.run.actions.size());
+  });
+  scenario::Scenario scenario =
+      make_scenario(generate_scenario(example.seed, dialect, example.has_fault));
+  Finding finding = make_finding(make_target(scenario), example, options);
+  for (const ViolatingRun& each : group) {
+    finding.occurrences[each.seed] =
+        describe_procedure_kinds(generate_scenario(each.seed, dialect, false));
+  }
+  scenario.checks = {scenario.checks[*finding.result.selected_property]};
+  scenario.expects = {{.check = scenario.checks.front().property,
+                       .dialect = {},
+                       .expectation = scenario::Expectation::violated}};
+  finding.scenario = scenario::to_yaml(scenario);
+  return finding;
+}
+
+// Takes the assumptions from a sample scenario that has keys, a replica and a crash.
+FuzzResult make_generator_result(const std::string& dialect) {
+  const GeneratedScenario sample{
+      .dialect = dialect,
+      .procedures = {{.kind = ProcedureKind::fix, .from = "A", .to = "B"},
+                     {.kind = ProcedureKind::failover, .from = "A", .to = "A1"}},
+      .has_client = true,
+      .fault = sim::FaultKind::crash};
+  const CheckTarget target = make_target(make_scenario(sample));
+  FuzzResult result{.title = "Random combinations of cluster operations",
+                    .dialect = target.dialect,
+                    .assumptions = target.assumptions};
+  // The generator varies the order of the epochs.
+  std::erase_if(result.assumptions,
+                [](const auto& assumption) { return assumption.name == "initial-order"; });
+  for (scenario::Assumption& assumption : result.assumptions) {
+    if (assumption.name == "election-bound") assumption.text = "a few elections per run";
+  }
+  result.assumptions.push_back({"generated", "at most 4 masters, 3 operations and 1 fault"});
+  return result;
 }
 
 }  // namespace
 
-FuzzResult make_result(const CheckTarget& target) {
-  FuzzResult result;
-  result.title = target.title;
-  result.dialect = target.dialect;
-  result.assumptions = target.assumptions;
-  return result;
-}
-
-Finding make_finding(const CheckTarget& target, const sim::Run& run, std::size_t property) {
-  Finding finding;
-  finding.property = target.space->property_name(property);
-  if (target.system) {
-    finding.classification = Classifier(target).classify(target.properties[property], run);
-  }
-  finding.timeline =
-      target.system ? make_timeline(target.system, run) : make_timeline(*target.full_space(), run);
-  finding.trace = make_trace(target, "replay", finding.timeline);
-  finding.trace.property = finding.property;
-  if (finding.classification) {
-    mark_routine_events(target, finding.classification->onset, finding.timeline);
-    RunSummary summary = summarize_run(target, property, run);
-    finding.cause = std::move(summary.cause);
-    finding.delays = std::move(summary.delays);
-  }
-  return finding;
-}
-
-void finish_random_search(const SeedResults& seeds, const RunOptions& options, FuzzResult& result) {
-  result.statistics = seeds.statistics;
-  result.tolerated = seeds.tolerated;
-  result.stopped_by = seeds.stopped_by;
-  result.assumptions.push_back({"sampled", "sampled runs (not exhaustive) of at most " +
-                                               format_count(options.max_events, "random event")});
-  if (result.coverage_gap.empty() && !has_new_finding(result)) {
-    result.coverage_gap = seeds.unchecked.empty() ? seeds.approximation : seeds.unchecked;
-  }
-  result.status = evaluate_random_search(result);
-}
-
-FuzzResult fuzz_scenario(const CheckTarget& target, const RunOptions& options,
+FuzzResult fuzz_scenario(CheckTarget target, const RunOptions& options,
                          const AnalysisContext& context) {
-  FuzzResult result = make_result(target);
+  SIM_ASSERT(target.scenario.has_value());
+  const auto is_goal = [](const auto& each) { return each.modality == sim::Modality::sometimes; };
+  if (options.property ? is_goal(target.properties[*options.property])
+                       : std::ranges::all_of(target.properties, is_goal)) {
+    throw InputError(
+        fmt::format("'{}': no selected property can be violated by a run, expected an "
+                    "'always', 'eventually-always' or 'leads-to' check",
+                    target.name));
+  }
+  FuzzResult result{
+      .title = target.title, .dialect = target.dialect, .assumptions = target.assumptions};
   if (options.property) {
-    const std::string name = target.space->property_name(*options.property);
+    const std::string& name = target.properties[*options.property].name;
     result.assumptions.push_back({"one-property", fmt::format("only {} is checked", name)});
   }
-  const SeedResults seeds = search_seeds(target, options, context);
-  if (!seeds.failures.empty()) {
-    const Failure& failure = seeds.failures.front();
-    const ShrinkResult shrunk =
-        shrink_counterexample(target, failure.run, failure.property, options.budget, context);
-    Finding finding = make_shrunk_finding(target, shrunk, failure.property, "random", failure.seed);
-    finding.seed = failure.seed;
-    result.findings.push_back(std::move(finding));
-  } else if (seeds.statistics.runs > 0) {
-    result.coverage_gap = describe_untested_part(target, seeds);
-    if (result.coverage_gap.empty() && !options.property) {
-      result.coverage_gap = describe_unexpected_goal(target, seeds);
-    }
+  const CheckResult walked = search_walks(target, options, context);
+  const Sample sample = summarize_walks(walked, options);
+  if (!sample.failures.empty()) {
+    result.findings.push_back(make_finding(std::move(target), sample.failures.front(), options));
+  } else if (sample.statistics.runs > 0) {
+    result.coverage_gap = describe_untested_part(target, walked, options);
   }
-  finish_random_search(seeds, options, result);
+  finish_result(sample, options, result);
   return result;
 }
 
-FuzzResult shrink_trace(const sim::Trace& trace, const std::string& path, const sim::Budget& budget,
-                        const AnalysisContext& context) {
-  const CheckTarget target = load_trace_target(trace, SearchKind::exact);
-  FuzzResult result = make_result(target);
-  const std::unique_ptr<sim::Space> space = target.full_space();
-  const sim::Run run = resolve_trace_actions(*space, trace, path);
-  const std::size_t property = find_violated_property(*space, run, trace, path);
-  const ShrinkResult shrunk = shrink_counterexample(target, run, property, budget, context);
-  Finding finding = make_shrunk_finding(target, shrunk, property, trace.driver, trace.seed);
-  finding.trace.scenario_path = trace.scenario_path;
-  result.findings.push_back(std::move(finding));
-  if (shrunk.summary.minimality == Minimality::unknown) {
-    result.stopped_by = budget.exhausted();
-  } else {
-    result.status = Status::passed;
+FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t count,
+                                    const RunOptions& options, const AnalysisContext& context) {
+  SIM_ASSERT(!options.property);
+  // Ranks exchange all results of a batch, including its cancellation, so they stop together.
+  const sim::Workers workers{.threads = options.threads, .ranks = context.communicator};
+  Sample total;
+  for (std::uint64_t done = 0; done < count && !total.stopped_by;) {
+    const std::size_t size =
+        std::min<std::uint64_t>(workers.count() * kScenariosPerWorker, count - done);
+    const std::vector<Sample> batch = sim::run_batch(workers, size, [&](std::size_t i) {
+      return fuzz_generated_scenario(options.seed + done + i, dialect, options);
+    });
+    for (const Sample& sample : batch) total.add(sample);
+    done += size;
+    context.on_progress(fmt::format("{} of {}, {}", format_number(done),
+                                    format_count(count, "scenario"),
+                                    format_count(total.statistics.events, "event")));
   }
+  const std::vector<std::vector<ViolatingRun>> groups = group_failures(total.failures);
+  FuzzResult result = make_generator_result(dialect);
+  result.findings = sim::run_local_batch(workers, groups.size(), [&](std::size_t i) {
+    return make_group_finding(groups[i], dialect, options);
+  });
+  finish_result(total, options, result);
   return result;
 }
 

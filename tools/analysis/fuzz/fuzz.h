@@ -1,6 +1,7 @@
-// Randomized testing: runs random schedules and faults on a given scenario or on generated ones,
-// and shrinks the counterexamples. Unless a time limit or an interrupt stops the search, results do
-// not depend on the number of threads or MPI ranks. See docs/reference/fuzz.md.
+// Randomized testing on the model: runs the guided walks of `check` on a given scenario or on
+// generated ones. A violation becomes a CheckResult, shrunk and explained as by `check`. Unless a
+// time limit or an interrupt stops the search, results do not depend on the number of threads or
+// MPI ranks. See docs/reference/fuzz.md.
 #pragma once
 
 #include <cstdint>
@@ -9,74 +10,66 @@
 #include <string>
 #include <vector>
 
-#include "sim/trace/trace.h"
-#include "tools/analysis/check/classifier.h"
-#include "tools/analysis/check/timeline.h"
-#include "tools/analysis/fuzz/seed_search.h"
+#include "tools/analysis/check/check.h"
 
 namespace slotlab::fuzz {
 
-// A counterexample.
-struct Finding {
-  std::string property;                          // The violated property.
-  std::optional<Classification> classification;  // Unset for a textbook model.
-  // As in ViolationSummary. Valid if there is a classification.
-  std::string cause;
-  std::vector<std::string> delays;
-  Timeline timeline;
-  sim::Trace trace;
-  std::optional<std::uint64_t> seed;  // Set if a random search found the run.
-  std::optional<ShrinkSummary> shrunk;
+struct RunOptions {
+  std::uint64_t seed = 1;                            // Of the runs, or of the first scenario.
+  std::uint64_t runs = 10'000;                       // Per scenario.
+  std::uint64_t max_events = 600;                    // Random events per run; at least 1.
+  sim::Severity fail_on = sim::Severity::permanent;  // Milder violations are only listed.
+  std::optional<std::size_t> property = {};  // Index of the property to check; if unset, all.
+  unsigned threads = 1;                      // 1 to 64.
+  sim::Budget budget = {};
+};
 
-  // The remaining members are set only by fuzz_generated_scenarios().
-  FailureSignature signature;
-  std::optional<scenario::Scenario> scenario;  // Checks `property` and expects the violation.
-  // Maps the seed of each scenario with this signature to its operations: "reshard + failover".
+// A violation of at least the severity RunOptions::fail_on.
+struct Finding {
+  CheckTarget target;      // Without expectations.
+  CheckResult result;      // Has a verdict only for its `selected_property`.
+  std::uint64_t seed = 0;  // As RunOptions::seed, it finds the violation again.
+
+  // The remaining members are set only for a generated scenario.
+  std::string scenario;  // YAML that checks only this property, and expects the violation.
+  // Maps the seed of each scenario with such a violation to its operations: "reshard + failover".
   std::map<std::uint64_t, std::string> occurrences;
-  std::string known_file;  // A known scenario with this signature; empty if the finding is new.
+};
+
+struct RunStatistics {
+  std::uint64_t scenarios = 0;  // Generated scenarios with at least one completed run.
+  std::uint64_t runs = 0;       // Completed runs, including those with a violation.
+  // Runs on which liveness properties could not be evaluated, because no state repeated.
+  std::uint64_t unsettled_runs = 0;
+  std::uint64_t events = 0;
 };
 
 struct FuzzResult {
-  // Failed if the search found a new violation. Passed if it used its run or time budget without
-  // one and has no coverage gap, or shrank the trace. Otherwise inconclusive.
+  // Passed if the search used its run or time budget without a finding, and has no coverage gap.
   Status status = Status::inconclusive;
-  // Why random runs without a finding do not pass: a step that never completed, a fault that was
-  // never injected, a goal that was never reached, or a property that could not be evaluated
-  // exactly. Otherwise empty.
-  std::string coverage_gap;
-  std::string title;
-  std::string dialect;            // Empty for the trace of a textbook model.
-  std::vector<Finding> findings;  // At most one, unless the scenarios are generated.
-  std::vector<ToleratedViolation> tolerated;
-  std::optional<RunStatistics> statistics;  // Set by a random search.
-  std::optional<sim::StopCause> stopped_by;
-  std::vector<scenario::Assumption> assumptions;
+  // Why runs without a finding do not pass: a step that never completed, a fault that was never
+  // injected, a goal that was never reached, or a property that could not be evaluated exactly.
+  std::string coverage_gap = {};
+  std::string title = {}, dialect = {};
+  std::vector<Finding> findings = {};              // At most one, unless scenarios are generated.
+  std::vector<ToleratedViolation> tolerated = {};  // Without their texts.
+  RunStatistics statistics = {};
+  std::optional<sim::StopCause> stopped_by = {};
+  std::vector<scenario::Assumption> assumptions = {};
 };
 
 // Executes random runs until one violates a property.
 // REQUIRES: `target` is a scenario.
 // ERRORS: throws InputError if no run can violate a selected property.
-FuzzResult fuzz_scenario(const CheckTarget& target, const RunOptions& options,
+FuzzResult fuzz_scenario(CheckTarget target, const RunOptions& options,
                          const AnalysisContext& context = {});
 
-struct GeneratorOptions {
-  std::string dialect = "redis-7.0";
-  std::uint64_t scenario_count = 300;
-  std::vector<scenario::Scenario> known = {};  // Scenarios that reproduce known violations.
-};
-
-// Generates scenarios with concurrent cluster operations, the i-th from the seed options.seed + i.
-// Each gets options.runs runs without faults and, if these pass, as many with one fault. The search
-// continues after a violation. Returns one finding per failure signature: those without a fault
-// first, then the most frequent.
-// REQUIRES: options.property is unset.
-// ERRORS: throws InputError for an unknown dialect.
-FuzzResult fuzz_generated_scenarios(const GeneratorOptions& generator, const RunOptions& options,
-                                    const AnalysisContext& context = {});
-
-// Shrinks a recorded counterexample.
-// ERRORS: throws InputError that names `path` if the trace is none, or does not replay.
-FuzzResult shrink_trace(const sim::Trace& trace, const std::string& path, const sim::Budget& budget,
-                        const AnalysisContext& context = {});
+// Generates `count` scenarios with concurrent cluster operations, the i-th from the seed
+// options.seed + i. Each gets options.runs runs without faults and, if these pass, as many with one
+// fault. Returns one finding for each property that is violated without a fault, then one for each
+// that is violated with a fault.
+// REQUIRES: options.property is unset, and `dialect` is known.
+FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t count,
+                                    const RunOptions& options, const AnalysisContext& context = {});
 
 }  // namespace slotlab::fuzz

@@ -22,7 +22,6 @@ struct TaggedSlot {
 constexpr TaggedSlot kTaggedSlots[] = {{3300, "{b}"}, {7365, "{c}"}, {12182, "{foo}"}};
 
 constexpr const char* kOperators[] = {"first", "second", "third"};
-constexpr const char* kClients = "clients";  // The actor that runs all client sessions.
 const std::vector<std::string> kMasters = {"A", "B", "C"};
 constexpr const char* kNewMaster = "N";
 
@@ -291,20 +290,6 @@ GeneratedScenario generate_scenario(std::uint64_t seed, const std::string& diale
   return generated;
 }
 
-GeneratedScenario restrict_to_actors(const GeneratedScenario& generated,
-                                     const std::set<std::string>& active_actors) {
-  GeneratedScenario reduced = generated;
-  reduced.has_client = generated.has_client && active_actors.contains(kClients);
-  reduced.procedures.clear();
-  for (std::size_t i = 0; i < generated.procedures.size(); ++i) {
-    if (active_actors.contains(kOperators[i]))
-      reduced.procedures.push_back(generated.procedures[i]);
-  }
-  if (reduced.procedures.empty()) return generated;
-  reduced.procedures.front().waits_for_previous = false;
-  return reduced;
-}
-
 scenario::Scenario make_scenario(const GeneratedScenario& generated) {
   scenario::Scenario scenario;
   scenario.file = "generated";
@@ -321,19 +306,13 @@ scenario::Scenario make_scenario(const GeneratedScenario& generated) {
     fault.kind = *generated.fault;
     fault.any = true;
   }
-  set_default_checks(scenario);
-  return scenario;
-}
-
-void set_default_checks(scenario::Scenario& scenario) {
-  scenario.checks.clear();
-  scenario.expects.clear();
   add_check(scenario, sim::Modality::always, "no-key-loss");
   add_check(scenario, sim::Modality::always, "slot-has-owner");
   if (!scenario.clients.sessions.empty())
     add_check(scenario, sim::Modality::always, "no-lost-writes");
   add_check(scenario, sim::Modality::eventually_always, "views-agree");
   add_check(scenario, sim::Modality::eventually_always, "procedure-terminates");
+  return scenario;
 }
 
 std::string describe_procedure_kinds(const GeneratedScenario& generated) {

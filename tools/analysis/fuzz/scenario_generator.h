@@ -5,7 +5,6 @@
 #include <array>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -46,16 +45,10 @@ struct GeneratedScenario {
 // REQUIRES: `dialect` names a dialect.
 GeneratedScenario generate_scenario(std::uint64_t seed, const std::string& dialect,
                                     bool with_fault);
-// Removes the operators and the client unless they are named in `active_actors`. Returns the
-// scenario unchanged if no operator would remain.
-GeneratedScenario restrict_to_actors(const GeneratedScenario& generated,
-                                     const std::set<std::string>& active_actors);
 
-// Builds the scenario, with the default checks.
+// Builds the scenario. It checks that no slot, key or write is lost, that the views converge and
+// that the procedures end.
 scenario::Scenario make_scenario(const GeneratedScenario& generated);
-// Replaces the checks with no-key-loss, slot-has-owner, no-lost-writes (if there are clients),
-// views-agree and procedure-terminates, all expected to hold.
-void set_default_checks(scenario::Scenario& scenario);
 
 // Example: "migration + reshard, then fix", where "+" means concurrently.
 std::string describe_procedure_kinds(const GeneratedScenario& generated);

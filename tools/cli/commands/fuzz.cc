@@ -1,14 +1,17 @@
-// `slotlab fuzz`: searches random runs of a scenario or of generated scenarios, or shrinks a trace.
+// `slotlab fuzz`: searches random runs of a scenario or of generated scenarios, on the model or on
+// server binaries. A violation of the model has the report of `check`.
 #include "tools/analysis/fuzz/fuzz.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "models/scenario/load.h"
-#include "models/scenario/write.h"
 #include "sim/base/input_error.h"
-#include "tools/analysis/check/scenario_files.h"
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/fuzz/server/counterexample.h"
 #include "tools/cli/commands/command.h"
@@ -16,11 +19,14 @@
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/mpi_context.h"
-#include "tools/cli/report/fuzz_report.h"
+#include "tools/cli/report/answer_report.h"
+#include "tools/cli/report/check_summary.h"
+#include "tools/cli/report/colour.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/server_fuzz_report.h"
 #include "tools/cli/report/shell_quote.h"
+#include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 namespace {
@@ -28,12 +34,12 @@ namespace {
 // Generated scenarios are small and numerous, so each gets fewer and shorter runs by default.
 constexpr std::uint64_t kRunsPerGeneratedScenario = 64;
 constexpr std::uint64_t kEventsPerGeneratedRun = 200;
+constexpr std::uint64_t kGeneratedScenarios = 300;
 
 struct FuzzOptions {
-  std::optional<std::string> file;  // A scenario or a trace. If unset, scenarios are generated.
+  std::optional<std::string> file;  // A scenario. If unset, scenarios are generated.
   std::optional<std::string> property, dialect, fail_on;
   std::optional<std::uint64_t> runs, seed, events, count;
-  std::vector<std::string> known;      // Scenario files and directories.
   std::optional<std::string> trace;    // Output file.
   std::optional<std::string> out;      // Output directory.
   std::vector<std::string> servers;    // If not empty, binaries run instead of the model.
@@ -42,8 +48,6 @@ struct FuzzOptions {
   unsigned threads = 1;
   sim::Budget budget;
   ReportOptions report;
-
-  bool has_random_options() const { return runs || seed || events || fail_on; }
 };
 
 fuzz::RunOptions make_fuzz_run_options(const FuzzOptions& options) {
@@ -82,52 +86,22 @@ void create_output_directory(const std::string& directory) {
   require_writable("--out", find_unused_stem(directory) + ".yaml");
 }
 
-fuzz::FuzzResult fuzz_without_file(const FuzzOptions& options, const AnalysisContext& context) {
-  fuzz::GeneratorOptions generator;
-  generator.dialect = options.dialect.value_or(generator.dialect);
-  generator.scenario_count = options.count.value_or(generator.scenario_count);
-  require_dialect(generator.dialect);
-  if (!options.known.empty()) {
-    for (const std::string& file : find_scenario_files(options.known)) {
-      generator.known.push_back(scenario::load_file(file));
-    }
-  }
-  if (options.out) create_output_directory(*options.out);
-  return fuzz::fuzz_generated_scenarios(generator, make_fuzz_run_options(options), context);
-}
-
-fuzz::FuzzResult shrink_trace_file(const FuzzOptions& options, const AnalysisContext& context) {
-  if (options.dialect || options.has_random_options()) {
-    throw InputError(
-        fmt::format("fuzz: '{}' is a trace, which can only be shrunk; --dialect and "
-                    "the random search options require a scenario file",
-                    *options.file));
-  }
-  sim::Trace trace = read_trace_file(*options.file);
-  if (options.property) trace.property = *options.property;
-  return fuzz::shrink_trace(trace, *options.file, options.budget, context);
-}
-
-fuzz::FuzzResult fuzz_scenario_file(const FuzzOptions& options, const AnalysisContext& context) {
-  if (is_textbook(*options.file)) {
-    throw InputError(
-        fmt::format("fuzz: '{}' is a textbook model, expected a scenario file", *options.file));
-  }
-  const CheckTarget target = load_target(*options.file, options.dialect, SearchKind::exact);
+fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options) {
+  const Interrupt interrupt;
+  ProgressLine progress(true);
   fuzz::RunOptions run = make_fuzz_run_options(options);
+  if (!options.file) {
+    const std::string dialect = options.dialect.value_or("redis-8");
+    require_dialect(dialect);
+    if (options.out) create_output_directory(*options.out);
+    return fuzz::fuzz_generated_scenarios(dialect, options.count.value_or(kGeneratedScenarios), run,
+                                          progress.make_context());
+  }
+  CheckTarget target = load_target(*options.file, options.dialect, SearchKind::exact);
   if (options.property) {
     run.property = find_property_index(*target.space, *options.property, "--property");
   }
-  return fuzz::fuzz_scenario(target, run, context);
-}
-
-fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options) {
-  const Interrupt interrupt;
-  ProgressLine progress_line(true);
-  const AnalysisContext context = progress_line.make_context();
-  if (!options.file) return fuzz_without_file(options, context);
-  if (is_trace_file(*options.file)) return shrink_trace_file(options, context);
-  return fuzz_scenario_file(options, context);
+  return fuzz::fuzz_scenario(std::move(target), run, progress.make_context());
 }
 
 std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) {
@@ -145,26 +119,90 @@ std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) 
   return text;
 }
 
-// Writes the files that --trace or --out requests, and returns the path of the trace.
+// Writes the files that --trace or --out requests. Returns the path of the trace, or "".
 std::string save_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& finding) {
-  sim::Trace trace = finding.trace;
+  sim::Trace trace = make_trace(finding.target, finding.result).value();
   std::string path = options.trace.value_or("");
   if (options.out) {
     const std::string stem = find_unused_stem(*options.out);
     path = stem + ".trace";
     trace.scenario_path = stem + ".yaml";
-    write_file("--out", trace.scenario_path, scenario::to_yaml(*finding.scenario));
+    write_file("--out", trace.scenario_path, finding.scenario);
   }
-  if (is_root_rank()) sim::write_trace(trace, path);
+  if (!path.empty() && is_root_rank()) sim::write_trace(trace, path);
   return path;
+}
+
+// Lists the first generated scenarios that have the violation.
+std::string format_occurrences(const fuzz::Finding& finding) {
+  constexpr std::size_t kMaxListed = 5;
+  std::vector<std::string> listed;
+  for (const auto& [seed, operations] : finding.occurrences) {
+    if (listed.size() < kMaxListed) listed.push_back(fmt::format("seed {} ({})", seed, operations));
+  }
+  if (finding.occurrences.size() > kMaxListed) listed.emplace_back("...");
+  return fmt::format("{}: {}", format_count(finding.occurrences.size(), "scenario"),
+                     fmt::join(listed, ", "));
+}
+
+// Saves the finding, and returns the report of `check` with the command that repeats the search.
+ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& finding) {
+  Report check = summarize_check(finding.target, finding.result);
+  ReportedFinding reported = check.findings.front();
+  reported.seed = finding.seed;
+  reported.commands.reproduce = format_fuzz_command(options, finding.seed);
+  reported.details = check.details["properties"][*finding.result.selected_property];
+  AnswerParts parts;
+  parts.trace = save_fuzz_finding(options, finding);
+  parts.suggests_trace = options.file.has_value();
+  reported.text = format_answer(finding.target, finding.result, parts);
+  reported.text += "Repeat:   " + reported.commands.reproduce + "\n";
+  if (!options.file) {
+    reported.text += wrap_text("Found in: ", format_occurrences(finding));
+    reported.details["scenario"] = finding.scenario;
+    for (const auto& [seed, operations] : finding.occurrences) {
+      reported.details["found_in"].push_back({{"seed", seed}, {"operations", operations}});
+    }
+  }
+  return reported;
+}
+
+// Returns the answer of a search without a finding.
+std::string describe_clean_sample(const fuzz::FuzzResult& result) {
+  std::string text = "no violation";
+  if (!result.tolerated.empty()) {
+    const auto worst = std::ranges::max(result.tolerated, {}, &ToleratedViolation::severity);
+    text += fmt::format(" worse than {}", sim::severity_name(worst.severity));
+  }
+  text += " in " + format_count(result.statistics.runs, "run");
+  if (!result.coverage_gap.empty()) text += ", but " + result.coverage_gap;
+  return text + format_early_stop(result.stopped_by);
+}
+
+std::string format_sample_scope(const fuzz::FuzzResult& result) {
+  std::string text;
+  for (const ToleratedViolation& each : result.tolerated) {
+    text +=
+        wrap_text("Also:     ", fmt::format("a {0} violation of {1} (see it with --fail-on {0})",
+                                            sim::severity_name(each.severity), each.property));
+  }
+  const fuzz::RunStatistics& counts = result.statistics;
+  std::string checked = format_count(counts.runs, "random run");
+  if (counts.scenarios > 0)
+    checked += " of " + format_count(counts.scenarios, "generated scenario");
+  checked += ", " + format_count(counts.events, "event") + format_early_stop(result.stopped_by);
+  if (counts.unsettled_runs > 0) {
+    checked += fmt::format("; liveness was not checked in {}, because no state repeated",
+                           format_count(counts.unsettled_runs, "run"));
+  }
+  std::vector<std::string> assumptions;
+  for (const scenario::Assumption& each : result.assumptions) assumptions.push_back(each.text);
+  return text + wrap_text("Checked:  ", checked) +
+         wrap_text("Assumes:  ", fmt::format("{}", fmt::join(assumptions, "; ")));
 }
 
 fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) {
   fuzz::server::CampaignOptions campaign;
-  if (options.file && (is_textbook(*options.file) || is_trace_file(*options.file))) {
-    throw InputError(fmt::format("fuzz: --server requires a scenario file, but '{}' is a {}",
-                                 *options.file, is_textbook(*options.file) ? "model" : "trace"));
-  }
   if (options.file) {
     campaign.scenario = scenario::load_file(*options.file);
   }
@@ -235,29 +273,62 @@ Report run_server_fuzz(const FuzzOptions& options) {
   return make_server_fuzz_report(options.file, result, commands);
 }
 
+Json sample_to_json(const FuzzOptions& options, const fuzz::FuzzResult& result) {
+  const fuzz::RunStatistics& counts = result.statistics;
+  return {{"target", value_or_null(options.file)},
+          {"title", result.title},
+          {"dialect", result.dialect},
+          {"stopped_by", result.stopped_by ? Json(sim::to_text(*result.stopped_by)) : Json()},
+          {"statistics",
+           {{"scenarios", counts.scenarios},
+            {"runs", counts.runs},
+            {"unsettled_runs", counts.unsettled_runs},
+            {"events", counts.events}}},
+          {"tolerated", tolerated_to_json(result.tolerated)}};
+}
+
 Report run_model_fuzz(const FuzzOptions& options) {
-  if (options.file && (options.out || !options.known.empty())) {
-    throw InputError(options.out ? "fuzz: FILE excludes --out unless --server is given"
-                                 : "fuzz: FILE excludes --known");
+  if (options.file && options.out) {
+    throw InputError("fuzz: FILE excludes --out unless --server is given");
   }
   if (options.trace) require_writable("--trace", *options.trace);
   const fuzz::FuzzResult result = compute_fuzz_result(options);
-  std::vector<FindingCommands> commands;
+  Report report{.format = "slotlab-fuzz/4",
+                .status = result.status,
+                .assumptions = result.assumptions,
+                .details = sample_to_json(options, result)};
+  if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
+  std::vector<std::string> checks;  // the JUnit cases
   for (const fuzz::Finding& finding : result.findings) {
-    FindingCommands& entry = commands.emplace_back();
-    if (finding.seed) entry.reproduce = format_fuzz_command(options, *finding.seed);
-    if ((options.trace || options.out) && finding.known_file.empty()) {
-      entry.replay = "slotlab show " + shell_quote(save_fuzz_finding(options, finding));
+    const ReportedFinding& reported =
+        report.findings.emplace_back(report_fuzz_finding(options, finding));
+    report.text += reported.text + "\n";
+    if (std::ranges::count(checks, reported.property) == 0) checks.push_back(reported.property);
+  }
+  const std::string summary = describe_clean_sample(result), scope = format_sample_scope(result);
+  if (result.findings.empty()) {
+    checks.push_back(result.title);
+    report.text = result.status == Status::passed ? format_banner("PASS", green, summary)
+                                                  : format_banner("INCONCLUSIVE", yellow, summary);
+    report.text += "\n" + wrap_text("Scenario: ", result.title);
+    if (options.trace) {
+      write_err(
+          fmt::format("slotlab: nothing was found, so '{}' was not written\n", *options.trace));
     }
   }
-  if (options.trace && result.findings.empty()) {
-    write_err(fmt::format("slotlab: nothing was found, so '{}' was not written\n", *options.trace));
-  }
-  return make_fuzz_report(options.file, result, commands);
+  report.text += scope;
+  add_check_cases(
+      report, checks,
+      {.file = {}, .dialect = result.dialect, .summary = summary, .text = {}, .note = scope});
+  return report;
 }
 
 ExitStatus run_fuzz(const FuzzOptions& options) {
   options.report.check_files();
+  if (options.file && (is_textbook(*options.file) || is_trace_file(*options.file))) {
+    throw InputError(fmt::format("fuzz: '{}' is a {}, expected a scenario file", *options.file,
+                                 is_textbook(*options.file) ? "textbook model" : "trace"));
+  }
   return write_report(options.servers.empty() ? run_model_fuzz(options) : run_server_fuzz(options),
                       options.report);
 }
@@ -292,16 +363,11 @@ void declare_generator_options(CLI::App& command, FuzzOptions& options) {
       ->type_name("N")
       ->transform(count_validator(1, 1'000'000'000));
   command
-      .add_option("--known", options.known,
-                  "Known violations, which are only counted: scenario files or directories")
-      ->type_name("PATH");
-  command
       .add_option("--out", options.out,
                   "Write a scenario and a trace for each violation to DIR; with --server, also the "
                   "logs")
       ->type_name("DIR");
   command.get_option("--count")->group("Generated scenarios (without FILE)")->excludes("FILE");
-  command.get_option("--known")->group("Generated scenarios (without FILE)");
   command.get_option("--out")->group("Violations (without FILE, or with --server)");
 }
 
@@ -309,8 +375,7 @@ void declare_server_options(CLI::App& command, FuzzOptions& options) {
   CLI::Option* const server =
       add_server(command, options.servers, "Run this server binary instead of the model")
           ->group("Server binaries");
-  for (const char* flag :
-       {"--property", "--dialect", "--trace", "--events", "--count", "--known"}) {
+  for (const char* flag : {"--property", "--dialect", "--trace", "--events", "--count"}) {
     server->excludes(flag);
   }
   command
@@ -324,12 +389,11 @@ void declare_server_options(CLI::App& command, FuzzOptions& options) {
 
 void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
   command.add_option("FILE", options.file,
-                     "Scenario to search, or trace to shrink (default: generate scenarios with "
-                     "concurrent operations)");
+                     "Scenario to search (default: generate scenarios with concurrent operations)");
   add_property(command, "--property", options.property, "Check only this property");
   add_dialect(command, options.dialect);
   command.get_option("--dialect")
-      ->description("Server version to model (default: from the scenario, or redis-7.0)");
+      ->description("Server version to model (default: from the scenario, or redis-8)");
   add_trace(command, options.trace);
   add_json(command, options.report.json);
   command.add_option("--junit", options.report.junit, "Write the results to FILE as JUnit XML")
@@ -351,9 +415,8 @@ void add_fuzz(Program& program) {
                .group = kExploreGroup,
                .description = "Search random schedules and concurrent operations for violations",
                .examples = "  slotlab fuzz manual/wrong-order\n"
-                           "  slotlab fuzz --dialect redis-8 --count 10 --out violations\n"
-                           "  slotlab fuzz --server redis-server --runs 10 --out violations\n"
-                           "  slotlab fuzz big.trace --trace small.trace"},
+                           "  slotlab fuzz --dialect valkey-9 --count 10 --out violations\n"
+                           "  slotlab fuzz --server redis-server --runs 10 --out violations"},
               declare_fuzz_options, run_fuzz);
 }
 

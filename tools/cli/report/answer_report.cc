@@ -31,12 +31,6 @@ std::string format_answer_line(const char* label, const std::string& text) {
   return text.empty() ? text : wrap_text(fmt::format("{:<10}", label), text);
 }
 
-// Each line of `text` is a paragraph, indented by the width of `word`.
-std::string format_banner(const std::string& word, std::string (*colour)(std::string_view),
-                          const std::string& text) {
-  return colour(word) + wrap_text(word + "  ", text).substr(word.size());
-}
-
 // Returns "redis-7.0" for "redis-7.0-bump-on-import".
 std::string find_release_name(const std::string& dialect) {
   return dialect.substr(0, dialect.find_first_of("+-", dialect.find('-') + 1));
@@ -163,7 +157,7 @@ class AnswerWriter {
                                               : explains_status ? list_mismatches()
                                                                 : "");
     }
-    if (!reported_) return text;
+    if (!reported_ || (parts_.trace.empty() && !parts_.suggests_trace)) return text;
     if (parts_.trace.empty()) {
       return text + "Watch:    add --trace run.trace, then: slotlab show run.trace --open\n";
     }
@@ -355,6 +349,11 @@ class AnswerWriter {
 };
 
 }  // namespace
+
+std::string format_banner(const std::string& word, std::string (*colour)(std::string_view),
+                          const std::string& text) {
+  return colour(word) + wrap_text(word + "  ", text).substr(word.size());
+}
 
 std::string format_answer(const CheckTarget& target, const CheckResult& result,
                           const AnswerParts& parts) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "tools/analysis/check/check.h"
@@ -16,12 +17,18 @@ struct AnswerParts {
   std::string server;              // The replays on a server binary; may be empty.
   std::string server_problem;      // Why a replay is not confirmed; may be empty.
   std::string trace;               // The file to which the run was saved; may be empty.
+  bool suggests_trace = true;      // The command has --trace, which saves this run.
 };
 
 // Lines have at most 100 columns, unless a single word is longer.
 // REQUIRES: `target` is a scenario, and explain_violations() has completed `result`.
 std::string format_answer(const CheckTarget& target, const CheckResult& result,
                           const AnswerParts& parts);
+
+// Returns the first lines of a report. Each line of `text` is a paragraph, indented by the width of
+// `word`.
+std::string format_banner(const std::string& word, std::string (*colour)(std::string_view),
+                          const std::string& text);
 
 // Returns "Redis 7.0" for "redis-7.0", and "modified Redis 7.0" if a rule is added or removed.
 std::string format_dialect(const std::string& dialect);

@@ -157,8 +157,9 @@ def test_generated_counterexamples_replay_from_their_files(slotlab, tmp_path, di
 
 @pytest.mark.no_sanitize
 def test_generated_scenarios_are_reproducible_at_any_thread_count(slotlab):
-    args = ("fuzz", "--dialect", "redis-7.0", "--count", "12", "--runs", "4", "--events", "100", "--threads")
-    assert slotlab.json(*args, "1", status=1) == slotlab.json(*args, "3", status=1)
+    args = ("fuzz", "--dialect", "redis-7.0", "--count", 12, "--runs", 4, "--events", 100)
+    one = slotlab.json(*args, "--threads", 1, status=1)
+    assert one == slotlab.json(*args, "--threads", 3, status=1)
 
 
 def test_invalid_options(slotlab):

@@ -288,4 +288,4 @@ def test_invalid_step(slotlab, live_options, script, step, message):
 def test_invalid_use(slotlab, live_options, script):
     path = script("{sleep: 1s}")
     slotlab.expect_error("only on server binaries", "check", path)
-    slotlab.expect_error("excludes", "fuzz", "--server", live_options.server, "--known", path)
+    slotlab.expect_error("excludes", "fuzz", "--server", live_options.server, "--count", 1)

@@ -22,10 +22,9 @@ STATUSES = {
     "crash-points manual/wrong-order --orders": 0,
     # The wrong order loses the slot, and concurrent operations lose keys.
     "fuzz manual/wrong-order": 1,
-    "fuzz --dialect redis-8 --count 10 --out violations": 1,
+    "fuzz --count 10 --out violations": 1,
     # Generated operations may or may not fail. A substitution selects a finding instead.
     "fuzz --server redis-server --runs 10 --out violations": 1,
-    "fuzz big.trace --trace small.trace": 0,
     # Only a run that is shown as text has a verdict.
     "show run.trace": 1,
     "show manual/wrong-order --seed 32": 1,

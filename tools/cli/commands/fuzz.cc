@@ -415,7 +415,7 @@ void add_fuzz(Program& program) {
                .group = kExploreGroup,
                .description = "Search random schedules and concurrent operations for violations",
                .examples = "  slotlab fuzz manual/wrong-order\n"
-                           "  slotlab fuzz --dialect valkey-9 --count 10 --out violations\n"
+                           "  slotlab fuzz --count 10 --out violations\n"
                            "  slotlab fuzz --server redis-server --runs 10 --out violations"},
               declare_fuzz_options, run_fuzz);
 }

@@ -143,7 +143,6 @@ class Shrinker {
     if (!part || (options_.accept && !options_.accept(run))) return false;
     best_ = options_.accept ? std::move(run) : std::move(*part);
     cost_ = cost(best_);
-    if (options_.progress) options_.progress(cost_);
     return true;
   }
 

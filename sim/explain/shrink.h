@@ -36,7 +36,6 @@ struct ShrinkOptions {
   std::size_t property = 0;
   const System* system = nullptr;
   Budget budget = {};
-  std::function<void(const RunCost&)> progress = nullptr;  // Called after each improvement.
   // A further condition on counterexamples. If it is set, the run of an invariant is not truncated
   // at the first violation, and the input may also continue past it.
   std::function<bool(const Run&)> accept = nullptr;

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -73,6 +74,15 @@ struct Request {
   bool operator==(const Request&) const = default;
 };
 
+// A reply that no order of the operations on its key explains.
+struct WrongReply {
+  std::size_t session = 0;
+  std::string command, key;
+  RegisterValue observed;
+  auto members() const { return std::tie(session, command, key, observed); }
+  bool operator==(const WrongReply&) const = default;
+};
+
 struct ClientsState {
   std::vector<Session> sessions;
   std::vector<Request> outstanding;  // In send order.
@@ -80,9 +90,9 @@ struct ClientsState {
   // late reply can be recognized. Keyed by the connection's first session and its node index.
   std::map<std::pair<std::uint8_t, std::uint8_t>, std::uint8_t> generations;
   std::map<std::string, Register> registers;  // The history of each key.
-  std::string first_violation;                // The first non-linearizable reply, as text.
+  std::optional<WrongReply> first_wrong_reply;
   auto members() const {
-    return std::tie(sessions, outstanding, generations, registers, first_violation);
+    return std::tie(sessions, outstanding, generations, registers, first_wrong_reply);
   }
   bool operator==(const ClientsState&) const = default;
 };

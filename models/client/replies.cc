@@ -281,16 +281,8 @@ void Clients::check_reply(std::size_t session, PendingCommand& pending, const Re
 void Clients::check_result(std::size_t session, const std::string& key, OpId id,
                            const RegisterValue& observed, const std::string& command_name) {
   Register& reg = state_.registers.at(key);
-  if (reg.is_violated() || reg.complete(id, observed) || !state_.first_violation.empty()) return;
-  const auto quote = [](const RegisterValue& value) { return value ? "'" + *value + "'" : "nil"; };
-  std::string expected;
-  for (const RegisterValue& value : reg.values_at_violation()) {
-    expected += (expected.empty() ? "" : " or ") + quote(value);
-  }
-  state_.first_violation = fmt::format(
-      "client {}'s {} {} returns {}, {}", spec_->sessions[session].name, command_name, key,
-      quote(observed),
-      expected == "nil" ? "although the key should be gone" : "not the latest value " + expected);
+  if (reg.is_violated() || reg.complete(id, observed) || state_.first_wrong_reply) return;
+  state_.first_wrong_reply = WrongReply{session, command_name, key, observed};
 }
 
 // Updates the slot map from a CLUSTER SLOTS reply, in which each range lists its master first.

@@ -1,15 +1,14 @@
 // Compares the values that clients may expect with the values stored on the nodes.
 #include "models/properties/clients.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <optional>
 #include <set>
 
 #include "models/client/client.h"
+#include "models/properties/predicates.h"
 #include "models/properties/view.h"
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/assert.h"
 
@@ -114,8 +113,30 @@ bool is_lost_with_node(const ActorRoles& roles, const sim::SystemView& view,
          is_stored_on_any(roles, view, expectation, true);
 }
 
-std::optional<KeyExpectation> find_lost_write(const ActorRoles& roles,
-                                              const sim::SystemView& view) {
+// Describes the copies of a key on the nodes that are live or can restart.
+Violation make_unreadable_key_violation(const ActorRoles& roles, const sim::SystemView& view,
+                                        const KeyExpectation& expectation) {
+  using enum Violation::Kind;
+  Violation current =
+      at_slot(roles, expectation.slot, {.property = kNoLostWrites, .key = expectation.key});
+  Violation outdated = current;
+  for (const sim::ActorId id : roles.nodes) {
+    const RegisterValue value = find_stored_value(view, id, expectation.slot, expectation.key);
+    if (!value || status(view, id) == sim::Status::permanently_down) continue;
+    Violation& copies = expectation.acceptable.contains(value) ? current : outdated;
+    copies.nodes.push_back(view.system().name(id));
+    copies.values.push_back(*value);
+  }
+  const bool is_written = !expectation.acceptable.contains(RegisterValue(client::kInitialValue));
+  current.kind = is_written ? unreachable_write : unreachable_key;
+  if (!current.nodes.empty()) return current;
+  outdated.kind = expectation.acceptable.contains(std::nullopt) ? lost_deletion : lost_write;
+  if (outdated.nodes.empty()) outdated.kind = lost_key;
+  return outdated;
+}
+
+std::optional<KeyExpectation> find_unreadable_key(const ActorRoles& roles,
+                                                  const sim::SystemView& view) {
   for (KeyExpectation& expectation : collect_expectations(roles, view)) {
     const bool bad = expectation.bad_read || !is_readable(roles, view, expectation);
     if (bad && !is_lost_with_node(roles, view, expectation)) return std::move(expectation);
@@ -123,29 +144,77 @@ std::optional<KeyExpectation> find_lost_write(const ActorRoles& roles,
   return std::nullopt;
 }
 
-std::string describe_unreadable_key(const ActorRoles& roles, const sim::SystemView& view,
-                                    const KeyExpectation& expectation) {
-  std::vector<std::string> current, other;  // the copies on nodes that are live or can restart
-  for (const sim::ActorId id : roles.nodes) {
-    const RegisterValue value = find_stored_value(view, id, expectation.slot, expectation.key);
-    if (!value || status(view, id) == sim::Status::permanently_down) continue;
-    const std::string& name = view.system().name(id);
-    if (expectation.acceptable.contains(value)) {
-      current.push_back(name);
-    } else {
-      other.push_back(fmt::format("{} has '{}'", name, *value));
+bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view) {
+  return !find_unreadable_key(roles, view);
+}
+
+std::optional<Violation> find_lost_write(const ActorRoles& roles, const sim::SystemView& view) {
+  const auto lost = find_unreadable_key(roles, view);
+  if (!lost) return std::nullopt;
+  if (lost->bad_read) return find_wrong_reply(roles, view).value_or(Violation{.key = lost->key});
+  return make_unreadable_key_violation(roles, view, *lost);
+}
+
+bool linearizable(const ActorRoles& roles, const sim::SystemView& view) {
+  const client::Clients* clients = find_clients(roles, view);
+  return clients == nullptr ||
+         std::none_of(clients->state().registers.begin(), clients->state().registers.end(),
+                      [](const auto& each) { return each.second.is_violated(); });
+}
+
+// Returns "" unless `actor` holds a client history that is too ambiguous to check exactly.
+std::string describe_approximate_history(const sim::Actor& actor) {
+  const auto* clients = dynamic_cast<const client::Clients*>(&actor);
+  const auto is_exact = [](const auto& each) { return each.second.is_exact(); };
+  if (clients == nullptr || std::ranges::all_of(clients->state().registers, is_exact)) return {};
+  return "a key's history is too ambiguous to check exactly; write distinct values or use fewer "
+         "concurrent deletes";
+}
+
+std::optional<Violation> find_excess_redirections(const ActorRoles& roles,
+                                                  const sim::SystemView& view) {
+  const client::Clients* clients = find_clients(roles, view);
+  if (clients == nullptr) return std::nullopt;
+  const client::ClientsSpec& spec = clients->spec();
+  for (std::size_t i = 0; i < spec.sessions.size(); ++i) {
+    const client::Session& session = clients->state().sessions[i];
+    if (session.peak_redirects > spec.max_redirects) {
+      return Violation{.values = {spec.sessions[i].name, std::to_string(spec.max_redirects)}};
+    }
+    if (spec.max_moved < 255 && session.moved > spec.max_moved) {
+      return Violation{.kind = Violation::Kind::too_many_moved,
+                       .values = {spec.sessions[i].name, std::to_string(spec.max_moved)}};
     }
   }
-  if (!current.empty()) {
-    const bool is_written = !expectation.acceptable.contains(RegisterValue(client::kInitialValue));
-    return fmt::format("clients cannot reach the {}key {} on {}",
-                       is_written ? "last write of the " : "", expectation.key,
-                       fmt::join(current, " and "));
+  return std::nullopt;
+}
+
+std::optional<Violation> find_unfinished_client(const ActorRoles& roles,
+                                                const sim::SystemView& view) {
+  const client::Clients* clients = find_clients(roles, view);
+  for (std::size_t i = 0; clients != nullptr && i < clients->spec().sessions.size(); ++i) {
+    if (!clients->is_finished(i)) return Violation{.values = {clients->spec().sessions[i].name}};
   }
-  if (other.empty()) return fmt::format("the key {} is lost", expectation.key);
-  return fmt::format("the {} of the key {} is lost: {}",
-                     expectation.acceptable.contains(std::nullopt) ? "deletion" : "last write",
-                     expectation.key, fmt::join(other, ", "));
+  return std::nullopt;
+}
+
+bool client_error(const ActorRoles& roles, const sim::SystemView& view) {
+  const client::Clients* clients = find_clients(roles, view);
+  return clients != nullptr &&
+         std::any_of(clients->state().sessions.begin(), clients->state().sessions.end(),
+                     [](const client::Session& session) { return session.errors > 0; });
+}
+
+bool duplicate_key(const ActorRoles& roles, const sim::SystemView& view) {
+  for (const KeyExpectation& expectation : collect_expectations(roles, view)) {
+    const auto copies = std::count_if(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
+      const DurableState* config = effective_config(view, id);
+      return config != nullptr && is_master(*config) &&
+             find_stored_value(view, id, expectation.slot, expectation.key).has_value();
+    });
+    if (copies > 1) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -174,96 +243,85 @@ std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemVi
   const client::Clients* clients = is_final ? find_clients(roles, view) : nullptr;
   for (KeyExpectation& key : collect_expectations(roles, view)) {
     if (clients != nullptr) key.acceptable = list_final_values(*clients, key.key);
-    keys.push_back({key.slot, key.key, key.acceptable,
-                    is_readable(roles, view, key) ? "" : describe_unreadable_key(roles, view, key),
-                    is_lost_with_node(roles, view, key)});
+    keys.push_back({key.slot, key.key, key.acceptable, {}, is_lost_with_node(roles, view, key)});
+    if (!is_readable(roles, view, key))
+      keys.back().problem = make_unreadable_key_violation(roles, view, key);
   }
   return keys;
 }
 
-bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view) {
-  return !find_lost_write(roles, view).has_value();
+std::optional<Violation> find_wrong_reply(const ActorRoles& roles, const sim::SystemView& view) {
+  if (linearizable(roles, view)) return std::nullopt;
+  const client::Clients& clients = *find_clients(roles, view);
+  Violation violation{.property = kLinearizable};
+  const std::optional<client::WrongReply>& reply = clients.state().first_wrong_reply;
+  if (!reply) return violation;  // a rejected write has been observed
+  const auto quote = [](const RegisterValue& value) { return value ? "'" + *value + "'" : "nil"; };
+  const auto& valid = clients.state().registers.at(reply->key).values_at_violation();
+  std::string expected;
+  for (const RegisterValue& value : valid)
+    expected += (expected.empty() ? "" : " or ") + quote(value);
+  const bool should_be_gone = valid.size() == 1 && valid.contains(std::nullopt);
+  violation.kind = should_be_gone ? Violation::Kind::revived_key : Violation::Kind::stale_reply;
+  violation.key = reply->key;
+  violation.values = {clients.spec().sessions[reply->session].name, reply->command,
+                      quote(reply->observed), expected};
+  return violation;
 }
 
-std::string explain_no_lost_writes(const ActorRoles& roles, const sim::SystemView& view) {
-  const auto lost = find_lost_write(roles, view);
-  if (!lost) return {};
-  if (lost->bad_read) return find_clients(roles, view)->state().first_violation;
-  return describe_unreadable_key(roles, view, *lost);
-}
-
-bool linearizable(const ActorRoles& roles, const sim::SystemView& view) {
-  const client::Clients* clients = find_clients(roles, view);
-  return clients == nullptr ||
-         std::none_of(clients->state().registers.begin(), clients->state().registers.end(),
-                      [](const auto& each) { return each.second.is_violated(); });
-}
-
-std::string explain_linearizable(const ActorRoles& roles, const sim::SystemView& view) {
-  return linearizable(roles, view) ? "" : find_clients(roles, view)->state().first_violation;
-}
-
-std::string describe_approximate_history(const sim::Actor& actor) {
-  const auto* clients = dynamic_cast<const client::Clients*>(&actor);
-  const auto is_exact = [](const auto& each) { return each.second.is_exact(); };
-  if (clients == nullptr || std::ranges::all_of(clients->state().registers, is_exact)) return {};
-  return "a key's history is too ambiguous to check exactly; write distinct values or use fewer "
-         "concurrent deletes";
-}
-
-bool bounded_redirects(const ActorRoles& roles, const sim::SystemView& view) {
-  return explain_bounded_redirects(roles, view).empty();
-}
-
-std::string explain_bounded_redirects(const ActorRoles& roles, const sim::SystemView& view) {
-  const client::Clients* clients = find_clients(roles, view);
-  if (clients == nullptr) return {};
-  const client::ClientsSpec& spec = clients->spec();
-  for (std::size_t i = 0; i < spec.sessions.size(); ++i) {
-    const client::Session& session = clients->state().sessions[i];
-    if (session.peak_redirects > spec.max_redirects) {
-      return fmt::format("client {} is redirected too often (limit: {})", spec.sessions[i].name,
-                         spec.max_redirects);
-    }
-    if (spec.max_moved < 255 && session.moved > spec.max_moved) {
-      return fmt::format("client {} gets too many MOVED replies (limit: {})", spec.sessions[i].name,
-                         spec.max_moved);
-    }
-  }
-  return {};
-}
-
-bool clients_terminate(const ActorRoles& roles, const sim::SystemView& view) {
-  return explain_clients_terminate(roles, view).empty();
-}
-
-std::string explain_clients_terminate(const ActorRoles& roles, const sim::SystemView& view) {
-  const client::Clients* clients = find_clients(roles, view);
-  for (std::size_t i = 0; clients != nullptr && i < clients->spec().sessions.size(); ++i) {
-    if (!clients->is_finished(i)) {
-      return clients->spec().sessions[i].name + " has not finished its program";
-    }
-  }
-  return {};
-}
-
-bool client_error(const ActorRoles& roles, const sim::SystemView& view) {
-  const client::Clients* clients = find_clients(roles, view);
-  return clients != nullptr &&
-         std::any_of(clients->state().sessions.begin(), clients->state().sessions.end(),
-                     [](const client::Session& session) { return session.errors > 0; });
-}
-
-bool duplicate_key(const ActorRoles& roles, const sim::SystemView& view) {
-  for (const KeyExpectation& expectation : collect_expectations(roles, view)) {
-    const auto copies = std::count_if(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
-      const DurableState* config = effective_config(view, id);
-      return config != nullptr && is_master(*config) &&
-             find_stored_value(view, id, expectation.slot, expectation.key).has_value();
-    });
-    if (copies > 1) return true;
-  }
-  return false;
+std::vector<PropertyInfo> list_client_properties() {
+  return {
+      {.name = kNoLostWrites,
+       .description =
+           "No acknowledged write is lost, no read returns an invalid value, and no deleted key "
+           "reappears. Data stored only on permanently down nodes is exempt.",
+       .backends = kEverywhere,
+       .defaults = kToolTest,
+       .input = Input::values,
+       .scope = Scope::data,
+       .projection = encode_slots_and_keys,
+       .holds = no_lost_writes,
+       .find = find_lost_write,
+       .message = "a client that reads a key of the slot does not get its value",
+       .describe_approximation = describe_approximate_history},
+      {.name = kLinearizable,
+       .description = "The client history of each key is linearizable.",
+       .backends = kEverywhere,
+       .input = Input::actors,
+       .scope = Scope::data,
+       .projection = encode_slots_and_keys,
+       .holds = linearizable,
+       .find = find_wrong_reply,
+       .describe_approximation = describe_approximate_history},
+      {.name = kBoundedRedirects,
+       .description = "No client command exceeds the scenario's redirection limits.",
+       .backends = kModel | kServerFuzz,
+       .input = Input::actors,
+       .scope = Scope::history,
+       .projection = encode_slots_and_keys,
+       .find = find_excess_redirections,
+       .message = "client {0} is redirected too often (limit: {1})"},
+      {.name = kClientsTerminate,
+       .description = "Every client has finished its program.",
+       .modality = sim::Modality::eventually_always,
+       .backends = kModel | kServerFuzz,
+       .input = Input::actors,
+       .projection = encode_slots_and_keys,
+       .find = find_unfinished_client,
+       .message = "{0} has not finished its program"},
+      {.name = kClientError,
+       .description = "A client command has failed without a result.",
+       .modality = sim::Modality::sometimes,
+       .backends = kModel | kServerFuzz,
+       .input = Input::actors,
+       .projection = encode_slots_and_keys,
+       .holds = client_error},
+      {.name = "duplicate-key",
+       .description = "Two masters that are live or can restart store the same key.",
+       .modality = sim::Modality::sometimes,
+       .projection = encode_slots_and_keys,
+       .holds = duplicate_key},
+  };
 }
 
 }  // namespace slotlab::properties

@@ -19,7 +19,7 @@ struct KeyStatus {
   protocol::SlotClass slot = 0;
   std::string key;
   std::set<std::optional<std::string>> acceptable;  // by the client history; nullopt: no such key
-  std::string problem;                              // empty if an acceptable value is readable
+  std::optional<Violation> problem;                 // unless an acceptable value is readable
   bool is_lost_with_node = false;  // only permanently down nodes store an acceptable value
 };
 
@@ -34,18 +34,7 @@ std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemVi
 std::set<std::optional<std::string>> list_final_values(const client::Clients& clients,
                                                        const std::string& key);
 
-// See docs/internals/decisions.md for the losses that count as violations.
-bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);
-std::string explain_no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);
-bool linearizable(const ActorRoles& roles, const sim::SystemView& view);
-std::string explain_linearizable(const ActorRoles& roles, const sim::SystemView& view);
-// Returns "" unless `actor` holds a client history that is too ambiguous to check exactly.
-std::string describe_approximate_history(const sim::Actor& actor);
-bool bounded_redirects(const ActorRoles& roles, const sim::SystemView& view);
-std::string explain_bounded_redirects(const ActorRoles& roles, const sim::SystemView& view);
-bool clients_terminate(const ActorRoles& roles, const sim::SystemView& view);
-std::string explain_clients_terminate(const ActorRoles& roles, const sim::SystemView& view);
-bool client_error(const ActorRoles& roles, const sim::SystemView& view);
-bool duplicate_key(const ActorRoles& roles, const sim::SystemView& view);
+// Returns the first reply to a client that no order of the key's operations explains.
+std::optional<Violation> find_wrong_reply(const ActorRoles& roles, const sim::SystemView& view);
 
 }  // namespace slotlab::properties

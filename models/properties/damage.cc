@@ -1,12 +1,9 @@
 #include "models/properties/damage.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "models/client/client.h"
-#include "models/properties/ownership.h"
-#include "models/properties/reachability.h"
+#include "models/properties/predicates.h"
 #include "models/properties/view.h"
 #include "models/protocol/key_slot.h"
 
@@ -32,10 +29,10 @@ bool is_open_slot(const node::DurableState& config, protocol::SlotClass slot) {
          config.importing_from[slot] != protocol::kNoNode;
 }
 
-// A documented loss is described by its excuse.
-Damage make_data_damage(const Rating& rating, const std::string& problem, std::size_t event) {
-  if (rating.excuse.empty()) return {Damage::Kind::data, problem, event, rating};
-  return {Damage::Kind::documented_data, rating.excuse, event, rating};
+Damage make_data_damage(const Rating& rating, Violation violation, std::size_t event) {
+  violation.rate(rating);
+  const bool is_excused = !rating.excuse.empty();
+  return {is_excused ? Damage::Kind::documented_data : Damage::Kind::data, violation, event};
 }
 
 }  // namespace
@@ -95,7 +92,7 @@ void DamageMonitor::observe(const sim::SystemView& view) {
     }
   }
   for (const NodeHistory& node : nodes_) observe_served_writes(node);
-  if (!linearizable(roles_, view)) observe_replies(view);
+  if (roles_.clients != sim::kNoActor) observe_replies(view);
 }
 
 void DamageMonitor::observe_role(NodeHistory& node, const node::NodeState& before) {
@@ -145,9 +142,8 @@ void DamageMonitor::observe_failover(NodeHistory& master, const NodeHistory& suc
   }
 }
 
-LossFacts DamageMonitor::describe_holder(const NodeHistory& node,
-                                         const std::string& subject) const {
-  return {.subject = subject,
+LossFacts DamageMonitor::describe_holder(const NodeHistory& node, const std::string& key) const {
+  return {.key = key,
           .holder = name(node),
           .successor = node.successor == nullptr ? "" : name(*node.successor),
           .holder_was_master = is_master(node.state->config),
@@ -184,9 +180,7 @@ void DamageMonitor::observe_slot(NodeHistory& node, const node::NodeState& befor
     }
     master.successor = nullptr;
     damage_.push_back({Damage::Kind::undone_failover,
-                       fmt::format("the failover from {0} to {1} is undone, and the writes to {1} "
-                                   "are lost",
-                                   name(master), name(node)),
+                       {.property = kNoUndoneFailover, .nodes = {name(master), name(node)}},
                        events_});
   }
 }
@@ -204,7 +198,7 @@ void DamageMonitor::observe_keys(NodeHistory& node, const node::NodeState& befor
     node.values[key].push_back(value);
     if (loses_memory && !value && is_master(before.config)) {
       unprotected_writes_[{key, old_value}] = {
-          .subject = key, .holder = name(node), .holder_was_master = true, .was_volatile = true};
+          .key = key, .holder = name(node), .holder_was_master = true, .was_volatile = true};
     } else if (node.successor != nullptr) {
       add_unreplicated_write(node, key, value);
     }
@@ -298,7 +292,8 @@ bool DamageMonitor::is_reassigned(protocol::SlotClass slot, protocol::NodeId for
 Rating DamageMonitor::rate_gone_owner(protocol::SlotClass slot) const {
   for (const NodeHistory& node : nodes_) {
     if (!claims(node.state->config, slot)) continue;
-    LossFacts facts = describe_holder(node, format_slot_class(roles_, slot));
+    LossFacts facts = describe_holder(node, /*key=*/"");
+    facts.slots = format_slot_class(roles_, slot);
     facts.was_served_later = is_reassigned(slot, node.state->config.me);
     facts.is_only_copy = std::ranges::none_of(nodes_, [&](const NodeHistory& peer) {
       const node::DurableState& config = peer.state->config;
@@ -313,9 +308,9 @@ Rating DamageMonitor::rate_gone_owner(protocol::SlotClass slot) const {
 Rating DamageMonitor::rate_lasting_violation(std::string_view property,
                                              const sim::SystemView& view) const {
   LossFacts facts{.is_partitioned = !is_connected(roles_, view),
-                  .is_unfinished = property == "no-open-slots" || property == "no-orphaned-keys",
+                  .is_unfinished = property == kNoOpenSlots || property == kNoOrphanedKeys,
                   .was_interrupted = operator_aborted(roles_, view)};
-  for (std::size_t i = 0; property == "no-orphaned-keys" && i < roles_.slots.count(); ++i) {
+  for (std::size_t i = 0; property == kNoOrphanedKeys && i < roles_.slots.count(); ++i) {
     const auto slot = static_cast<protocol::SlotClass>(i);
     for (const NodeHistory& node : nodes_) {
       const node::DurableState& config = node.state->config;
@@ -325,7 +320,7 @@ Rating DamageMonitor::rate_lasting_violation(std::string_view property,
       }
     }
   }
-  for (std::size_t i = 0; property == "state-ok" && i < roles_.slots.count(); ++i) {
+  for (std::size_t i = 0; property == kStateOk && i < roles_.slots.count(); ++i) {
     const auto slot = static_cast<protocol::SlotClass>(i);
     const auto is_owner = [&](const NodeHistory& node) {
       return node.status != sim::Status::permanently_down && claims(node.state->config, slot);
@@ -333,11 +328,11 @@ Rating DamageMonitor::rate_lasting_violation(std::string_view property,
     if (std::ranges::any_of(nodes_, is_owner)) continue;
     if (Rating rating = rate_gone_owner(slot); !rating.excuse.empty()) return rating;
   }
-  if (!facts.is_partitioned && (property == "slot-has-owner" || property == "views-agree")) {
+  if (!facts.is_partitioned && (property == kSlotHasOwner || property == kViewsAgree)) {
     for (const Damage& damage : list_damage(view)) {
       if (damage.kind == Damage::Kind::unowned_slot || damage.kind == Damage::Kind::views ||
           damage.kind == Damage::Kind::documented_slot) {
-        return damage.rating;
+        return {damage.violation.severity, damage.violation.excuse};
       }
     }
   }
@@ -356,37 +351,33 @@ void DamageMonitor::observe_replies(const sim::SystemView& view) {
     for (const KeyStatus& key : inspect_keys(roles_, view)) {
       if (key.key != key_name) continue;
       rating = rate_lost_key(key);
-      if (rating.excuse.empty() && key.problem.empty())
-        rating = rate_stale_copy(key, reads_replicas);
+      if (rating.excuse.empty() && !key.problem) rating = rate_stale_copy(key, reads_replicas);
     }
-    damage_.push_back(make_data_damage(rating, clients.state().first_violation, events_));
+    damage_.push_back(make_data_damage(rating, *find_wrong_reply(roles_, view), events_));
   }
 }
 
 std::vector<Damage> DamageMonitor::list_damage(const sim::SystemView& view) const {
   std::vector<Damage> list = damage_;
   for (const KeyStatus& key : inspect_keys(roles_, view, /*is_final=*/true)) {
-    if (key.problem.empty() || expiring_keys_.contains(key.key)) continue;
+    if (!key.problem || expiring_keys_.contains(key.key)) continue;
     const Rating rating = rate_lost_key(key);
     if (!rating.excuse.empty() && keys_with_bad_reply_.contains(key.key)) continue;  // listed
-    list.push_back(make_data_damage(rating, key.problem, find_last_event(Milestone::Kind::data)));
+    list.push_back(make_data_damage(rating, *key.problem, find_last_event(Milestone::Kind::data)));
   }
   const std::size_t event = find_last_event(Milestone::Kind::claim);
   const bool compares_views = is_connected(roles_, view);
   std::map<Damage::Kind, Damage> slots;  // the first of each kind
   for (std::size_t i = 0; i < roles_.slots.count(); ++i) {
     const auto slot = static_cast<protocol::SlotClass>(i);
-    std::string text = describe_unowned_slot(roles_, view, slot);
-    const bool is_unowned = !text.empty();
-    if (!is_unowned && compares_views) text = describe_disputed_slot(roles_, view, slot);
-    if (text.empty()) continue;
-    const Rating rating = rate_slot(slot, is_unowned, view);
+    std::optional<Violation> violation = check_owner(roles_, view, slot);
+    const bool is_unowned = violation.has_value();
+    if (!is_unowned && compares_views) violation = check_agreement(roles_, view, slot);
+    if (!violation) continue;
+    violation->rate(rate_slot(slot, is_unowned, view));
     Damage::Kind kind = is_unowned ? Damage::Kind::unowned_slot : Damage::Kind::views;
-    if (!rating.excuse.empty()) {
-      kind = Damage::Kind::documented_slot;
-      text += ", because " + rating.excuse;
-    }
-    slots.try_emplace(kind, Damage{kind, text, event, rating});
+    if (!violation->excuse.empty()) kind = Damage::Kind::documented_slot;
+    slots.try_emplace(kind, Damage{kind, *violation, event});
   }
   if (slots.contains(Damage::Kind::unowned_slot)) slots.erase(Damage::Kind::views);
   for (const auto& [kind, damage] : slots) list.push_back(damage);

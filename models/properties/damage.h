@@ -38,11 +38,8 @@ struct Damage {
     documented_slot
   };
   Kind kind = Kind::data;
-  std::string text = {};  // "the failover from B to B1 is undone"
-  std::size_t event = 0;  // the number of events after which it is visible
-  Rating rating = {};
-
-  sim::Severity severity() const { return rating.severity; }
+  Violation violation = {};  // with its severity
+  std::size_t event = 0;     // the number of events after which it is visible
 };
 
 // Whether no partition separates two live nodes.
@@ -91,7 +88,7 @@ class DamageMonitor {
   void observe_replies(const sim::SystemView& view);
   void add_unreplicated_write(const NodeHistory& master, const std::string& key,
                               const Value& value);
-  LossFacts describe_holder(const NodeHistory& node, const std::string& subject) const;
+  LossFacts describe_holder(const NodeHistory& node, const std::string& key) const;
   Rating rate_lost_key(const KeyStatus& key) const;
   Rating rate_stale_copy(const KeyStatus& key, bool reads_replicas) const;
   Rating rate_slot(protocol::SlotClass slot, bool is_unowned, const sim::SystemView& view) const;

@@ -1,17 +1,13 @@
-// Detects stuck failovers: a master is permanently down and none of its replicas can win an
-// election. The nodes' own rules decide this, on copies of their current states. Messages in flight
-// are ignored, so the check can fail transiently.
-#include "models/properties/failover.h"
-
-#include <fmt/format.h>
-
+// Properties of availability: the cluster state, failovers and the masters of replicas.
 #include <algorithm>
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/election.h"
 #include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
+#include "models/properties/predicates.h"
 #include "models/properties/view.h"
+#include "models/properties/violation_kinds.h"
 
 namespace slotlab::properties {
 
@@ -59,25 +55,29 @@ bool can_communicate(const sim::SystemView& view, sim::ActorId a, sim::ActorId b
   return !is_cut(a, b) && !is_cut(b, a);
 }
 
-std::string_view strip_label(std::string_view reason) {
-  return reason.substr(reason.find(": ") + 2);
+std::string strip_label(std::string_view reason) {
+  return std::string(reason.substr(reason.find(": ") + 2));
 }
 
-// Returns why the replica `id` cannot replace `master`, or an empty string if it can.
-std::string describe_lost_election(const ActorRoles& roles, const sim::SystemView& view,
-                                   sim::ActorId id, NodeId master) {
-  const std::string& name = view.system().name(id);
+// Returns why the replica `id` cannot replace `master`, if it cannot.
+std::optional<Violation> check_election(const ActorRoles& roles, const sim::SystemView& view,
+                                        sim::ActorId id, NodeId master) {
+  const auto fail = [&](Violation::Kind kind, std::vector<std::string> values) {
+    const sim::System& system = view.system();
+    return Violation{.kind = kind,
+                     .nodes = {system.name(roles.directory[master].actor), system.name(id)},
+                     .values = std::move(values)};
+  };
   LaterNode replica(view.actor(id), master);
   const std::string_view obstacle =
       node::check_election_preconditions(replica.state, replica.context.settings);
-  if (!obstacle.empty())
-    return fmt::format("{} starts no election ({})", name, strip_label(obstacle));
+  if (!obstacle.empty()) return fail(Violation::Kind::no_election, {strip_label(obstacle)});
 
   protocol::Header request =
       node::build_packet(replica.context, protocol::PacketType::auth_request).header;
   const std::size_t needed = node::quorum(replica.state);
   std::size_t votes = 0;
-  std::string_view denial = "too few masters are reachable";
+  std::string denial = "too few masters are reachable";
   for (const sim::ActorId other : roles.nodes) {
     if (!is_live(view, other) || !can_communicate(view, id, other)) continue;
     const node::NodeState& current = node_state(view, other);
@@ -89,19 +89,20 @@ std::string describe_lost_election(const ActorRoles& roles, const sim::SystemVie
     if (!reason.empty()) {
       denial = strip_label(reason);
     } else if (++votes == needed) {
-      return {};
+      return std::nullopt;
     }
   }
-  return fmt::format("{} would get {} of {} required votes ({})", name, votes, needed, denial);
+  return fail(Violation::Kind::general, {std::to_string(votes), std::to_string(needed), denial});
 }
 
-// Describes the first permanently down master that has no successor and has live replicas, none of
-// which can reach a quorum. Returns an empty string if there is none.
-std::string describe_stuck_failover(const ActorRoles& roles, const sim::SystemView& view) {
+// Finds a permanently down master that has no successor and has live replicas, none of which can
+// reach a quorum. The nodes' own rules decide this, on copies of their current states. Messages in
+// flight are ignored, so the check can fail transiently.
+std::optional<Violation> find_stuck_failover(const ActorRoles& roles, const sim::SystemView& view) {
   for (const sim::ActorId dead : roles.nodes) {
     if (status(view, dead) != sim::Status::permanently_down || has_successor(roles, view, dead))
       continue;
-    std::string message;
+    std::optional<Violation> violation;
     for (const sim::ActorId id : roles.nodes) {
       if (!is_live(view, id)) continue;
       const node::NodeState& replica = node_state(view, id);
@@ -110,49 +111,84 @@ std::string describe_stuck_failover(const ActorRoles& roles, const sim::SystemVi
           roles.directory[me.master].actor != dead) {
         continue;
       }
-      message = describe_lost_election(roles, view, id, me.master);
-      if (message.empty()) break;
+      violation = check_election(roles, view, id, me.master);
+      if (!violation) break;
     }
-    if (!message.empty()) return view.system().name(dead) + " is permanently down, and " + message;
+    if (violation) return violation;
   }
-  return "";
-}
-
-}  // namespace
-
-bool failover_possible(const ActorRoles& roles, const sim::SystemView& view) {
-  return describe_stuck_failover(roles, view).empty();
+  return std::nullopt;
 }
 
 bool failover_impossible(const ActorRoles& roles, const sim::SystemView& view) {
-  return !failover_possible(roles, view);
+  return find_stuck_failover(roles, view).has_value();
 }
 
-std::string explain_failover_possible(const ActorRoles& roles, const sim::SystemView& view) {
-  return describe_stuck_failover(roles, view);
-}
-
-std::string explain_replicas_have_master(const ActorRoles& roles, const sim::SystemView& view) {
+std::optional<Violation> find_replica_without_master(const ActorRoles& roles,
+                                                     const sim::SystemView& view) {
+  using enum Violation::Kind;
   for (const sim::ActorId id : roles.nodes) {
     if (!is_live(view, id) || is_master(node_state(view, id).config)) continue;
     const node::DurableState& config = node_state(view, id).config;
     const NodeId master_id = config.nodes.at(config.me).master;
     const std::string& name = view.system().name(id);
-    if (master_id == protocol::kNoNode) return name + " is a replica with no known master";
-    const sim::ActorId master = roles.directory[master_id].actor;
-    const node::DurableState* const master_config = effective_config(view, master);
-    if (master_config == nullptr)
-      return fmt::format("{} replicates {}, which is permanently down", name,
-                         roles.directory[master_id].name);
-    if (!is_master(*master_config))
-      return fmt::format("{} replicates {}, which is a replica", name,
-                         roles.directory[master_id].name);
+    if (master_id == protocol::kNoNode) return Violation{.kind = unknown_master, .nodes = {name}};
+    const protocol::Identity& master = roles.directory[master_id];
+    const node::DurableState* const master_config = effective_config(view, master.actor);
+    if (master_config != nullptr && is_master(*master_config)) continue;
+    return Violation{.kind = master_config == nullptr ? gone_master : general,
+                     .nodes = {name, master.name}};
   }
-  return {};
+  return std::nullopt;
 }
 
-bool replicas_have_master(const ActorRoles& roles, const sim::SystemView& view) {
-  return explain_replicas_have_master(roles, view).empty();
+bool is_refusing_clients(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
+  return is_live_member(roles, view, id) && !node_state(view, id).memory.state_ok;
+}
+
+bool state_ok(const ActorRoles& roles, const sim::SystemView& view) {
+  return std::ranges::none_of(
+      roles.nodes, [&](sim::ActorId id) { return is_refusing_clients(roles, view, id); });
+}
+
+std::optional<Violation> find_fail_state(const ActorRoles& roles, const sim::SystemView& view) {
+  for (const sim::ActorId id : roles.nodes) {
+    if (is_refusing_clients(roles, view, id)) return Violation{.nodes = {view.system().name(id)}};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<PropertyInfo> list_failover_properties() {
+  return {
+      {.name = kStateOk,
+       .description = "Every live node's cluster state is ok.",
+       .modality = sim::Modality::eventually_always,
+       .backends = kEverywhere,
+       .defaults = kRunningCluster | kCrashPoints,
+       .holds = state_ok,
+       .find = find_fail_state,
+       .message = "{node} is in cluster state fail",
+       .needs_all_owners = true},
+      {.name = kFailoverPossible,
+       .description = "Every permanently down master has been replaced, has no live replica, or "
+                      "has a replica that can win an election.",
+       .modality = sim::Modality::eventually_always,
+       .find = find_stuck_failover,
+       .message =
+           "{node} is permanently down, and {peer} would get {0} of {1} required votes ({2})"},
+      {.name = "replicas-have-master",
+       .description = "Every live replica replicates a master that is live or can restart.",
+       .modality = sim::Modality::eventually_always,
+       .backends = kEverywhere,
+       .projection = encode_slots_and_keys,
+       .find = find_replica_without_master,
+       .message = "{node} replicates {peer}, which is a replica"},
+      {.name = kFailoverImpossible,
+       .description = "The negation of failover-possible.",
+       .modality = sim::Modality::sometimes,
+       .holds = failover_impossible},
+  };
 }
 
 }  // namespace slotlab::properties

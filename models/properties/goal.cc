@@ -22,7 +22,7 @@ using sim::Predicate;
 using sim::SystemView;
 
 constexpr std::size_t kMaxGoalBytes = 4096;
-constexpr const char* kGoal = "--goal";  // source name in error messages
+constexpr const char* kGoalSource = "--goal";  // source name in error messages
 
 struct Token {
   std::string text;  // empty at the end of input
@@ -110,7 +110,7 @@ class Parser {
                               : control          ? fmt::format("the control character {:#04x}",
                                                                static_cast<unsigned>(token.text[0]))
                                                  : "'" + token.text + "'";
-    throw InputError(kGoal, token.position, fmt::format("{}, found {}", message, found));
+    throw InputError(kGoalSource, token.position, fmt::format("{}, found {}", message, found));
   }
   [[noreturn]] void fail(const std::string& message) const { fail_at(peek(), message); }
   void expect(std::string_view text) {
@@ -149,15 +149,15 @@ class Parser {
     if (subject.text == "joined") return parse_joined();
     if (subject.text == "left") return parse_left();
     const PropertyInfo* entry = find_property(subject.text);
-    if (entry == nullptr) {
+    if (entry == nullptr || !entry->has_predicate()) {
       fail_at(subject,
               "expected a condition such as 'A.owner(7) = B', or a property from "
               "slotlab list properties");
     }
-    if (snapshot_ != nullptr && std::ranges::count(kSnapshotProperties, entry->name) == 0) {
+    if (snapshot_ != nullptr && !is_snapshot_property(*entry)) {
       fail_at(subject, "expected a property of the nodes' views, such as 'views-agree'");
     }
-    return [roles = roles_, holds = entry->holds](const SystemView& v) { return holds(*roles, v); };
+    return [roles = roles_, entry](const SystemView& v) { return entry->is_true(*roles, v); };
   }
 
   // The predicate is true if a node is live, and the view of every live node satisfies `test`.
@@ -446,7 +446,7 @@ Predicate parse_goal(std::string_view text, const ActorRolesPtr& roles,
                      const std::vector<std::string>& names, const ClusterSnapshot* snapshot) {
   // The length limit bounds the recursion depth of the parser and of the predicate.
   if (text.size() > kMaxGoalBytes) {
-    throw InputError(kGoal, position_at_offset(text, kMaxGoalBytes),
+    throw InputError(kGoalSource, position_at_offset(text, kMaxGoalBytes),
                      fmt::format("longer than {} bytes", kMaxGoalBytes));
   }
   return Parser(text, roles, names, snapshot).parse();

@@ -1,12 +1,8 @@
-// Detects orphaned and lost keys.
-#include "models/properties/keys.h"
-
-#include <fmt/format.h>
-
+// Properties of the keys that the nodes store, independent of what clients observe.
 #include <algorithm>
 #include <optional>
-#include <utility>
 
+#include "models/properties/predicates.h"
 #include "models/properties/view.h"
 
 namespace slotlab::properties {
@@ -15,9 +11,7 @@ namespace {
 
 using protocol::SlotClass;
 
-// Describes the first key on a live master that does not own the key's slot. Returns an empty
-// string if there is none.
-std::string describe_orphaned_key(const ActorRoles& roles, const sim::SystemView& view) {
+std::optional<Violation> find_orphaned_key(const ActorRoles& roles, const sim::SystemView& view) {
   for (const sim::ActorId id : roles.nodes) {
     if (!is_live(view, id)) continue;
     const node::NodeState& state = node_state(view, id);
@@ -25,12 +19,12 @@ std::string describe_orphaned_key(const ActorRoles& roles, const sim::SystemView
     for (std::size_t i = 0; i < roles.slots.count(); ++i) {
       const auto slot = static_cast<SlotClass>(i);
       if (state.keys[i].empty() || claims(state.config, slot)) continue;
-      return fmt::format("{} keeps the key {} without owning {}",
-                         roles.directory[state.config.me].name, state.keys[i].begin()->first,
-                         format_slot_class(roles, slot));
+      return at_slot(
+          roles, slot,
+          {.key = state.keys[i].begin()->first, .nodes = {node_name(roles, state.config.me)}});
     }
   }
-  return {};
+  return std::nullopt;
 }
 
 // Before Redis 7.2, a master that loses a slot deletes its keys without informing its replicas.
@@ -56,30 +50,39 @@ bool key_exists(const ActorRoles& roles, const sim::SystemView& view, SlotClass 
   });
 }
 
-std::optional<std::string> find_lost_key(const ActorRoles& roles, const sim::SystemView& view) {
+// The copy of a replica does not count once its live master has given up the slot, because no
+// failover makes it readable.
+std::optional<Violation> find_lost_key(const ActorRoles& roles, const sim::SystemView& view) {
   for (const auto& [slot, key] : roles.initial_keys) {
-    if (!key_exists(roles, view, slot, key)) return key;
+    if (!key_exists(roles, view, slot, key)) return at_slot(roles, slot, {.key = key});
   }
   return std::nullopt;
 }
 
 }  // namespace
 
-bool no_orphaned_keys(const ActorRoles& roles, const sim::SystemView& view) {
-  return describe_orphaned_key(roles, view).empty();
-}
-
-std::string explain_no_orphaned_keys(const ActorRoles& roles, const sim::SystemView& view) {
-  return describe_orphaned_key(roles, view);
-}
-
-bool no_key_loss(const ActorRoles& roles, const sim::SystemView& view) {
-  return !find_lost_key(roles, view).has_value();
-}
-
-std::string explain_no_key_loss(const ActorRoles& roles, const sim::SystemView& view) {
-  const auto key = find_lost_key(roles, view);
-  return key ? *key + " is lost" : "";
+std::vector<PropertyInfo> list_key_properties() {
+  return {
+      {.name = kNoKeyLoss,
+       .description = "Every initial key is stored on a node that is live or can restart.",
+       .backends = kEverywhere,
+       .defaults = kToolTest | kCrashPoints,
+       .input = Input::keys,
+       .scope = Scope::data,
+       .projection = encode_slots_and_keys,
+       .find = find_lost_key,
+       .message = "{key} is lost"},
+      {.name = kNoOrphanedKeys,
+       .description = "No live master stores a key in a slot that it does not own.",
+       .modality = sim::Modality::eventually_always,
+       .backends = kEverywhere,
+       .defaults = kToolTest | kCrashPoints,
+       .input = Input::keys,
+       .projection = encode_slots_and_keys,
+       .find = find_orphaned_key,
+       .message = "{node} keeps the key {key} without owning {slots}",
+       .affects_clients = false},
+  };
 }
 
 }  // namespace slotlab::properties

@@ -1,13 +1,10 @@
-// Each predicate and its explanation share one function that finds the first violation, so they
-// cannot disagree.
-#include "models/properties/ownership.h"
-
-#include <fmt/format.h>
-
+// Properties of the nodes' views: slot ownership, config epochs and open slots.
 #include <algorithm>
 #include <optional>
 
+#include "models/properties/predicates.h"
 #include "models/properties/view.h"
+#include "models/properties/violation_kinds.h"
 
 namespace slotlab::properties {
 
@@ -17,10 +14,6 @@ using node::DurableState;
 using protocol::kNoNode;
 using protocol::NodeId;
 using protocol::SlotClass;
-
-const std::string& node_name(const ActorRoles& roles, NodeId id) {
-  return roles.directory[id].name;
-}
 
 // Returns the first slot class for which `violates` is true.
 template <class Violates>
@@ -50,8 +43,22 @@ bool is_unowned(const ActorRoles& roles, const sim::SystemView& view, SlotClass 
   });
 }
 
-std::optional<SlotClass> find_unowned_slot(const ActorRoles& roles, const sim::SystemView& view) {
-  return find_slot(roles, [&](SlotClass slot) { return is_unowned(roles, view, slot); });
+// Returns the first violation that `check` finds in a slot class.
+template <class Check>
+std::optional<Violation> check_each_slot(const ActorRoles& roles, const sim::SystemView& view,
+                                         Check check) {
+  for (std::size_t slot = 0; slot < roles.slots.count(); ++slot) {
+    if (auto violation = check(roles, view, static_cast<SlotClass>(slot))) return violation;
+  }
+  return std::nullopt;
+}
+
+std::optional<Violation> find_unowned_slot(const ActorRoles& roles, const sim::SystemView& view) {
+  return check_each_slot(roles, view, check_owner);
+}
+
+std::optional<Violation> find_disputed_slot(const ActorRoles& roles, const sim::SystemView& view) {
+  return check_each_slot(roles, view, check_agreement);
 }
 
 std::optional<SlotClass> find_contested_slot(const ActorRoles& roles, const DurableState& a,
@@ -59,48 +66,27 @@ std::optional<SlotClass> find_contested_slot(const ActorRoles& roles, const Dura
   return find_slot(roles, [&](SlotClass slot) { return claims(a, slot) && claims(b, slot); });
 }
 
-auto find_tied_claims(const ActorRoles& roles, const sim::SystemView& view) {
-  return find_conflicting_masters(roles, view, [&](const DurableState& a, const DurableState& b) {
-    return own_epoch(a) == own_epoch(b) && find_contested_slot(roles, a, b).has_value();
-  });
+std::optional<Violation> find_tied_claims(const ActorRoles& roles, const sim::SystemView& view) {
+  const auto [a, b] =
+      find_conflicting_masters(roles, view, [&](const DurableState& x, const DurableState& y) {
+        return own_epoch(x) == own_epoch(y) && find_contested_slot(roles, x, y).has_value();
+      });
+  if (a == nullptr) return std::nullopt;
+  return at_slot(
+      roles, *find_contested_slot(roles, *a, *b),
+      {.nodes = {node_name(roles, a->me), node_name(roles, b->me)}, .epoch = own_epoch(*a)});
 }
 
-auto find_epoch_collision(const ActorRoles& roles, const sim::SystemView& view) {
-  return find_conflicting_masters(roles, view, [](const DurableState& a, const DurableState& b) {
-    return own_epoch(a) == own_epoch(b);
-  });
+bool have_equal_epochs(const DurableState& a, const DurableState& b) {
+  return own_epoch(a) == own_epoch(b);
 }
 
-// Describes why the live nodes do not agree on a valid owner of `slot`. Returns an empty string if
-// they do.
-std::string describe_disagreement(const ActorRoles& roles, const sim::SystemView& view,
-                                  SlotClass slot) {
-  if (is_exempt(roles, view, slot)) return "";
-  NodeId owner = kNoNode;
-  NodeId reference_node =
-      kNoNode;  // the first live node; the other views are compared with its view
-  for (sim::ActorId id : roles.nodes) {
-    if (!is_live_member(roles, view, id)) continue;
-    const DurableState& config = node_state(view, id).config;
-    const NodeId local_owner = config.owner[slot];
-    if (local_owner == kNoNode)
-      return fmt::format("{} lists no owner", node_name(roles, config.me));
-    if (reference_node == kNoNode) {
-      owner = local_owner;
-      reference_node = config.me;
-    } else if (local_owner != owner) {
-      return fmt::format("{} sees {} as the owner, {} sees {}", node_name(roles, reference_node),
-                         node_name(roles, owner), node_name(roles, config.me),
-                         node_name(roles, local_owner));
-    }
-  }
-  if (reference_node == kNoNode) return "";  // no live nodes
-  const DurableState* owner_config = effective_config(view, roles.directory[owner].actor);
-  if (owner_config == nullptr) {
-    return fmt::format("assigned to {}, which is permanently down", node_name(roles, owner));
-  }
-  if (owner_config->me == owner && claims(*owner_config, slot)) return "";
-  return fmt::format("assigned to {}, which does not claim it", node_name(roles, owner));
+std::optional<Violation> find_epoch_collision(const ActorRoles& roles,
+                                              const sim::SystemView& view) {
+  const auto [a, b] = find_conflicting_masters(roles, view, have_equal_epochs);
+  if (a == nullptr) return std::nullopt;
+  return Violation{.nodes = {node_name(roles, a->me), node_name(roles, b->me)},
+                   .epoch = own_epoch(*a)};
 }
 
 struct OpenSlot {
@@ -110,12 +96,11 @@ struct OpenSlot {
   bool migrating = false;
 };
 
-// Example: "slot 7 is still open on A: migrating to B".
-std::string describe_open_slot(const ActorRoles& roles, const OpenSlot& open, const char* phrase) {
-  return fmt::format("{} {} on {}: {} {}", format_slot_class(roles, open.slot), phrase,
-                     node_name(roles, open.node_id),
-                     open.migrating ? "migrating to" : "importing from",
-                     node_name(roles, open.peer));
+Violation make_open_slot_violation(const ActorRoles& roles, const OpenSlot& open,
+                                   Violation::Kind kind) {
+  return at_slot(
+      roles, open.slot,
+      {.kind = kind, .nodes = {node_name(roles, open.node_id), node_name(roles, open.peer)}});
 }
 
 // Returns the first open slot for which `violates(config, peer)` is true. `config` belongs to the
@@ -139,24 +124,28 @@ std::optional<OpenSlot> find_open_slot_if(const ActorRoles& roles, const sim::Sy
   return std::nullopt;
 }
 
-std::optional<OpenSlot> find_open_slot(const ActorRoles& roles, const sim::SystemView& view) {
-  return find_open_slot_if(roles, view, [](const DurableState&, NodeId) { return true; });
+bool is_any_peer(const DurableState&, NodeId) { return true; }
+
+bool no_open_slots(const ActorRoles& roles, const sim::SystemView& view) {
+  return !find_open_slot_if(roles, view, is_any_peer);
 }
 
-std::optional<OpenSlot> find_open_slot_with_invalid_peer(const ActorRoles& roles,
-                                                         const sim::SystemView& view) {
-  return find_open_slot_if(roles, view, [](const DurableState& config, NodeId peer) {
+std::optional<Violation> find_open_slot(const ActorRoles& roles, const sim::SystemView& view) {
+  using enum Violation::Kind;
+  const auto open = find_open_slot_if(roles, view, is_any_peer);
+  if (!open) return std::nullopt;
+  return make_open_slot_violation(roles, *open, open->migrating ? migrating_slot : importing_slot);
+}
+
+std::optional<Violation> find_invalid_peer(const ActorRoles& roles, const sim::SystemView& view) {
+  using enum Violation::Kind;
+  const auto open = find_open_slot_if(roles, view, [](const DurableState& config, NodeId peer) {
     const auto known = config.nodes.find(peer);
     return known == config.nodes.end() || known->second.replica;
   });
-}
-
-// Returns a live node in cluster state FAIL, or kNoActor.
-sim::ActorId find_node_in_fail_state(const ActorRoles& roles, const sim::SystemView& view) {
-  const auto it = std::find_if(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
-    return is_live_member(roles, view, id) && !node_state(view, id).memory.state_ok;
-  });
-  return it == roles.nodes.end() ? sim::kNoActor : *it;
+  if (!open) return std::nullopt;
+  return make_open_slot_violation(roles, *open,
+                                  open->migrating ? migrating_to_replica : importing_from_replica);
 }
 
 // Follows MOVED and ASK from `id`. Without a cycle, a node gets the request at most twice: with and
@@ -180,98 +169,106 @@ bool redirects_forever(const ActorRoles& roles, const sim::SystemView& view, sim
 }  // namespace
 
 bool slot_has_owner(const ActorRoles& roles, const sim::SystemView& view) {
-  return !find_unowned_slot(roles, view).has_value();
-}
-
-std::string explain_slot_has_owner(const ActorRoles& roles, const sim::SystemView& view) {
-  const auto slot = find_unowned_slot(roles, view);
-  return slot ? describe_unowned_slot(roles, view, *slot) : "";
-}
-
-std::string describe_unowned_slot(const ActorRoles& roles, const sim::SystemView& view,
-                                  SlotClass slot) {
-  if (!is_unowned(roles, view, slot)) return "";
-  return format_slot_class(roles, slot) +
-         (roles.slots.size(slot) == 1 ? " has no owner" : " have no owner");
-}
-
-std::string describe_disputed_slot(const ActorRoles& roles, const sim::SystemView& view,
-                                   SlotClass slot) {
-  const std::string text = describe_disagreement(roles, view, slot);
-  return text.empty() ? text : format_slot_class(roles, slot) + ": " + text;
-}
-
-bool one_owner(const ActorRoles& roles, const sim::SystemView& view) {
-  return find_tied_claims(roles, view).first == nullptr;
-}
-
-std::string explain_one_owner(const ActorRoles& roles, const sim::SystemView& view) {
-  const auto [a, b] = find_tied_claims(roles, view);
-  if (a == nullptr) return "";
-  return fmt::format("{} is claimed by {} and {} with config epoch {}",
-                     format_slot_class(roles, *find_contested_slot(roles, *a, *b)),
-                     node_name(roles, a->me), node_name(roles, b->me), own_epoch(*a));
+  return !find_slot(roles, [&](SlotClass slot) { return is_unowned(roles, view, slot); });
 }
 
 bool unique_epochs(const ActorRoles& roles, const sim::SystemView& view) {
-  return find_epoch_collision(roles, view).first == nullptr;
+  return find_conflicting_masters(roles, view, have_equal_epochs).first == nullptr;
 }
 
-std::string explain_unique_epochs(const ActorRoles& roles, const sim::SystemView& view) {
-  const auto [a, b] = find_epoch_collision(roles, view);
-  if (a == nullptr) return "";
-  return fmt::format("{} and {} both have config epoch {}", node_name(roles, a->me),
-                     node_name(roles, b->me), own_epoch(*a));
+std::optional<Violation> check_owner(const ActorRoles& roles, const sim::SystemView& view,
+                                     SlotClass slot) {
+  if (!is_unowned(roles, view, slot)) return std::nullopt;
+  return at_slot(roles, slot, {.property = kSlotHasOwner});
 }
 
-bool views_agree(const ActorRoles& roles, const sim::SystemView& view) {
-  return !find_slot(roles, [&](SlotClass slot) {
-            return !describe_disagreement(roles, view, slot).empty();
-          }).has_value();
+std::optional<Violation> check_agreement(const ActorRoles& roles, const sim::SystemView& view,
+                                         SlotClass slot) {
+  using enum Violation::Kind;
+  if (is_exempt(roles, view, slot)) return std::nullopt;
+  const auto blame = [&](Violation::Kind kind, NodeId id) {
+    return at_slot(roles, slot,
+                   {.property = kViewsAgree, .kind = kind, .nodes = {node_name(roles, id)}});
+  };
+  const DurableState* first = nullptr;  // the other views are compared with this one
+  for (sim::ActorId id : roles.nodes) {
+    if (!is_live_member(roles, view, id)) continue;
+    const DurableState& config = node_state(view, id).config;
+    if (config.owner[slot] == kNoNode) return blame(unassigned_slot, config.me);
+    if (first == nullptr) first = &config;
+    if (config.owner[slot] == first->owner[slot]) continue;
+    Violation violation = blame(general, first->me);
+    violation.nodes.push_back(node_name(roles, config.me));
+    violation.values = {node_name(roles, first->owner[slot]), node_name(roles, config.owner[slot])};
+    return violation;
+  }
+  if (first == nullptr) return std::nullopt;  // no live nodes
+  const NodeId owner = first->owner[slot];
+  const DurableState* owner_config = effective_config(view, roles.directory[owner].actor);
+  if (owner_config == nullptr) return blame(gone_owner, owner);
+  if (owner_config->me == owner && claims(*owner_config, slot)) return std::nullopt;
+  return blame(disclaimed_slot, owner);
 }
 
-std::string explain_views_agree(const ActorRoles& roles, const sim::SystemView& view) {
-  const auto slot = find_slot(
-      roles, [&](SlotClass each) { return !describe_disagreement(roles, view, each).empty(); });
-  return slot ? describe_disputed_slot(roles, view, *slot) : "";
-}
-
-std::string describe_redirection_loop(const ActorRoles& roles, const sim::SystemView& view) {
+std::optional<Violation> find_redirection_loop(const ActorRoles& roles,
+                                               const sim::SystemView& view) {
   const auto slot = find_slot(roles, [&](SlotClass each) {
     return std::ranges::any_of(
         roles.nodes, [&](sim::ActorId id) { return redirects_forever(roles, view, id, each); });
   });
-  return slot ? "clients of " + format_slot_class(roles, *slot) + " are redirected in a loop" : "";
+  if (!slot) return std::nullopt;
+  return at_slot(roles, *slot,
+                 {.property = kBoundedRedirects, .kind = Violation::Kind::redirection_loop});
 }
 
-bool no_open_slots(const ActorRoles& roles, const sim::SystemView& view) {
-  return !find_open_slot(roles, view).has_value();
-}
-
-std::string explain_no_open_slots(const ActorRoles& roles, const sim::SystemView& view) {
-  const auto open = find_open_slot(roles, view);
-  return open ? describe_open_slot(roles, *open, "is still open") : "";
-}
-
-bool migration_peers_are_masters(const ActorRoles& roles, const sim::SystemView& view) {
-  return !find_open_slot_with_invalid_peer(roles, view).has_value();
-}
-
-std::string explain_migration_peers_are_masters(const ActorRoles& roles,
-                                                const sim::SystemView& view) {
-  const auto open = find_open_slot_with_invalid_peer(roles, view);
-  if (!open) return "";
-  return fmt::format("{}, which is not a master", describe_open_slot(roles, *open, "is open"));
-}
-
-bool state_ok(const ActorRoles& roles, const sim::SystemView& view) {
-  return find_node_in_fail_state(roles, view) == sim::kNoActor;
-}
-
-std::string explain_state_ok(const ActorRoles& roles, const sim::SystemView& view) {
-  const sim::ActorId id = find_node_in_fail_state(roles, view);
-  if (id == sim::kNoActor) return "";
-  return fmt::format("{} is in cluster state fail", view.system().name(id));
+std::vector<PropertyInfo> list_ownership_properties() {
+  return {
+      {.name = kSlotHasOwner,
+       .description = "Every slot is claimed by a node that is live or can restart.",
+       .backends = kEverywhere,
+       .defaults = kToolTest | kCrashPoints,
+       .projection = encode_slots_and_keys,
+       .holds = slot_has_owner,
+       .find = find_unowned_slot,
+       .message = "{slots} {has} no owner"},
+      {.name = kOneOwner,
+       .description = "No two live masters claim the same slot with the same config epoch.",
+       .backends = kEverywhere,
+       .defaults = kToolTest | kCrashPoints,
+       .projection = encode_slots_and_keys,
+       .find = find_tied_claims,
+       .message = "{slots} is claimed by {node} and {peer} with config epoch {epoch}"},
+      {.name = kUniqueEpochs,
+       .description = "No two live masters have the same config epoch.",
+       .modality = sim::Modality::eventually_always,
+       .backends = kEverywhere,
+       .projection = encode_slots_and_keys,
+       .holds = unique_epochs,
+       .find = find_epoch_collision,
+       .message = "{node} and {peer} both have config epoch {epoch}"},
+      {.name = kViewsAgree,
+       .description = "All live nodes agree on the owner of each slot, and that owner claims it.",
+       .modality = sim::Modality::eventually_always,
+       .backends = kEverywhere,
+       .defaults = kToolTest | kCrashPoints,
+       .projection = encode_slots_and_keys,
+       .find = find_disputed_slot,
+       .message = "{slots}: {node} sees {0} as the owner, {peer} sees {1}"},
+      {.name = kNoOpenSlots,
+       .description = "No slot is in migrating or importing state.",
+       .modality = sim::Modality::eventually_always,
+       .backends = kEverywhere,
+       .defaults = kToolTest | kCrashPoints,
+       .projection = encode_slots_and_keys,
+       .holds = no_open_slots,
+       .find = find_open_slot},
+      {.name = kMigrationPeersAreMasters,
+       .description = "Each node's open slots refer only to peers that are masters in its view.",
+       .modality = sim::Modality::eventually_always,
+       .backends = kEverywhere,
+       .projection = encode_slots_and_keys,
+       .find = find_invalid_peer},
+  };
 }
 
 }  // namespace slotlab::properties

@@ -1,12 +1,11 @@
-// Predicates for reachability goals and operator termination.
-#include "models/properties/reachability.h"
-
-#include <fmt/format.h>
-
+// The termination of operators, and reachability goals. With `sometimes`, a goal shows that a
+// search reached the states that a scenario is meant to exercise. It can also be the premise of
+// leads-to.
 #include <algorithm>
 
-#include "models/properties/ownership.h"
+#include "models/properties/predicates.h"
 #include "models/properties/view.h"
+#include "models/properties/violation_kinds.h"
 
 namespace slotlab::properties {
 
@@ -24,30 +23,20 @@ bool any_node(const ActorRoles& roles, const sim::SystemView& view, Matches matc
                      [&](sim::ActorId id) { return matches(id, node_state(view, id)); });
 }
 
-}  // namespace
-
 bool procedure_terminates(const ActorRoles& roles, const sim::SystemView& view) {
   return !any_operator(roles, view, [](const oper::Operator& op) { return op.is_running(); });
 }
 
-std::string explain_procedure_terminates(const ActorRoles& roles, const sim::SystemView& view) {
+std::optional<Violation> find_running_operator(const ActorRoles& roles,
+                                               const sim::SystemView& view) {
   for (sim::ActorId id : roles.operators) {
     const oper::Operator& op = get_operator(view, id);
     if (!op.is_running()) continue;
-    return fmt::format("{} is still at step {}{}", view.system().name(id),
-                       op.plan()[op.phase()].label.value,
-                       op.config().fair ? "" : ", where it may idle ('fair: true' forbids it)");
+    return Violation{
+        .kind = op.config().fair ? Violation::Kind::general : Violation::Kind::idle_operator,
+        .values = {view.system().name(id), op.plan()[op.phase()].label.value}};
   }
-  return "";
-}
-
-bool procedure_done(const ActorRoles& roles, const sim::SystemView& view) {
-  return !roles.operators.empty() &&
-         !any_operator(roles, view, [](const oper::Operator& op) { return !op.is_done(); });
-}
-
-bool operator_aborted(const ActorRoles& roles, const sim::SystemView& view) {
-  return any_operator(roles, view, [](const oper::Operator& op) { return op.is_aborted(); });
+  return std::nullopt;
 }
 
 bool command_refused(const ActorRoles& roles, const sim::SystemView& view) {
@@ -148,6 +137,73 @@ bool writes_paused(const ActorRoles& roles, const sim::SystemView& view) {
   });
 }
 
-std::string no_explanation(const ActorRoles&, const sim::SystemView&) { return ""; }
+// A goal that reads only what encode_slots_and_keys() keeps, and that binaries can reach too.
+PropertyInfo make_goal(const char* name, PredicateFn holds, Input input, const char* description) {
+  return {.name = name,
+          .description = description,
+          .modality = sim::Modality::sometimes,
+          .backends = kModel | kServerFuzz,
+          .input = input,
+          .projection = encode_slots_and_keys,
+          .holds = holds};
+}
+
+}  // namespace
+
+bool procedure_done(const ActorRoles& roles, const sim::SystemView& view) {
+  return !roles.operators.empty() &&
+         !any_operator(roles, view, [](const oper::Operator& op) { return !op.is_done(); });
+}
+
+bool operator_aborted(const ActorRoles& roles, const sim::SystemView& view) {
+  return any_operator(roles, view, [](const oper::Operator& op) { return op.is_aborted(); });
+}
+
+std::vector<PropertyInfo> list_progress_properties() {
+  return {
+      {.name = kProcedureTerminates,
+       .description = "Every operator's procedure has terminated: done, aborted or refused.",
+       .modality = sim::Modality::eventually_always,
+       .backends = kModel | kServerFuzz,
+       .input = Input::actors,
+       .projection = encode_slots_and_keys,
+       .holds = procedure_terminates,
+       .find = find_running_operator,
+       .message = "{0} is still at step {1}"},
+      make_goal(kProcedureDone, procedure_done, Input::actors,
+                "Every operator has finished every step."),
+      make_goal(kOperatorAborted, operator_aborted, Input::actors,
+                "An operator has aborted with steps remaining."),
+      make_goal(kCommandRefused, command_refused, Input::actors,
+                "An operator has ended with an error from a node."),
+      make_goal("crashed", crashed, Input::actors, "A node is down."),
+      make_goal("paused", paused, Input::actors, "A node is paused."),
+      make_goal("partitioned", partitioned, Input::actors, "A network partition is active."),
+      make_goal("owner-changed", owner_changed, Input::views,
+                "A live node claims a slot that it did not own initially."),
+      make_goal("unowned", unowned, Input::views,
+                "Some slot is not claimed by any node that is live or can restart."),
+      make_goal("conflicting-claims", conflicting_claims, Input::views,
+                "Two live masters claim the same slot, with any config epochs."),
+      make_goal("epoch-collision", epoch_collision, Input::views,
+                "Two live masters have the same config epoch."),
+      {.name = "marked-failed",
+       .description = "A live node has marked another node FAIL.",
+       .modality = sim::Modality::sometimes,
+       .backends = kModel | kServerFuzz,
+       .holds = marked_failed},
+      make_goal("promoted", promoted, Input::views,
+                "A node has replaced another master and serves its anchor slot (a slot that never "
+                "migrates)."),
+      make_goal("promoted-and-unowned", promoted_and_unowned, Input::views,
+                "A node has replaced a master, and some slot has no owner."),
+      make_goal("demoted", demoted, Input::views,
+                "A node that initially owned slots is now a replica."),
+      {.name = "writes-paused",
+       .description = "A node has paused writes for an atomic slot migration.",
+       .modality = sim::Modality::sometimes,
+       .holds = writes_paused},
+  };
+}
 
 }  // namespace slotlab::properties

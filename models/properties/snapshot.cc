@@ -208,31 +208,34 @@ protocol::Epoch LocalView::compute_config_epoch() const {
   return master != nullptr ? master->epoch : myself().epoch;
 }
 
-SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot,
-                                 const std::vector<protocol::SlotRange>& slots) {
-  return evaluate_properties({property}, snapshot, slots).front();
+bool is_snapshot_property(const PropertyInfo& property) {
+  return property.input == Input::views && (property.backends & kRunningCluster) != 0 &&
+         property.modality != sim::Modality::sometimes;
 }
 
-std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string_view>& properties,
+SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot,
+                                 const std::vector<protocol::SlotRange>& slots) {
+  return evaluate_properties({std::string(property)}, snapshot, slots).front();
+}
+
+std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string>& properties,
                                                 const ClusterSnapshot& snapshot,
                                                 const std::vector<protocol::SlotRange>& slots) {
   const NodesById nodes = index_nodes(snapshot);
   if (const std::string error = find_invalid_ids(nodes, snapshot); !error.empty()) {
-    return std::vector(properties.size(), SnapshotResult{.explanation = error});
+    return std::vector(properties.size(), SnapshotResult{.unknown = error});
   }
   const std::string unknown = describe_unknown_node(snapshot);
   const SnapshotState state(nodes, unknown.empty(), slots);
   std::vector<SnapshotResult> results;
-  for (const std::string_view property : properties) {
-    SIM_ASSERT(std::ranges::count(kSnapshotProperties, property) == 1 ||
-                   property == "replicas-have-master",
-               std::string(property));
+  for (const std::string& property : properties) {
     const PropertyInfo& info = *find_property(property);
-    if (info.holds(state.roles(), state)) {
-      results.push_back(
-          {unknown.empty() ? sim::Verdict::holds : sim::Verdict::inconclusive, unknown});
+    SIM_ASSERT(is_snapshot_property(info), property);
+    if (auto violation = info.find_violation(state.roles(), state)) {
+      results.push_back({sim::Verdict::violated, std::move(*violation)});
     } else {
-      results.push_back({sim::Verdict::violated, info.explain(state.roles(), state)});
+      results.push_back(
+          {unknown.empty() ? sim::Verdict::holds : sim::Verdict::inconclusive, {}, unknown});
     }
   }
   return results;
@@ -240,11 +243,12 @@ std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string_vi
 
 SnapshotResult evaluate_reachability(std::string_view property, const ClusterSnapshot& snapshot,
                                      const ActorRoles& start) {
-  SIM_ASSERT(std::ranges::count(kSnapshotGoals, property) == 1, std::string(property));
+  const PropertyInfo& info = *find_property(property);
+  SIM_ASSERT(info.input == Input::views, std::string(property));
   const NodesById nodes = index_nodes(snapshot);
   std::string error = describe_unknown_node(snapshot);
   if (error.empty()) error = find_invalid_ids(nodes, snapshot);
-  if (!error.empty()) return {.explanation = error};
+  if (!error.empty()) return {.unknown = error};
   std::vector<protocol::SlotRange> slots;
   for (std::size_t i = 0; i < start.slots.count(); ++i) {
     slots.push_back(start.slots.range(static_cast<protocol::SlotClass>(i)));
@@ -252,15 +256,16 @@ SnapshotResult evaluate_reachability(std::string_view property, const ClusterSna
   if (slots.empty()) slots = {{0, protocol::kSlots - 1}};
   SnapshotState state(nodes, /*is_complete=*/true, slots);
   state.copy_start(start);
-  const bool holds = find_property(property)->holds(state.roles(), state);
-  return {.verdict = holds ? sim::Verdict::holds : sim::Verdict::violated};
+  const std::optional<Violation> violation = info.find_violation(state.roles(), state);
+  if (!violation) return {sim::Verdict::holds};
+  return {sim::Verdict::violated, *violation};
 }
 
 SnapshotResult evaluate_goal(std::string_view text, const ClusterSnapshot& snapshot) {
   const NodesById nodes = index_nodes(snapshot);
   std::string error = describe_unknown_node(snapshot);
   if (error.empty()) error = find_invalid_ids(nodes, snapshot);
-  if (!error.empty()) return {.explanation = error};
+  if (!error.empty()) return {.unknown = error};
   const SnapshotState state(nodes, /*is_complete=*/true, {{0, protocol::kSlots - 1}});
   const auto members = std::make_shared<ActorRoles>(state.roles());
   std::erase_if(members->nodes, [&](sim::ActorId actor) {

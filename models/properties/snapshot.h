@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "models/properties/registry.h"
 #include "models/protocol/directory.h"
 #include "models/protocol/nodes_text.h"
 #include "sim/explorer.h"
@@ -46,38 +47,30 @@ struct ClusterSnapshot {
   std::vector<NodeSnapshot> nodes = {};  // one per server process, including unreachable ones
 };
 
-// The properties that depend only on the contents of a snapshot.
-inline constexpr std::string_view kSnapshotProperties[] = {
-    "slot-has-owner", "one-owner",     "unique-epochs",
-    "views-agree",    "no-open-slots", "migration-peers-are-masters",
-    "state-ok"};
-
-// The reachability goals that depend only on a snapshot and on the initial owners of the slots.
-inline constexpr std::string_view kSnapshotGoals[] = {
-    "owner-changed", "unowned",  "conflicting-claims",   "epoch-collision",
-    "marked-failed", "promoted", "promoted-and-unowned", "demoted"};
-
-struct ActorRoles;
+// Whether the property depends only on the contents of a snapshot. A reachability goal of the views
+// does not: it may also read the initial owners of the slots.
+bool is_snapshot_property(const PropertyInfo& property);
 
 struct SnapshotResult {
   sim::Verdict verdict = sim::Verdict::inconclusive;
-  std::string explanation = {};  // the violation or the missing information
+  Violation violation = {};  // if the verdict is `violated`
+  std::string unknown = {};  // the missing information, if it is `inconclusive`
 };
 
 // Evaluates a property for the given slots, with the predicate that the model checker uses. If the
 // status or view of a node is unknown, the verdict is `violated` if the other nodes prove a
 // violation, and otherwise `inconclusive`.
-// REQUIRES: `property` is in kSnapshotProperties, or is replicas-have-master.
+// REQUIRES: is_snapshot_property().
 SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot,
                                  const std::vector<protocol::SlotRange>& slots = {
                                      {0, protocol::kSlots - 1}});
 // Returns one result per property. This is faster than separate calls.
-std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string_view>& properties,
+std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string>& properties,
                                                 const ClusterSnapshot& snapshot,
                                                 const std::vector<protocol::SlotRange>& slots);
 
 // Evaluates a goal in a cluster that has started as `start` describes. The verdict is
-// `inconclusive` if the state of a node is unknown. REQUIRES: `property` is in kSnapshotGoals.
+// `inconclusive` if the state of a node is unknown. REQUIRES: its input is Input::views.
 SnapshotResult evaluate_reachability(std::string_view property, const ClusterSnapshot& snapshot,
                                      const ActorRoles& start);
 

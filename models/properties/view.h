@@ -1,5 +1,4 @@
-// Accessors for the node and operator state that predicates read. Internal to models/properties.
-// projection.cc declares which parts of a node each predicate reads.
+// Accessors for the node and operator state that predicates read.
 #pragma once
 
 #include <string>
@@ -47,6 +46,16 @@ inline protocol::Epoch own_epoch(const node::DurableState& config) {
   return config.nodes.at(config.me).config_epoch;
 }
 
+inline const std::string& node_name(const ActorRoles& roles, protocol::NodeId id) {
+  return roles.directory[id].name;
+}
+
+// A projection. Of a node: its slot tables, the nodes and roles that it knows, its own config epoch
+// and its keys, but not failure detection, elections or replication. Of any other actor: all.
+void encode_slots_and_keys(const sim::Actor& actor, sim::Encoder& out);
+
+// Returns `violation` with its slots set.
+Violation at_slot(const ActorRoles& roles, protocol::SlotClass slot, Violation violation = {});
 // Examples: "slot 7", "slots 0-5460".
 std::string format_slot_class(const ActorRoles& roles, protocol::SlotClass slot);
 

@@ -1,52 +1,58 @@
 #include "models/properties/violation.h"
 
-#include <fmt/format.h>
-
 namespace slotlab::properties {
 namespace {
 
 // A coordinated manual failover must lose nothing, so it excuses nothing.
-std::string find_failover_excuse(const LossFacts& facts) {
-  if (facts.successor.empty() || !(facts.holder_failed || facts.failover_was_forced)) return {};
-  const std::string cause =
-      facts.holder + (facts.holder_failed ? " failed" : " was replaced by a forced failover");
-  if (facts.was_unreplicated) {
-    return fmt::format("{}, and its write of {} did not reach {} before the promotion", cause,
-                       facts.subject, facts.successor);
-  }
-  if (!facts.is_stale_read) return {};
-  return fmt::format("{}, and serves {} until it learns of the failover", cause, facts.subject);
+Excuse::Kind find_failover_excuse(const LossFacts& facts) {
+  using enum Excuse::Kind;
+  if (facts.successor.empty() || !(facts.holder_failed || facts.failover_was_forced)) return none;
+  if (facts.was_unreplicated) return unreplicated_write;
+  return facts.is_stale_read ? stale_master : none;
 }
 
-std::string find_master_excuse(const LossFacts& facts) {
-  if (facts.was_volatile) {
-    return fmt::format("{} crashed and does not persist {}", facts.holder, facts.subject);
-  }
-  if (facts.holder_is_gone && facts.is_only_copy && facts.successor.empty()) {
-    return fmt::format("{} crashed permanently, and no replica has {}", facts.holder,
-                       facts.subject);
-  }
+Excuse::Kind find_master_excuse(const LossFacts& facts) {
+  using enum Excuse::Kind;
+  if (facts.was_volatile) return volatile_write;
+  if (facts.holder_is_gone && facts.is_only_copy && facts.successor.empty()) return only_copy;
   return find_failover_excuse(facts);
 }
 
-std::string find_excuse(const LossFacts& facts) {
-  if (facts.was_served_later) return {};
+Excuse::Kind find_excuse(const LossFacts& facts) {
+  using enum Excuse::Kind;
+  if (facts.was_served_later) return none;
   if (facts.holder_was_master) return find_master_excuse(facts);
-  if (facts.is_stale_read && facts.replica_is_behind) {
-    return fmt::format("the replica {} serves a stale copy of {}", facts.holder, facts.subject);
-  }
-  if (facts.has_new_address) return "only MEET or cluster-announce-ip changes a node's own address";
-  if (facts.is_partitioned) return "a partition never heals";
-  if (facts.is_unfinished && facts.was_interrupted) return "a fault interrupted the operation";
-  return facts.predates_task ? "it precedes the first change" : "";
+  if (facts.is_stale_read && facts.replica_is_behind) return stale_replica;
+  if (facts.has_new_address) return new_address;
+  if (facts.is_partitioned) return partition;
+  if (facts.is_unfinished && facts.was_interrupted) return interruption;
+  return facts.predates_task ? earlier_damage : none;
 }
 
 }  // namespace
 
 Rating classify(const LossFacts& facts) {
   if (facts.has_recovered) return {sim::Severity::transient};
-  const std::string excuse = find_excuse(facts);
-  return {excuse.empty() ? sim::Severity::permanent : sim::Severity::documented, excuse};
+  const Excuse::Kind kind = find_excuse(facts);
+  if (kind == Excuse::Kind::none) return {sim::Severity::permanent};
+  return {sim::Severity::documented,
+          {kind, !facts.holder_failed, facts.key, facts.slots, facts.holder, facts.successor}};
+}
+
+void Violation::report_as(const std::string& check) {
+  if (found_by.empty()) found_by = property;
+  property = check;
+}
+
+void Violation::rate(const Rating& rating) {
+  severity = rating.severity;
+  excuse = rating.excuse;
+}
+
+void Violation::rename_nodes(const std::function<std::string(const std::string&)>& rename) {
+  for (std::string& node : nodes) node = rename(node);
+  for (std::string& value : values) value = rename(value);
+  excuse.holder = rename(excuse.holder);
 }
 
 }  // namespace slotlab::properties

@@ -1,18 +1,27 @@
-// The only rules that give a violation its severity. The observers of a run (DamageMonitor for the
-// model, cluster::Monitor for a running cluster) collect facts; they decide nothing.
-// See docs/reference/results.md.
+// A violation of a property as a value, and the only rules that give it a severity. The observers
+// of a run (DamageMonitor for the model, cluster::Monitor for a running cluster) collect facts;
+// they decide nothing. violation_text.h makes the text. See docs/reference/results.md.
 #pragma once
 
+#include <compare>
+#include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
+#include <tuple>
+#include <vector>
 
+#include "models/protocol/directory.h"
+#include "models/protocol/slots.h"
 #include "sim/property/severity.h"
 
 namespace slotlab::properties {
 
-// The history of one lost write, key or slot, or of one unfinished task. A fact is true only if it
-// was observed, so an unknown fact excuses nothing.
+// The history of one lost write, key or slot (the subject), or of one unfinished task. A fact is
+// true only if it was observed, so an unknown fact excuses nothing.
 struct LossFacts {
-  std::string subject = {};    // what is lost: "foo", "slot 7"
+  std::string key = {};        // the lost key, if any
+  std::string slots = {};      // or else the name of the lost slots; empty for all of `holder`
   std::string holder = {};     // the node that had it, or that returned an old value
   std::string successor = {};  // the replica that was promoted in place of `holder`
 
@@ -37,12 +46,66 @@ struct LossFacts {
   bool predates_task = false;    // the damage was there before the operator's first change
 };
 
+// The fact that makes a loss `documented`.
+struct Excuse {
+  enum class Kind : std::uint8_t {
+    none,
+    unreplicated_write,
+    stale_master,
+    stale_replica,
+    volatile_write,
+    only_copy,
+    new_address,
+    partition,
+    interruption,
+    earlier_damage,
+  };
+  Kind kind = Kind::none;
+  bool was_forced = false;  // `holder` had not failed when `successor` replaced it
+  std::string key = {}, slots = {}, holder = {}, successor = {};  // as in LossFacts
+
+  bool empty() const { return kind == Kind::none; }
+  auto operator<=>(const Excuse&) const = default;
+  auto members() { return std::tie(kind, was_forced, key, slots, holder, successor); }
+};
+
 struct Rating {
   sim::Severity severity = sim::Severity::permanent;
-  std::string excuse = {};  // the fact that makes a loss `documented`; otherwise empty
+  Excuse excuse = {};  // empty unless the severity is `documented`
 };
 
 // SOURCE: Redis Cluster specification, "Write safety" and "Availability".
 Rating classify(const LossFacts& facts);
+
+// The message of its kind says which members a violation has, and what they mean.
+struct Violation {
+  enum class Kind : std::uint8_t;  // see violation_kinds.h
+
+  std::string property = {};  // the name of the check that reports it
+  Kind kind = {};
+  std::optional<protocol::SlotRange> slots = {};
+  std::string key = {};
+  std::vector<std::string> nodes = {};  // names
+  protocol::Epoch epoch = 0;
+  std::vector<std::string> values = {};  // anything else: values of keys, replies, limits
+  sim::Severity severity = sim::Severity::permanent;
+  Excuse excuse = {};
+  std::string anchor_owner = {};  // the node whose anchor slot `slots` is, if any
+  std::string found_by = {};      // see report_as(); empty unless that has been called
+
+  // Returns the name of the row of the registry that has found the violation.
+  const std::string& row() const { return found_by.empty() ? property : found_by; }
+  // Attributes the violation to another check: one of Q to "P leads to Q", for example.
+  void report_as(const std::string& check);
+  void rate(const Rating& rating);
+  // Applies `rename` to each member that can contain the ID or the address of a node.
+  void rename_nodes(const std::function<std::string(const std::string&)>& rename);
+
+  auto operator<=>(const Violation&) const = default;
+  auto members() {
+    return std::tie(property, kind, slots, key, nodes, epoch, values, severity, excuse,
+                    anchor_owner, found_by);
+  }
+};
 
 }  // namespace slotlab::properties

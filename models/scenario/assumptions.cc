@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "models/properties/names.h"
 #include "models/scenario/budgets.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
@@ -98,8 +99,9 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout,
                                             const node::NodeSettings& settings) {
   const Scenario& scenario = *layout.scenario;
   std::vector<std::string> rules;
-  const bool elects = settings.failure_detection || has_check(scenario, "failover-possible") ||
-                      has_check(scenario, "failover-impossible");
+  const bool elects = settings.failure_detection ||
+                      has_check(scenario, properties::kFailoverPossible) ||
+                      has_check(scenario, properties::kFailoverImpossible);
   if (elects && settings.replica_validity_factor != 0 && can_reconnect_replica(scenario)) {
     rules.emplace_back("replica validity timeout");
   }
@@ -159,20 +161,21 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
       scenario.servers.max_migrate_timeouts == 0) {
     list.push_back({"no-migrate-timeout", "no MIGRATE timeout on a live link"});
   }
-  const bool checks_keys = has_check(scenario, "no-key-loss");
-  const bool checks_writes = has_check(scenario, "no-lost-writes");
+  const bool checks_keys = has_check(scenario, properties::kNoKeyLoss);
+  const bool checks_writes = has_check(scenario, properties::kNoLostWrites);
   if ((checks_keys || checks_writes) && sends_data_commands(scenario)) {
     list.push_back({"untracked-keys", "operator writes are not tracked"});
   } else if (checks_keys && !checks_writes && !scenario.clients.sessions.empty()) {
     list.push_back({"untracked-keys", "no-key-loss ignores client writes"});
   }
-  if ((checks_keys || checks_writes || has_check(scenario, "no-orphaned-keys")) &&
+  if ((checks_keys || checks_writes || has_check(scenario, properties::kNoOrphanedKeys)) &&
       !uses_keys(scenario)) {
     list.push_back({"no-keys", "no keys exist"});
   }
-  const bool checks_clients =
-      has_check(scenario, "linearizable") || has_check(scenario, "bounded-redirects") ||
-      has_check(scenario, "clients-terminate") || has_check(scenario, "client-error");
+  const bool checks_clients = has_check(scenario, properties::kLinearizable) ||
+                              has_check(scenario, properties::kBoundedRedirects) ||
+                              has_check(scenario, properties::kClientsTerminate) ||
+                              has_check(scenario, properties::kClientError);
   if (checks_clients && scenario.clients.sessions.empty()) {
     list.push_back({"no-clients", "no clients exist"});
   }

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "models/properties/names.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "sim/base/text.h"
@@ -106,7 +107,7 @@ class BystanderReducer {
   // see tests/data/failover/pruning-changes-the-quorum.yaml.
   bool depends_on_majorities() const {
     return has_failure_detection(full_) || sends_command(full_, {"CLUSTER", "FAILOVER"}) ||
-           checks_any_of({"failover-possible", "failover-impossible"});
+           checks_any_of({properties::kFailoverPossible, properties::kFailoverImpossible});
   }
 
   static bool targets_any_node(const FaultSpec& fault) {

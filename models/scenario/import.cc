@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 
+#include "models/properties/names.h"
 #include "models/protocol/nodes_text.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/write.h"
@@ -91,9 +92,9 @@ class DumpImporter {
       const Dump* own = find_dump(id);
       add_view(id, own ? *own : find_substitute_dump(id), ranges);
     }
-    add_check(scenario, sim::Modality::always, "slot-has-owner");
-    add_check(scenario, sim::Modality::eventually_always, "views-agree");
-    add_check(scenario, sim::Modality::eventually_always, "no-open-slots");
+    add_check(scenario, sim::Modality::always, properties::kSlotHasOwner);
+    add_check(scenario, sim::Modality::eventually_always, properties::kViewsAgree);
+    add_check(scenario, sim::Modality::eventually_always, properties::kNoOpenSlots);
     add_note("The expected verdicts are unverified. Run `slotlab check` to verify them.");
     add_note("The scenario has no operator and no faults. Add them as needed.");
     add_note(

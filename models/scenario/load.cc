@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "models/properties/names.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/repetitions.h"
@@ -41,8 +42,8 @@ void add_value_checks(Scenario& scenario) {
     if (may_write_keys(name) && std::ranges::any_of(args, is_shared)) return;
     has_values = has_values || name == "SET" || name == "MSET";
   }
-  if (has_values) add_check(scenario, sim::Modality::always, "no-lost-writes");
-  if (!client_keys.empty()) add_check(scenario, sim::Modality::always, "linearizable");
+  if (has_values) add_check(scenario, sim::Modality::always, properties::kNoLostWrites);
+  if (!client_keys.empty()) add_check(scenario, sim::Modality::always, properties::kLinearizable);
 }
 
 Scenario read_scenario(std::string_view text, const std::string& name, SchemaNode* schema,

@@ -17,6 +17,9 @@ const std::vector<std::string> kModalities = {"always", "eventually-always", "le
 Sourced<std::string> read_property(const Value& value, const std::vector<std::string>& known) {
   const std::string name = value.text("the name of a property");
   if (std::ranges::find(known, name) == known.end()) {
+    if (properties::find_property(name) != nullptr) {
+      value.fail(quote_input(name) + " is a built-in check of a running cluster; omit it");
+    }
     value.fail(fmt::format("{}: unknown property {}; expected {}{}", value.label(),
                            quote_input(name), format_alternatives(known),
                            did_you_mean(name, known)));
@@ -124,7 +127,8 @@ std::vector<CheckSpec> read_expected_checks(const Value& expect,
   std::vector<CheckSpec> checks;
   for (std::size_t i = 0; i < map.size(); ++i) {
     const Key& key = map.key(i);
-    if (const properties::PropertyInfo* const info = properties::find_property(key.text)) {
+    const properties::PropertyInfo* const info = properties::find_property(key.text);
+    if (info != nullptr && info->has_predicate()) {
       checks.push_back({.property = {key.text, key.at}, .then = {}, .modality = info->modality});
     } else if (!protocol::find_dialect(key.text)) {
       map.fail_at_key(i,
@@ -139,9 +143,8 @@ std::vector<CheckSpec> read_expected_checks(const Value& expect,
 }  // namespace
 
 std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenario) {
-  std::vector<std::string> known;
-  for (const properties::PropertyInfo& entry : properties::registry())
-    known.emplace_back(entry.name);
+  const std::vector<std::string> known =
+      properties::list_names(&properties::PropertyInfo::has_predicate);
   const auto listed = top.find("check");
   if (!listed) {
     const auto expect = top.find("expect");
@@ -153,7 +156,7 @@ std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenari
   for (std::size_t i = 0; i < map.size(); ++i) {
     const Value list = map.item(i);
     for (const Value& item : list.list(quote_input(map.key(i).text))) {
-      item.suggest(known, false);
+      item.suggest(known, /*allow_others=*/true);  // a new property must not outdate the schema
       if (map.key(i).text == "leads-to") {
         read_leads_to(item, known, checks);
         continue;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "models/properties/registry.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load_parts.h"
@@ -265,9 +266,8 @@ std::shared_ptr<const Script> read_script(const MapReader& top, const Scenario& 
     script->steps.push_back(ScriptStepReader(item, nodes, script->steps.size()).read());
   }
   if (!skipped) return script;
-  const std::vector<std::string> checks = {
-      kTopologyRepliesAgree, kFailuresDetected, kValidRedirections, "no-undone-failover",
-      "replicas-agree",      "valid-elections", kNoAccidentalMerge};
+  const std::vector<std::string> checks =
+      properties::list_names(&properties::PropertyInfo::is_skippable);
   for (const Value& item : skipped->list("a check")) {
     script->skipped_checks.push_back(checks[item.choice(checks)]);
   }

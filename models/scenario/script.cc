@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "models/properties/names.h"
 #include "models/protocol/server_text.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
@@ -113,9 +114,9 @@ const std::vector<std::string>& skipped_checks(const Scenario& scenario) {
 }
 
 void add_default_script_checks(Scenario& scenario) {
-  add_check(scenario, sim::Modality::always, "slot-has-owner");
-  add_check(scenario, sim::Modality::always, "no-key-loss");
-  add_check(scenario, sim::Modality::eventually_always, "views-agree");
+  add_check(scenario, sim::Modality::always, properties::kSlotHasOwner);
+  add_check(scenario, sim::Modality::always, properties::kNoKeyLoss);
+  add_check(scenario, sim::Modality::eventually_always, properties::kViewsAgree);
 }
 
 // SOURCE: redis-cli 7.0.15, clusterManagerCommandCreate.

@@ -98,15 +98,9 @@ struct ScriptStep {
   bool operator==(const ScriptStep&) const = default;
 };
 
-// The checks of `fuzz --server` that a scenario can skip, because a release has an unrelated bug.
-inline constexpr const char* kTopologyRepliesAgree = "topology-replies-agree";
-inline constexpr const char* kFailuresDetected = "failures-detected";
-inline constexpr const char* kValidRedirections = "valid-redirections";
-inline constexpr const char* kNoAccidentalMerge = "no-accidental-merge";
-
 struct Script {
   std::vector<ScriptStep> steps = {};
-  std::vector<std::string> skipped_checks = {};
+  std::vector<std::string> skipped_checks = {};  // see PropertyInfo::is_skippable
 };
 
 // Returns the steps of the scenario's script, or none.

@@ -6,6 +6,7 @@ Prints one `file:line: error: message` per violation and exits with status 1 if 
 Each check is a generator of (line number, message). The tables are in rules.py.
 """
 
+import functools
 import pathlib
 import re
 import sys
@@ -73,6 +74,22 @@ def find_layering_error(name, included):
     return None
 
 
+@functools.cache
+def read_property_names(root):
+    """Returns the names of the rows of the registry."""
+    text = "".join(path.read_text("utf-8") for path in (root / "models/properties").glob("*"))
+    names = re.findall(r'(?:\* k\w+ = |\.name = |make_goal\(\s*)"([a-z][a-z-]+)"', text)
+    return set(names) - rules.AMBIGUOUS_PROPERTY_NAMES
+
+
+def check_property_names(root, lines):
+    text = "\n".join(lines)
+    for match in LEXEME.finditer(text):
+        if match[0].startswith('"') and match[0][1:-1] in read_property_names(root):
+            yield (text.count("\n", 0, match.start()) + 1,
+                   f"{match[0]} is not allowed here; use a constant of models/properties/names.h")
+
+
 def check_source(root, name, lines, code):
     is_header = name.endswith(".h")
     is_library = name.startswith(PRODUCT) and not name.startswith("tools/cli/")
@@ -88,6 +105,8 @@ def check_source(root, name, lines, code):
                 for match in re.finditer(ban.pattern, text):
                     number = text.count("\n", 0, match.start()) + 1
                     yield number, f"{ban.name} is not allowed here; {ban.advice}"
+    if name.startswith(PRODUCT) and not name.startswith(rules.PROPERTY_NAME_FILES):
+        yield from check_property_names(root, lines)
     has_header = not is_header and (root / name).with_suffix(".h").is_file()
     if not lines[0].startswith("//") and not has_header:
         yield 1, "missing file comment"

@@ -71,6 +71,23 @@ def test_rejects_second_copy(check, code):
 
 
 @pytest.mark.parametrize("code", [
+    'violation.explanation.find("slot");', 'each.text.starts_with("on ");',
+    "split_whitespace(run->outcome);", 'describe_epoch(run, node).ends_with("BUMPEPOCH");'])
+def test_rejects_search_within_own_message(check, code):
+    assert check({"tools/analysis/test/a.h": make_header('reply.text.starts_with("ERR");')}) == []
+    [error] = check({"tools/analysis/test/a.h": make_header(code)})
+    assert error.startswith("3: a search within a message")
+
+
+@pytest.mark.parametrize("row", ['const char* kNoCycle = "no-cycle";', '{.name = "no-cycle"};'])
+def test_rejects_name_of_property_outside_registry(check, row):
+    comment = make_header('// Not "no-cycle".')
+    assert check({"models/properties/a.h": make_header(row), "tools/cluster/a.h": comment}) == []
+    [error] = check({"tools/cluster/a.h": make_header('bool b = name == "no-cycle";')})
+    assert error.startswith('3: "no-cycle" is not allowed')
+
+
+@pytest.mark.parametrize("code", [
     "#include <CLI/CLI.hpp>", "void f(CLI::App&);", "std::cout << 1;", "fmt::print(x);",
     'std::printf("x");', "isatty(1);", "write(STDERR_FILENO);", "ExitStatus f();", "std::exit(1);"])
 def test_only_cli_sees_arguments_terminal_and_exit_status(check, code):

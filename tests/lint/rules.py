@@ -32,6 +32,11 @@ STRICT = ("models", "tools/cluster", "tools/analysis")
 # The parts of sim/process that are built only on Linux.
 GUEST_SUPPORT = ("sim/process/guest/", "sim/process/guest_pool.cc", "sim/process/launch.cc")
 
+SEARCH = r"(?:r?find\w*|starts_with|ends_with|substr)\("
+INPUT = r"(?:reply|result|token|key|tag|value|line|file|stats|assertion|condition)"
+OWN_MESSAGE = (r"(?:(?:\.|->)(?:explanation|outcome|cause|summary|headline|excuse|problem|unknown)"
+               rf"|\b(?!{INPUT}\b)\w+(?:\.|->)text)")
+
 # `pattern` is an error in sim/, models/ and tools/, except under the paths in `allowed`.
 Ban = collections.namedtuple("Ban", "pattern name advice allowed", defaults=[()])
 BANS = [
@@ -69,6 +74,13 @@ BANS = [
         "add the operation to cluster::Cluster", ("tools/analysis/compare/runner.cc",)),
     Ban(r"\bWorkerPool\b|\brun_pinned_workers\((?!1,)|\ball_gather\b", "a second batch runner",
         "use sim/parallel/batch.h", ("sim/", "tools/analysis/repair/evidence/transport.cc")),
+    # Text is made last. The `text` of a reply, a token or a line is input, and may be searched.
+    Ban(rf"{OWN_MESSAGE}(?:\(\))?\.{SEARCH}|\bsplit\w*\(\s*[\w.>-]*?{OWN_MESSAGE}\b"
+        r"|\b(?:describe_\w+|explain_\w+|format_(?:violation|outcome|excuse))"
+        rf"\([^;()]*\)\.{SEARCH}",
+        "a search within a message of Slotlab", "add a typed member to the value instead",
+        ("tools/analysis/check/mechanism.cc", "tools/analysis/fuzz/server/cause.cc",
+         "tools/analysis/fuzz/server/mechanisms.cc")),
     # Robustness and portability.
     Ban(r"<regex>|\bstd::regex\b", "std::regex", "it overflows the stack on long input"),
     Ban(r"<(?:linux/\w+|malloc|sys/(?:prctl|syscall|epoll|eventfd|signalfd))\.h>|\bMADV_\w+"
@@ -100,6 +112,15 @@ LITERAL_BANS = [
     Ban(r'[=!]= "(?:restart|resume|heal)"|\? "(?:resume|heal)"', "the name of a recovery",
         "use the table of models/scenario/fault_syntax.h"),
 ]
+
+# The name of a property may be a string literal only in the registry, the default checks and the
+# scenario generators. A textbook model has properties of its own.
+PROPERTY_NAME_FILES = ("models/properties/", "models/scenario/default_checks.cc",
+                       "tools/analysis/fuzz/scenario_generator.cc",
+                       "tools/analysis/compare/walk_generator.cc", "models/textbook/",
+                       "tools/analysis/repair/", "tools/cli/report/repair_report.cc")
+# These are also the names of states and keys.
+AMBIGUOUS_PROPERTY_NAMES = {"paused", "partitioned", "goal"}
 
 # Nonstandard term -> the term to use. Identifiers and file names are split into words first.
 VOCABULARY = {

@@ -13,6 +13,7 @@
 
 #include <cstdlib>
 
+#include "models/properties/violation_text.h"
 #include "models/scenario/load.h"
 #include "sim/base/text.h"
 #include "sim/os/pinned_workers.h"
@@ -298,7 +299,8 @@ class FaultRun final : public Transport, public RepairObserver {
     const properties::ClusterSnapshot snapshot = cluster_.snapshot();
     for (const char* property : {"slot-has-owner", "views-agree"}) {
       const auto result = properties::evaluate_property(property, snapshot);
-      EXPECT_EQ(result.verdict, sim::Verdict::holds) << result.explanation;
+      EXPECT_EQ(result.verdict, sim::Verdict::holds)
+          << format_violation(result.violation) << result.unknown;
     }
     Args mget = {"MGET"};
     for (int i = 0; i < kInitialKeys + 2; ++i) mget.push_back(make_key(i));

@@ -33,7 +33,7 @@ TEST_P(ClusterInterface, SendsCommandsTakesSnapshotsAndInjectsFaults) {
   using protocol::Reply;
   Cluster& cluster = *cluster_;
   const sim::Duration limit = sim::seconds(40);
-  for (const std::string_view property : properties::kSnapshotProperties) {
+  for (const std::string& property : properties::list_names(properties::is_snapshot_property)) {
     EXPECT_EQ(evaluate(property).verdict, sim::Verdict::holds) << property;
   }
   const std::string a = cluster.snapshot_node("A").view.value().myself().id;

@@ -38,7 +38,8 @@ void take_random_action(SimulatedCluster& cluster, sim::Random& random) {
 TEST(Snapshot, GivesTheSameVerdictsAsTheModelState) {
   scenario::Scenario scenario = make_two_masters();
   for (scenario::NodeSpec& node : scenario.nodes) node.epoch = {.value = 1, .at = {}};
-  std::set<std::string_view> violated;
+  const std::vector<std::string> names = properties::list_names(properties::is_snapshot_property);
+  std::set<std::string> violated;
   for (std::uint64_t seed = 1; seed <= 15; ++seed) {
     SimulatedCluster cluster(scenario,
                              {.seed = seed, .slots = {{7, 7}, {9000, 9000}}, .settle = false});
@@ -48,10 +49,10 @@ TEST(Snapshot, GivesTheSameVerdictsAsTheModelState) {
       const properties::ClusterSnapshot complete = cluster.snapshot();
       properties::ClusterSnapshot partial = complete;
       partial.nodes[random.below(2)].view.reset();
-      for (const std::string_view name : properties::kSnapshotProperties) {
+      for (const std::string& name : names) {
         SCOPED_TRACE(testing::Message() << name << ", seed " << seed << ", step " << step);
         const bool holds =
-            properties::find_property(name)->holds(*cluster.roles(), cluster.world());
+            properties::find_property(name)->is_true(*cluster.roles(), cluster.world());
         ASSERT_EQ(evaluate_property(name, complete).verdict,
                   holds ? sim::Verdict::holds : sim::Verdict::violated);
         // Missing information causes neither an all-clear nor a false alarm.
@@ -62,9 +63,11 @@ TEST(Snapshot, GivesTheSameVerdictsAsTheModelState) {
       }
     }
   }
-  // This cluster has no replicas; see DetectsMigrationToAReplica for the remaining property.
-  violated.erase("migration-peers-are-masters");
-  EXPECT_EQ(violated.size(), std::size(properties::kSnapshotProperties) - 1);
+  // This cluster has no replicas; see DetectsMigrationToAReplica for a property of those.
+  for (const char* name : {"slot-has-owner", "one-owner", "unique-epochs", "views-agree",
+                           "no-open-slots", "state-ok"}) {
+    EXPECT_TRUE(violated.contains(name)) << name;
+  }
 }
 
 TEST(Snapshot, DetectsMigrationToAReplica) {
@@ -83,7 +86,7 @@ TEST(Snapshot, ReportsUnknownNodesUnlessOthersProveAViolation) {
   cluster.send("A", {"CLUSTER", "DELSLOTS", "7"});
   properties::ClusterSnapshot snapshot = cluster.snapshot();
   snapshot.nodes[1] = {.name = "B", .error = "timed out"};
-  EXPECT_EQ(evaluate_property("slot-has-owner", snapshot).explanation,
+  EXPECT_EQ(evaluate_property("slot-has-owner", snapshot).unknown,
             "the state of B is unknown: timed out");
   EXPECT_EQ(evaluate_property("views-agree", snapshot).verdict, sim::Verdict::violated);
   EXPECT_EQ(properties::evaluate_property("one-owner", {}).verdict, sim::Verdict::inconclusive);

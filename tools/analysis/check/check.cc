@@ -180,7 +180,7 @@ void tolerate_mild_violations(const CheckTarget& target, CheckResult& result) {
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
-    const ToleratedViolation violation = summarize_outcome(target, i, property);
+    const properties::Violation violation = summarize_outcome(target, i, property);
     if (violation.severity == sim::Severity::permanent) continue;
     result.tolerated.push_back(violation);
     std::string gap = result.unchecked();

@@ -33,13 +33,7 @@ struct ViolationSummary {
   std::vector<std::string> delays = {};  // Deviations from the default schedule that it needs.
   std::vector<Change> changes = {};
   RunTable table = {};
-};
-
-// A violation of a default property that is no failure.
-struct ToleratedViolation {
-  std::string property;
-  sim::Severity severity = sim::Severity::permanent;
-  std::string text;  // as ViolationSummary::headline
+  properties::Violation violation = {};  // The value behind `outcome`.
 };
 
 struct CheckResult {
@@ -60,8 +54,9 @@ struct CheckResult {
   std::vector<bool> unexpected;  // Per property: conclusive, but not the expected verdict.
   std::vector<std::optional<Timeline>> timelines;  // Per property: counterexample or witness.
   std::vector<std::optional<ViolationSummary>> violations;  // Per property: set with a severity.
-  // Their properties have the verdict of the search for a permanent violation.
-  std::vector<ToleratedViolation> tolerated;
+  // The violations of default properties that are no failure, for format_headline(). Their
+  // properties have the verdict of the search for a permanent violation.
+  std::vector<properties::Violation> tolerated;
   // The target's assumptions, followed by the restrictions that arose during the search.
   std::vector<scenario::Assumption> assumptions;
   std::size_t initial_states = 1;

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
-#include "models/properties/ownership.h"
+#include "models/properties/predicates.h"
+#include "models/properties/violation_kinds.h"
+#include "models/properties/violation_text.h"
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/continuation.h"
@@ -11,6 +13,7 @@ namespace slotlab {
 namespace {
 
 using properties::Damage;
+using properties::Violation;
 
 constexpr std::size_t kMaxContinuationEvents = 20'000;
 
@@ -34,9 +37,10 @@ void record_truth(bool holds, Classification& result) {
   result.recovery.reset();
 }
 
-std::string describe_lasting_violation(const sim::Property& property, const sim::SystemView& end) {
-  const std::string text = property.explain ? property.explain(end) : "";
-  return text.empty() ? "'" + property.name + "' remains violated" : text;
+Violation find_lasting_violation(const sim::Property& property, const sim::SystemView& end) {
+  const std::optional<Violation> violation = properties::find_violation(property, end);
+  if (violation && !format_violation(*violation).empty()) return *violation;
+  return {.property = property.name, .kind = Violation::Kind::still_violated};
 }
 
 // A run in which a master stays down is not convincing until its replica has been promoted.
@@ -50,6 +54,11 @@ std::size_t find_last_promotion(const Classification& result, const sim::SystemV
 }
 
 }  // namespace
+
+std::string format_outcome(const Classification& run) {
+  if (run.damage == Damage::Kind::documented_data) return format_excuse(run.outcome.excuse);
+  return properties::format_outcome(run.outcome);
+}
 
 Classifier::Classifier(const CheckTarget& target)
     : target_(target), continuation_(std::make_unique<Continuation>(target)) {
@@ -98,10 +107,10 @@ std::optional<Damage> Classifier::select_damage(const sim::Property& property,
            });
   };
   std::erase_if(list, [&](const Damage& damage) {
-    if (std::ranges::count(initial_damage_, damage.text, &Damage::text) > 0) return true;
-    if (damage.kind == Damage::Kind::unowned_slot) return is_reported_by("slot-has-owner");
+    if (std::ranges::count(initial_damage_, damage.violation, &Damage::violation) > 0) return true;
+    if (damage.kind == Damage::Kind::unowned_slot) return is_reported_by(properties::kSlotHasOwner);
     return damage.kind == Damage::Kind::views &&
-           (is_reported_by("views-agree") ||
+           (is_reported_by(properties::kViewsAgree) ||
             !target_.scenario->network.suppressed_heartbeats.empty());
   });
   return list.empty() ? std::nullopt : std::optional(list.front());
@@ -112,32 +121,27 @@ void Classifier::decide(const sim::Property& property, const properties::DamageM
   const properties::Scope scope = find_scope(property);
   // A record of too many redirections never recovers, so its cause decides whether it persists.
   const bool is_history = scope == properties::Scope::history;
-  const std::string loop =
-      is_history ? properties::describe_redirection_loop(*target_.roles, end) : "";
-  const bool persists = is_history ? !loop.empty() : !result.recovery;
+  const std::optional<Violation> loop =
+      is_history ? properties::find_redirection_loop(*target_.roles, end) : std::nullopt;
+  const bool persists = is_history ? loop.has_value() : !result.recovery;
   const std::optional<Damage> damage = select_damage(property, monitor.list_damage(end));
   result.evidence = persists ? result.onset : result.first_violation;
   const bool is_data = scope == properties::Scope::data;
-  if (damage && (damage->severity() == sim::Severity::permanent || !persists ||
+  if (damage && (damage->violation.severity == sim::Severity::permanent || !persists ||
                  (is_data && damage->kind == Damage::Kind::documented_data))) {
-    result.severity = damage->severity();
     result.damage = damage->kind;
-    result.outcome = damage->text;
+    result.outcome = damage->violation;
     if (!persists || damage->kind == Damage::Kind::undone_failover) {
       result.evidence = std::max(result.evidence, damage->event);
     }
   } else if (!persists) {
-    result.severity = properties::classify({.has_recovered = true}).severity;
-    result.outcome = "the cluster recovers and nothing is lost";
+    result.outcome = {.property = property.name, .kind = Violation::Kind::recovered};
+    result.outcome.rate(properties::classify({.has_recovered = true}));
     return;
   } else {
-    result.outcome = is_history ? loop : describe_lasting_violation(property, end);
-    // The name of `P leads to Q` ends with Q.
-    const std::string name = property.name.substr(property.name.rfind(' ') + 1);
-    const properties::Rating rating =
-        is_data ? properties::Rating{} : monitor.rate_lasting_violation(name, end);
-    result.severity = rating.severity;
-    if (!rating.excuse.empty()) result.outcome += ", because " + rating.excuse;
+    result.outcome = is_history ? *loop : find_lasting_violation(property, end);
+    const properties::PropertyInfo* const row = properties::find_row(property);
+    if (!is_data) result.outcome.rate(monitor.rate_lasting_violation(row ? row->name : "", end));
   }
   result.evidence = std::max(result.evidence, find_last_promotion(result, end));
 }
@@ -173,10 +177,12 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
   if (is_liveness && result.recovery) result.is_violation = false;
   if (!has_ended) {
     result.evidence = result.first_violation;
-    result.outcome = "the cluster is not quiescent after " +
-                     format_count(kMaxContinuationEvents, "further event");
+    result.outcome = {.property = checked.name,
+                      .kind = Violation::Kind::not_quiescent,
+                      .values = {format_count(kMaxContinuationEvents, "further event")}};
   } else if (result.is_violation) {
     visit([&](const sim::SystemView& end) { decide(checked, *monitor, end, result); });
+    result.severity = result.outcome.severity;
   }
   return result;
 }

@@ -19,7 +19,7 @@ struct Classification {
   bool is_violation = false;  // If false, only `actions` and `milestones` are valid.
   sim::Severity severity = sim::Severity::permanent;
   std::optional<properties::Damage::Kind> damage = {};  // The damage that decides the severity.
-  std::string outcome = {};                             // "the failover from B to B1 is undone"
+  properties::Violation outcome = {};                   // How the run ends, with `severity`.
 
   std::vector<sim::Action> actions = {};  // The run and its continuation.
   std::vector<properties::Milestone> milestones = {};
@@ -33,6 +33,9 @@ struct Classification {
            damage == other.damage;
   }
 };
+
+// Returns the reason for the severity, such as "the failover from B to B1 is undone".
+std::string format_outcome(const Classification& run);
 
 class Continuation;
 

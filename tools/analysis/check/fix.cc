@@ -7,6 +7,7 @@
 
 #include "models/scenario/default_checks.h"
 #include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/headline.h"
 #include "tools/analysis/check/violation.h"
 
 namespace slotlab {
@@ -103,7 +104,7 @@ std::string qualify_pass(const CheckTarget& target, const SearchOptions& options
     if (found.status == Status::failed && property) {
       const std::string warning =
           "depends on the config epochs that the masters start with: in reverse order, " +
-          summarize_outcome(other, *property, found.search.properties[*property]).text;
+          format_headline(summarize_outcome(other, *property, found.search.properties[*property]));
       result.assumptions.push_back({kEpochOrderAssumption, "the pass " + warning});
       return "But this " + warning + ". Add --all-orders to see that run.";
     }

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "models/properties/violation_kinds.h"
+#include "models/properties/violation_text.h"
 #include "tools/analysis/check/cause_text.h"
 #include "tools/analysis/check/continuation.h"
 
@@ -9,23 +11,32 @@ namespace slotlab {
 namespace {
 
 using DamageKind = properties::Damage::Kind;
+using properties::Violation;
 
-bool has_scope(const sim::Property& property, properties::Scope scope) {
-  const properties::PropertyInfo* const info = properties::find_property(property.name);
+bool has_scope(const std::string& property, properties::Scope scope) {
+  const properties::PropertyInfo* const info = properties::find_property(property);
   return info != nullptr && info->scope == scope;
 }
 
-// Returns the property's own description of the state after `events` events of `run`, or "".
-std::string explain_state(Classifier& classifier, const sim::Property& property,
-                          const Classification& run, std::size_t events) {
-  if (!property.explain) return {};
+// Returns the violation in the state after `events` events of `run`, if it has a message.
+std::optional<Violation> find_violation_at(Classifier& classifier, const sim::Property& property,
+                                           const Classification& run, std::size_t events) {
   Continuation& continuation = classifier.continuation();
   continuation.restart();
   for (std::size_t i = 0; i < events; ++i) continuation.take(run.actions[i]);
-  std::string text;
-  continuation.space().visit_state(continuation.state().components,
-                                   [&](const auto& view) { text = property.explain(view); });
-  return text.empty() || !property.name.ends_with("no-key-loss") ? text : "the key " + text;
+  std::optional<Violation> violation;
+  continuation.space().visit_state(continuation.state().components, [&](const auto& view) {
+    violation = properties::find_violation(property, view);
+  });
+  if (!violation || format_violation(*violation).empty()) return std::nullopt;
+  if (violation->property == properties::kNoKeyLoss) violation->kind = Violation::Kind::lost_key;
+  return violation;
+}
+
+std::string explain_state(Classifier& classifier, const sim::Property& property,
+                          const Classification& run, std::size_t events) {
+  const std::optional<Violation> violation = find_violation_at(classifier, property, run, events);
+  return violation ? format_violation(*violation) : "";
 }
 
 std::string describe_hang(const RunHistory& history) {
@@ -37,7 +48,7 @@ std::string describe_hang(const RunHistory& history) {
   }
   const auto op = history.find_unfinished_operator(history.size());
   return op ? "the procedure never gets past " + describe_next_step(history, history.size(), *op)
-            : history.run().outcome;
+            : format_outcome(history.run());
 }
 
 // Says what ends a transient violation, such as "A gets SETSLOT NODE", or returns "".
@@ -61,22 +72,34 @@ std::string describe_recovery(const RunHistory& history) {
 }  // namespace
 
 bool is_hang(const Classification& run, const sim::Property& property) {
-  return !run.damage && !run.recovery && property.name.ends_with("procedure-terminates");
+  return !run.damage && !run.recovery &&
+         properties::has_row(property, properties::kProcedureTerminates);
 }
 
-std::string describe_outcome(Classifier& classifier, const sim::Property& property,
-                             const Classification& run) {
-  if (run.damage == DamageKind::views) return "the nodes never agree on " + run.outcome;
-  const bool is_transient = run.severity == sim::Severity::transient;
-  if ((!is_transient && run.damage != DamageKind::documented_data) ||
-      property.modality == sim::Modality::leads_to) {
-    return run.outcome;
+Violation select_outcome(Classifier& classifier, const sim::Property& property,
+                         const Classification& run) {
+  const bool has_lasted =
+      run.severity != sim::Severity::transient && run.damage != DamageKind::documented_data;
+  Violation outcome = run.outcome;
+  if (!has_lasted && property.modality != sim::Modality::leads_to) {
+    outcome = find_violation_at(classifier, property, run, run.first_violation).value_or(outcome);
+    outcome.rate({run.severity, run.outcome.excuse});
   }
-  const std::string first = explain_state(classifier, property, run, run.first_violation);
-  if (first.empty()) return run.outcome;
-  if (!is_transient) return first + ": " + run.outcome;
-  return (has_scope(property, properties::Scope::history) ? "" : "for a while, ") + first +
-         ", but nothing is lost";
+  outcome.report_as(property.name);
+  return outcome;
+}
+
+std::string format_headline(const Violation& outcome) {
+  const std::string text = format_violation(outcome);
+  if (outcome.severity == sim::Severity::transient && outcome.kind != Violation::Kind::recovered) {
+    const bool is_record = has_scope(outcome.property, properties::Scope::history);
+    return (is_record ? "" : "for a while, ") + text + ", but nothing is lost";
+  }
+  if (outcome.row() == properties::kViewsAgree && outcome.excuse.empty()) {
+    return "the nodes never agree on " + text;
+  }
+  if (!outcome.excuse.key.empty()) return text + ": " + format_excuse(outcome.excuse);
+  return properties::format_outcome(outcome);
 }
 
 std::string make_headline(const RunHistory& history, Classifier& classifier,
@@ -85,20 +108,21 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
   if (is_hang(run, property)) return describe_hang(history);
   const bool is_lasting = run.severity != sim::Severity::transient &&
                           (!run.damage || run.damage == DamageKind::documented_slot);
-  const bool is_about_views = property.name.ends_with("views-agree");
+  const bool is_about_views = properties::has_row(property, properties::kViewsAgree);
   const bool is_about_owner =
       run.damage == DamageKind::unowned_slot ||
-      (is_lasting && (run.damage || is_about_views || property.name.ends_with("slot-has-owner")));
+      (is_lasting &&
+       (run.damage || is_about_views || properties::has_row(property, properties::kSlotHasOwner)));
   if (is_about_owner && !history.has_owner(history.size(), history.slot())) {
     const bool is_one = history.target().roles->slots.size(history.slot()) == 1;
     return history.slot_name() + (is_one ? " is" : " are") + " left without an owner";
   }
   std::string text;
-  if (is_lasting && !has_scope(property, properties::Scope::history)) {
+  if (is_lasting && !has_scope(property.name, properties::Scope::history)) {
     text = explain_state(classifier, property, run, run.actions.size());
     if (is_about_views && !text.empty()) text.insert(0, "the nodes never agree on ");
   } else if (run.damage == DamageKind::documented_data &&
-             has_scope(property, properties::Scope::data)) {
+             has_scope(property.name, properties::Scope::data)) {
     text = explain_state(classifier, property, run, run.first_violation);
   } else if (run.severity == sim::Severity::transient && run.onset == run.first_violation &&
              property.modality == sim::Modality::always) {
@@ -106,7 +130,7 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
     if (!end.empty()) text = explain_state(classifier, property, run, run.first_violation);
     if (!text.empty()) text += " until " + end;
   }
-  return text.empty() ? describe_outcome(classifier, property, run) : text;
+  return text.empty() ? format_headline(select_outcome(classifier, property, run)) : text;
 }
 
 }  // namespace slotlab

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 
+#include "models/properties/names.h"
 #include "tools/analysis/check/claim_text.h"
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/headline.h"
@@ -28,21 +29,22 @@ class MechanismFinder {
     const properties::PropertyInfo* const info = properties::find_property(property.name);
     const bool is_about_data = info != nullptr && info->scope == properties::Scope::data;
     const auto is_about = [&](const char* name) {
-      return !damage && property.name.ends_with(name);
+      return !damage && properties::has_row(property, name);
     };
     Clauses clauses;
     if (damage == Kind::undone_failover) {
       clauses = describe_undone_failover();
-    } else if (is_about("one-owner")) {
+    } else if (is_about(properties::kOneOwner)) {
       clauses = describe_tied_epochs();
-    } else if (is_about("no-orphaned-keys")) {
+    } else if (is_about(properties::kNoOrphanedKeys)) {
       clauses = describe_orphaned_key(history_);
     } else if (damage == Kind::data || damage == Kind::documented_data ||
                (!damage && is_about_data)) {
       clauses = describe_key_loss(history_);
     } else if (is_hang(history_.run(), property)) {
       clauses = describe_blocked_nodes();
-    } else if (is_about("no-open-slots") || is_about("migration-peers-are-masters")) {
+    } else if (is_about(properties::kNoOpenSlots) ||
+               is_about(properties::kMigrationPeersAreMasters)) {
       clauses = describe_open_slot();
     } else if (!history_.has_owner(end_, slot_)) {
       clauses = describe_unowned_slot();

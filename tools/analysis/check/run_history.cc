@@ -42,7 +42,7 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
       const auto& clients = static_cast<const client::Clients&>(world.actor(target.roles->clients));
       has_wrong_reply_ = clients.state().registers.at(key.key).is_violated();
     }
-    if (has_wrong_reply_ || (!run.damage && !key.problem.empty())) key_ = key.key;
+    if (has_wrong_reply_ || (!run.damage && key.problem)) key_ = key.key;
   }
 }
 
@@ -80,8 +80,8 @@ void RunHistory::select_subject(const sim::World& end) {
   };
   const std::vector<properties::KeyStatus> keys = properties::inspect_keys(roles, end);
   const auto rank = [&](protocol::SlotClass slot) {
-    const bool has_lost_key = std::ranges::any_of(
-        keys, [&](const auto& key) { return key.slot == slot && !key.problem.empty(); });
+    const bool has_lost_key =
+        std::ranges::any_of(keys, [&](const auto& key) { return key.slot == slot && key.problem; });
     bool was_open = false, has_moved = false;
     for (std::size_t at = 0; at <= size(); ++at) {
       was_open = was_open || on_any_node(at, [&](const auto& node) { return node.is_open(slot); });
@@ -116,8 +116,8 @@ void RunHistory::select_subject(const sim::World& end) {
   }
   for (const properties::KeyStatus& key : keys) {
     if (key.slot != slot_) continue;
-    if (key_.empty() || !key.problem.empty()) key_ = key.key;
-    if (!key.problem.empty()) break;
+    if (key_.empty() || key.problem) key_ = key.key;
+    if (key.problem) break;
   }
 }
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "models/properties/names.h"
 #include "sim/os/memory.h"
 #include "sim/statespace/concretize.h"
 #include "sim/statespace/system_space.h"
@@ -305,7 +306,8 @@ void withdraw_uncovered(const CheckTarget& target, const sim::SearchCoverage& co
                         sim::Verdict verdict, const std::string& scope,
                         sim::ExploreResult& result) {
   const bool reports_progress = std::ranges::any_of(result.properties, [](const auto& property) {
-    return property.name == "procedure-done" || property.name == "command-refused";
+    return property.name == properties::kProcedureDone ||
+           property.name == properties::kCommandRefused;
   });
   std::string gap = reports_progress ? "" : find_unreached_step(target, coverage);
   const std::vector<sim::FaultRule>& faults = target.system->spec().faults;

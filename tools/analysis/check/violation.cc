@@ -54,7 +54,8 @@ class RunDescriber {
     if (!result_.is_violation) return summary;
     summary.is_violation = true;
     summary.severity = result_.severity;
-    summary.outcome = result_.outcome;
+    summary.outcome = format_outcome(result_);
+    summary.violation = result_.outcome;
     summary.decisive_event = result_.onset;
     const RunHistory history(target_, classifier_, result_);
     summary.headline = make_headline(history, classifier_, target_.properties[property_]);
@@ -218,15 +219,14 @@ ViolationSummary summarize_violation(const CheckTarget& target, std::size_t prop
     result.explanation = checked.explain(world);
   }
   result.severity = outcome.severity;
-  return {.outcome = outcome.outcome};
+  return {.outcome = format_outcome(outcome), .violation = outcome.outcome};
 }
 
-ToleratedViolation summarize_outcome(const CheckTarget& target, std::size_t property,
-                                     const sim::PropertyResult& result) {
+properties::Violation summarize_outcome(const CheckTarget& target, std::size_t property,
+                                        const sim::PropertyResult& result) {
   Classifier classifier(target);
   const Classification outcome = classifier.evaluate(property, *result.run);
-  return {result.name, outcome.severity,
-          describe_outcome(classifier, target.properties[property], outcome)};
+  return select_outcome(classifier, target.properties[property], outcome);
 }
 
 void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result) {

@@ -20,8 +20,8 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
                           CheckResult& result);
 
 // Classifies result.run without shrinking it. REQUIRES: as for summarize_violation().
-ToleratedViolation summarize_outcome(const CheckTarget& target, std::size_t property,
-                                     const sim::PropertyResult& result);
+properties::Violation summarize_outcome(const CheckTarget& target, std::size_t property,
+                                        const sim::PropertyResult& result);
 
 // Completes result.violations for a report, with the causes. This replays each run many times.
 void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result);

@@ -46,7 +46,7 @@ struct CrashOutcome {
   std::set<std::string> operator_statuses;  // The operator statuses that occur with this state.
   std::vector<std::string> violated;
   std::optional<sim::Severity> severity;  // See QuiescentState.
-  std::string undone_failover;
+  std::optional<properties::Violation> undone_failover;
   EndResult result = EndResult::ok;
   std::set<RepairedState> repaired;  // Empty for RepairKind::none.
   bool operator==(const CrashOutcome&) const = default;

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 
-#include "models/properties/reachability.h"
+#include "models/properties/names.h"
+#include "models/properties/predicates.h"
 #include "models/properties/registry.h"
 #include "sim/base/assert.h"
 #include "sim/bounded/scheduled_space.h"
@@ -12,17 +13,13 @@
 
 namespace slotlab::crash_points {
 
-const std::vector<std::string> kEndStateProperties = {
-    "slot-has-owner", "one-owner",        "views-agree", "no-open-slots",
-    "no-key-loss",    "no-orphaned-keys", "state-ok"};
-
 namespace {
 
 constexpr std::uint64_t kMaxStatesPerSearch = 1'000'000;
 
 std::vector<sim::Property> make_end_state_properties(const properties::ActorRolesPtr& roles) {
   std::vector<sim::Property> out;
-  for (const std::string& name : kEndStateProperties) {
+  for (const std::string& name : properties::list_default_checks(properties::kCrashPoints)) {
     out.push_back(properties::make_property(name, sim::Modality::always, roles));
   }
   return out;
@@ -128,17 +125,17 @@ void QuiescenceSearch::classify(const properties::DamageMonitor& monitor,
                                 const sim::SystemView& end, QuiescentState& out) const {
   using Kind = properties::Damage::Kind;
   std::vector<std::string> unexplained = out.violated;
-  if (std::ranges::count(out.violated, "no-open-slots") > 0) {
+  if (std::ranges::count(out.violated, properties::kNoOpenSlots) > 0) {
     out.result = properties::procedure_done(*roles_, end) ? EndResult::left_open : EndResult::open;
   }
   for (const properties::Damage& damage : monitor.list_damage(end)) {
-    out.severity = std::max(out.severity, std::optional(damage.severity()));
-    if (damage.kind == Kind::documented_data) std::erase(unexplained, "no-key-loss");
+    out.severity = std::max(out.severity, std::optional(damage.violation.severity));
+    if (damage.kind == Kind::documented_data) std::erase(unexplained, properties::kNoKeyLoss);
     if (damage.kind == Kind::documented_slot) {
-      std::erase(unexplained, "slot-has-owner");
-      std::erase(unexplained, "views-agree");
+      std::erase(unexplained, properties::kSlotHasOwner);
+      std::erase(unexplained, properties::kViewsAgree);
     }
-    if (damage.kind == Kind::undone_failover) out.undone_failover = damage.text;
+    if (damage.kind == Kind::undone_failover) out.undone_failover = damage.violation;
     out.result =
         std::max(out.result, damage.kind == Kind::unowned_slot      ? EndResult::lost_slot
                              : damage.kind == Kind::data            ? EndResult::lost_keys
@@ -150,8 +147,10 @@ void QuiescenceSearch::classify(const properties::DamageMonitor& monitor,
     const sim::Severity severity = monitor.rate_lasting_violation(property, end).severity;
     out.severity = std::max(out.severity, std::optional(severity));
   }
-  // For example, all nodes agree but refuse clients. A surplus copy of a key loses nothing.
-  const auto is_damage = [](const std::string& name) { return name != "no-orphaned-keys"; };
+  // For example, all nodes agree but refuse clients.
+  const auto is_damage = [](const std::string& name) {
+    return properties::find_property(name)->affects_clients;
+  };
   if (out.result == EndResult::ok && std::ranges::any_of(out.violated, is_damage)) {
     out.result = EndResult::documented_loss;
   }

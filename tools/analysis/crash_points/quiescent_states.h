@@ -36,15 +36,12 @@ struct QuiescentState {
   std::vector<std::shared_ptr<const sim::Actor>> actors;
   sim::Environment environment;
   properties::ClusterSummary summary;
-  std::vector<std::string> violated;      // The violated members of kEndStateProperties.
+  std::vector<std::string> violated;      // Of the default checks of `crash-points`.
   std::optional<sim::Severity> severity;  // nullopt if there is no violation and no damage.
-  std::string undone_failover;            // Its description, or empty.
+  std::optional<properties::Violation> undone_failover;
   EndResult result = EndResult::ok;
   std::uint32_t number = 0;  // In the graph of the search that found it.
 };
-
-// Registry names of the properties that are evaluated in every end state.
-extern const std::vector<std::string> kEndStateProperties;
 
 // Returns the options for one of many searches that run in parallel: one thread, and by default at
 // most one million states.

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "models/operator/operator.h"
+#include "models/properties/names.h"
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
 #include "sim/system/world.h"
@@ -118,7 +119,7 @@ std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
   scenario.servers.failure_detection = false;  // keeps the searches exhaustive
   scenario.title = fmt::format("{} {}", kPrograms[static_cast<std::size_t>(tool.version)], name);
   scenario.dialects.push_back({dialect, {}});
-  for (const char* invariant : {"slot-has-owner", "no-key-loss"}) {
+  for (const char* invariant : {properties::kSlotHasOwner, properties::kNoKeyLoss}) {
     add_check(scenario, sim::Modality::always, invariant);
   }
   return scenario;

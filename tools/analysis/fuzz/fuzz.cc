@@ -167,7 +167,7 @@ void finish_result(const Sample& sample, const RunOptions& options, FuzzResult& 
   result.statistics = sample.statistics;
   result.stopped_by = sample.stopped_by;
   for (const ViolatingRun& each : sample.tolerated) {
-    result.tolerated.push_back({.property = each.property, .severity = each.severity, .text = {}});
+    result.tolerated.push_back({.property = each.property, .severity = each.severity});
   }
   result.assumptions.push_back({"sampled", "sampled runs (not exhaustive) of at most " +
                                                format_count(options.max_events, "random event")});

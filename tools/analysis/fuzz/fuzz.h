@@ -51,8 +51,8 @@ struct FuzzResult {
   // injected, a goal that was never reached, or a property that could not be evaluated exactly.
   std::string coverage_gap = {};
   std::string title = {}, dialect = {};
-  std::vector<Finding> findings = {};              // At most one, unless scenarios are generated.
-  std::vector<ToleratedViolation> tolerated = {};  // Without their texts.
+  std::vector<Finding> findings = {};  // At most one, unless scenarios are generated.
+  std::vector<properties::Violation> tolerated = {};  // Only their properties and severities.
   RunStatistics statistics = {};
   std::optional<sim::StopCause> stopped_by = {};
   std::vector<scenario::Assumption> assumptions = {};

@@ -6,7 +6,9 @@
 #include <algorithm>
 
 #include "models/properties/goal.h"
-#include "models/properties/ownership.h"
+#include "models/properties/names.h"
+#include "models/properties/predicates.h"
+#include "models/properties/violation_text.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
 #include "sim/base/text.h"
@@ -67,17 +69,19 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
       if (property.modality != sim::Modality::always) continue;
       tests.emplace_back([property](const sim::SystemView& view) {
         if (property.holds(view)) return std::string();
-        if (property.name == "no-lost-writes") {
-          return std::string("a client that reads a key of the slot does not get its value");
-        }
-        const std::string text = property.explain ? property.explain(view) : "";
+        // The keys and values of a level are not the student's, so the message omits them.
+        const properties::PropertyInfo& row = *properties::find_row(property);
+        if (row.input == properties::Input::values) return std::string(row.message);
+        const std::string text = property.explain(view);
         return text.empty() ? property.name + " is violated" : text;
       });
     }
     tests.emplace_back([roles = target.roles](const sim::SystemView& view) {
-      return properties::describe_redirection_loop(*roles, view);
+      const auto loop = properties::find_redirection_loop(*roles, view);
+      return loop ? format_violation(*loop) : std::string();
     });
-    forbid("command-refused", "a node refuses a command, and the procedure stops halfway");
+    forbid(properties::kCommandRefused,
+           "a node refuses a command, and the procedure stops halfway");
     for (const Condition& goal : level.goals) {
       if (goal.state.empty()) continue;
       forbid(fmt::format("procedure-done and not ({})", goal.state),
@@ -101,8 +105,8 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
   CheckTarget target = make_target(scenario);
   std::vector<sim::Property> checked = {make_level_invariant(level, target, stage.has_faults)};
   if (!stage.has_faults && stage.extra_delays == 0) {
-    checked.push_back(properties::make_property("procedure-done", sim::Modality::eventually_always,
-                                                target.roles));
+    checked.push_back(properties::make_property(properties::kProcedureDone,
+                                                sim::Modality::eventually_always, target.roles));
   }
   set_properties(std::move(checked), target);
   const sim::BoundedOptions options{

@@ -45,14 +45,8 @@ std::vector<std::string> list_untested(const ToolTestOptions& options) {
   if (!options.binaries.empty()) honoured.insert(honoured.end(), {server_options, binaries});
   if (options.binaries.empty()) honoured.push_back(full_sync);
   std::vector<std::string> untested = scenario::list_unhonoured(options.scenario, honoured);
-  constexpr std::string_view kChecked[] = {kSlotHasOwner, kOneOwner,         kViewsAgree,
-                                           kNoOpenSlots,  kNoOrphanedKeys,   kNoKeyLoss,
-                                           kNoLostWrites, cluster::kStateOk, "linearizable"};
-  for (const scenario::CheckSpec& check : options.scenario.checks) {
-    // The default properties have no line. A goal is about the operator, which is replaced.
-    if (check.property.at.line == 0 || check.modality == sim::Modality::sometimes) continue;
-    if (std::ranges::count(kChecked, check.name()) == 0)
-      untested.push_back("property " + check.name());
+  for (const scenario::CheckSpec& check : list_named_checks(options.scenario)) {
+    if (!is_testable(check)) untested.push_back("property " + check.name());
   }
   return untested;
 }
@@ -105,7 +99,7 @@ std::vector<TestRun> Campaign::run_one(TestRunner& runner, const RunRequest& req
   if (options_.is_interrupted()) return {};  // the signal may have ended this run
   if (has_faults && options_.requested.empty() && request.faults.size() == options_.max_faults) {
     result.front().commands = std::vector<ToolCommand>();
-    result.front().resolved = std::vector<Violation>();
+    result.front().resolved = std::vector<TestViolation>();
   }
   return result;
 }

@@ -7,8 +7,8 @@
 #include <optional>
 #include <set>
 
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/server_text.h"
-#include "tools/analysis/test/invariant_monitor.h"
 
 namespace slotlab::test {
 namespace {
@@ -38,12 +38,12 @@ std::string describe_command(const TestRun& run, std::uint64_t number) {
 }
 
 // Returns the number of the command that resolves the same violation in the fault-free run, or 0.
-std::uint64_t find_resolving_command(const Violation& violation, const TestRun& run,
+std::uint64_t find_resolving_command(const TestViolation& violation, const TestRun& run,
                                      const TestRun& baseline) {
   if (&run == &baseline) return violation.until;
-  for (const Violation& each : baseline.resolved) {
+  for (const TestViolation& each : baseline.resolved) {
     if (each.property != violation.property || each.origin != violation.origin) continue;
-    if (each.origin == Violation::Origin::initial_state ||
+    if (each.origin == TestViolation::Origin::initial_state ||
         baseline.commands.at(each.since - 1)
             .is_same_request(run.commands.at(violation.since - 1))) {
       return each.until;
@@ -52,18 +52,18 @@ std::uint64_t find_resolving_command(const Violation& violation, const TestRun& 
   return 0;
 }
 
-std::string describe_cause(const Violation& violation, const TestRun& run,
+std::string describe_cause(const TestViolation& violation, const TestRun& run,
                            const TestRun& baseline) {
-  if (violation.property == kSlotsServed)
+  if (violation.kind == TestViolation::Kind::promoted_without_slot)
     return "the owner failed before its replica had learned that it owns the slot";
   const std::string trigger = describe_command(run, violation.since);
-  if (violation.origin == Violation::Origin::after_exit) {
+  if (violation.origin == TestViolation::Origin::after_exit) {
     return "the violation arises after the program exits" +
            (trigger.empty() ? "" : "; its last change was " + trigger);
   }
   const std::uint64_t number = find_resolving_command(violation, run, baseline);
   const std::string resolver = describe_command(baseline, number);
-  if (violation.origin == Violation::Origin::initial_state) {
+  if (violation.origin == TestViolation::Origin::initial_state) {
     return violation.property + " is violated in the initial state" +
            (number == 0 ? "" : ", and " + resolver + " did not follow");
   }
@@ -172,8 +172,9 @@ std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline
   const auto add = [&](std::string message) {
     if (std::ranges::find(out, message) == out.end()) out.push_back(std::move(message));
   };
-  for (const Violation& violation : run.outcome.violations) {
-    if (violation.origin == Violation::Origin::none || violation.severity != run.outcome.severity())
+  for (const TestViolation& violation : run.outcome.violations) {
+    if (violation.origin == TestViolation::Origin::none ||
+        violation.severity != run.outcome.severity())
       continue;
     add(describe_cause(violation, run, baseline));
   }

@@ -5,8 +5,8 @@
 #include <array>
 #include <map>
 
+#include "models/properties/registry.h"
 #include "sim/random/random.h"
-#include "tools/analysis/test/invariant_monitor.h"
 
 namespace slotlab::test {
 namespace {
@@ -88,11 +88,10 @@ enum Priority : std::uint8_t { kDuringViolation, kAtMutation, kAtRead, kRepeated
 
 Priority prioritize_command(const TestRun& run, std::uint32_t number) {
   // A fault here can make a transient violation permanent.
-  const bool is_violated = std::ranges::any_of(run.resolved, [&](const Violation& violation) {
-    const bool is_invariant = violation.property != kViewsAgree &&
-                              violation.property != kNoOpenSlots &&
-                              violation.property != kNoOrphanedKeys;
-    return is_invariant && violation.origin == Violation::Origin::command &&
+  const bool is_violated = std::ranges::any_of(run.resolved, [&](const TestViolation& violation) {
+    const bool is_invariant =
+        properties::find_property(violation.property)->modality == sim::Modality::always;
+    return is_invariant && violation.origin == TestViolation::Origin::command &&
            violation.since <= number && number <= std::max(violation.since + 1, violation.until);
   });
   if (is_violated) return kDuringViolation;

@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "models/properties/violation_kinds.h"
 #include "models/scenario/import.h"
 #include "sim/base/quantities.h"
+#include "sim/system/world.h"
 #include "tools/analysis/check/search.h"
-#include "tools/analysis/test/invariant_monitor.h"
+#include "tools/analysis/test/topology.h"
 #include "tools/cluster/monitor/quiescence.h"
 
 namespace slotlab::test {
@@ -17,7 +19,8 @@ bool is_searchable(const ClusterSnapshot& members) {
            std::ranges::none_of(node.view->nodes, &protocol::NodeLine::handshake);
   };
   return are_all_running(members) && std::ranges::all_of(members.nodes, knows_all) &&
-         properties::evaluate_property(kSlotHasOwner, members).verdict == sim::Verdict::holds;
+         properties::evaluate_property(properties::kSlotHasOwner, members).verdict ==
+             sim::Verdict::holds;
 }
 
 std::string encode_epochs_and_flags(const ClusterSnapshot& members) {
@@ -48,21 +51,27 @@ ClusterSnapshot remove_replicas(ClusterSnapshot members) {
   return members;
 }
 
-sim::PropertyResult search_gossip(scenario::Scenario scenario, const ToolTestOptions& options) {
+properties::SnapshotResult search_gossip(scenario::Scenario scenario,
+                                         const ToolTestOptions& options) {
   scenario::CheckSpec check;
-  check.property.value = kSlotHasOwner;
+  check.property.value = properties::kSlotHasOwner;
   scenario.checks = {check};
   sim::ExploreOptions explore;
   explore.max_states = options.max_states;
   explore.budget.interrupt = options.interrupt;
-  return slotlab::search(make_target(scenario), ExhaustiveSearch{explore})
-      .search.properties.front();
+  const CheckTarget target = make_target(scenario);
+  const sim::PropertyResult result =
+      slotlab::search(target, ExhaustiveSearch{explore}).search.properties.front();
+  if (result.verdict != sim::Verdict::violated) return {result.verdict};
+  sim::World world(target.system);
+  for (const sim::Action action : result.run->actions) world.take(action, sim::TraceLevel::none);
+  return {result.verdict, properties::find_violation(target.properties.front(), world).value()};
 }
 
 }  // namespace
 
-sim::PropertyResult GossipSearch::search(const ClusterSnapshot& members, const std::string& dialect,
-                                         protocol::Slot slot) {
+properties::SnapshotResult GossipSearch::search(const ClusterSnapshot& members,
+                                                const std::string& dialect, protocol::Slot slot) {
   const std::string key =
       std::to_string(slot) + encode_topology(members) + encode_epochs_and_flags(members);
   std::unique_lock lock(mutex_);
@@ -73,7 +82,7 @@ sim::PropertyResult GossipSearch::search(const ClusterSnapshot& members, const s
     tables.push_back({node.name, {node.view->nodes, node.view->current_epoch, 0}});
   }
   const scenario::ImportOptions import{.dialect = dialect, .slots = {{slot, slot}}};
-  sim::PropertyResult result =
+  properties::SnapshotResult result =
       search_gossip(scenario::import_tables(std::move(tables), import).scenario, options_);
   lock.lock();
   return results_.emplace(key, std::move(result)).first->second;
@@ -85,15 +94,14 @@ void GossipSearch::check(serve::ClusterServer& server, protocol::Slot slot, Test
     outcome.search_skipped = true;
     return;
   }
-  sim::PropertyResult result = search(members, server.options().dialect, slot);
+  properties::SnapshotResult result = search(members, server.options().dialect, slot);
   if (result.verdict == sim::Verdict::inconclusive) {
     outcome.search_skipped = true;
     result = search(remove_replicas(members), server.options().dialect, slot);
   }
   if (result.verdict == sim::Verdict::violated) {
-    outcome.add({.property = kSlotHasOwner,
-                 .text = result.explanation + " in some gossip interleaving",
-                 .origin = Violation::Origin::after_exit});
+    result.violation.kind = TestViolation::Kind::unowned_in_some_order;
+    outcome.add({result.violation, TestViolation::Origin::after_exit});
   } else if (result.verdict != sim::Verdict::holds) {
     outcome.add_inconclusive(
         fmt::format("the search of gossip interleavings after the program's exit stopped at {}; "

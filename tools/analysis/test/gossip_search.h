@@ -21,12 +21,12 @@ class GossipSearch {
   void check(serve::ClusterServer& server, protocol::Slot slot, TestOutcome& outcome);
 
  private:
-  sim::PropertyResult search(const properties::ClusterSnapshot& members, const std::string& dialect,
-                             protocol::Slot slot);
+  properties::SnapshotResult search(const properties::ClusterSnapshot& members,
+                                    const std::string& dialect, protocol::Slot slot);
 
   const ToolTestOptions& options_;
   std::mutex mutex_;
-  std::map<std::string, sim::PropertyResult> results_;  // by the slot and the nodes' views
+  std::map<std::string, properties::SnapshotResult> results_;  // by the slot and the nodes' views
 };
 
 }  // namespace slotlab::test

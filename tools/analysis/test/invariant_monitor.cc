@@ -1,6 +1,33 @@
 #include "tools/analysis/test/invariant_monitor.h"
 
 namespace slotlab::test {
+std::vector<scenario::CheckSpec> list_named_checks(const scenario::Scenario& scenario) {
+  std::vector<scenario::CheckSpec> checks = scenario.checks;
+  std::erase_if(checks, [](const scenario::CheckSpec& check) {
+    return check.property.at.line == 0 || check.modality == sim::Modality::sometimes;
+  });
+  return checks;
+}
+
+bool is_testable(const scenario::CheckSpec& check) {
+  return check.modality != sim::Modality::leads_to &&
+         (properties::find_property(check.name())->backends & properties::kToolTest) != 0;
+}
+
+InvariantMonitor::InvariantMonitor(const scenario::Scenario& scenario) {
+  const std::vector<scenario::CheckSpec> named = list_named_checks(scenario);
+  for (const properties::PropertyInfo& row : properties::registry()) {
+    const auto check = std::ranges::find(named, row.name, &scenario::CheckSpec::name);
+    const bool is_named = check != named.end() && is_testable(*check);
+    const bool is_default = (row.defaults & properties::kToolTest) != 0 && !row.needs_all_owners;
+    if (!is_snapshot_property(row) || !(is_named || is_default)) continue;
+    properties_.emplace_back(row.name);
+    if (row.modality == sim::Modality::always ||
+        (is_named && check->modality == sim::Modality::always)) {
+      invariants_.emplace(row.name);
+    }
+  }
+}
 
 void InvariantMonitor::observe(const ClusterSnapshot& members, RunPosition position) {
   const bool has_all_slots =
@@ -8,30 +35,31 @@ void InvariantMonitor::observe(const ClusterSnapshot& members, RunPosition posit
   if (!has_all_slots) slots_ = add_assigned_slots(std::move(slots_), members);
   undecided_.clear();
   if (slots_.empty()) return;
-  const std::vector<std::string_view> names = {kSlotHasOwner, kOneOwner, kViewsAgree, kNoOpenSlots};
-  const auto results = properties::evaluate_properties(names, members, slots_);
-  for (std::size_t i = 0; i < names.size(); ++i) {
+  const auto results = properties::evaluate_properties(properties_, members, slots_);
+  for (std::size_t i = 0; i < properties_.size(); ++i) {
     if (results[i].verdict == sim::Verdict::violated) {
-      record(std::string(names[i]), results[i].explanation, position);
+      record(properties_[i], results[i].violation, position);
     } else if (results[i].verdict == sim::Verdict::holds) {
-      record(std::string(names[i]), std::nullopt, position);
+      record(properties_[i], std::nullopt, position);
     } else {
-      undecided_ = results[i].explanation;
+      undecided_ = results[i].unknown;
     }
   }
 }
 
 void InvariantMonitor::record(const std::string& property,
-                              const std::optional<std::string>& violation, RunPosition position) {
+                              const std::optional<properties::Violation>& violation,
+                              RunPosition position) {
   const auto known = active_.find(property);
   if (known == active_.end()) {
-    if (violation) active_.emplace(property, position.make_violation(property, *violation));
+    if (violation) active_.emplace(property, position.locate(*violation));
   } else if (violation) {
-    known->second.text = *violation;
+    static_cast<properties::Violation&>(known->second) = *violation;
   } else {
     resolved_.push_back(
         active_.extract(known).mapped().rated(properties::classify({.has_recovered = true})));
-    if (position.origin == Violation::Origin::command) resolved_.back().until = position.command;
+    if (position.origin == TestViolation::Origin::command)
+      resolved_.back().until = position.command;
   }
 }
 

@@ -4,55 +4,56 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "models/scenario/scenario.h"
 #include "tools/analysis/test/test_run.h"
 #include "tools/analysis/test/topology.h"
 
 namespace slotlab::test {
 
-inline constexpr const char* kSlotHasOwner = "slot-has-owner";
-inline constexpr const char* kSlotsServed = "slots-served";
-inline constexpr const char* kOneOwner = "one-owner";
-inline constexpr const char* kViewsAgree = "views-agree";
-inline constexpr const char* kNoOpenSlots = "no-open-slots";
-inline constexpr const char* kNoOrphanedKeys = "no-orphaned-keys";
-inline constexpr const char* kNoKeyLoss = "no-key-loss";
-inline constexpr const char* kNoLostWrites = "no-lost-writes";
-
 // A point of a run at which a violation can begin.
 struct RunPosition {
-  Violation::Origin origin = Violation::Origin::initial_state;
+  TestViolation::Origin origin = TestViolation::Origin::initial_state;
   std::uint64_t command = 0;  // number of the last mutating command
 
-  Violation make_violation(std::string property, std::string text) const {
-    return {.property = std::move(property),
-            .text = std::move(text),
-            .origin = origin,
-            .since = command};
+  TestViolation locate(properties::Violation violation) const {
+    return {std::move(violation), origin, command};
   }
 };
 
+// Returns the checks that a scenario's file names, without its reachability goals, which are about
+// the operator that the program replaces.
+std::vector<scenario::CheckSpec> list_named_checks(const scenario::Scenario& scenario);
+bool is_testable(const scenario::CheckSpec& check);
+
 class InvariantMonitor {
  public:
+  explicit InvariantMonitor(const scenario::Scenario& scenario);
+
+  // Whether a property of the views must hold in every state, and not only in the end.
+  bool is_invariant(const std::string& property) const { return invariants_.contains(property); }
   // Evaluates the properties of the views. A slot is checked once it has been assigned.
   // REQUIRES: `members` is a result of cluster::select_members().
   void observe(const ClusterSnapshot& members, RunPosition position);
-  // Records the state of a property. `violation` describes it, or is nullopt if it holds.
-  void record(const std::string& property, const std::optional<std::string>& violation,
+  // Records the state of a property. `violation` is nullopt if it holds.
+  void record(const std::string& property, const std::optional<properties::Violation>& violation,
               RunPosition position);
 
-  const std::vector<protocol::SlotRange>& slots() const { return slots_; }    // assigned so far
-  const std::map<std::string, Violation>& active() const { return active_; }  // by property
-  const std::vector<Violation>& resolved() const { return resolved_; }
+  const std::vector<protocol::SlotRange>& slots() const { return slots_; }        // assigned so far
+  const std::map<std::string, TestViolation>& active() const { return active_; }  // by property
+  const std::vector<TestViolation>& resolved() const { return resolved_; }
   // The reason why the last snapshot left a property undecided, or "".
   const std::string& undecided() const { return undecided_; }
 
  private:
+  std::vector<std::string> properties_;
+  std::set<std::string> invariants_;
   std::vector<protocol::SlotRange> slots_;
-  std::map<std::string, Violation> active_;
-  std::vector<Violation> resolved_;
+  std::map<std::string, TestViolation> active_;
+  std::vector<TestViolation> resolved_;
   std::string undecided_;
 };
 

@@ -5,14 +5,16 @@
 #include <set>
 
 #include "models/properties/goal.h"
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/printable.h"
 
 namespace slotlab::test {
 namespace {
 
+using properties::Violation;
 using sim::Verdict;
-using Origin = Violation::Origin;
+using Origin = TestViolation::Origin;
 
 // A command such as CLUSTER FAILOVER or MIGRATESLOTS takes effect some time after its reply.
 constexpr unsigned kSamplesPerMutation = 12;
@@ -29,6 +31,7 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
       run_(run),
       baseline_(baseline),
       monitor_(server.cluster(), server.scenario()),
+      invariants_(options.scenario),
       traffic_(options, server.cluster(), monitor_.history(), position_),
       initial_(take_snapshot(/*with_keys=*/true)),
       initial_topology_(encode_topology(initial_)),
@@ -47,17 +50,21 @@ ClusterSnapshot RunChecks::observe(bool with_keys) {
   ClusterSnapshot members = monitor_.select_members(take_snapshot(with_keys));
   invariants_.observe(members, position_);
   if (with_keys && are_all_running(members)) {
-    const properties::SnapshotResult orphan = monitor_.evaluate(kNoOrphanedKeys, members, {});
+    const properties::SnapshotResult orphan =
+        monitor_.evaluate(properties::kNoOrphanedKeys, members, {});
     invariants_.record(
-        kNoOrphanedKeys,
-        orphan.verdict == Verdict::violated ? std::optional(orphan.explanation) : std::nullopt,
+        properties::kNoOrphanedKeys,
+        orphan.verdict == Verdict::violated ? std::optional(orphan.violation) : std::nullopt,
         position_);
     const std::optional<std::string> key = traffic_.find_missing_key(members);
     // The absence of another key has another cause.
-    if (is_violated(kNoKeyLoss) && invariants_.active().at(kNoKeyLoss).text != key) {
-      invariants_.record(kNoKeyLoss, std::nullopt, position_);
+    if (is_violated(properties::kNoKeyLoss) &&
+        invariants_.active().at(properties::kNoKeyLoss).key != key) {
+      invariants_.record(properties::kNoKeyLoss, std::nullopt, position_);
     }
-    invariants_.record(kNoKeyLoss, key, position_);
+    if (key)
+      invariants_.record(properties::kNoKeyLoss,
+                         Violation{.property = properties::kNoKeyLoss, .key = *key}, position_);
   }
   return members;
 }
@@ -126,7 +133,7 @@ properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) co
         std::ranges::none_of(monitor_.history().failovers(), &cluster::Failover::follows_fault)) {
       return {Verdict::violated};
     }
-    return {.explanation = "the program's changes cannot be separated from those of the failover"};
+    return {.unknown = "the program's changes cannot be separated from those of the failover"};
   }
   // A controller may also restore the original roles, in which case nothing is exchanged.
   exchange_failed_over_names(snapshot);
@@ -135,8 +142,8 @@ properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) co
 
 std::optional<std::string> RunChecks::observe_goal() {
   const ClusterSnapshot members = observe(/*with_keys=*/false);
-  for (const char* property : {kSlotHasOwner, kOneOwner, kViewsAgree, kNoOpenSlots}) {
-    if (is_violated(property)) return std::nullopt;
+  for (const auto& [property, violation] : invariants_.active()) {
+    if (is_snapshot_property(*properties::find_property(property))) return std::nullopt;
   }
   if (evaluate_goal(take_snapshot(/*with_keys=*/true)).verdict != Verdict::holds)
     return std::nullopt;
@@ -144,19 +151,20 @@ std::optional<std::string> RunChecks::observe_goal() {
 }
 
 void RunChecks::check_failovers() {
-  for (const UnservedSlot& slot : find_unserved_slots(observe(/*with_keys=*/false))) {
-    if (slot.failed_over) run_.outcome.add(position_.make_violation(kSlotsServed, slot.text));
+  for (const Violation& slot : find_unserved_slots(observe(/*with_keys=*/false))) {
+    if (slot.kind == Violation::Kind::promoted_without_slot)
+      run_.outcome.add(position_.locate(slot));
   }
 }
 
 void RunChecks::check_owners() {
   observe(/*with_keys=*/true);
-  if (!is_violated(kSlotHasOwner)) return;
-  const Violation& violation = invariants_.active().at(kSlotHasOwner);
+  if (!is_violated(properties::kSlotHasOwner)) return;
+  const TestViolation& violation = invariants_.active().at(properties::kSlotHasOwner);
   if (violation.origin != Origin::initial_state) run_.outcome.add(violation);
 }
 
-properties::Rating RunChecks::rate(const Violation& violation, const ClusterSnapshot& members,
+properties::Rating RunChecks::rate(const TestViolation& violation, const ClusterSnapshot& members,
                                    bool must_be_complete) const {
   // Damage from the start is part of the task, and so are all slots of a new cluster.
   return monitor_.rate(
@@ -169,21 +177,24 @@ void RunChecks::check_values(const ClusterSnapshot& members, bool must_be_comple
   for (WrongRead& read : traffic_.take_wrong_reads()) run_.outcome.add(std::move(read.violation));
   const std::optional<std::string> unserved = traffic_.read_all_keys(members);
   for (const WrongRead& read : traffic_.take_wrong_reads()) {
-    Violation violation = read.violation;
+    const std::string& key = read.violation.key;
+    TestViolation violation = read.violation;
     violation.origin = Origin::none;
     properties::Rating rating{violation.severity, violation.excuse};
     if (position_.command == 0) rating = {};  // the program has left the damage as it was
-    const bool is_lost = cluster::has_copy(read.key, members) != true;
+    const bool is_lost = cluster::has_copy(key, members) != true;
     if (read.is_missing) {
-      const char* property = is_lost ? kNoKeyLoss : kNoOrphanedKeys;
-      violation = is_violated(property) ? invariants_.active().at(property) : Violation{property};
-      violation.text = printable(read.key) +
-                       (is_lost ? " is lost" : " is stored on a node that does not serve it");
+      const char* property = is_lost ? properties::kNoKeyLoss : properties::kNoOrphanedKeys;
+      violation = is_violated(property) ? invariants_.active().at(property) : TestViolation{};
+      static_cast<Violation&>(violation) = {
+          .property = property,
+          .kind = is_lost ? Violation::Kind::general : Violation::Kind::unserved_copy,
+          .key = key};
     }
     // Finishing the migration of an open slot makes its keys readable.
-    const protocol::Slot slot = protocol::key_slot(read.key);
-    if (rating.excuse.empty() && !is_lost && violation.property != kNoKeyLoss) {
-      const auto open = monitor_.evaluate(kNoOpenSlots, members, {{slot, slot}});
+    const protocol::Slot slot = protocol::key_slot(key);
+    if (rating.excuse.empty() && !is_lost && violation.property != properties::kNoKeyLoss) {
+      const auto open = monitor_.evaluate(properties::kNoOpenSlots, members, {{slot, slot}});
       rating = properties::classify({.is_unfinished = open.verdict == Verdict::violated,
                                      .was_interrupted = !must_be_complete});
     }
@@ -197,9 +208,7 @@ void RunChecks::check_values(const ClusterSnapshot& members, bool must_be_comple
 void RunChecks::check_cluster(const ClusterSnapshot& members) {
   for (const cluster::CheckResults& results :
        {monitor_.check_failovers(), monitor_.check_state(members, invariants_.slots())}) {
-    for (const cluster::Violation& each : results.violations) {
-      run_.outcome.add({each.check, printable(each.explanation), each.severity});
-    }
+    for (const Violation& each : results.violations) run_.outcome.add({each});
     for (const auto& [check, reason] : results.incomplete) {
       run_.outcome.add_inconclusive(fmt::format("cannot check {}: {}", check, reason));
     }
@@ -231,52 +240,49 @@ void RunChecks::check_traffic_coverage(const ClusterSnapshot& snapshot) {
   }
 }
 
+TestViolation RunChecks::name_nodes(TestViolation violation) const {
+  violation.rename_nodes([&](const std::string& text) { return log_.substitute_names(text); });
+  return violation;
+}
+
 void RunChecks::check_views(const ClusterSnapshot& members, bool must_be_complete) {
-  for (auto [property, violation] : invariants_.active()) {
+  for (const auto& [property, violation] : invariants_.active()) {
     // check_values() decides whether a key is lost or unreachable.
-    if (violation.property == kNoKeyLoss) continue;
-    violation.text = printable(log_.substitute_names(violation.text));
-    run_.outcome.add(violation.rated(rate(violation, members, must_be_complete)));
+    if (violation.property == properties::kNoKeyLoss) continue;
+    run_.outcome.add(name_nodes(violation).rated(rate(violation, members, must_be_complete)));
   }
-  for (const UnservedSlot& slot : find_unserved_slots(members)) {
-    run_.outcome.add({kSlotsServed, slot.text});
-  }
-  for (const Violation& violation : invariants_.resolved()) {
-    const bool is_invariant =
-        violation.property == kSlotHasOwner || violation.property == kOneOwner;
+  for (const Violation& slot : find_unserved_slots(members)) run_.outcome.add({slot});
+  for (const TestViolation& violation : invariants_.resolved()) {
+    const bool is_invariant = invariants_.is_invariant(violation.property);
     if (is_invariant && violation.origin != Origin::initial_state) run_.outcome.add(violation);
   }
   if (!invariants_.undecided().empty())
     run_.outcome.add_inconclusive(printable(invariants_.undecided()));
 }
 
-std::optional<Violation> RunChecks::find_unmet_goal() {
+std::optional<TestViolation> RunChecks::find_unmet_goal() {
   const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
   if (options_.goal) {
     const properties::SnapshotResult goal = evaluate_goal(snapshot);
     if (goal.verdict == Verdict::inconclusive)
-      run_.outcome.add_inconclusive(printable(goal.explanation));
+      run_.outcome.add_inconclusive(printable(goal.unknown));
     if (goal.verdict != Verdict::violated) return std::nullopt;
-    return Violation{"goal", fmt::format("the goal is not met: {} (final state: {})",
-                                         *options_.goal, describe_roles(snapshot))};
+    return TestViolation{
+        {.property = properties::kGoal, .values = {*options_.goal, describe_roles(snapshot)}}};
   }
   if (encode_topology(snapshot) == initial_topology_) {
-    return Violation{"goal",
-                     "the program changed no slot, role or membership (if that is intended, state "
-                     "the goal 'unchanged')"};
+    return TestViolation{{.property = properties::kGoal, .kind = Violation::Kind::no_change}};
   }
   if (!options_.scenario.servers.require_full_coverage) return std::nullopt;
-  const auto coverage = properties::evaluate_property(kSlotHasOwner, snapshot);
+  const auto coverage = properties::evaluate_property(properties::kSlotHasOwner, snapshot);
   if (coverage.verdict != Verdict::violated) return std::nullopt;
-  return Violation{kSlotHasOwner, coverage.explanation};
+  return TestViolation{coverage.violation};
 }
 
-std::optional<Violation> RunChecks::find_open_slot() {
+std::optional<TestViolation> RunChecks::find_open_slot() {
   observe(/*with_keys=*/false);
-  if (!is_violated(kNoOpenSlots)) return std::nullopt;
-  Violation violation = invariants_.active().at(kNoOpenSlots);
-  violation.text = printable(log_.substitute_names(violation.text));
-  return violation;
+  if (!is_violated(properties::kNoOpenSlots)) return std::nullopt;
+  return name_nodes(invariants_.active().at(properties::kNoOpenSlots));
 }
 
 void RunChecks::check_end_state(bool must_be_complete) {

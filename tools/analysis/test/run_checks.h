@@ -41,8 +41,8 @@ class RunChecks {
   // Reports slots without an owner.
   void check_owners();
   // Describes how the cluster misses the stated or the default goal.
-  std::optional<Violation> find_unmet_goal();
-  std::optional<Violation> find_open_slot();
+  std::optional<TestViolation> find_unmet_goal();
+  std::optional<TestViolation> find_open_slot();
   // Reports all damage. Unless `must_be_complete`, an unfinished task is only `documented`.
   void check_end_state(bool must_be_complete);
 
@@ -51,8 +51,9 @@ class RunChecks {
   ClusterSnapshot observe(bool with_keys);
   void exchange_failed_over_names(ClusterSnapshot& snapshot) const;
   properties::SnapshotResult evaluate_goal(ClusterSnapshot snapshot) const;
-  properties::Rating rate(const Violation& violation, const ClusterSnapshot& members,
+  properties::Rating rate(const TestViolation& violation, const ClusterSnapshot& members,
                           bool must_be_complete) const;
+  TestViolation name_nodes(TestViolation violation) const;
   void check_views(const ClusterSnapshot& members, bool must_be_complete);
   void check_values(const ClusterSnapshot& members, bool must_be_complete);
   void check_cluster(const ClusterSnapshot& members);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "models/node/modules.h"
+#include "models/properties/names.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
@@ -95,10 +96,11 @@ std::string export_scenario(const ToolTestOptions& options, const TestRun& test_
   program.steps = make_steps(test_run);
   if (program.steps.empty())
     throw InputError("cannot record a scenario: the program changed nothing");
-  for (const char* property : {"slot-has-owner", "one-owner", "no-key-loss"}) {
+  for (const char* property :
+       {properties::kSlotHasOwner, properties::kOneOwner, properties::kNoKeyLoss}) {
     add_check(scenario, sim::Modality::always, property);
   }
-  add_check(scenario, sim::Modality::sometimes, "procedure-done");
+  add_check(scenario, sim::Modality::sometimes, properties::kProcedureDone);
   const std::string text = scenario::to_yaml(scenario);
   scenario::load_text(text, "recorded scenario");  // throws if the result does not load
   return text;

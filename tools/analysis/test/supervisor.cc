@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
 
 namespace slotlab::test {
@@ -94,9 +95,8 @@ Invocation Supervisor::invoke(const std::vector<std::string>& args) {
   outcome.output = printable_lines(log_.substitute_names(remove_colour_codes(result.output)));
   if (invocation.ending == Ending::timed_out) outcome.timed_out = true;
   if (invocation.ending == Ending::spinning) {
-    outcome.add({"program-succeeds",
-                 "the program loops endlessly: it computes for the whole --timeout without "
-                 "sending a command"});
+    outcome.add(
+        {{.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::endless_loop}});
   }
   if (invocation.ending == Ending::shortened) outcome.stopped_at = server_.command_count() + 1;
   return invocation;
@@ -215,8 +215,9 @@ bool Supervisor::should_shorten() const {
   const std::uint64_t count = server_.command_count();
   if (!run_.request.shorten || count < last_fault_command_ + kShortenedTail) return false;
   checks_.observe_views();
-  if (checks_.is_violated(kSlotHasOwner)) return false;
-  return !checks_.is_violated(kNoOpenSlots) || count >= last_fault_command_ + 2 * kShortenedTail;
+  if (checks_.is_violated(properties::kSlotHasOwner)) return false;
+  return !checks_.is_violated(properties::kNoOpenSlots) ||
+         count >= last_fault_command_ + 2 * kShortenedTail;
 }
 
 std::optional<Ending> Supervisor::find_ending() const {

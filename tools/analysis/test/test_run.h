@@ -44,30 +44,31 @@ struct ToolCommand {
   auto members() { return std::tie(node, args, error, executed, is_mutating, is_truncated); }
 };
 
-struct Violation {
+// A violation with its position in the run.
+struct TestViolation : properties::Violation {
   // `none` is for requirements that no single command violates, such as the goal.
   enum class Origin : std::uint8_t { none, initial_state, command, after_exit };
 
-  std::string property;   // "slot-has-owner"
-  std::string text = {};  // "slot 7 has no owner"
-  sim::Severity severity = sim::Severity::permanent;
   Origin origin = Origin::none;
-  std::uint64_t since = 0;  // number of the last mutating command before it began
-  std::uint64_t until = 0;  // the same for its end; 0 unless it ended while the program ran
-  std::string excuse = {};  // see properties::Rating
+  std::uint64_t since = 0;        // number of the last mutating command before it began
+  std::uint64_t until = 0;        // the same for its end; 0 unless it ended while the program ran
+  bool follows_success = false;   // the program has exited with status 0 in spite of it
+  std::string skipped_work = {};  // what the program had not done by then, if anything
 
-  Violation rated(const properties::Rating& rating) const {
-    Violation copy = *this;
-    copy.severity = rating.severity;
-    copy.excuse = rating.excuse;
+  TestViolation rated(const properties::Rating& rating) const {
+    TestViolation copy = *this;
+    copy.rate(rating);
     return copy;
   }
-  auto members() { return std::tie(property, text, severity, origin, since, until, excuse); }
+  auto members() {
+    return std::tuple_cat(Violation::members(),
+                          std::tie(origin, since, until, follows_success, skipped_work));
+  }
 };
 
 // The result of one run.
 struct TestOutcome {
-  std::vector<Violation> violations;      // at most one per property
+  std::vector<TestViolation> violations;  // at most one per property
   std::vector<std::string> causes;        // see causes.h
   std::string termination;                // how the program ended: "status 0"
   std::vector<std::string> inconclusive;  // reasons why the run was not fully checked
@@ -82,8 +83,8 @@ struct TestOutcome {
   // If so, the run may not be reproducible.
   bool used_real_time() const { return real_wait_us > 0; }
   // Keeps the first of the most severe violations of each property.
-  void add(Violation violation) {
-    const auto known = std::ranges::find(violations, violation.property, &Violation::property);
+  void add(TestViolation violation) {
+    const auto known = std::ranges::find(violations, violation.property, &TestViolation::property);
     if (known == violations.end()) {
       violations.push_back(std::move(violation));
     } else if (known->severity < violation.severity) {
@@ -96,7 +97,7 @@ struct TestOutcome {
   // Returns the worst severity, or nullopt if there is no violation.
   std::optional<sim::Severity> severity() const {
     if (violations.empty()) return std::nullopt;
-    return std::ranges::max_element(violations, {}, &Violation::severity)->severity;
+    return std::ranges::max_element(violations, {}, &TestViolation::severity)->severity;
   }
   Status compute_status(sim::Severity fail_on) const {
     if (severity() >= fail_on) return Status::failed;
@@ -120,7 +121,7 @@ struct TestRun {
   std::vector<ToolCommand> commands = {};  // discarded once a generated run has been analysed
   // The number of commands in the first invocation; for a controller, until it reached the goal.
   std::size_t first_command_count = 0;
-  std::vector<Violation> resolved = {};         // violations that ended while the program ran
+  std::vector<TestViolation> resolved = {};     // violations that ended while the program ran
   std::vector<std::string> final_masters = {};  // of each node; "" unless it ends as a replica
   TestOutcome outcome = {};
 

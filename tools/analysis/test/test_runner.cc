@@ -1,7 +1,6 @@
 #include "tools/analysis/test/test_runner.h"
 
-#include <fmt/format.h>
-
+#include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/test/causes.h"
@@ -11,7 +10,6 @@
 namespace slotlab::test {
 namespace {
 
-constexpr const char* kProgramSucceeds = "program-succeeds";
 constexpr unsigned kMaxControllerRestarts = 3;
 
 bool has_succeeded(const Invocation& invocation) {
@@ -66,10 +64,11 @@ Invocation TestRunner::invoke() {
 void TestRunner::check_success(const Invocation& invocation) {
   if (!is_conclusive(invocation)) return;
   if (server().command_count() == 0) {
-    run_.outcome.add({kProgramSucceeds, "the program sent no command"});
-  } else if (invocation.ending == Ending::exited && invocation.status != 0) {
     run_.outcome.add(
-        {kProgramSucceeds, fmt::format("the program exited with status {}", invocation.status)});
+        {{.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::no_command}});
+  } else if (invocation.ending == Ending::exited && invocation.status != 0) {
+    run_.outcome.add({{.property = properties::kProgramSucceeds,
+                       .values = {std::to_string(invocation.status)}}});
   }
 }
 
@@ -87,11 +86,13 @@ std::optional<std::string> TestRunner::find_incomplete_work(const TestRun& basel
 // A fault may undo the task. The program must not report success if it did not carry it out.
 void TestRunner::check_reported_success(const std::optional<std::string>& reason) {
   if (!reason && !options_.goal) return;
-  std::optional<Violation> unmet = checks_->find_unmet_goal();
+  std::optional<TestViolation> unmet = checks_->find_unmet_goal();
   if (!unmet && reason) unmet = checks_->find_open_slot();
   if (!unmet) return;
-  const Violation violation{"goal", fmt::format("the program exited with status 0{}, but {}",
-                                                reason ? " although " + *reason : "", unmet->text)};
+  TestViolation violation{static_cast<const properties::Violation&>(*unmet)};
+  violation.report_as(properties::kGoal);
+  violation.follows_success = true;
+  violation.skipped_work = reason.value_or("");
   run_.outcome.add(
       violation.rated(properties::classify({.is_unfinished = true, .was_interrupted = !reason})));
 }
@@ -118,7 +119,8 @@ void TestRunner::run_tool(const TestRun* baseline) {
     check_reported_success(incomplete_work);
   }
   if (invocation.ending == Ending::stalled) {
-    const Violation violation{kProgramSucceeds, "the program keeps waiting without progress"};
+    const TestViolation violation{
+        {.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::endless_wait}};
     run_.outcome.add(violation.rated(
         properties::classify({.is_unfinished = true, .was_interrupted = !options_.rerun})));
   }
@@ -143,8 +145,9 @@ void TestRunner::run_controller() {
     invocation = invoke();
   }
   if (invocation.ending == Ending::stalled) {
-    run_.outcome.add(
-        {"goal", "the controller does not reach a stable, healthy state with " + *options_.goal});
+    run_.outcome.add({{.property = properties::kGoal,
+                       .kind = TestViolation::Kind::unstable_goal,
+                       .values = {*options_.goal}}});
   }
   supervisor_->recover_nodes();
   settle();
@@ -153,8 +156,9 @@ void TestRunner::run_controller() {
 
 void TestRunner::check_servers() {
   for (const cluster::ServerFailure& failure : server().cluster().failures()) {
-    run_.outcome.add({describe_server_failure(failure).check,
-                      fmt::format("the server {} failed: {}", failure.node, failure.summary)});
+    TestViolation violation{describe_server_failure(failure)};
+    violation.kind = TestViolation::Kind::server_failure;
+    run_.outcome.add(violation);
   }
 }
 
@@ -191,7 +195,7 @@ TestRun TestRunner::run(const RunRequest& request, const TestRun* baseline) {
     run_.outcome.add_inconclusive("model nodes do not implement the program's " + name +
                                   "; use --server");
   }
-  std::ranges::stable_sort(run_.outcome.violations, std::greater(), &Violation::severity);
+  std::ranges::stable_sort(run_.outcome.violations, std::greater(), &TestViolation::severity);
   run_.outcome.causes = find_causes(run_, baseline != nullptr ? *baseline : run_);
   if (run_.outcome.compute_status(options_.fail_on) == Status::passed) run_.outcome.output = {};
   return std::move(run_);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <span>
 
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 
 namespace slotlab::test {
@@ -118,8 +119,8 @@ bool is_stored(const std::string& key, const ClusterSnapshot& snapshot) {
   });
 }
 
-std::vector<UnservedSlot> find_unserved_slots(const ClusterSnapshot& snapshot) {
-  std::vector<UnservedSlot> out;
+std::vector<properties::Violation> find_unserved_slots(const ClusterSnapshot& snapshot) {
+  std::vector<properties::Violation> out;
   for (const NodeSnapshot& owner : snapshot.nodes) {
     if (owner.status != sim::Status::down || !owner.view) continue;
     const auto slot = find_exclusive_slot(owner, snapshot);
@@ -129,11 +130,13 @@ std::vector<UnservedSlot> find_unserved_slots(const ClusterSnapshot& snapshot) {
       const protocol::NodeLine* last_seen = owner.view->find_node(peer.view->myself().id);
       return last_seen != nullptr && last_seen->master_id == owner.view->myself().id;
     });
-    out.push_back(
-        {fmt::format("slot {} is not served: its owner {} is unavailable", *slot, owner.name),
-         successor != snapshot.nodes.end()});
-    if (out.back().failed_over)
-      out.back().text += ", and " + successor->name + " was promoted without it";
+    out.push_back({.property = properties::kSlotHasOwner,
+                   .kind = properties::Violation::Kind::unserved_slot,
+                   .slots = protocol::SlotRange{*slot, *slot},
+                   .nodes = {owner.name}});
+    if (successor == snapshot.nodes.end()) continue;
+    out.back().kind = properties::Violation::Kind::promoted_without_slot;
+    out.back().nodes.push_back(successor->name);
   }
   return out;
 }

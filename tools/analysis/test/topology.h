@@ -32,12 +32,8 @@ bool are_all_running(const ClusterSnapshot& snapshot);
 // Returns whether a master lists the key.
 bool is_stored(const std::string& key, const ClusterSnapshot& snapshot);
 
-// A slot that is claimed only by a master that is down.
-struct UnservedSlot {
-  std::string text;          // "slot 0 is not served: ..."
-  bool failed_over = false;  // a replica of that master was promoted without the slot
-};
-// Returns the first such slot of each master.
-std::vector<UnservedSlot> find_unserved_slots(const ClusterSnapshot& snapshot);
+// Finds the slots that only a master which is down claims, and returns the first of each master.
+// The kind is `promoted_without_slot` if one of its replicas has replaced it.
+std::vector<properties::Violation> find_unserved_slots(const ClusterSnapshot& snapshot);
 
 }  // namespace slotlab::test

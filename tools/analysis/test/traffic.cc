@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
-#include "sim/base/printable.h"
 
 namespace slotlab::test {
 namespace {
@@ -138,29 +138,31 @@ void Traffic::check_read(const std::string& key, const protocol::Reply& reply) {
   client::RegisterValue value;
   if (reply.type != protocol::Reply::Type::nil) value = reply.text;
   if (value == state.value || state.unconfirmed.contains(value)) return;
-  const std::string text = fmt::format("GET {} returned {}, expected {}", printable(key),
-                                       value ? quote_input(*value) : "nil",
-                                       state.value ? quote_input(*state.value) : "nil");
+  const properties::Violation violation{
+      .property = properties::kNoLostWrites,
+      .kind = TestViolation::Kind::wrong_read,
+      .key = key,
+      .values = {value ? quote_input(*value) : "nil",
+                 state.value ? quote_input(*state.value) : "nil"}};
   const properties::Rating rating =
       position_.command == 0 ? properties::classify({.predates_task = true})
                              : history_.rate_wrong_read(key, {state.value}, /*is_final=*/false);
-  wrong_reads_.push_back(
-      {key, position_.make_violation(kNoLostWrites, text).rated(rating), !value});
+  wrong_reads_.push_back({position_.locate(violation).rated(rating), !value});
 }
 
 // Neither the scenario nor its clients set a TTL.
 void Traffic::check_expiry(const std::string& key, const std::optional<protocol::Reply>& ttl) {
   if (!ttl || ttl->number < 0) return;
-  const std::string text = printable(key) + " will be lost, because it has been given a TTL";
-  wrong_reads_.push_back({key, position_.make_violation(kNoKeyLoss, text)});
+  wrong_reads_.push_back({position_.locate({.property = properties::kNoKeyLoss,
+                                            .kind = TestViolation::Kind::expiring_key,
+                                            .key = key})});
 }
 
 // The command changes nothing, so it can be repeated like a read. If the cluster is down, another
 // check reports why.
 void Traffic::check_writable(const std::string& key, const std::string& value) {
   if (client_.read({"SET", key, value}) || !client_.read({"GET", key})) return;
-  const std::string text = "in the end, " + printable(key) + " can be read but not written";
-  wrong_reads_.push_back({key, position_.make_violation(kSlotsServed, text)});
+  wrong_reads_.push_back({position_.locate({.property = properties::kSlotsServed, .key = key})});
 }
 
 std::optional<std::string> Traffic::read_all_keys(const ClusterSnapshot& members) {

@@ -19,8 +19,7 @@
 namespace slotlab::test {
 
 struct WrongRead {
-  std::string key;
-  Violation violation;      // rated when the reply arrived
+  TestViolation violation;  // rated when the reply arrived
   bool is_missing = false;  // the reply was nil
 };
 

@@ -171,7 +171,7 @@ ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::Find
 std::string describe_clean_sample(const fuzz::FuzzResult& result) {
   std::string text = "no violation";
   if (!result.tolerated.empty()) {
-    const auto worst = std::ranges::max(result.tolerated, {}, &ToleratedViolation::severity);
+    const auto worst = std::ranges::max(result.tolerated, {}, &properties::Violation::severity);
     text += fmt::format(" worse than {}", sim::severity_name(worst.severity));
   }
   text += " in " + format_count(result.statistics.runs, "run");
@@ -181,7 +181,7 @@ std::string describe_clean_sample(const fuzz::FuzzResult& result) {
 
 std::string format_sample_scope(const fuzz::FuzzResult& result) {
   std::string text;
-  for (const ToleratedViolation& each : result.tolerated) {
+  for (const properties::Violation& each : result.tolerated) {
     text +=
         wrap_text("Also:     ", fmt::format("a {0} violation of {1} (see it with --fail-on {0})",
                                             sim::severity_name(each.severity), each.property));

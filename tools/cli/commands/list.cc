@@ -53,12 +53,21 @@ Items list_scenarios() {
   return items;
 }
 
+std::string describe_usage(const properties::PropertyInfo& entry) {
+  std::vector<std::string> commands;
+  if ((entry.backends & properties::kModel) != 0) commands.emplace_back("check");
+  if ((entry.backends & properties::kServerFuzz) != 0) commands.emplace_back("fuzz --server");
+  if ((entry.backends & properties::kToolTest) != 0) commands.emplace_back("test");
+  if (!entry.has_predicate()) return fmt::format("built into: {}", fmt::join(commands, ", "));
+  return fmt::format("typically checked as: {}; in: {}", modality_name(entry.modality),
+                     fmt::join(commands, ", "));
+}
+
 Items list_properties() {
   Items items;
   for (const properties::PropertyInfo& entry : properties::registry()) {
-    items.push_back(
-        {std::string(entry.name), fmt::format("{} (typically checked as: {})", entry.description,
-                                              modality_name(entry.modality))});
+    items.push_back({std::string(entry.name),
+                     fmt::format("{} ({})", entry.description, describe_usage(entry))});
   }
   return items;
 }

@@ -159,9 +159,8 @@ void add_dialect(CLI::App& command, std::optional<std::string>& dialect) {
 
 void add_property(CLI::App& command, const std::string& flag, std::optional<std::string>& property,
                   const std::string& description) {
-  std::vector<std::string> names;
-  for (const properties::PropertyInfo& entry : properties::registry())
-    names.emplace_back(entry.name);
+  const std::vector<std::string> names =
+      properties::list_names(&properties::PropertyInfo::has_predicate);
   command.add_option(flag, property, description)
       ->type_name("PROPERTY")
       ->check(suggest_choices(names));

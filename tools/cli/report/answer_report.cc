@@ -11,6 +11,7 @@
 #include "sim/base/text.h"
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/fix.h"
+#include "tools/analysis/check/headline.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/analysis/check/violation.h"
@@ -258,7 +259,7 @@ class AnswerWriter {
     const std::string scope = result_.max_delays ? "no run within the bounds below" : "no run";
     if (has_default_checks_) {
       const bool has_risk = std::ranges::count(result_.tolerated, sim::Severity::documented,
-                                               &ToleratedViolation::severity) > 0;
+                                               &properties::Violation::severity) > 0;
       const bool can_stop = std::ranges::count(target_.scenario->faults, sim::FaultKind::abort,
                                                &scenario::FaultSpec::kind) > 0;
       return format_banner(
@@ -309,8 +310,8 @@ class AnswerWriter {
         add(properties_[i].name + " is not violated", "unlike in " + target_.expected_dialect);
       }
     }
-    for (const ToleratedViolation& violation : result_.tolerated) {
-      if (shown == nullptr) add(violation.text, severity_name(violation.severity));
+    for (const properties::Violation& violation : result_.tolerated) {
+      if (shown == nullptr) add(format_headline(violation), severity_name(violation.severity));
     }
     return format_answer_line("Also:", fmt::format("{}", fmt::join(lines, "\n")));
   }

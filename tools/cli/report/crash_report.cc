@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "models/properties/names.h"
+#include "models/properties/violation_text.h"
 #include "sim/base/quantities.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/assumptions.h"
@@ -70,7 +72,7 @@ std::string format_crash_outcome(const CrashOutcome& outcome) {
                             fmt::join(outcome.operator_statuses, "; or ")));
   if (outcome.severity) {
     std::string text = severity_name(*outcome.severity);
-    if (!outcome.undone_failover.empty()) text += ": " + outcome.undone_failover;
+    if (outcome.undone_failover) text += ": " + format_violation(*outcome.undone_failover);
     out += wrap_text("    Severity:     ", text);
   }
   for (const RepairedState& repaired : outcome.repaired) {
@@ -196,7 +198,7 @@ Json end_state_to_json(const properties::ClusterSummary& summary,
   }
   json["permanently_down"] = summary.permanently_down;
   json["properties"] = Json::object();
-  for (const std::string& name : crash_points::kEndStateProperties) {
+  for (const std::string& name : properties::list_default_checks(properties::kCrashPoints)) {
     json["properties"][name] = std::find(violated.begin(), violated.end(), name) == violated.end();
   }
   json["lost"] = list_losses(summary);
@@ -208,7 +210,7 @@ Json crash_outcome_to_json(const CrashOutcome& outcome) {
   json["before_repair"] = end_state_to_json(outcome.summary, outcome.violated);
   json["before_repair"]["operators"] = outcome.operator_statuses;
   json["severity"] = outcome.severity ? Json(severity_name(*outcome.severity)) : Json();
-  json["failover_undone"] = !outcome.undone_failover.empty();
+  json["failover_undone"] = outcome.undone_failover.has_value();
   json["after_repair"] = Json::array();
   for (const RepairedState& repaired : outcome.repaired) {
     Json after = {{"repair_status", repaired.status}};
@@ -245,13 +247,13 @@ void add_crash_finding(const Json& row, const std::vector<CrashOutcome>& outcome
   const auto worst = std::ranges::max_element(
       outcomes, {}, [](const CrashOutcome& each) { return std::pair(each.severity, each.result); });
   if (worst == outcomes.end() || !worst->severity) return;
-  ReportedFinding finding{.property = "no-lost-writes",
+  ReportedFinding finding{.property = properties::kNoLostWrites,
                           .severity = worst->severity,
                           .outcome = format_end_state(worst->summary, worst->violated)};
   if (!worst->violated.empty()) finding.property = worst->violated.front();
   if (worst->result == crash_points::EndResult::undone_failover) {
-    finding.property = "no-undone-failover";
-    finding.outcome = worst->undone_failover;
+    finding.property = worst->undone_failover->property;
+    finding.outcome = format_violation(*worst->undone_failover);
   }
   for (const char* key : {"process", "crash", "when", "step"}) finding.details[key] = row[key];
   report.findings.push_back(std::move(finding));

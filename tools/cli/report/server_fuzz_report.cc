@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "models/properties/violation_text.h"
 #include "models/scenario/script.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
@@ -103,11 +104,11 @@ std::string format_campaign_statistics(const fuzz::server::CampaignResult& resul
                     detail.empty() ? "" : " (" + detail + ")", format_occurrences(occurrences)));
   }
   for (const auto& [signature, occurrences] : result.tolerated) {
-    text += wrap_text(
-        "Tolerated:  ",
-        fmt::format("a {0} violation of {1}, in {2}: {3}; see it with --fail-on {0}",
-                    severity_name(signature.severity), signature.check,
-                    format_occurrences(occurrences), result.tolerated_outcomes.at(signature)));
+    text += wrap_text("Tolerated:  ",
+                      fmt::format("a {0} violation of {1}, in {2}: {3}; see it with --fail-on {0}",
+                                  severity_name(signature.severity), signature.check,
+                                  format_occurrences(occurrences),
+                                  format_outcome(result.tolerated_outcomes.at(signature))));
   }
   text += fmt::format("Explored:   {}, {} s of simulated time\n", format_count(result.runs, "run"),
                       format_number(result.virtual_time.us / sim::seconds(1).us));
@@ -149,7 +150,7 @@ ReportedFinding report_server_finding(const fuzz::server::Finding& finding,
                                       const FindingCommands& commands) {
   ReportedFinding reported{.property = finding.signature.check,
                            .severity = finding.signature.severity,
-                           .outcome = finding.explanation,
+                           .outcome = format_outcome(finding),
                            .cause = finding.cause.text,
                            .commands = commands};
   reported.text = format_server_finding(finding, reported);
@@ -218,7 +219,7 @@ Report make_server_fuzz_report(const std::optional<std::string>& file,
   for (const char* key : {"tolerated", "known"}) json[key] = Json::array();
   for (const auto& [signature, runs] : result.tolerated) {
     json["tolerated"].push_back(occurrences_to_json(server_signature_to_json(signature), runs));
-    json["tolerated"].back()["outcome"] = result.tolerated_outcomes.at(signature);
+    json["tolerated"].back()["outcome"] = format_outcome(result.tolerated_outcomes.at(signature));
   }
   for (const auto& [signature, runs] : result.known) {
     json["known"].push_back(occurrences_to_json(server_signature_to_json(signature), runs));

@@ -9,6 +9,8 @@
 #include <map>
 #include <set>
 
+#include "models/properties/names.h"
+#include "models/properties/violation_text.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
@@ -44,7 +46,7 @@ bool is_clean(const TestOutcome& outcome) {
 std::set<std::string> list_violated_properties(const TestOutcome& outcome,
                                                std::optional<sim::Severity> severity) {
   std::set<std::string> out;
-  for (const test::Violation& each : outcome.violations) {
+  for (const test::TestViolation& each : outcome.violations) {
     if (each.severity >= severity) out.insert(each.property);
   }
   return out;
@@ -71,6 +73,14 @@ std::size_t count_runs(const CampaignResult& result, bool (*test)(const TestOutc
                                   std::ranges::count_if(result.runs, test, &TestRun::outcome));
 }
 
+std::string format_test_violation(const test::TestViolation& violation) {
+  const std::string text = format_violation(violation);
+  if (!violation.follows_success) return text;
+  const std::string& work = violation.skipped_work;
+  return fmt::format("the program exited with status 0{}, but {}",
+                     work.empty() ? "" : " although " + work, text);
+}
+
 std::string format_outcome(const ToolTestOptions& options, const TestOutcome& outcome) {
   std::string text;
   // Apply the colour after wrapping, so that escape sequences do not count as columns.
@@ -78,9 +88,10 @@ std::string format_outcome(const ToolTestOptions& options, const TestOutcome& ou
     text +=
         (fails ? red(label) : yellow(label)) + wrap_text(label + "  ", detail).substr(label.size());
   };
-  for (const test::Violation& each : outcome.violations) {
+  for (const test::TestViolation& each : outcome.violations) {
     add(to_upper(sim::severity_name(each.severity)), each.severity >= options.fail_on,
-        each.excuse.empty() ? each.text : each.text + ", because " + each.excuse);
+        format_test_violation(each) +
+            (each.excuse.empty() ? "" : ", because " + format_excuse(each.excuse)));
   }
   for (const std::string& reason : outcome.inconclusive) add("INCONCLUSIVE", false, reason);
   if (outcome.timed_out) {
@@ -316,7 +327,8 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options,
         fmt::format("the effect of {} (not modelled; use --server)", fmt::join(names, " and ")));
   }
   for (const scenario::CheckSpec& check : options.scenario.checks) {
-    if (check.modality != sim::Modality::sometimes || check.name() == "procedure-done") continue;
+    if (check.modality != sim::Modality::sometimes || check.name() == properties::kProcedureDone)
+      continue;
     out.push_back("whether a run reaches " + check.name());
   }
   if (!options.goal) out.emplace_back("the intended result (--goal)");
@@ -344,11 +356,11 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
   for (const test::TestFault& fault : run.request.faults) {
     faults.push_back({{"command", fault.command()}, {"fault", fault.text}});
   }
-  for (const test::Violation& each : outcome.violations) {
+  for (const test::TestViolation& each : outcome.violations) {
     violations.push_back({{"property", each.property},
                           {"severity", sim::severity_name(each.severity)},
-                          {"text", each.text},
-                          {"excuse", text_or_null(each.excuse)}});
+                          {"text", format_test_violation(each)},
+                          {"excuse", text_or_null(format_excuse(each.excuse))}});
   }
   return {{"seed", run.request.seed},
           {"faults", std::move(faults)},
@@ -447,7 +459,7 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
 
 // Counts the run in the findings that it has, and notes what it left unchecked.
 void add_test_run(const ToolTestOptions& options, const TestRun& run, Report& report) {
-  for (const test::Violation& each : run.outcome.violations) {
+  for (const test::TestViolation& each : run.outcome.violations) {
     if (each.severity < options.fail_on) continue;
     auto found = std::ranges::find_if(report.findings, [&](const ReportedFinding& other) {
       return other.property == each.property && other.severity == each.severity;
@@ -455,7 +467,7 @@ void add_test_run(const ToolTestOptions& options, const TestRun& run, Report& re
     if (found == report.findings.end()) {
       found = report.findings.insert(found, {.property = each.property,
                                              .severity = each.severity,
-                                             .outcome = each.text,
+                                             .outcome = format_test_violation(each),
                                              .cause = join_with_spaces(run.outcome.causes),
                                              .seed = run.request.seed,
                                              .commands = {format_replay_command(options, run)}});

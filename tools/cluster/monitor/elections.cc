@@ -1,9 +1,8 @@
 #include "tools/cluster/monitor/elections.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
+#include "models/properties/violation_kinds.h"
 #include "sim/base/quantities.h"
 
 namespace slotlab::cluster {
@@ -13,7 +12,7 @@ void Elections::record(const NodeEvent& event, Cluster& cluster) {
   if (event.kind == NodeEvent::Kind::vote) {
     voters_[{event.epoch, event.candidate_id}].insert(event.node);
   }
-  if (event.kind != NodeEvent::Kind::victory || !violation_.empty()) return;
+  if (event.kind != NodeEvent::Kind::victory || violation_) return;
   const auto view = cluster.snapshot_node(event.node).view;
   if (!view || !candidacies_.contains(event.node)) return;
   const protocol::Epoch epoch = candidacies_.at(event.node);
@@ -25,12 +24,16 @@ void Elections::record(const NodeEvent& event, Cluster& cluster) {
   const std::size_t votes = voters_[{epoch, id}].size();
   // Separate clusters count their epochs independently.
   if (!is_first && view->find_node(winner->second.id) != nullptr) {
-    violation_ = fmt::format("{} wins the election for epoch {}, which {} has won before",
-                             event.node, epoch, winner->second.name);
+    violation_ = properties::Violation{.property = properties::kValidElections,
+                                       .kind = properties::Violation::Kind::second_winner,
+                                       .nodes = {event.node, winner->second.name},
+                                       .epoch = epoch};
   } else if (2 * votes <= masters) {
-    violation_ =
-        fmt::format("{} wins the election for epoch {} with {} of that epoch from {}", event.node,
-                    epoch, format_count(votes, "vote"), format_count(masters, "master"));
+    violation_ = properties::Violation{
+        .property = properties::kValidElections,
+        .nodes = {event.node},
+        .epoch = epoch,
+        .values = {format_count(votes, "vote"), format_count(masters, "master")}};
   }
 }
 

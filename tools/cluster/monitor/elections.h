@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -15,7 +16,7 @@ class Elections {
  public:
   // REQUIRES: `event` is a candidacy, a vote or a victory, and has just occurred in `cluster`.
   void record(const NodeEvent& event, Cluster& cluster);
-  const std::string& violation() const { return violation_; }  // the first, or ""
+  const std::optional<properties::Violation>& violation() const { return violation_; }  // the first
 
  private:
   struct Winner {
@@ -25,7 +26,7 @@ class Elections {
   std::map<std::string, protocol::Epoch> candidacies_;  // the latest of each node
   std::map<std::pair<protocol::Epoch, std::string>, std::set<std::string>> voters_;  // by ID
   std::map<protocol::Epoch, Winner> winners_;
-  std::string violation_;
+  std::optional<properties::Violation> violation_;
 };
 
 }  // namespace slotlab::cluster

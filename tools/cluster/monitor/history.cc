@@ -1,12 +1,9 @@
 #include "tools/cluster/monitor/history.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "models/client/program.h"
 #include "models/protocol/key_slot.h"
-#include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/cluster/workload/workload.h"
 
@@ -93,7 +90,7 @@ History::~History() { cluster_.set_listener(nullptr); }
 
 void History::add_risk(const std::string& key, const KeyContent& content,
                        properties::LossFacts facts) {
-  facts.subject = printable(key);
+  facts.key = key;
   risks_[key][content] = std::move(facts);
 }
 
@@ -295,9 +292,9 @@ void History::on_demotion(const std::string& name) {
     if (!view || !record.is_stale() || record.replacement->facts.successor != name) continue;
     const protocol::NodeLine* const owner = view->find_owner(record.replacement->slot);
     if (owner == nullptr || owner->id != record.view->myself().id) continue;
-    if (record.replacement->was_master_of_successor && undone_failover_.empty()) {
-      undone_failover_ = fmt::format(
-          "the failover from {0} to {1} is undone, and the writes to {1} are lost", other, name);
+    if (record.replacement->was_master_of_successor && !undone_failover_) {
+      undone_failover_ =
+          properties::Violation{.property = properties::kNoUndoneFailover, .nodes = {other, name}};
     }
     record.replacement.reset();
   }
@@ -387,7 +384,7 @@ properties::Rating History::rate_loss(const std::string& key, const KeyContent& 
   for (const auto& [name, record] : nodes_) {
     if (!is_gone(name) || !record.is_master || record.is_stale()) continue;
     if (std::ranges::count(record.list_contents(key), content) == 0) continue;
-    return properties::classify({.subject = printable(key),
+    return properties::classify({.key = key,
                                  .holder = name,
                                  .holder_was_master = true,
                                  .holder_is_gone = true,
@@ -418,7 +415,7 @@ properties::Rating History::rate_wrong_read(const std::string& key,
       continue;
     properties::LossFacts facts =
         was_replaced ? reader.replacement->facts : properties::LossFacts{};
-    facts.subject = printable(key);
+    facts.key = key;
     facts.holder = read->second.node;
     facts.was_unreplicated = false;
     facts.is_stale_read = true;

@@ -54,7 +54,7 @@ class History final : private ClusterListener {
 
   const std::vector<std::string>& keys() const { return keys_; }  // initial or written
   const std::vector<Failover>& failovers() const { return failovers_; }
-  const std::string& undone_failover() const { return undone_failover_; }  // the first, or ""
+  const std::optional<properties::Violation>& undone_failover() const { return undone_failover_; }
   const Elections& elections() const { return elections_; }
   bool was_disrupted() const { return was_disrupted_; }  // by a fault or a forced failover
 
@@ -110,7 +110,7 @@ class History final : private ClusterListener {
   // What a failover or a crash may have destroyed, by key.
   std::map<std::string, std::map<KeyContent, properties::LossFacts>> risks_;
   std::vector<Failover> failovers_;
-  std::string undone_failover_;
+  std::optional<properties::Violation> undone_failover_;  // the first
   Elections elections_;
   bool was_disrupted_ = false;
 };

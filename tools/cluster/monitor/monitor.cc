@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/script.h"
 #include "sim/base/printable.h"
@@ -46,7 +47,7 @@ SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRange
   SnapshotResult result{sim::Verdict::holds};
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status >= sim::Status::down) continue;
-    if (!node.view || !node.error.empty()) result = {.explanation = kUnknownKeys};
+    if (!node.view || !node.error.empty()) result = {.unknown = kUnknownKeys};
     if (!node.view || !node.view->myself().master) continue;
     for (const auto& [slot, keys] : node.keys) {
       if (keys.empty() || node.view->find_owner(slot) == &node.view->myself() ||
@@ -54,7 +55,11 @@ SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRange
         continue;
       }
       return {sim::Verdict::violated,
-              fmt::format("{} stores {} but does not own slot {}", node.name, keys.front(), slot)};
+              {.property = properties::kNoOrphanedKeys,
+               .kind = Violation::Kind::listed_orphan,
+               .slots = protocol::SlotRange{slot, slot},
+               .key = keys.front(),
+               .nodes = {node.name}}};
     }
   }
   return result;
@@ -236,23 +241,25 @@ Monitor::LostKey Monitor::find_lost_key(const ClusterSnapshot& members) const {
         const std::optional<bool> exists = has_copy(key.value, members);
         is_known = is_known && exists.has_value();
         if (exists != false) continue;
-        const LostKey lost{{sim::Verdict::violated, "no node lists the key " + key.value},
+        const LostKey lost{{sim::Verdict::violated,
+                            {.property = properties::kNoKeyLoss,
+                             .kind = Violation::Kind::unlisted_key,
+                             .key = key.value}},
                            history_.rate_loss(key.value, kKeyExists, /*is_final=*/true)};
         if (lost.rating.excuse.empty()) return lost;
         if (worst.result.verdict == sim::Verdict::holds) worst = lost;
       }
     }
   }
-  return is_known ? worst : LostKey{{.explanation = kUnknownKeys}};
+  return is_known ? worst : LostKey{{.unknown = kUnknownKeys}};
 }
 
 SnapshotResult Monitor::evaluate(const std::string& property, const ClusterSnapshot& members,
                                  const SlotRanges& slots) const {
-  if (property == "no-key-loss") return find_lost_key(members).result;
-  if (property == "no-orphaned-keys") return find_orphaned_key(members);
-  if (std::ranges::count(properties::kSnapshotProperties, property) == 0 &&
-      property != "replicas-have-master") {
-    return {.explanation = "it cannot be evaluated on server binaries"};
+  if (property == properties::kNoKeyLoss) return find_lost_key(members).result;
+  if (property == properties::kNoOrphanedKeys) return find_orphaned_key(members);
+  if (!is_snapshot_property(*properties::find_property(property))) {
+    return {.unknown = "it cannot be evaluated on server binaries"};
   }
   SlotRanges foreign;
   for (const scenario::NodeSpec& node : scenario_.nodes) {
@@ -260,7 +267,8 @@ SnapshotResult Monitor::evaluate(const std::string& property, const ClusterSnaps
     for (const auto& range : node.slots) foreign.push_back(range.value);
   }
   const SlotRanges checked = subtract_ranges(slots, foreign);
-  if (checked.empty() && (property == "slot-has-owner" || property == "views-agree")) {
+  if (checked.empty() &&
+      (property == properties::kSlotHasOwner || property == properties::kViewsAgree)) {
     return {sim::Verdict::holds};
   }
   return properties::evaluate_property(property, members, checked);
@@ -268,7 +276,7 @@ SnapshotResult Monitor::evaluate(const std::string& property, const ClusterSnaps
 
 properties::Rating Monitor::rate(const std::string& property, const ClusterSnapshot& members,
                                  const SlotRanges& slots, properties::LossFacts task) const {
-  if (property == "no-key-loss") return find_lost_key(members).rating;
+  if (property == properties::kNoKeyLoss) return find_lost_key(members).rating;
   const auto holds_in = [&](const SlotRanges& part) {
     return evaluate(property, members, part).verdict == sim::Verdict::holds;
   };
@@ -276,40 +284,44 @@ properties::Rating Monitor::rate(const std::string& property, const ClusterSnaps
   std::map<protocol::Slot, properties::Rating> excuses;  // by the first slot of each lost master
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !node.view) continue;
-    if (property != "slot-has-owner" && property != "views-agree" && property != kStateOk) break;
+    if (property != properties::kSlotHasOwner && property != properties::kViewsAgree &&
+        property != properties::kStateOk)
+      break;
     const SlotRanges owned =
         subtract_ranges(node.view->myself().slots, list_reassigned_slots(node, members));
     const properties::Rating rating =
-        properties::classify({.subject = "its slots",
-                              .holder = node.name,
+        properties::classify({.holder = node.name,
                               .holder_was_master = node.view->myself().master,
                               .holder_is_gone = true,
                               .is_only_copy = !has_surviving_replica(node, members)});
     if (rating.excuse.empty() || owned.empty()) continue;
-    if (property == kStateOk &&
-        evaluate("slot-has-owner", members, owned).verdict == sim::Verdict::violated) {
+    if (property == properties::kStateOk &&
+        evaluate(properties::kSlotHasOwner, members, owned).verdict == sim::Verdict::violated) {
       return rating;
     }
     excuses.emplace(owned.front().first, rating);
     rest = subtract_ranges(std::move(rest), owned);
-    if (property != kStateOk && holds_in(rest)) return excuses.begin()->second;
+    if (property != properties::kStateOk && holds_in(rest)) return excuses.begin()->second;
   }
   task.is_partitioned =
-      property != "slot-has-owner" && std::ranges::any_of(members.nodes, [&](const auto& node) {
+      property != properties::kSlotHasOwner &&
+      std::ranges::any_of(members.nodes, [&](const auto& node) {
         return node.status == sim::Status::up && cluster_.is_partitioned(node.name);
       });
   // A node ignores gossip about a slot that it is importing.
   const SlotRanges open = list_open_ranges(members);
-  task.is_unfinished = task.is_unfinished || property == "no-open-slots" ||
-                       (property == "views-agree" && holds_in(subtract_ranges(rest, open))) ||
-                       (property == "no-orphaned-keys" &&
-                        find_orphaned_key(members, open).verdict == sim::Verdict::holds);
+  task.is_unfinished =
+      task.is_unfinished || property == properties::kNoOpenSlots ||
+      (property == properties::kViewsAgree && holds_in(subtract_ranges(rest, open))) ||
+      (property == properties::kNoOrphanedKeys &&
+       find_orphaned_key(members, open).verdict == sim::Verdict::holds);
   return properties::classify(task);
 }
 
-void Monitor::add(CheckResults& results, const char* check, const std::string& violation) const {
-  if (violation.empty() || std::ranges::count(scenario::skipped_checks(scenario_), check)) return;
-  results.violations.push_back({check, "", violation});
+void Monitor::add(CheckResults& results, const std::optional<Violation>& violation) const {
+  if (!violation || std::ranges::count(scenario::skipped_checks(scenario_), violation->property))
+    return;
+  results.violations.push_back(*violation);
 }
 
 void Monitor::add_incomplete(CheckResults& results, const char* check,
@@ -336,7 +348,7 @@ bool Monitor::should_serve(const ClusterSnapshot& members, const SlotRanges& slo
       if (!line.slots.empty() && std::ranges::none_of(running.nodes, is_owner)) return false;
     }
   }
-  return evaluate("views-agree", running, required).verdict == sim::Verdict::holds;
+  return evaluate(properties::kViewsAgree, running, required).verdict == sim::Verdict::holds;
 }
 
 void Monitor::check_replica(const std::string& replica, const std::string& master,
@@ -344,7 +356,7 @@ void Monitor::check_replica(const std::string& replica, const std::string& maste
   const auto copy = cluster_.query(replica, {"DEBUG", "DIGEST"});
   const auto original = cluster_.query(master, {"DEBUG", "DIGEST"});
   if (!copy || !original || copy->is_error() || original->is_error()) {
-    add_incomplete(results, kReplicasAgree, "DEBUG DIGEST failed");
+    add_incomplete(results, properties::kReplicasAgree, "DEBUG DIGEST failed");
     return;
   }
   if (copy->text == original->text) return;
@@ -352,17 +364,17 @@ void Monitor::check_replica(const std::string& replica, const std::string& maste
     const auto reply = cluster_.query(node, {"DBSIZE"});
     return format_count(reply ? static_cast<std::uint64_t>(reply->number) : 0, "key");
   };
-  add(results, kReplicasAgree,
-      fmt::format("{} has reached the offset of its master {}, but its data differs ({} on {}, {} "
-                  "on {})",
-                  replica, master, count_keys(replica), replica, count_keys(master), master));
+  add(results, Violation{.property = properties::kReplicasAgree,
+                         .nodes = {replica, master},
+                         .values = {count_keys(replica), count_keys(master)}});
 }
 
 CheckResults Monitor::check_state(const ClusterSnapshot& members, const SlotRanges& slots) {
   CheckResults results;
-  const SnapshotResult state = evaluate(kStateOk, members, {{0, protocol::kSlots - 1}});
+  SnapshotResult state = evaluate(properties::kStateOk, members, {{0, protocol::kSlots - 1}});
   if (state.verdict == sim::Verdict::violated && should_serve(members, slots)) {
-    add(results, kStateOk, state.explanation + ", although the owners of all slots are running");
+    state.violation.kind = Violation::Kind::needless_outage;
+    add(results, state.violation);
   }
   for (const NodeSnapshot& replica : members.nodes) {
     if (replica.status != sim::Status::up || !replica.view) continue;
@@ -375,7 +387,7 @@ CheckResults Monitor::check_state(const ClusterSnapshot& members, const SlotRang
       if (replica.in_sync == true) {
         check_replica(replica.name, master.name, results);
       } else {
-        add_incomplete(results, kReplicasAgree,
+        add_incomplete(results, properties::kReplicasAgree,
                        fmt::format("{} is not in sync with {}{}", replica.name, master.name,
                                    master.view->myself().replica ? ", itself a replica" : ""));
       }
@@ -390,15 +402,15 @@ CheckResults Monitor::check_state(const ClusterSnapshot& members, const SlotRang
 
 CheckResults Monitor::check_failovers() {
   CheckResults results;
-  add(results, kNoUndoneFailover, history_.undone_failover());
+  add(results, history_.undone_failover());
   for (const Endpoint& node : cluster_.endpoints()) {
     if (!has_incomplete_log(node.name)) continue;
-    for (const char* check : {kValidElections, kNoUndoneFailover}) {
+    for (const char* check : {properties::kValidElections, properties::kNoUndoneFailover}) {
       add_incomplete(results, check, "the log level is too high");
     }
     return results;
   }
-  add(results, kValidElections, history_.elections().violation());
+  add(results, history_.elections().violation());
   return results;
 }
 

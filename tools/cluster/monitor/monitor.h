@@ -2,7 +2,6 @@
 // it for the members of the cluster, quiescence, properties and severities, so that they agree.
 #pragma once
 
-#include <array>
 #include <set>
 #include <string>
 #include <utility>
@@ -14,11 +13,6 @@
 
 namespace slotlab::cluster {
 
-inline constexpr const char* kNoUndoneFailover = "no-undone-failover";
-inline constexpr const char* kValidElections = "valid-elections";
-inline constexpr const char* kReplicasAgree = "replicas-agree";
-inline constexpr const char* kStateOk = "state-ok";
-
 using SlotRanges = std::vector<protocol::SlotRange>;
 
 // Returns the slots that are not in `removed`. Takes linear time: after `--cluster fix`, a node can
@@ -28,9 +22,7 @@ SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed);
 // Returns the name of the identity that a node had before it got a new ID: "A.old".
 inline std::string name_old_identity(const std::string& node) { return node + ".old"; }
 
-// The checks of a final state that need no entry in a scenario, and their result.
-inline constexpr std::array kFinalChecks = {kStateOk, kReplicasAgree, kValidElections,
-                                            kNoUndoneFailover};
+// The result of the checks of a final state that need no entry in a scenario.
 struct CheckResults {
   std::vector<Violation> violations;
   // The checks that could not be completed, each with a reason. They must not count as done.
@@ -90,7 +82,7 @@ class Monitor {
   LostKey find_lost_key(const properties::ClusterSnapshot& members) const;
   bool should_serve(const properties::ClusterSnapshot& members, const SlotRanges& slots);
   void check_replica(const std::string& replica, const std::string& master, CheckResults& results);
-  void add(CheckResults& results, const char* check, const std::string& violation) const;
+  void add(CheckResults& results, const std::optional<Violation>& violation) const;
   void add_incomplete(CheckResults& results, const char* check, const std::string& reason) const;
 
   Cluster& cluster_;

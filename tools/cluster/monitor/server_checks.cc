@@ -4,9 +4,8 @@
 
 #include <algorithm>
 
-#include "models/properties/violation.h"
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
-#include "models/scenario/script.h"
 #include "sim/base/text.h"
 #include "tools/cluster/monitor/history.h"
 
@@ -14,9 +13,6 @@ namespace slotlab::cluster {
 namespace {
 
 using protocol::Reply;
-using scenario::kFailuresDetected;
-using scenario::kTopologyRepliesAgree;
-using scenario::kValidRedirections;
 
 // Removes the line number from "cluster.c:123", so that a baseline survives edits of the source.
 std::string remove_line_number(std::string text) {
@@ -85,9 +81,10 @@ struct TopologyComparison {
   void compare(const char* aspect, const std::string& id, const std::string& actual,
                const std::string& expected) {
     if (violation || actual == expected) return;
-    violation = {kTopologyRepliesAgree, fmt::format("{} in CLUSTER {}", aspect, command),
-                 fmt::format("on {}, CLUSTER {} lists {} with {}, but CLUSTER NODES with {}",
-                             node.name, command, id, actual, expected)};
+    violation = Violation{.property = properties::kTopologyRepliesAgree,
+                          .kind = Violation::Kind::topology_mismatch,
+                          .nodes = {node.name},
+                          .values = {command, aspect, id, actual, expected}};
   }
   const protocol::NodeLine* find_node(const std::string& id) {
     const protocol::NodeLine* line = node.view->find_node(id);
@@ -129,14 +126,11 @@ void compare_shard(TopologyComparison& comparison, const Reply& shard,
   // No client can use these slots anyway. SOURCE: Redis 8.8.0, clusterGetMasterFromShard.
   TopologyComparison lost{comparison.node, comparison.command};
   lost.compare_slots(name, actual, expected);
-  const properties::Rating rating = properties::classify({.subject = "its slots",
-                                                          .holder = members.front(),
-                                                          .holder_was_master = true,
-                                                          .holder_is_gone = true,
-                                                          .is_only_copy = true});
   comparison.lost_shard = lost.violation;
-  comparison.lost_shard->explanation += ", because " + rating.excuse;
-  comparison.lost_shard->severity = rating.severity;
+  comparison.lost_shard->rate(properties::classify({.holder = members.front(),
+                                                    .holder_was_master = true,
+                                                    .holder_is_gone = true,
+                                                    .is_only_copy = true}));
 }
 
 using NodesById = std::map<std::string, const properties::NodeSnapshot*>;
@@ -158,31 +152,39 @@ bool has_failure_quorum(const properties::LocalView& view, const NodesById& node
 }  // namespace
 
 Violation describe_server_failure(const ServerFailure& failure) {
-  const std::string explanation = failure.node + ": " + failure.summary;
-  if (failure.kind == ServerFailure::Kind::hang) return {kNoServerHang, "", explanation};
-  return {kNoServerCrash, remove_line_number(failure.summary), explanation};
+  if (failure.kind == ServerFailure::Kind::hang) {
+    return {.property = properties::kNoServerHang,
+            .nodes = {failure.node},
+            .values = {failure.summary}};
+  }
+  return {.property = properties::kNoServerCrash,
+          .kind = Violation::Kind::server_crash,
+          .nodes = {failure.node},
+          .values = {failure.summary, remove_line_number(failure.summary)}};
 }
 
 std::optional<Violation> check_redirection(ProcessCluster& cluster, const Exchange& exchange) {
   const auto redirection = exchange.redirection();
   if (!redirection) return std::nullopt;
-  const auto make_violation = [&](const char* detail) {
-    return Violation{kValidRedirections, detail,
-                     fmt::format("{}: {} replied {} to {}", detail, exchange.node,
-                                 exchange.reply->text, join_with_spaces(exchange.args))};
+  using enum Violation::Kind;
+  const auto make_violation = [&](Violation::Kind kind) {
+    return Violation{.property = properties::kValidRedirections,
+                     .kind = kind,
+                     .nodes = {exchange.node},
+                     .values = {exchange.reply->text, join_with_spaces(exchange.args)}};
   };
   const Endpoint& sender = cluster.endpoints()[cluster.find_fault_target(exchange.node)];
-  if (redirection->address == sender.address()) return make_violation("redirection to itself");
+  if (redirection->address == sender.address()) return make_violation(redirection_to_itself);
   protocol::Args query = {"COMMAND", "GETKEYS"};
   query.insert(query.end(), exchange.args.begin(), exchange.args.end());
   const auto keys = cluster.query(exchange.node, query);
   if (!keys || keys->items.empty()) return std::nullopt;
   if (protocol::key_slot(keys->items.front().text) != redirection->slot) {
-    return make_violation("redirection for another slot");
+    return make_violation(redirection_for_other_slot);
   }
   if (redirection->is_ask && keys->items.size() > 1 &&
       has_only_some_keys(cluster, exchange.node, keys->items)) {
-    return make_violation("ASK instead of TRYAGAIN while some of the keys are on the source");
+    return make_violation(ask_for_some_keys);
   }
   return std::nullopt;
 }
@@ -232,11 +234,12 @@ std::optional<Violation> check_own_address(Cluster& cluster, const properties::N
       query_setting(cluster, node.name, "cluster-announce-ip") == listed) {
     return std::nullopt;
   }
-  const properties::Rating rating = properties::classify({.has_new_address = true});
-  return Violation{kTopologyRepliesAgree, "own address",
-                   fmt::format("{} runs at {}, but tells clients that it is at {}, because {}",
-                               node.name, actual.ip, listed, rating.excuse),
-                   rating.severity};
+  Violation violation{.property = properties::kTopologyRepliesAgree,
+                      .kind = Violation::Kind::old_address,
+                      .nodes = {node.name},
+                      .values = {actual.ip, listed}};
+  violation.rate(properties::classify({.has_new_address = true}));
+  return violation;
 }
 
 std::optional<Violation> check_failure_flags(const properties::ClusterSnapshot& snapshot) {
@@ -252,16 +255,17 @@ std::optional<Violation> check_failure_flags(const properties::ClusterSnapshot& 
       const bool is_up = peer.status == sim::Status::up;
       if (is_up && (line.no_addr || line.fail || line.pfail)) {
         const char* const failure = line.fail ? "fail" : "fail?";
-        return Violation{kFailuresDetected, "a running node stays flagged",
-                         fmt::format("{} is running, but {} flags it as {}", peer.name,
-                                     observer->name, line.no_addr ? "noaddr" : failure)};
+        return Violation{.property = properties::kFailuresDetected,
+                         .kind = Violation::Kind::false_failure,
+                         .nodes = {peer.name, observer->name},
+                         .values = {line.no_addr ? "noaddr" : failure}};
       }
       // A node without an address gets no pings, so none can time out.
       if (!is_up && !line.no_addr && !line.fail &&
           has_failure_quorum(*observer->view, nodes, line.id)) {
-        return Violation{
-            kFailuresDetected, "a node that is down is not flagged",
-            fmt::format("{} is down, but {} does not flag it as fail", peer.name, observer->name)};
+        return Violation{.property = properties::kFailuresDetected,
+                         .kind = Violation::Kind::undetected_failure,
+                         .nodes = {peer.name, observer->name}};
       }
     }
   }

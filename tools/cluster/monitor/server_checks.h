@@ -2,48 +2,14 @@
 #pragma once
 
 #include <optional>
-#include <string>
-#include <tuple>
-#include <vector>
 
-#include "sim/property/severity.h"
+#include "models/properties/violation.h"
 #include "tools/cluster/process/process_cluster.h"
 #include "tools/cluster/workload/routing_client.h"
 
 namespace slotlab::cluster {
 
-inline constexpr const char* kNoServerCrash = "no-server-crash";
-inline constexpr const char* kNoServerHang = "no-server-hang";
-
-// The mechanism that led to a violation. All members are empty if it is unknown.
-struct Cause {
-  std::string text = {};       // one or two sentences about this run
-  std::string signature = {};  // the same for all runs with this mechanism, on any build
-  std::string entry = {};      // where the documentation lists it; empty if it is new
-  auto members() { return std::tie(text, signature, entry); }
-};
-
-struct Violation {
-  std::string check = {};  // a property, or a built-in check
-  // Identifies the defect regardless of the run, as the text of an assertion does. May be empty.
-  std::string detail = {};
-  std::string explanation = {};
-  sim::Severity severity = sim::Severity::permanent;
-  std::vector<std::string> other_checks = {};  // violated as severely, but not reported
-  std::string lost_element = {};               // of a workload's key
-  Cause cause = {};
-  std::vector<std::string> damaged_keys =
-      {};  // missing, or with a lost write of a workload; sorted
-
-  bool is_server_failure() const { return check == kNoServerCrash || check == kNoServerHang; }
-  bool is_like(const Violation& other) const {
-    return check == other.check && detail == other.detail && severity == other.severity;
-  }
-  auto members() {
-    return std::tie(check, detail, explanation, severity, other_checks, lost_element, cause,
-                    damaged_keys);
-  }
-};
+using properties::Violation;
 
 Violation describe_server_failure(const ServerFailure& failure);
 

@@ -1,10 +1,9 @@
 #include "tools/cluster/workload/workload.h"
 
-#include <fmt/format.h>
-
 #include <set>
 #include <utility>
 
+#include "models/properties/violation_kinds.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cluster {
@@ -148,21 +147,23 @@ void Workload::check_key(const std::string& key, const KeyHistory& history, Valu
     return;
   }
   const std::multiset<std::string> elements = extract_elements(*value);
+  using enum properties::Violation::Kind;
+  const auto add = [&](properties::Violation violation) {
+    violation.property = properties::kWorkloadValues;
+    violation.key = key;
+    result.anomalies.push_back(std::move(violation));
+  };
   for (const auto& [element, node] : history.writes) {
     if (node.empty() || elements.contains(element)) continue;
-    result.anomalies.push_back(
-        {fmt::format("{}: write {}, acknowledged by {}, is lost", key, element, node), key,
-         element});
+    add({.kind = lost_element, .nodes = {node}, .values = {element}});
   }
   for (const std::string& element : elements) {
     if (elements.count(element) <= history.writes.count(element)) continue;
-    result.anomalies.push_back(
-        {fmt::format("{} contains {} more often than it was written", key, quote_input(element))});
+    add({.kind = surplus_element, .values = {quote_input(element)}});
   }
   const bool expires = ttl->number >= 0;
   if (!elements.empty() && expires != (history.type == DataType::expiry)) {
-    result.anomalies.push_back(
-        {key + (expires ? " has gained an expiry" : " has lost its expiry")});
+    add({.kind = expires ? gained_expiry : lost_expiry});
   }
 }
 

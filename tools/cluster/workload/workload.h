@@ -16,15 +16,8 @@
 
 namespace slotlab::cluster {
 
-struct ValueAnomaly {
-  std::string description;  // "{b}list1: write 12, acknowledged by A, is lost"
-  // Only for a lost write:
-  std::string key = {};
-  std::string element = {};
-};
-
 struct ValueCheck {
-  std::vector<ValueAnomaly> anomalies;
+  std::vector<properties::Violation> anomalies;
   std::size_t unreadable_keys = 0;  // no node serves them, so they were not checked
 };
 

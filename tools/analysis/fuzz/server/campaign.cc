@@ -44,7 +44,7 @@ struct TaskResult {
 
 struct FailingRun {
   std::uint64_t seed = 0;
-  Violation violation;
+  RunViolation violation;
   Signature signature;
   Origin origin = Origin::new_binary;
   auto members() { return std::tie(seed, violation, signature, origin); }
@@ -188,11 +188,12 @@ class Campaign {
     result_.assumptions = list_assumptions(options_);
   }
 
-  Signature make_signature(const Violation& violation, const RunOutcome& outcome) const {
-    Signature signature{violation.check, violation.severity, violation.detail, {}};
+  Signature make_signature(const RunViolation& violation, const RunOutcome& outcome) const {
+    const std::string defect = format_defect(violation);
+    Signature signature{violation.property, violation.severity, defect, {}};
     if (violation.severity < options_.fail_on) return signature;
     signature.detail = describe_failure(violation, options_.scenario.has_value());
-    if (!violation.detail.empty() || !violation.cause.signature.empty()) return signature;
+    if (!defect.empty() || !violation.cause.signature.empty()) return signature;
     std::set<std::string> kinds;
     for (const auto& [kind, count] : outcome.operations) {
       const bool delays_messages =
@@ -233,7 +234,7 @@ class Campaign {
     RunSummary summary;
     summary.seed = seed;
     summary.duration = outcome.duration;
-    for (const Violation& violation : outcome.violations) {
+    for (const RunViolation& violation : outcome.violations) {
       summary.failures.push_back({seed, violation, make_signature(violation, outcome)});
     }
     for (const auto& [kind, count] : outcome.operations) {
@@ -301,7 +302,7 @@ class Campaign {
         result_.unchecked["whether the old binary also violates " + signature.check].add(run.seed);
       } else {
         result_.tolerated[signature].add(run.seed);
-        result_.tolerated_outcomes.try_emplace(signature, failure.violation.explanation);
+        result_.tolerated_outcomes.try_emplace(signature, failure.violation);
       }
     }
   }
@@ -343,7 +344,7 @@ class Campaign {
     const auto fails = [&](const scenario::Scenario& candidate, std::uint64_t seed) {
       request.seed = seed;
       const RunOutcome outcome = runner.run(candidate, request);
-      for (const Violation& violation : outcome.violations) {
+      for (const RunViolation& violation : outcome.violations) {
         const Signature reduced = make_signature(violation, outcome);
         if (!reduced.covers(failure.signature)) continue;
         if (old_runner && has_violation(old_runner->run(candidate, request), violation,
@@ -417,7 +418,7 @@ class Campaign {
   // Sorts the candidates, and removes those that a simpler one explains.
   void merge_shrunk_runs() {
     std::ranges::stable_sort(candidates_, {}, [](const ShrunkRun& each) {
-      const Violation& violation = each.original.violation;
+      const RunViolation& violation = each.original.violation;
       return std::tuple(!violation.is_server_failure(), !violation.cause.entry.empty(),
                         each.signature.check, each.signature.operations.size());
     });
@@ -443,13 +444,13 @@ class Campaign {
     RunOutcome outcome =
         Runner(original, options_.binaries, reduction.seed / kSeedsPerGroup, nullptr)
             .run(finding.scenario, request);
-    const auto violation = std::ranges::find_if(outcome.violations, [&](const Violation& each) {
+    const auto violation = std::ranges::find_if(outcome.violations, [&](const RunViolation& each) {
       return each.is_like(candidate.original.violation);
     });
-    const bool has_recurred = violation != outcome.violations.end();
-    finding.explanation = (has_recurred ? *violation : candidate.original.violation).explanation;
-    if (!has_recurred) finding.explanation += " (this did not recur when the run was repeated)";
-    finding.cause = (has_recurred ? *violation : candidate.original.violation).cause;
+    finding.has_recurred = violation != outcome.violations.end();
+    const RunViolation& shown = finding.has_recurred ? *violation : candidate.original.violation;
+    finding.violation = shown;
+    finding.cause = shown.cause;
     finding.logs = std::move(outcome.logs);
     sim::Trace& trace = finding.trace;
     trace.driver = sim::kServerDriver;
@@ -457,7 +458,7 @@ class Campaign {
     trace.property = finding.signature.check;
     trace.settings = {{"server", result_.server},
                       {"severity", sim::severity_name(finding.signature.severity)},
-                      {"outcome", finding.explanation},
+                      {"outcome", format_outcome(finding)},
                       {"cause", format_cause(finding.cause)}};
     trace.events = std::move(outcome.events);
     trace.scenario_text = scenario::to_yaml(finding.scenario);
@@ -488,6 +489,11 @@ class Campaign {
   std::vector<ShrunkRun> candidates_;
 };
 }  // namespace
+
+std::string format_outcome(const Finding& finding) {
+  return properties::format_outcome(finding.violation) +
+         (finding.has_recurred ? "" : " (this did not recur when the run was repeated)");
+}
 
 CampaignResult fuzz_servers(const CampaignOptions& options, const AnalysisContext& context) {
   return Campaign(options, context).run();

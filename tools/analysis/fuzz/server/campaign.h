@@ -43,11 +43,15 @@ struct Finding {
   std::size_t operations_before = 0, operations_after = 0;  // script steps and fault rules
   // The shrunk run, which trace.seed repeats.
   scenario::Scenario scenario;
-  std::string explanation;
-  cluster::Cause cause;
+  properties::Violation violation;
+  bool has_recurred = true;  // when the run was repeated
+  Cause cause;
   sim::Trace trace;                         // with the settings "server", "severity" and "outcome"
   std::map<std::string, std::string> logs;  // by node or tool; untrusted
 };
+
+// Describes the violation, and says if it did not recur.
+std::string format_outcome(const Finding& finding);
 
 struct CampaignResult {
   Status status = Status::inconclusive;
@@ -55,11 +59,11 @@ struct CampaignResult {
   std::string server;        // "redis 8.8.0"
   std::string coverage_gap;  // why runs without a finding do not pass, or ""
   std::optional<sim::StopCause> stopped_by;
-  std::vector<Finding> findings;                        // crashes and hangs first, then new causes
-  std::map<Signature, Occurrences> known;               // that the old binaries also have
-  std::map<Signature, Occurrences> tolerated;           // below CampaignOptions::fail_on
-  std::map<Signature, std::string> tolerated_outcomes;  // that of the first run of each
-  std::string counterexample;                           // see fuzz_with_counterexample(); untrusted
+  std::vector<Finding> findings;               // crashes and hangs first, then new causes
+  std::map<Signature, Occurrences> known;      // that the old binaries also have
+  std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
+  std::map<Signature, properties::Violation> tolerated_outcomes;  // in the first run of each
+  std::string counterexample;  // see fuzz_with_counterexample(); untrusted
   std::uint64_t runs = 0;
   sim::Duration virtual_time;
   std::map<std::string, std::uint64_t> operations;  // by kind

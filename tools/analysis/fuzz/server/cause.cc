@@ -8,8 +8,8 @@
 #include <ranges>
 #include <set>
 
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
-#include "models/scenario/script.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/final_views.h"
 #include "tools/analysis/fuzz/server/mechanisms.h"
@@ -24,74 +24,63 @@ class CauseFinder {
   using Match = std::optional<Cause>;
 
   CauseFinder(const Timeline& timeline, const cluster::Cluster& cluster,
-              const cluster::Violation& violation)
+              const RunViolation& violation)
       : timeline_(timeline),
         changes_(timeline.changes()),
         views_(timeline, cluster),
         violation_(violation) {}
 
   Match find() const {
-    const std::string& check = violation_.check;
+    const std::string& check = violation_.property;
     if (violation_.is_server_failure()) return explain_server_failure();
-    if (check == scenario::kValidRedirections) return {};  // the broken rule is the cause
+    if (check == properties::kValidRedirections) return {};  // the broken rule is the cause
     // A merge explains the slots that both clusters had, and whatever has no other explanation.
     const Change* const merge = find_first(Kind::merge);
     if (merge == nullptr) return explain_check();
     const std::optional<Damage> damage = identify_damage();
     Match other;
     if (damage && !contains_slot(merge->slots, damage->slot)) other = explain_check();
-    if (check == cluster::kNoUndoneFailover) other = explain_undone_failover();
-    if (check == kScriptAssertion) other = explain_any_damage(merge->slots);
+    if (check == properties::kNoUndoneFailover) other = explain_undone_failover();
+    if (check == properties::kScriptAssertion) other = explain_any_damage(merge->slots);
     return other ? other : explain_merge(*merge);
   }
 
  private:
   Match explain_check() const {
-    const std::string& check = violation_.check;
-    if (check == scenario::kTopologyRepliesAgree) {
-      return views_.explain_topology_reply(violation_.explanation);
+    const std::string& check = violation_.property;
+    if (check == properties::kTopologyRepliesAgree) {
+      return views_.explain_topology_reply(violation_);
     }
-    if (check == scenario::kFailuresDetected) {
-      return views_.explain_failure_flag(violation_.explanation);
+    if (check == properties::kFailuresDetected) {
+      return views_.explain_failure_flag(violation_);
     }
-    if (check == "no-open-slots") return explain_open_slot();
-    if (check == cluster::kValidElections) return explain_election();
-    if (check == cluster::kNoUndoneFailover) return explain_undone_failover();
+    if (check == properties::kNoOpenSlots) return explain_open_slot();
+    if (check == properties::kValidElections) return explain_election();
+    if (check == properties::kNoUndoneFailover) return explain_undone_failover();
     const std::optional<Damage> damage = identify_damage();
     if (!damage || !damage->key.empty()) {
       if (const Match match = find_rejected_payload()) return match;
     }
-    if (check == kScriptAssertion) return explain_assertion();
+    if (check == properties::kScriptAssertion) return explain_assertion();
     if (!damage) {
       const Match match = explain_any_damage();
       return match ? match : views_.explain_any_view();
     }
     if (damage->key.empty()) return explain_slot(*damage);
-    const bool is_key_lost = check == "no-key-loss" || check == "no-orphaned-keys";
+    const bool is_key_lost =
+        check == properties::kNoKeyLoss || check == properties::kNoOrphanedKeys;
     const Match match = is_key_lost ? explain_lost_key(*damage) : explain_lost_write(*damage);
     return match ? match : explain_slot({damage->slot});
   }
 
-  // The explanations of all properties name a key or a slot. A script's assertion is arbitrary.
   std::optional<Damage> identify_damage() const {
-    if (!violation_.detail.empty()) return std::nullopt;
-    // A key can have the name of a word of the explanation, so the words before it count first.
-    for (const bool needs_context : {true, false}) {
-      std::string_view previous;
-      for (std::string_view token : split_whitespace(violation_.explanation)) {
-        const bool has_context =
-            previous == "key" || previous == "stores" || (previous.empty() && token.ends_with(':'));
-        if (token.ends_with(':') || token.ends_with(',')) token.remove_suffix(1);
-        const auto slot = protocol::parse_slot(token.substr(0, token.find('-')));
-        if (slot && previous.starts_with("slot")) return Damage{*slot};
-        const std::string key(token);
-        if ((has_context || !needs_context) && std::ranges::count(timeline_.keys(), key) > 0) {
-          return Damage{protocol::key_slot(key), key,
-                        timeline_.find_write(key, violation_.lost_element)};
-        }
-        previous = token;
-      }
+    const std::string& key = violation_.key;
+    if (std::ranges::count(timeline_.keys(), key) > 0) {
+      const bool has_element = violation_.kind == RunViolation::Kind::lost_element;
+      return Damage{protocol::key_slot(key), key,
+                    timeline_.find_write(key, has_element ? violation_.values[0] : "")};
     }
+    if (violation_.slots) return Damage{violation_.slots->first};
     return std::nullopt;
   }
 
@@ -215,8 +204,9 @@ class CauseFinder {
 
   Match explain_undone_failover() const {
     for (auto change = changes_.begin(); change != changes_.end(); ++change) {
-      const std::string text = fmt::format("from {} to {} ", change->peer, change->node);
-      if (change->kind != Kind::release || violation_.explanation.find(text) == text.npos) continue;
+      if (change->kind != Kind::release ||
+          violation_.nodes != std::vector{change->peer, change->node})
+        continue;
       const Damage damage{change->slots.front().first};
       if (const Match match = match_mechanism(timeline_, *change, damage)) return match;
     }
@@ -228,7 +218,7 @@ class CauseFinder {
     for (const Change& change : std::views::reverse(changes_)) {
       if (!damage || (change.kind != Kind::import && change.kind != Kind::migration) ||
           !contains_slot(change.slots, damage->slot) ||
-          violation_.explanation.find(" on " + change.node + ":") == std::string::npos) {
+          violation_.row() != properties::kNoOpenSlots || violation_.nodes.at(0) != change.node) {
         continue;
       }
       return Cause{change.text + ", and no SETSLOT NODE or STABLE ends that.",
@@ -238,13 +228,13 @@ class CauseFinder {
   }
 
   Match explain_election() const {
-    const std::string winner = violation_.explanation.substr(0, violation_.explanation.find(' '));
+    const std::string& winner = violation_.nodes.at(0);
     for (const Change& change : changes_) {
       if (change.reason != Change::Reason::old_votes || change.node != winner) continue;
       const Damage damage{change.slots.empty() ? protocol::Slot{0} : change.slots.front().first};
       if (const Match match = match_mechanism(timeline_, change, damage)) return match;
     }
-    if (violation_.explanation.find("has won before") != std::string::npos) {
+    if (violation_.kind == RunViolation::Kind::second_winner) {
       return explain_double_vote();
     }
     return Cause{winner +
@@ -258,7 +248,7 @@ class CauseFinder {
     for (const Change& change : changes_) {
       if (change.text.find("Failover auth granted") == std::string::npos) continue;
       const std::string epoch = change.text.substr(change.text.rfind(' ') + 1);
-      if (violation_.explanation.find("epoch " + epoch + ",") == std::string::npos) continue;
+      if (epoch != std::to_string(violation_.epoch)) continue;
       const std::string& first = voters.emplace(change.shard, change.node).first->second;
       if (first == change.node) continue;
       return Cause{fmt::format("{} voted in epoch {}. {} then replaced it, and voted in that epoch "
@@ -271,7 +261,7 @@ class CauseFinder {
 
   // The assertion or the function identifies such a failure. This adds what led to it.
   Match explain_server_failure() const {
-    const std::string node = violation_.explanation.substr(0, violation_.explanation.find(':'));
+    const std::string& node = violation_.nodes.at(0);
     const std::string last = describe_last_changes([&](const Change& change) {
       return change.node == node && !(change.text.empty() && change.args.empty());
     });
@@ -296,13 +286,13 @@ class CauseFinder {
   const Timeline& timeline_;
   const std::vector<Change>& changes_;
   const FinalViews views_;
-  const cluster::Violation& violation_;
+  const RunViolation& violation_;
 };
 
 }  // namespace
 
-cluster::Cause find_server_cause(const Timeline& timeline, const cluster::Cluster& cluster,
-                                 const cluster::Violation& violation) {
+Cause find_server_cause(const Timeline& timeline, const cluster::Cluster& cluster,
+                        const RunViolation& violation) {
   Cause cause = CauseFinder(timeline, cluster, violation).find().value_or(Cause{});
   std::set<std::string> edited;
   for (const Change& change : timeline.changes()) {
@@ -314,8 +304,8 @@ cluster::Cause find_server_cause(const Timeline& timeline, const cluster::Cluste
   return cause;
 }
 
-std::string describe_failure(const cluster::Violation& violation, bool is_from_file) {
-  std::vector<std::string> parts = {violation.detail, violation.cause.signature};
+std::string describe_failure(const RunViolation& violation, bool is_from_file) {
+  std::vector<std::string> parts = {format_defect(violation), violation.cause.signature};
   if (is_from_file && !violation.other_checks.empty()) {
     parts.push_back(fmt::format("also violates {}", fmt::join(violation.other_checks, ", ")));
   }
@@ -323,7 +313,7 @@ std::string describe_failure(const cluster::Violation& violation, bool is_from_f
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
-std::string format_cause(const cluster::Cause& cause) {
+std::string format_cause(const Cause& cause) {
   if (cause.text.empty()) return "unknown";
   if (cause.entry.empty()) return cause.text + " (New: the findings do not list this.)";
   return fmt::format("{} (Known: {}.)", cause.text, cause.entry);

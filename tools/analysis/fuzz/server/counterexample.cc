@@ -126,7 +126,7 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
     test.finding.scenario = *options.scenario;
     explain_violations(target, options.budget, checked);
     if (const std::optional<ViolationSummary>& summary = checked.violations[i]) {
-      test.finding.explanation = summary->outcome;
+      test.finding.violation = summary->violation;
       test.finding.cause = {.text = summary->cause, .entry = "the scenario expects a violation"};
     }
     test.finding.trace = make_trace(target, "exhaustive", *checked.timelines[i]);

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <ranges>
 
+#include "models/properties/violation_kinds.h"
+
 namespace slotlab::fuzz::server {
 namespace {
 
@@ -170,14 +172,15 @@ std::optional<Cause> FinalViews::explain_rival_claim(protocol::Slot slot) const 
   return {};
 }
 
-std::optional<Cause> FinalViews::explain_topology_reply(const std::string& explanation) const {
+std::optional<Cause> FinalViews::explain_topology_reply(
+    const properties::Violation& violation) const {
   for (const Node* node : running_) {
-    if (explanation.starts_with(node->name + " runs at ")) {
+    if (violation.nodes.at(0) != node->name) continue;
+    if (violation.kind == properties::Violation::Kind::old_address) {
       return Cause{
           node->name + " restarted at a new address, and read the old one from nodes.conf.",
           "A node keeps announcing its old address", kCampaignEntry};
     }
-    if (!explanation.starts_with("on " + node->name + ",")) continue;
     for (const protocol::NodeLine& line : node->view->nodes) {
       if (line.replica && !line.slots.empty()) return make_replica_owner_cause(*node, line);
     }
@@ -198,13 +201,15 @@ std::optional<Cause> FinalViews::explain_topology_reply(const std::string& expla
   return {};
 }
 
-std::optional<Cause> FinalViews::explain_failure_flag(const std::string& explanation) const {
+std::optional<Cause> FinalViews::explain_failure_flag(
+    const properties::Violation& violation) const {
   for (const Node* node : running_) {
     for (const protocol::NodeLine& line : node->view->nodes) {
       if (const auto match = explain_stale_address(*node, line)) return match;
       const std::string name = timeline_.find_name(line.id);
       if (!line.slots.empty() || line.fail ||
-          !explanation.starts_with(name + " is down, but " + node->name + " ")) {
+          violation.kind != properties::Violation::Kind::undetected_failure ||
+          violation.nodes != std::vector{name, node->name}) {
         continue;
       }
       return Cause{fmt::format("{} missed the FAIL message about {}. Gossip omits a disconnected "

@@ -24,9 +24,9 @@ class FinalViews {
   // The owner has a new ID, or another node does not know it.
   std::optional<Cause> explain_departed_owner(protocol::Slot slot) const;
 
-  // `explanation` is that of a violation of topology-replies-agree or failures-detected.
-  std::optional<Cause> explain_topology_reply(const std::string& explanation) const;
-  std::optional<Cause> explain_failure_flag(const std::string& explanation) const;
+  // For a violation of topology-replies-agree or failures-detected.
+  std::optional<Cause> explain_topology_reply(const properties::Violation& violation) const;
+  std::optional<Cause> explain_failure_flag(const properties::Violation& violation) const;
 
  private:
   using Kind = Change::Kind;

@@ -5,11 +5,10 @@
 #include <optional>
 #include <string>
 
+#include "tools/analysis/fuzz/server/run_violation.h"
 #include "tools/analysis/fuzz/server/timeline.h"
 
 namespace slotlab::fuzz::server {
-
-using cluster::Cause;
 
 // The signature of a mechanism on the campaign page is the title of its row, without markup.
 inline constexpr const char* kCampaignEntry = "docs/campaign.md";

@@ -5,8 +5,8 @@
 
 namespace slotlab::fuzz::server {
 
-bool has_violation(const RunOutcome& outcome, const Violation& violation, bool includes_others) {
-  return std::ranges::any_of(outcome.violations, [&](const Violation& each) {
+bool has_violation(const RunOutcome& outcome, const RunViolation& violation, bool includes_others) {
+  return std::ranges::any_of(outcome.violations, [&](const RunViolation& each) {
     const auto is_listed = [&](const std::string& check) {
       return std::ranges::count(each.other_checks, check) > 0;
     };
@@ -17,7 +17,7 @@ bool has_violation(const RunOutcome& outcome, const Violation& violation, bool i
 }
 
 Origin OriginTest::find_origin(const scenario::Scenario& scenario, RunRequest request,
-                               const Violation& violation, const Signature& signature) {
+                               const RunViolation& violation, const Signature& signature) {
   constexpr std::uint64_t kGroups = 8;
   constexpr int kRecurrences = 14;
   if (old_failures.contains({signature, violation.damaged_keys})) return Origin::old_binary;

@@ -17,14 +17,14 @@ enum class Origin : std::uint8_t {
 
 // Whether the run has this violation. With `includes_others`, it must also violate the other checks
 // that accompany it and damage the same keys, so that an old loss does not hide a new one.
-bool has_violation(const RunOutcome& outcome, const Violation& violation, bool includes_others);
+bool has_violation(const RunOutcome& outcome, const RunViolation& violation, bool includes_others);
 
 struct OriginTest {
   const cluster::ServerBinaries& new_binaries;
   const cluster::ServerBinaries& old_binaries;
   const sim::Budget& budget;
   bool is_from_file = false;  // all calls have the same scenario
-  // Those of that scenario, each with Violation::damaged_keys.
+  // Those of that scenario, each with RunViolation::damaged_keys.
   std::set<std::pair<Signature, std::vector<std::string>>> old_failures = {};
 
   // A patch can change the schedule that a seed selects, so this runs the scenario on both binaries
@@ -33,7 +33,7 @@ struct OriginTest {
   // REQUIRES: the run of `request` has the violation on the new binary.
   // ERRORS: those of Runner, and sim::BudgetExceeded.
   Origin find_origin(const scenario::Scenario& scenario, RunRequest request,
-                     const Violation& violation, const Signature& signature);
+                     const RunViolation& violation, const Signature& signature);
 };
 
 }  // namespace slotlab::fuzz::server

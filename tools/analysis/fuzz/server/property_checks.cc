@@ -4,6 +4,7 @@
 
 #include "models/client/client.h"
 #include "models/properties/clients.h"
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/printable.h"
 #include "tools/analysis/fuzz/server/mechanisms.h"
@@ -13,14 +14,12 @@ namespace {
 
 using properties::ClusterSnapshot;
 using properties::NodeSnapshot;
+using properties::Violation;
 using sim::Verdict;
 
-// The properties that depend only on operators, clients and the status of the nodes.
-constexpr std::string_view kActorProperties[] = {"linearizable",      "bounded-redirects",
-                                                 "clients-terminate", "procedure-terminates",
-                                                 "procedure-done",    "operator-aborted",
-                                                 "command-refused",   "client-error",
-                                                 "crashed",           "paused"};
+bool is_about_actors(const std::string& property) {
+  return properties::find_property(property)->input == properties::Input::actors;
+}
 
 class ActorView final : public sim::SystemView {
  public:
@@ -30,6 +29,13 @@ class ActorView final : public sim::SystemView {
       environment_.status.push_back(context.cluster.status(node.name));
     }
     environment_.status.resize(system_.spec().actors.size(), sim::Status::up);
+    for (const std::string& from : system_.spec().names) {
+      for (const std::string& to : system_.spec().names) {
+        environment_.link_status.push_back(context.is_partitioned(from, to)
+                                               ? sim::LinkStatus::partitioned
+                                               : sim::LinkStatus::open);
+      }
+    }
   }
 
   const sim::Actor& actor(sim::ActorId id) const override { return actors_.actor(id); }
@@ -105,24 +111,21 @@ ClusterSnapshot PropertyChecks::take_snapshot(bool is_final) const {
 PropertyChecks::Result PropertyChecks::evaluate_on_actors(const std::string& property) const {
   const ActorView view(context_, actors_);
   const properties::PropertyInfo& info = *properties::find_property(property);
-  if (!info.holds(roles_, view)) return {Verdict::violated, info.explain(roles_, view)};
+  if (const auto violation = info.find_violation(roles_, view))
+    return {Verdict::violated, *violation};
   if (info.describe_approximation != nullptr && roles_.clients != sim::kNoActor) {
     const std::string approximation = info.describe_approximation(actors_.actor(roles_.clients));
-    if (!approximation.empty()) return {.explanation = approximation};
+    if (!approximation.empty()) return {.unknown = approximation};
   }
   return {Verdict::holds};
 }
 
 PropertyChecks::Result PropertyChecks::evaluate(const std::string& property,
                                                 const ClusterSnapshot& snapshot) const {
-  if (std::ranges::count(kActorProperties, property) > 0) return evaluate_on_actors(property);
-  if (std::ranges::count(properties::kSnapshotGoals, property) > 0) {
+  if (is_about_actors(property)) return evaluate_on_actors(property);
+  const properties::PropertyInfo& info = *properties::find_property(property);
+  if (info.modality == sim::Modality::sometimes && (info.backends & properties::kServerFuzz) != 0) {
     return properties::evaluate_reachability(property, snapshot, roles_);
-  }
-  if (property == "partitioned") {
-    const auto count =
-        std::ranges::count(context_.active_faults(), sim::FaultKind::partition, &sim::Fault::kind);
-    return {count > 0 ? Verdict::holds : Verdict::violated};
   }
   return context_.monitor.evaluate(property, snapshot, list_checked_slots(context_, snapshot));
 }
@@ -138,8 +141,8 @@ PropertyChecks::Result PropertyChecks::evaluate(const scenario::CheckSpec& check
     return consequent;
   }
   // Only steps and faults change the actors, so their premises are never missed.
-  if (std::ranges::count(kActorProperties, check.property.value) > 0) return {Verdict::holds};
-  return {.explanation = "the premise may have held between two steps"};
+  if (is_about_actors(check.property.value)) return {Verdict::holds};
+  return {.unknown = "the premise may have held between two steps"};
 }
 
 void PropertyChecks::sample_goals() {
@@ -149,7 +152,7 @@ void PropertyChecks::sample_goals() {
     if (check.modality != sim::Modality::sometimes || context_.outcome.covered.contains(goal)) {
       continue;
     }
-    const bool needs_nodes = std::ranges::count(kActorProperties, check.name()) == 0;
+    const bool needs_nodes = !is_about_actors(check.name());
     if (needs_nodes && !members) members = take_snapshot(/*is_final=*/false);
     const Result result =
         needs_nodes ? evaluate(check.name(), *members) : evaluate_on_actors(check.name());
@@ -164,7 +167,8 @@ void PropertyChecks::sample_premises() {
   sample_goals();
   for (const scenario::CheckSpec& check : context_.scenario.checks) {
     // A finished procedure stays finished, so the final state suffices.
-    if (check.modality != sim::Modality::leads_to || check.property.value == "procedure-done")
+    if (check.modality != sim::Modality::leads_to ||
+        check.property.value == properties::kProcedureDone)
       continue;
     const ClusterSnapshot members = take_snapshot(/*is_final=*/false);
     if (evaluate(check.property.value, members).verdict == Verdict::holds)
@@ -173,11 +177,11 @@ void PropertyChecks::sample_premises() {
   }
 }
 
-void PropertyChecks::add(const std::string& check, const std::string& text,
+void PropertyChecks::add(const std::string& check, Violation violation,
                          const properties::Rating& rating) {
-  violations_.push_back({check, "",
-                         rating.excuse.empty() ? text : text + ", because " + rating.excuse,
-                         rating.severity});
+  violation.report_as(check);
+  violation.rate(rating);
+  violations_.push_back({std::move(violation)});
 }
 
 // The final state shows whether a violation lasts.
@@ -187,12 +191,12 @@ void PropertyChecks::sample_invariants() {
   const auto sample = [&](const std::string& property) {
     const Result result = evaluate(property, members);
     if (result.verdict != Verdict::violated) return;
-    add(property, result.explanation, properties::classify({.has_recovered = true}));
+    add(property, result.violation, properties::classify({.has_recovered = true}));
   };
   for (const scenario::CheckSpec& check : context_.scenario.checks) {
     if (check.modality == sim::Modality::always) sample(check.name());
   }
-  if (context_.request.samples_every_run) sample(cluster::kStateOk);
+  if (context_.request.samples_every_run) sample(properties::kStateOk);
 }
 
 void PropertyChecks::rate_wrong_reads() {
@@ -221,15 +225,16 @@ bool PropertyChecks::has_redirection_loop() const {
 
 properties::Rating PropertyChecks::rate(const std::string& property,
                                         const ClusterSnapshot& members) const {
-  if (property == "bounded-redirects" && !has_redirection_loop()) {
+  if (property == properties::kBoundedRedirects && !has_redirection_loop()) {
     return properties::classify({.has_recovered = true});
   }
-  if (property == "linearizable") {
+  if (property == properties::kLinearizable) {
     const auto worst = std::ranges::max_element(
         wrong_reads_, {}, [](const auto& entry) { return entry.second.severity; });
     return worst == wrong_reads_.end() ? properties::Rating{} : worst->second;
   }
-  const bool was_interrupted = evaluate_on_actors("operator-aborted").verdict == Verdict::holds;
+  const bool was_interrupted =
+      evaluate_on_actors(properties::kOperatorAborted).verdict == Verdict::holds;
   return context_.monitor.rate(property, members, list_checked_slots(context_, members),
                                {.was_interrupted = was_interrupted});
 }
@@ -239,7 +244,8 @@ bool PropertyChecks::is_healthy() {
   const ClusterSnapshot members = take_snapshot(/*is_final=*/true);
   for (const scenario::CheckSpec& check : context_.scenario.checks) {
     if (evaluate(check, members).verdict != Verdict::violated) continue;
-    if (check.name() != "no-key-loss" || rate(check.name(), members).excuse.empty()) return false;
+    if (check.name() != properties::kNoKeyLoss || rate(check.name(), members).excuse.empty())
+      return false;
   }
   const auto is_permanent = [](const Violation& each) {
     return each.severity == sim::Severity::permanent;
@@ -272,18 +278,22 @@ PropertyChecks::Result PropertyChecks::read_value(const std::string& key,
     rating = run_history.rate_loss(key, cluster::kKeyExists, /*is_final=*/true);
     if (valid.contains(std::nullopt) || !rating.excuse.empty() ||
         cluster::has_copy(key, take_snapshot(/*is_final=*/true)) != false) {
-      return {.explanation = "no node serves a key"};
+      return {.unknown = "no node serves a key"};
     }
-    return {Verdict::violated, "no node lists the key " + key};
+    return {
+        Verdict::violated,
+        {.property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key}};
   }
   client::RegisterValue value;
   if (reply->type != protocol::Reply::Type::nil) value = reply->text;
   if (valid.contains(value)) return {Verdict::holds};
   rating = run_history.rate_wrong_read(key, valid, /*is_final=*/true);
   return {Verdict::violated,
-          fmt::format("{}: expected {}, read {}", key,
-                      accepts_any_value ? "a value" : client::format_value(valid),
-                      client::format_value(value))};
+          {.property = properties::kNoLostWrites,
+           .kind = Violation::Kind::wrong_value,
+           .key = key,
+           .values = {accepts_any_value ? "a value" : client::format_value(valid),
+                      client::format_value(value)}}};
 }
 
 // Returns the first permanent violation, or else the last one.
@@ -312,8 +322,8 @@ PropertyChecks::Result PropertyChecks::read_client_values(properties::Rating& ra
   };
   for (const auto& [key, history] : registers) {
     if (history.has_invalid_read())
-      note(key, evaluate_on_actors("linearizable"), wrong_reads_[key]);
-    if (!history.is_exact()) note(key, {.explanation = "a key's history is too ambiguous"}, {});
+      note(key, evaluate_on_actors(properties::kLinearizable), wrong_reads_[key]);
+    if (!history.is_exact()) note(key, {.unknown = "a key's history is too ambiguous"}, {});
     properties::Rating loss;
     const Result result = read_value(key, history, reader, loss);
     note(key, result, loss);
@@ -325,11 +335,11 @@ void PropertyChecks::check_properties(const ClusterSnapshot& members) {
   for (const scenario::CheckSpec& check : context_.scenario.checks) {
     if (check.modality == sim::Modality::sometimes) continue;
     const std::string name = check.name();
-    const bool reads_values = name == "no-lost-writes";
+    const bool reads_values = name == properties::kNoLostWrites;
     properties::Rating rating;
     const Result result = reads_values ? read_client_values(rating) : evaluate(check, members);
     if (result.verdict == Verdict::inconclusive) {
-      context_.outcome.unchecked.insert(name + ": " + result.explanation);
+      context_.outcome.unchecked.insert(name + ": " + result.unknown);
       if (check.modality == sim::Modality::leads_to) context_.outcome.has_final_state = false;
       // A lost slot or master explains why a key cannot be read.
       const auto is_lasting = [](const Violation& each) {
@@ -343,28 +353,29 @@ void PropertyChecks::check_properties(const ClusterSnapshot& members) {
     context_.outcome.covered.insert(make_check_goal(name));
     if (result.verdict != Verdict::violated) continue;
     if (!reads_values) rating = rate(check.then.empty() ? name : check.then, members);
-    const std::optional<std::string> damage =
+    const std::optional<Violation> damage =
         rating.excuse.empty() ? std::nullopt : find_unchecked_damage(members, rating);
-    add(name, damage.value_or(result.explanation), rating);
+    add(name, damage.value_or(result.violation), rating);
   }
 }
 
 // As in the model, permanent damage that has no verdict of its own outweighs an excuse. Scripts and
 // initial views can cause such damage on purpose.
-std::optional<std::string> PropertyChecks::find_unchecked_damage(const ClusterSnapshot& members,
-                                                                 properties::Rating& rating) {
+std::optional<Violation> PropertyChecks::find_unchecked_damage(const ClusterSnapshot& members,
+                                                               properties::Rating& rating) {
   const scenario::Scenario& scenario = context_.scenario;
   if (scenario.script || !scenario.views.empty()) return std::nullopt;
-  for (const std::string name : {"no-lost-writes", "slot-has-owner", "views-agree"}) {
+  for (const std::string name :
+       {properties::kNoLostWrites, properties::kSlotHasOwner, properties::kViewsAgree}) {
     if (std::ranges::count(scenario.checks, name, &scenario::CheckSpec::name) > 0) continue;
     properties::Rating other;
-    const bool reads_values = name == "no-lost-writes";
+    const bool reads_values = name == properties::kNoLostWrites;
     const Result result = reads_values ? read_client_values(other) : evaluate(name, members);
     if (result.verdict != Verdict::violated) continue;
     if (!reads_values) other = rate(name, members);
     if (other.severity <= rating.severity) continue;
     rating = other;
-    return result.explanation;
+    return result.violation;
   }
   return std::nullopt;
 }
@@ -375,29 +386,35 @@ void PropertyChecks::check_workloads() {
     const cluster::ValueCheck values = workload.check_values();
     if (values.unreadable_keys > 0) {
       has_read_all = false;
-      context_.outcome.unchecked.insert(fmt::format("{}: no node serves a key", kWorkloadValues));
+      context_.outcome.unchecked.insert(
+          fmt::format("{}: no node serves a key", properties::kWorkloadValues));
     }
-    for (const cluster::ValueAnomaly& anomaly : values.anomalies) {
-      add(kWorkloadValues, anomaly.description,
-          context_.monitor.history().rate_loss(anomaly.key, anomaly.element, /*is_final=*/true));
-      violations_.back().lost_element = anomaly.element;
+    for (const Violation& anomaly : values.anomalies) {
+      const bool is_lost = anomaly.kind == Violation::Kind::lost_element;
+      add(properties::kWorkloadValues, anomaly,
+          is_lost ? context_.monitor.history().rate_loss(anomaly.key, anomaly.values[0],
+                                                         /*is_final=*/true)
+                  : properties::Rating{});
       if (violations_.back().severity == sim::Severity::permanent)
         damaged_keys_.insert(anomaly.key);
     }
   }
-  if (has_read_all) context_.outcome.covered.insert(make_check_goal(kWorkloadValues));
+  if (has_read_all) context_.outcome.covered.insert(make_check_goal(properties::kWorkloadValues));
 }
 
 void PropertyChecks::check_left_open_slots(const ClusterSnapshot& members) {
   for (const RunContext::LeftOpenSlot& open : context_.left_open) {
     const auto node = std::ranges::find(members.nodes, open.node, &NodeSnapshot::name);
     if (node == members.nodes.end()) continue;
-    const Result result = properties::evaluate_property(kNoOpenSlots, ClusterSnapshot{{*node}},
-                                                        {{open.slot, open.slot}});
+    const Result result = properties::evaluate_property(
+        properties::kNoOpenSlots, ClusterSnapshot{{*node}}, {{open.slot, open.slot}});
     if (result.verdict != Verdict::violated) continue;
-    add(kNoOpenSlots,
-        fmt::format("{} exited with status 0, but slot {} is still open on {}", open.tool,
-                    open.slot, open.node),
+    add(properties::kNoOpenSlots,
+        {.property = properties::kNoOpenSlots,
+         .kind = Violation::Kind::left_open_by_tool,
+         .slots = protocol::SlotRange{open.slot, open.slot},
+         .nodes = {open.node},
+         .values = {open.tool}},
         properties::classify({.is_unfinished = true}));
     violations_.back().cause = {
         "The tool did not close the slot. Its last output is: " + open.last_output,
@@ -411,10 +428,10 @@ std::vector<Violation> PropertyChecks::check_topology(const ClusterSnapshot& mem
   std::vector<Violation> violations;
   bool has_all_replies = true;
   const auto note = [&](const std::optional<Violation>& violation) {
-    if (violation && !context_.is_skipped(violation->check)) violations.push_back(*violation);
+    if (violation && !context_.is_skipped(violation->property)) violations.push_back(*violation);
   };
   for (const NodeSnapshot& node : members.nodes) {
-    if (context_.is_skipped(kTopologyRepliesAgree)) break;
+    if (context_.is_skipped(properties::kTopologyRepliesAgree)) break;
     if (node.status != sim::Status::up || !node.view) continue;
     const auto query = [&](const std::string& subcommand) {
       const auto reply = context_.cluster.query(node.name, {"CLUSTER", subcommand});
@@ -428,7 +445,8 @@ std::vector<Violation> PropertyChecks::check_topology(const ClusterSnapshot& mem
     if (context_.cluster.binary(node.name).major < 7) continue;
     if (const auto shards = query("SHARDS")) note(cluster::check_shards_reply(node, *shards));
   }
-  if (has_all_replies) context_.outcome.covered.insert(make_check_goal(kTopologyRepliesAgree));
+  if (has_all_replies)
+    context_.outcome.covered.insert(make_check_goal(properties::kTopologyRepliesAgree));
   const auto is_crash = [](const sim::Fault& fault) { return fault.kind == sim::FaultKind::crash; };
   if (std::ranges::all_of(context_.active_faults(), is_crash)) {
     note(cluster::check_failure_flags(members));
@@ -464,12 +482,13 @@ void PropertyChecks::check_end_state() {
   check_properties(members);
   check_workloads();
   check_left_open_slots(members);
-  std::set<std::string> completed(cluster::kFinalChecks.begin(), cluster::kFinalChecks.end());
+  std::vector<std::string> completed = properties::list_default_checks(properties::kServerFuzz);
+  std::erase(completed, properties::kTopologyRepliesAgree);
   for (cluster::CheckResults& results : built_in) {
-    violations_.insert(violations_.end(), results.violations.begin(), results.violations.end());
+    for (const Violation& violation : results.violations) violations_.push_back({violation});
     for (const auto& [check, reason] : results.incomplete) {
       context_.outcome.unchecked.insert(check + ": " + reason);
-      completed.erase(check);
+      std::erase(completed, check);
     }
     for (const std::string& node : results.foreign_nodes) {
       context_.outcome.unchecked.insert(node + ", which belongs to another cluster");
@@ -478,11 +497,11 @@ void PropertyChecks::check_end_state() {
   for (const std::string& check : completed)
     context_.outcome.covered.insert(make_check_goal(check));
   if (!violations_.empty()) {
-    Violation worst = *std::ranges::max_element(violations_, {}, &Violation::severity);
+    RunViolation worst = *std::ranges::max_element(violations_, {}, &Violation::severity);
     for (const Violation& other : violations_) {
-      if (other.severity != worst.severity || other.check == worst.check) continue;
-      if (std::ranges::count(worst.other_checks, other.check) > 0) continue;
-      worst.other_checks.push_back(other.check);
+      if (other.severity != worst.severity || other.property == worst.property) continue;
+      if (std::ranges::count(worst.other_checks, other.property) > 0) continue;
+      worst.other_checks.push_back(other.property);
     }
     for (const auto& [key, history] : collect_registers(roles_, actors_)) {
       if (cluster::has_copy(key, members) == false) damaged_keys_.insert(key);
@@ -490,7 +509,7 @@ void PropertyChecks::check_end_state() {
     worst.damaged_keys.assign(damaged_keys_.begin(), damaged_keys_.end());
     context_.report(std::move(worst));
   }
-  for (const Violation& violation : topology) context_.report(violation);
+  for (const Violation& violation : topology) context_.report({violation});
 }
 
 }  // namespace slotlab::fuzz::server

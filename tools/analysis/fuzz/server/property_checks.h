@@ -43,18 +43,19 @@ class PropertyChecks {
   void sample_goals();
   bool has_redirection_loop() const;
   bool is_healthy();
-  void add(const std::string& check, const std::string& text, const properties::Rating& rating);
+  void add(const std::string& check, properties::Violation violation,
+           const properties::Rating& rating);
   Result read_value(const std::string& key, const client::Register& history,
                     cluster::RoutingClient& reader, properties::Rating& rating);
   // Sets `rating` to that of the result, which is the worst over all keys.
   Result read_client_values(properties::Rating& rating);
   void check_properties(const properties::ClusterSnapshot& members);
-  // Returns the description of worse damage, if any, and sets `rating` to that of the damage.
-  std::optional<std::string> find_unchecked_damage(const properties::ClusterSnapshot& members,
-                                                   properties::Rating& rating);
+  // Returns worse damage, if any, and sets `rating` to that of the damage.
+  std::optional<properties::Violation> find_unchecked_damage(
+      const properties::ClusterSnapshot& members, properties::Rating& rating);
   void check_workloads();
   void check_left_open_slots(const properties::ClusterSnapshot& members);
-  std::vector<Violation> check_topology(const properties::ClusterSnapshot& members);
+  std::vector<properties::Violation> check_topology(const properties::ClusterSnapshot& members);
 
   RunContext& context_;
   const ActorGroup& actors_;
@@ -63,8 +64,8 @@ class PropertyChecks {
   std::map<std::string, std::set<cluster::KeyContent>> valid_values_;  // before the last reply
   std::map<std::string, properties::Rating> wrong_reads_;              // the first of each key
   std::set<std::string> awaited_;       // the checks whose P has held, but whose Q has not since
-  std::set<std::string> damaged_keys_;  // for Violation::damaged_keys
-  std::vector<Violation> violations_;
+  std::set<std::string> damaged_keys_;  // for RunViolation::damaged_keys
+  std::vector<RunViolation> violations_;
 };
 
 }  // namespace slotlab::fuzz::server

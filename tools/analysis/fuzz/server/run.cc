@@ -1,6 +1,7 @@
 #include "tools/analysis/fuzz/server/run.h"
 
 #include "models/operator/operator.h"
+#include "models/properties/names.h"
 #include "models/scenario/server_options.h"
 #include "tools/analysis/check/target.h"
 #include "tools/analysis/fuzz/server/property_checks.h"
@@ -60,7 +61,7 @@ bool may_migrate_replica(const scenario::Scenario& scenario) {
 
 bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& cluster) {
   return scenario.views.empty() && !may_migrate_replica(scenario) &&
-         properties::evaluate_property("unique-epochs", cluster.snapshot()).verdict ==
+         properties::evaluate_property(properties::kUniqueEpochs, cluster.snapshot()).verdict ==
              sim::Verdict::holds;
 }
 
@@ -179,8 +180,9 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
   for (const scenario::CheckSpec& check : scenario.checks) {
     goals.push_back(make_check_goal(check.name()));
   }
-  goals.push_back(make_check_goal(kTopologyRepliesAgree));
-  for (const char* check : cluster::kFinalChecks) goals.push_back(make_check_goal(check));
+  for (const std::string& check : properties::list_default_checks(properties::kServerFuzz)) {
+    goals.push_back(make_check_goal(check));
+  }
   if (is_generated) return goals;
   const std::vector<scenario::ScriptStep>& steps = scenario::script_steps(scenario);
   for (std::size_t i = 0; i < steps.size(); ++i) {
@@ -193,7 +195,7 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
   for (std::size_t i = 0; i < steps.size(); ++i) {
     if (steps[i].ignores_errors) goals.push_back(make_syntax_goal(i));
   }
-  goals.push_back(make_check_goal(kWorkloadValues));
+  goals.push_back(make_check_goal(properties::kWorkloadValues));
   return goals;
 }
 
@@ -245,7 +247,7 @@ RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& req
     // Whatever else went wrong is likely to be a consequence.
     context.outcome.violations.clear();
     context.outcome.unchecked.clear();
-    context.report(describe_server_failure(cluster_.failures().front()));
+    context.report({describe_server_failure(cluster_.failures().front())});
   }
   context.explain_violations();
   context.outcome.duration = context.elapsed();

@@ -15,29 +15,17 @@
 #include "models/scenario/script.h"
 #include "sim/property/severity.h"
 #include "sim/trace/trace.h"
+#include "tools/analysis/fuzz/server/run_violation.h"
 #include "tools/analysis/replay/replay.h"
-#include "tools/cluster/monitor/monitor.h"
+#include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::fuzz::server {
-
-// The checks that apply to every run, in addition to the scenario's properties.
-using cluster::kNoServerCrash;
-using cluster::kNoServerHang;
-using scenario::kFailuresDetected;
-using scenario::kTopologyRepliesAgree;
-using scenario::kValidRedirections;
-// The checks of script steps.
-inline constexpr const char* kScriptAssertion = "script-assertion";
-inline constexpr const char* kWorkloadValues = "workload-values";
-inline constexpr const char* kNoOpenSlots = "no-open-slots";
 
 // Consecutive seeds form a group, whose runs branch from one snapshot of the started servers.
 inline constexpr std::uint64_t kSeedsPerGroup = 32;
 // Within a group, seeds that differ by a multiple of this have the same latency profile and start
 // time, and differ in the individual latencies.
 inline constexpr std::uint64_t kProfilesPerGroup = 8;
-
-using cluster::Violation;
 
 // Pauses a run once it has recorded an event, so that a debugger can attach to the servers.
 struct Breakpoint {
@@ -58,9 +46,9 @@ struct RunRequest {
 };
 
 struct RunOutcome {
-  std::vector<Violation> violations;  // no two are alike
-  std::set<std::string> unchecked;    // the checks without a result, each with the reason
-  std::set<std::string> covered;      // a subset of list_coverage_goals()
+  std::vector<RunViolation> violations;  // no two are alike
+  std::set<std::string> unchecked;       // the checks without a result, each with the reason
+  std::set<std::string> covered;         // a subset of list_coverage_goals()
   std::map<std::string, std::uint64_t> operations;  // the number started, by kind
   sim::Duration duration;                           // virtual time
   std::vector<sim::TraceEvent> events;

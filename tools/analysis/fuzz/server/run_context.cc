@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "models/properties/names.h"
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "models/scenario/fault_syntax.h"
@@ -102,26 +104,22 @@ void RunContext::observe() {
       record({.kind = sim::EventKind::step, .actor = change.node}, summarize(change.text));
     }
     if (change.kind == Change::Kind::merge && change.reason != Change::Reason::command) {
-      report({scenario::kNoAccidentalMerge, "",
-              fmt::format("{} has added {}, although no command joined their clusters", change.node,
-                          change.peer)});
+      report({{.property = properties::kNoAccidentalMerge, .nodes = {change.node, change.peer}}});
     }
   }
 }
 
 void RunContext::explain_violations() {
   observe();
-  for (Violation& violation : outcome.violations) {
-    cluster::Cause& cause = violation.cause;
+  for (RunViolation& violation : outcome.violations) {
+    Cause& cause = violation.cause;
     if (cause.text.empty()) cause = find_server_cause(timeline, cluster, violation);
     cause.text = printable(binding.replace_ids_with_names(cause.text));
-    if (!request.records || violation.lost_element.empty()) continue;
-    for (const std::string& key : timeline.keys()) {
-      const auto write = timeline.find_write(key, violation.lost_element);
-      if (!write || !violation.explanation.starts_with(key + ": ")) continue;
+    if (!request.records || violation.kind != RunViolation::Kind::lost_element) continue;
+    if (const auto write = timeline.find_write(violation.key, violation.values[0])) {
       record({sim::EventKind::step, "workload"},
-             fmt::format("{} lacks write {}, which {} acknowledged at {}", key,
-                         violation.lost_element, write->node, sim::to_text(write->time)));
+             fmt::format("{} lacks write {}, which {} acknowledged at {}", violation.key,
+                         violation.values[0], write->node, sim::to_text(write->time)));
     }
   }
 }
@@ -180,7 +178,7 @@ void RunContext::note_merged_keys() {
     if (!outcome.violations.empty() || !is_member(node)) continue;
     outcome.unchecked.insert(
         fmt::format("no-lost-writes: the keys that {} stored before it joined the cluster", node));
-    outcome.covered.erase(make_check_goal("no-lost-writes"));
+    outcome.covered.erase(make_check_goal(properties::kNoLostWrites));
   }
 }
 
@@ -196,7 +194,7 @@ void RunContext::observe_reply(const cluster::Exchange& exchange) {
       write && exchange.succeeded()) {
     timeline.record_write(exchange.node, exchange.args[1], write->element);
   }
-  if (const auto violation = check_redirection(cluster, exchange)) report(*violation);
+  if (const auto violation = check_redirection(cluster, exchange)) report({*violation});
 }
 
 void RunContext::observe_command(const std::string& node, const protocol::Args& args) {
@@ -345,12 +343,11 @@ bool RunContext::is_skipped(const std::string& check) const {
   return std::ranges::count(scenario::skipped_checks(scenario), check) > 0;
 }
 
-void RunContext::report(Violation violation) {
-  if (is_skipped(violation.check)) return;
-  const auto is_alike = [&](const Violation& other) { return other.is_like(violation); };
+void RunContext::report(RunViolation violation) {
+  if (is_skipped(violation.property)) return;
+  const auto is_alike = [&](const RunViolation& other) { return other.is_like(violation); };
   if (std::ranges::any_of(outcome.violations, is_alike)) return;
-  violation.explanation = printable(binding.replace_ids_with_names(violation.explanation));
-  violation.detail = printable(violation.detail);
+  violation.rename_nodes([&](const std::string& id) { return binding.replace_ids_with_names(id); });
   outcome.violations.push_back(std::move(violation));
 }
 

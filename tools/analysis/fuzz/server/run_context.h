@@ -62,7 +62,7 @@ class RunContext {
   void explain_violations();
   void record(sim::EventId id, const std::string& label);
   bool is_skipped(const std::string& check) const;
-  void report(Violation violation);
+  void report(RunViolation violation);
   // Replaces node IDs and addresses with names, and makes the text one short printable line.
   std::string summarize(const std::string& text) const;
 

@@ -6,27 +6,27 @@
 #include <algorithm>
 #include <set>
 
+#include "models/properties/names.h"
 #include "models/scenario/requests.h"
 #include "models/scenario/server_options.h"
 
 namespace slotlab::fuzz::server {
 
 std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is_generated) {
-  std::set<std::string> checks = {kNoServerCrash,           kNoServerHang,
-                                  kTopologyRepliesAgree,    kFailuresDetected,
-                                  kValidRedirections,       cluster::kNoUndoneFailover,
-                                  cluster::kValidElections, cluster::kReplicasAgree,
-                                  cluster::kStateOk,        scenario::kNoAccidentalMerge};
+  const std::vector<std::string> defaults =
+      properties::list_default_checks(properties::kServerFuzz);
+  std::set<std::string> checks(defaults.begin(), defaults.end());
   for (const scenario::CheckSpec& check : scenario.checks) checks.insert(check.name());
   for (const scenario::ScriptStep& step : scenario::script_steps(scenario)) {
     const auto* send = std::get_if<scenario::SendAction>(&step.action);
-    if (send != nullptr && send->assertion) checks.insert(kScriptAssertion);
-    if (std::holds_alternative<scenario::LogAction>(step.action)) checks.insert(kScriptAssertion);
+    if (send != nullptr && send->assertion) checks.insert(properties::kScriptAssertion);
+    if (std::holds_alternative<scenario::LogAction>(step.action))
+      checks.insert(properties::kScriptAssertion);
     if (is_generated || std::holds_alternative<scenario::CliAction>(step.action)) {
-      checks.insert(kNoOpenSlots);
+      checks.insert(properties::kNoOpenSlots);
     }
     if (is_generated || std::holds_alternative<scenario::WorkloadAction>(step.action)) {
-      checks.insert(kWorkloadValues);
+      checks.insert(properties::kWorkloadValues);
     }
   }
   for (const std::string& check : scenario::skipped_checks(scenario)) checks.erase(check);
@@ -62,19 +62,20 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
     const bool has_keys = std::ranges::any_of(
         options.scenario->nodes, [](const scenario::NodeSpec& node) { return !node.keys.empty(); });
     const std::vector<std::string> checks = list_checks(*options.scenario, false);
-    if (std::ranges::count(checks, "no-key-loss") > 0) {
+    if (std::ranges::count(checks, properties::kNoKeyLoss) > 0) {
       list.push_back({has_keys ? "untracked-keys" : "no-keys",
                       fmt::format("no-key-loss covers only the initial keys{}",
                                   has_keys ? "" : ", and there are none")});
     }
     if (options.scenario->script) {
       list.push_back({"untracked-writes",
-                      std::ranges::count(checks, "no-lost-writes") > 0
+                      std::ranges::count(checks, properties::kNoLostWrites) > 0
                           ? "no-lost-writes covers a new key of the script only after a plain SET "
                             "or MSET in database 0"
                           : "no-lost-writes is not checked"});
     }
-    if (options.scenario->clients.sessions.empty() && std::ranges::count(checks, "linearizable")) {
+    if (options.scenario->clients.sessions.empty() &&
+        std::ranges::count(checks, properties::kLinearizable)) {
       list.push_back({"no-clients", "no clients exist"});
     }
     const auto used =

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "models/operator/operator.h"
+#include "models/properties/violation_kinds.h"
 #include "models/protocol/node_names.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/excerpt.h"
@@ -280,8 +281,9 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
 
 void ScriptRunner::fail_assertion(Task& task, const std::string& assertion,
                                   const std::string& outcome) {
-  context_.report({kScriptAssertion, task.name + ", " + assertion,
-                   fmt::format("{} asserts '{}', but {}", task.name, assertion, outcome)});
+  context_.report({{.property = properties::kScriptAssertion,
+                    .kind = properties::Violation::Kind::failed_assertion,
+                    .values = {task.name, assertion, outcome}}});
   finish_part(task, "its assertion failed");
 }
 

@@ -13,7 +13,7 @@ namespace slotlab::fuzz::server {
 struct Signature {
   std::string check;
   sim::Severity severity = sim::Severity::permanent;
-  std::string detail;                   // Violation::detail, or else its other checks
+  std::string detail;                   // see describe_failure()
   std::vector<std::string> operations;  // their kinds, sorted; empty if the violation has a detail
 
   // Returns true if `other` is the same violation, with at least these kinds of operation.

@@ -1,0 +1,82 @@
+#include "models/properties/view.h"
+
+#include <algorithm>
+#include <typeinfo>
+
+#include "models/properties/violation_text.h"
+#include "sim/base/assert.h"
+
+namespace slotlab::properties {
+
+const node::NodeState& node_state(const sim::SystemView& view, sim::ActorId id) {
+  const sim::Actor& actor = view.actor(id);
+  SIM_ASSERT(typeid(actor) == typeid(node::Node));  // much faster than dynamic_cast
+  return static_cast<const node::Node&>(actor).state();
+}
+
+const oper::Operator& get_operator(const sim::SystemView& view, sim::ActorId id) {
+  const auto* op = dynamic_cast<const oper::Operator*>(&view.actor(id));
+  SIM_ASSERT(op != nullptr);
+  return *op;
+}
+
+bool is_in_other_cluster(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
+  const auto is_unjoined = [&](sim::ActorId node) {
+    return std::ranges::count(roles.unjoined, node) > 0;
+  };
+  const auto knows = [&](sim::ActorId node, sim::ActorId peer) {
+    const auto& table = node_state(view, node).config.nodes;
+    const auto entry = table.find(node_state(view, peer).config.me);
+    return entry != table.end() && !entry->second.handshake;
+  };
+  return is_unjoined(id) && std::ranges::none_of(roles.nodes, [&](sim::ActorId peer) {
+           return !is_unjoined(peer) && (knows(id, peer) || knows(peer, id));
+         });
+}
+
+const node::DurableState* effective_config(const sim::SystemView& view, sim::ActorId id) {
+  switch (status(view, id)) {
+    case sim::Status::up:
+    case sim::Status::paused:
+      return &node_state(view, id).config;
+    case sim::Status::down:
+      return &node_state(view, id).written;
+    case sim::Status::permanently_down:
+      break;
+  }
+  return nullptr;
+}
+
+Violation at_slot(const ActorRoles& roles, protocol::SlotClass slot, Violation violation) {
+  violation.slots = roles.slots.range(slot);
+  if (slot < roles.anchor_owner.size() && roles.anchor_owner[slot] != sim::kNoActor) {
+    const auto owner = std::ranges::find(roles.directory.identities, roles.anchor_owner[slot],
+                                         &protocol::Identity::actor);
+    violation.anchor_owner = owner->name;
+  }
+  return violation;
+}
+
+std::string format_slot_class(const ActorRoles& roles, protocol::SlotClass slot) {
+  return format_slots(at_slot(roles, slot));
+}
+
+void encode_slots_and_keys(const sim::Actor& actor, sim::Encoder& out) {
+  if (typeid(actor) != typeid(node::Node)) {
+    actor.encode(out);
+    return;
+  }
+  const node::NodeState& state = static_cast<const node::Node&>(actor).state();
+  for (const node::DurableState* config : {&state.config, &state.written}) {
+    sim::encode(out, std::tie(config->me, config->owner));
+    sim::encode(out, std::tie(config->migrating_to, config->importing_from));
+    sim::encode(out, config->nodes.size());
+    for (const auto& [id, record] : config->nodes) {
+      sim::encode(out, std::tie(id, record.replica, record.handshake));
+      if (id == config->me) sim::encode(out, std::tie(record.master, record.config_epoch));
+    }
+  }
+  sim::encode(out, state.keys);
+}
+
+}  // namespace slotlab::properties

@@ -1,0 +1,38 @@
+// A violation in a run on server binaries, with its cause.
+#pragma once
+
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "models/properties/names.h"
+#include "models/properties/violation_text.h"
+
+namespace slotlab::fuzz::server {
+
+// The mechanism that led to a violation. All members are empty if it is unknown.
+struct Cause {
+  std::string text = {};       // one or two sentences about this run
+  std::string signature = {};  // the same for all runs with this mechanism, on any build
+  std::string entry = {};      // where the documentation lists it; empty if it is new
+  auto members() { return std::tie(text, signature, entry); }
+};
+
+struct RunViolation : properties::Violation {
+  Cause cause = {};
+  std::vector<std::string> other_checks = {};  // violated as severely, but not reported
+  std::vector<std::string> damaged_keys = {};  // missing, or with a lost write; sorted
+
+  bool is_server_failure() const {
+    return property == properties::kNoServerCrash || property == properties::kNoServerHang;
+  }
+  bool is_like(const properties::Violation& other) const {
+    return property == other.property && severity == other.severity &&
+           format_defect(*this) == format_defect(other);
+  }
+  auto members() {
+    return std::tuple_cat(Violation::members(), std::tie(cause, other_checks, damaged_keys));
+  }
+};
+
+}  // namespace slotlab::fuzz::server

@@ -96,8 +96,9 @@ slotlab_gtest(sim_test sim_test -${slow} LABELS sanitize)
 slotlab_gtest(sim_slow_test sim_test ${slow} LABELS slow)
 slotlab_gtest(models_test models_test -${slow}:*Huge* LABELS sanitize)
 slotlab_gtest(models_slow_test models_test ${slow} LABELS slow)
-# live/ registers Soak.*, *Faults.* and GeneratedRepairs.* for each server.
-slotlab_gtest(tools_test tools_test -${slow}:Soak.*:SampledFaults.*:AllFaults.*:GeneratedRepairs.*
+# live/ registers Soak.*, *Faults.*, GeneratedRepairs.* and RedisImports.* for each server.
+slotlab_gtest(tools_test tools_test
+  -${slow}:Soak.*:SampledFaults.*:AllFaults.*:GeneratedRepairs.*:RedisImports.*
   LABELS sanitize)
 slotlab_gtest(tools_slow_test tools_test ${slow} LABELS slow)
 if(CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "sanitize=thread")

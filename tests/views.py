@@ -28,13 +28,11 @@ def edit_line(id, old, new):
 
 
 def diagnose(slotlab, text):
-    """Returns the JSON report, with the kinds and the commands of all findings."""
+    """Returns the JSON report, with the kinds of its findings and the unmet conditions on nodes."""
     result = slotlab.run("diagnose", "-", "--json", input=text)
     assert result.returncode in (0, 1, 3), result.stderr
     report = json.loads(result.stdout)
-    findings = report["findings"] + report["warnings"]
-    assert all(finding["next_step"] for finding in findings)
-    assert findings or report["next_step"] or result.returncode == 0
-    report["kinds"] = " ".join(finding["kind"] for finding in findings)
-    report["commands"] = [line for finding in findings for line in finding["commands"]]
+    assert not any(finding["commands"] for finding in report["findings"])
+    report["kinds"] = [finding["kind"] for finding in report["findings"]]
+    report["kinds"] += [each["condition"] for each in report["unhealthy"]]
     return report

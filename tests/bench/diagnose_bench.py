@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures diagnosis and planning for 100 nodes, from files and from real servers.
 
-Fails if a run has no plan, or needs 10 CPU seconds or 1 GB.
+Fails if a run finds nothing or needs 10 CPU seconds or 1 GB, or if the live run has no plan.
 
 usage: diagnose_bench.py PROGRAM [SERVER]
 """
@@ -47,12 +47,14 @@ def format_view(me, ports, masters, migrations=0, failed=None):
 
 def measure(name, program, *args):
     with subprocess.Popen([program, "diagnose", "--json", *args], stdout=subprocess.PIPE) as child:
-        findings = json.load(child.stdout)["findings"]
+        report = json.load(child.stdout)
         usage = os.wait4(child.pid, 0)[2]
+    findings = report["findings"]
     plans = sum(bool(finding["commands"]) for finding in findings)
     seconds, megabytes = usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
     print(f"{name:<32} {len(findings):>8} {plans:>6} {seconds:>6.1f} {megabytes:>6.0f}", flush=True)
-    return plans > 0 and seconds < MAX_SECONDS and megabytes < MAX_MB
+    complete = plans > 0 if "--from" in args else report["status"] == "failed"
+    return complete and seconds < MAX_SECONDS and megabytes < MAX_MB
 
 
 def start_servers(lab, ports, masters):

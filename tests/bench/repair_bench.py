@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares `slotlab repair` with `redis-cli --cluster fix` on the same broken clusters.
 
-The tools alternate, and the best of several runs counts. The time of `repair --dry-run`, which is
+The tools alternate, and the best of several runs counts. The time of a declined `repair`, which is
 the first diagnosis and plan, is subtracted; later diagnoses and the final verification are not.
 CPU times include the servers. Fails if the repair takes more than twice the wall time of `fix`.
 
@@ -40,9 +40,9 @@ def subtract(left, right):
     return [a - b for a, b in zip(left, right)]
 
 
-def time_command(lab, command, status=0):
+def time_command(lab, command, status=0, reply=b"yes\n"):
     start = read_clocks(lab)
-    result = subprocess.run(command, cwd=lab.dir, input=b"yes\n", capture_output=True, check=False)
+    result = subprocess.run(command, cwd=lab.dir, input=reply, capture_output=True, check=False)
     assert result.returncode == status, result
     return subtract(read_clocks(lab), start)
 
@@ -57,7 +57,7 @@ def measure(options, workload, tool):
         if tool == "fix":
             return {"fix": time_command(lab, [options.tool, "--cluster", "fix", lab.entry])}
         repair = [options.slotlab, "repair", "--from", lab.entry]
-        times = {"planning": time_command(lab, [*repair, "--dry-run"], status=1)}
+        times = {"planning": time_command(lab, repair, status=1, reply=b"no\n")}
         times["total"] = time_command(lab, [*repair, "--yes"])
         lab.verify()
         return times

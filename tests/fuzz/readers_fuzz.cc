@@ -28,8 +28,8 @@
 #include "sim/trace/trace.h"
 #include "tests/sim/toy_actors.h"
 #include "tools/analysis/compare/transcript.h"
+#include "tools/analysis/repair/evidence/saved_views.h"
 #include "tools/analysis/repair/findings/diagnosis.h"
-#include "tools/analysis/repair/pasted/parse_evidence.h"
 
 namespace slotlab {
 namespace {
@@ -78,26 +78,16 @@ void fuzz_dumps(std::string_view text) {
   }
 }
 
-// Any text that the parser accepts must yield a diagnosis that is safe to print and has next steps.
+// Any text that the parser accepts must yield a diagnosis that is safe to print.
 void fuzz_pasted(std::string_view text) {
   const auto evidence =
-      try_parse(text, [&] { return repair::parse_evidence({{kFile, std::string(text)}}); });
+      try_parse(text, [&] { return repair::parse_saved_views({{kFile, std::string(text)}}); });
   if (!evidence) return;
-  for (const auto& [id, facts] : evidence->nodes) {
-    for (const auto& [slot, keys] : facts.keys.slots) {
-      SIM_ASSERT(slot < protocol::kSlots && keys.names.size() <= keys.count);
-    }
-  }
-  for (const repair::ActiveMigration& move : repair::find_active_migrations(evidence->jobs)) {
-    SIM_ASSERT(!move.description.empty() && !move.job.slots.empty());
-  }
   const repair::Diagnosis diagnosis = repair::diagnose(*evidence);
-  for (const std::string& reason : diagnosis.list_unknown())
-    SIM_ASSERT(printable(reason) == reason);
-  for (const repair::Finding& finding : diagnosis.findings) {
-    const std::string shown = finding.problem + finding.data_at_risk + finding.next_step;
-    SIM_ASSERT(!finding.next_step.empty() && printable(shown) == shown);
-  }
+  for (const repair::UnmetCondition& unmet : diagnosis.unhealthy)
+    SIM_ASSERT(printable(unmet.fact) == unmet.fact);
+  for (const repair::Finding& finding : diagnosis.findings)
+    SIM_ASSERT(printable(finding.problem) == finding.problem);
 }
 
 void fuzz_transcript(std::string_view text) {

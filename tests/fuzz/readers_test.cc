@@ -67,7 +67,7 @@ std::string make_seed_trace() {
 std::vector<std::string> load_seeds(const std::string& reader) {
   if (reader == "scenario") return read_seed_files({"scenarios", "tests/data/bad"});
   if (reader == "dumps") return read_seed_files({"tests/data/dumps"});
-  if (reader == "pasted") return read_seed_files({"tests/data/pasted", "tests/data/dumps"});
+  if (reader == "pasted") return read_seed_files({"tests/data/dumps"});
   if (reader == "requests") return {"*2\r\n$3\r\nGET\r\n$3\r\nfoo\r\n", "SET k \"a b\"\r\nPING\n"};
   if (reader == "replies")
     return {"*3\r\n$2\r\nab\r\n*1\r\n:-7\r\n$-1\r\n", "+OK\r\n-ERR x\r\n*0\r\n"};

@@ -22,7 +22,7 @@ LAYERS = {
                       "monitor", "serve"],
     "tools/analysis": ["context", "check", "explain", "replay crash_points show",
                        "fuzz learn test", "compare repair slotlab"],
-    "tools/analysis/repair": ["evidence", "pasted findings", "plan routing", "execute"],
+    "tools/analysis/repair": ["evidence", "findings", "plan routing", "execute"],
     "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
                   "main wasm"],
 }
@@ -103,8 +103,7 @@ BANS = [
 # Like BANS, for the string literals by which a second parser of a format would be recognized.
 LITERAL_BANS = [
     Ban(r'"(?:->-|-<-)"', "an arrow of CLUSTER NODES", "use protocol::parse_slot_column()",
-        ("models/protocol/nodes_text", "models/node/persistence/nodes_format",
-         "tools/analysis/repair/pasted/")),
+        ("models/protocol/nodes_text", "models/node/persistence/nodes_format")),
     Ban(r'"(?:MOVED|ASK) "', "the prefix of a redirection", "use protocol::parse_redirection()",
         ("tools/analysis/compare/mismatch.cc",)),
     Ban(r'\bfind\("\\r\\n"', "a search for the end of a RESP line", "use protocol::scan_token()",

@@ -58,6 +58,9 @@ foreach(server IN LISTS servers)
   simulated_test(repair_faults SampledFaults)
   simulated_test(repair_all_faults AllFaults exhaustive)
   simulated_test(repair_generated GeneratedRepairs)
+  if(product STREQUAL "redis" AND version VERSION_GREATER_EQUAL 8.4)
+    simulated_test(repair_stalled_import RedisImports)
+  endif()
 
   # Directed replay uses virtual time, so it tolerates load.
   set(replay FILE replay_test.py ARGS --server=${server} -k)

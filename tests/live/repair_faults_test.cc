@@ -4,8 +4,8 @@
 // That value may also be a shell pattern, such as "* of [AB] at *".
 //
 // Replicas are in sync when the fault occurs. Asynchronous replication therefore excuses only the
-// writes that the affected master acknowledges afterwards. Any other loss must have been announced
-// as a risk of the plan.
+// writes that the affected master acknowledges afterwards. Any other loss must be one of the
+// remaining risks in docs/reference/diagnose.md.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <fnmatch.h>
@@ -14,8 +14,9 @@
 #include <cstdlib>
 
 #include "models/properties/violation_text.h"
+#include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
 #include "models/scenario/load.h"
-#include "sim/base/text.h"
 #include "sim/os/pinned_workers.h"
 #include "tools/analysis/repair/execute/executor.h"
 #include "tools/cluster/process/process_cluster.h"
@@ -150,7 +151,7 @@ class FaultRun final : public Transport, public RepairObserver {
 
   void record_reference() {
     EXPECT_EQ(repair_cluster(*this, options_, *this).outcome, RepairOutcome::verified);
-    EXPECT_FALSE(classify_losses().starts_with("announced, lost"));
+    EXPECT_FALSE(classify_losses().starts_with("a known risk, lost"));
   }
 
   // Returns the worst loss.
@@ -180,7 +181,7 @@ class FaultRun final : public Transport, public RepairObserver {
   }
 
   void print_logs() const {
-    fmt::print("{}risks: {}\n", journal_, risks_);
+    fmt::print("{}", journal_);
     for (const cluster::Endpoint& node : cluster_.endpoints())
       fmt::print("log of {}:\n{}", node.name, cluster_.log(node.name));
   }
@@ -197,8 +198,7 @@ class FaultRun final : public Transport, public RepairObserver {
   void save(const LosingCopy& copy) override { saved_ += copy.payload; }
   void on_plan_start(const Assessment& assessment) override {
     executing_ = true;
-    if (!injected_)
-      risks_ += join_with_spaces(assessment.plans.repairs[*assessment.plans.next].risks);
+    dialect_ = assessment.evidence.dialect;
   }
   void on_plan_end(std::size_t) override { executing_ = false; }
   void on_command(const oper::Request& request) override {
@@ -244,8 +244,8 @@ class FaultRun final : public Transport, public RepairObserver {
   static std::string describe_result(const RepairResult& result) {
     std::string text = result.reason;
     for (const Finding& finding : result.last.diagnosis.findings) text += "\n" + finding.problem;
-    for (const Repair& each : result.last.plans.repairs)
-      text += "\n" + each.no_plan_reason + each.discards;
+    for (const Repair& each : result.last.plans.repairs) text += "\n" + each.no_plan_reason;
+    for (const UnmetCondition& unmet : result.last.diagnosis.unhealthy) text += "\n" + unmet.fact;
     return text;
   }
 
@@ -312,21 +312,26 @@ class FaultRun final : public Transport, public RepairObserver {
     return "";
   }
 
-  // Returns the announced risk that explains the loss, or "".
-  std::string find_announced_risk(bool saved) const {
+  // Returns the documented risk that explains the loss, or "".
+  std::string find_documented_risk(bool saved) const {
     const bool stalled = fault_.kind == FaultKind::pause || fault_.kind == FaultKind::partition;
     const bool crashed = fault_.kind == FaultKind::crash;
     const bool source = fault_.node == "A", target = fault_.node == "B";
     const bool returned = cluster_.snapshot_node("B1").view->myself().replica;
+    const bool valkey = dialect_.starts_with("valkey");
+    const bool deletes_foreign_keys =
+        !protocol::find_dialect(dialect_)->has(protocol::Rule::foreign_keys_mark_importing);
+    const bool restarted = fault_.power_loss || (starts_stranded_ && crashed && !fault_.lasting);
     const std::pair<const char*, bool> risks[] = {
         {"can create second copies",
          saved && (starts_stranded_ || (source && (stalled || crashed)))},
-        {"its epoch bump can undo the failover", target && stalled && returned},
+        {"its epoch bump can undo the failover", !valkey && target && stalled && returned},
         {"deletes the keys of slots that a node neither owns nor imports",
-         target && (fault_.power_loss || (starts_stranded_ && crashed && !fault_.lasting))},
-        {"A failover or restart deletes", target && starts_stranded_ && (stalled || crashed)}};
+         deletes_foreign_keys && target && restarted},
+        {"A failover or restart deletes",
+         valkey && target && starts_stranded_ && (stalled || crashed)}};
     for (const auto& [text, applies] : risks) {
-      if (applies && risks_.find(text) != risks_.npos) return text;
+      if (applies) return text;
     }
     return "";
   }
@@ -342,14 +347,15 @@ class FaultRun final : public Transport, public RepairObserver {
         continue;
       }
       const bool saved = saved_.find(write.token) != saved_.npos;
-      const std::string risk = find_announced_risk(saved);
+      const std::string risk = find_documented_risk(saved);
       if (risk.empty()) {
         ADD_FAILURE() << "lost " << write.token << " of " << write.key << ", acknowledged by "
                       << write.node << (write.after_fault ? " after the fault" : "")
                       << (saved ? ", but saved" : "");
-        return "UNANNOUNCED LOSS";
+        return "UNDOCUMENTED LOSS";
       }
-      outcome = std::min(outcome, (saved ? "announced, saved: " : "announced, lost: ") + risk);
+      outcome =
+          std::min(outcome, (saved ? "a known risk, saved: " : "a known risk, lost: ") + risk);
     }
     return outcome;
   }
@@ -365,7 +371,7 @@ class FaultRun final : public Transport, public RepairObserver {
   std::size_t commands_ = 0, replayed_ = 0;
   bool executing_ = false, injected_ = false;
   sim::Instant injected_at_;
-  std::string saved_, risks_, journal_;
+  std::string saved_, dialect_, journal_;
 };
 
 // The slot moves from A to B. Unless all keys have moved, one is a duplicate.
@@ -417,7 +423,7 @@ void sweep(Breakage breakage, int stride) {
       FaultRun run(cluster, writer, reference, stranded);
       const std::string outcome = run.run(fault, position);
       ++outcomes[outcome];
-      if (outcome.starts_with("announced, lost")) fmt::print("{}: {}\n", name, outcome);
+      if (outcome.starts_with("a known risk, lost")) fmt::print("{}: {}\n", name, outcome);
       if (selected && name == selected) run.print_logs();
     }
     fmt::print("up to command {} of {}, {} model checks: {}\n", position + 1, commands,

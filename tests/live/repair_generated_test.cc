@@ -1,10 +1,10 @@
 // Repairs generated broken clusters on server binaries, in virtual time. Each state comes from a
 // script of `fuzz --server` that stops at a random event. After a successful repair, each shard
 // that it changed is failed over. Every key that a master had before must then be readable, unless
-// a plan announced a loss, or the cluster also loses the key without the repair.
+// the cluster also loses the key without the repair.
 //
-// SLOTLAB_SERVER selects the binary, SLOTLAB_CASES the number of broken states, and SLOTLAB_SEED
-// the first seed.
+// SLOTLAB_SERVER selects the binary, SLOTLAB_CASES the number of states with broken slots, and
+// SLOTLAB_SEED and SLOTLAB_LAST_SEED the range of seeds.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
@@ -89,12 +89,10 @@ class PlanRecorder final : public RepairObserver {
   void save(const LosingCopy&) override {}
   void on_plan_start(const Assessment& assessment) override {
     const Repair& repair = assessment.plans.repairs[*assessment.plans.next];
-    announced_loss = announced_loss || !repair.discards.empty();
     summaries.push_back(repair.chosen.summary);
     for (const oper::Step& step : repair.chosen.plan) changed.insert(step.to.value);
   }
 
-  bool announced_loss = false;
   Names changed;  // addresses
   std::vector<std::string> summaries;
 };
@@ -118,33 +116,40 @@ void fail_over(ProcessCluster& cluster, const Topology& topology, const Names& c
 std::string describe_failure(const RepairResult& result) {
   std::string text = result.reason;
   for (std::size_t i = 0; i < result.last.plans.repairs.size(); ++i) {
-    const Finding& finding = result.last.diagnosis.findings[i];
-    const Repair& repair = result.last.plans.repairs[i];
-    if (finding.warning) break;
-    text += fmt::format("\n  {}: {}{}", finding.problem, repair.no_plan_reason, repair.discards);
+    text += fmt::format("\n  {}: {}", result.last.diagnosis.findings[i].problem,
+                        result.last.plans.repairs[i].no_plan_reason);
   }
-  for (const std::string& unknown : result.last.diagnosis.list_unknown()) text += "\n  " + unknown;
+  for (const UnmetCondition& unmet : result.last.plans.unmet)
+    text += fmt::format("\n  {}: {}", get_spec(unmet.condition).name, unmet.fact);
+  for (const std::string& unknown : result.last.diagnosis.unknown) text += "\n  " + unknown;
   return text;
 }
 
-// Returns the outcome, or an empty string if the cluster is not broken.
+std::string name_outcome(const RepairResult& result) {
+  if (result.status() == Status::passed) return result.commands == 0 ? "healed" : "repaired";
+  const bool refused = result.outcome == RepairOutcome::refused && result.commands == 0;
+  return refused ? "refused" : "not repaired";
+}
+
+// Returns the outcome, or an empty string if no slot is broken.
 std::string repair_state(ProcessCluster& cluster, const cluster::Endpoint& entry,
                          const Names& names, std::uint64_t seed, VerificationCache& cache) {
   const auto transport =
       make_backend_transport(cluster, {.timeout = sim::seconds(1), .pipelined = true});
-  RepairOptions options{.plan = {.allow_data_loss = seed % 2 == 0, .cache = &cache},
-                        .max_wait = sim::seconds(15),
-                        .stall_time = sim::seconds(4)};
+  RepairOptions options{.plan = {.cache = &cache}, .max_wait = sim::seconds(15)};
   options.probe.seeds.push_back(*parse_address(entry.address()));
   const Diagnosis diagnosis = diagnose(probe_cluster(*transport, options.probe));
-  if (diagnosis.status() != Status::failed) return "";
+  if (diagnosis.findings.empty()) {
+    if (diagnosis.status() != Status::passed) fmt::print("seed {}: unhealthy nodes\n", seed);
+    return "";
+  }
   const Names stored = find_stored_keys(cluster, names);
   const auto start = cluster.save();
   PlanRecorder plans;
   const RepairResult result = repair_cluster(*transport, options, plans);
   const bool repaired = result.status() == Status::passed;
   if (repaired) fail_over(cluster, result.last.diagnosis.topology, plans.changed);
-  Names lost = plans.announced_loss || plans.changed.empty() ? Names() : stored;
+  Names lost = plans.changed.empty() ? Names() : stored;
   const Names remaining = find_stored_keys(cluster, lost);
   std::erase_if(lost, [&](const std::string& key) {
     return repaired ? is_readable(cluster, key) : remaining.contains(key);
@@ -155,10 +160,7 @@ std::string repair_state(ProcessCluster& cluster, const cluster::Endpoint& entry
     lost = find_stored_keys(cluster, lost);
   }
   EXPECT_EQ(lost, Names()) << "seed " << seed;
-  const std::string outcome = !lost.empty()           ? "LOSS"
-                              : !repaired             ? "not repaired"
-                              : plans.changed.empty() ? "healed"
-                                                      : "repaired";
+  const std::string outcome = lost.empty() ? name_outcome(result) : "LOSS";
   fmt::print("seed {}: {}: {} {}\n", seed, outcome, plans.summaries,
              repaired ? "" : describe_failure(result));
   std::fflush(stdout);
@@ -191,8 +193,9 @@ void repair_states() {
   const cluster::ServerBinaries binaries = find_binaries();
   std::map<std::string, int> outcomes;
   std::uint64_t left = read_setting("SLOTLAB_CASES", 6);
+  const std::uint64_t last_seed = read_setting("SLOTLAB_LAST_SEED", UINT64_MAX);
   int extensions = 50;
-  for (std::uint64_t seed = read_setting("SLOTLAB_SEED", 1); left > 0;) {
+  for (std::uint64_t seed = read_setting("SLOTLAB_SEED", 1); left > 0 && seed <= last_seed;) {
     const std::uint64_t group = seed / fuzz::server::kSeedsPerGroup;
     const std::uint64_t end = (group + 1) * fuzz::server::kSeedsPerGroup;
     scenario::Scenario setup = fuzz::server::generate_scenario(seed, binaries);
@@ -208,7 +211,7 @@ void repair_states() {
                                    .config = {{"protected-mode", "no"}}});
     const auto start = cluster.save();
     VerificationCache cache;
-    for (; seed < end && left > 0; ++seed) {
+    for (; seed < end && left > 0 && seed <= last_seed; ++seed) {
       cluster.restore(*start);
       cluster.simulation().reseed(seed, {});
       const Names keys =
@@ -244,8 +247,8 @@ script:
 void repair_import_from_lost_source(const Names& new_keys) {
   const cluster::ServerBinaries binaries = find_binaries();
   const cluster::ServerBinary& server = binaries.at("");
-  // Other releases lack CLUSTER MIGRATION.
-  if (server.product != "redis" || std::pair(server.major, server.minor) < std::pair(8, 4)) return;
+  ASSERT_TRUE(server.product == "redis" && std::pair(server.major, server.minor) >= std::pair(8, 4))
+      << "only Redis 8.4 and later have CLUSTER MIGRATION";
   const scenario::Scenario scenario = scenario::load_text(kLostSource, "lost-source");
   scenario::Scenario setup = scenario;
   setup.script.reset();
@@ -261,14 +264,14 @@ void repair_import_from_lost_source(const Names& new_keys) {
   for (const std::string& key : new_keys)
     ASSERT_FALSE(cluster.query("A", {"SET", key, "1"})->is_error());
   const Names keys = {"{b}1", "{b}2", "{b}3"};
-  ASSERT_FALSE(find_stored_keys(cluster, keys).empty());
+  const Names copies = find_stored_keys(cluster, keys);
+  ASSERT_FALSE(copies.empty());
   VerificationCache cache;
-  // Only even seeds allow the loss of data.
-  EXPECT_EQ(repair_through_master(cluster, keys, 1, cache), "not repaired");
-  EXPECT_EQ(repair_through_master(cluster, keys, 2, cache), "repaired");
+  EXPECT_EQ(repair_through_master(cluster, keys, 1, cache), "refused");
+  EXPECT_EQ(find_stored_keys(cluster, keys), copies);
 }
 
-TEST(GeneratedRepairs, KeepTheOnlyCopiesOfAStalledImport) {
+TEST(RedisImports, KeepTheOnlyCopiesOfAStalledImport) {
   os::run_pinned_workers(1, [](unsigned) {
     repair_import_from_lost_source({});
     repair_import_from_lost_source({"{b}4", "{b}5", "{b}6"});

@@ -1,1 +1,1 @@
-"""Production incidents on real clusters: each case breaks one, repairs it and checks every key."""
+"""Production incidents on real clusters. Each is repaired with every key, or refused."""

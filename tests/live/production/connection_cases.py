@@ -53,8 +53,8 @@ def documented_rules(lab):
     a, b, _ = lab.cluster(password=PASSWORD)
     lab.migrate(a, b, lab.half(100)[-1:], "COPY")
     lab.put(lab.strand(101)[0], "SET", "newer")
-    section = REFERENCE.read_text().split("ACL rules of `repair`\n")[1]
-    lab.log_in("repair", re.search(r"ACL SETUSER .*?~\* (.*?)```", section, re.S)[1])
+    rules = re.search(r"ACL SETUSER repair .*?~\* (.*?)```", REFERENCE.read_text(), re.S)[1]
+    lab.log_in("repair", rules)
     assert lab.repair()["duplicates"] == 2
 
 
@@ -183,7 +183,7 @@ def hostnames(lab):
 @case("hostname-as-ip", "cluster-announce-ip localhost", valkey=NEVER)
 @case("renamed-commands", *(f'rename-command {name} ""' for name in ("SCAN", "KEYS", "PFCOUNT")))
 @case("append-only", "appendonly yes", "appendfsync always")
-@case("cache-with-free-memory", "maxmemory 100mb", "maxmemory-policy allkeys-lru")
+@case("memory-limit-without-eviction", "maxmemory 100mb")
 def with_settings(lab, *config):
     lab.cluster(*config)
     lab.half()
@@ -208,8 +208,7 @@ def unreachable(lab, *blocked):
     lab.entry = nodes[0].address
     for index in blocked:
         nodes[index].proxy.drop = lambda request: True
-    findings = lab.expect_no_change("--allow-data-loss")["diagnosis"]["findings"]
-    assert "FORGET" not in lab.output and not any(each["start_first"] for each in findings)
+    lab.expect_refusal("replies")
     for node in nodes:
         node.proxy.drop = lambda request: False
     lab.repair()
@@ -271,7 +270,7 @@ def announced_port_is_closed(lab):
 def hostname_not_announced(lab):
     _, b, _ = lab.cluster("cluster-preferred-endpoint-type hostname")
     assert b.link.many([("GET", "{b}")])[0].startswith("MOVED 3300 ?:")
-    assert [each["kind"] for each in lab.diagnose()["findings"]] == ["changed-addresses"]
+    lab.expect_refusal("addressable")
 
 
 @case("announced-port-is-foreign", core=True, redis=(7, 0))
@@ -302,9 +301,7 @@ def hostile_dump(lab, host):
     lab.half()
     dump = "\n".join(node.text() for node in lab.nodes).replace(b.address, f"{host}:{b.port}")
     (lab.dir / "dump.txt").write_text(dump)
-    assert lab.finish(lab.start("diagnose", "dump.txt"))["exit"] != 0
-    report = lab.finish(lab.start("diagnose", "dump.txt", "--json"))
-    assert not any("$(" in str(each["commands"]) for each in report.get("findings", []))
+    assert lab.finish(lab.start("diagnose", "dump.txt"))["exit"] == 2
     assert not (lab.dir / "marker").exists()
     lab.repair()
 

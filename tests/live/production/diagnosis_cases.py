@@ -1,6 +1,5 @@
-"""Input formats as real tools print them, connection options, and plans for nodes."""
+"""Input formats as real tools print them, connection options, and changed addresses."""
 
-import itertools
 import os
 import re
 import ssl
@@ -9,14 +8,9 @@ import subprocess
 from servers import find_port
 
 from .connection_cases import REFERENCE, make_certificate
-from .lab import NEVER, PASSWORD, case
+from .lab import NEVER, PASSWORD, case, list_conditions
 from .node_cases import wait_for_sync
 from .nodes import Proxy, until
-from .slot_cases import make_client, repeating
-
-
-def list_kinds(report, section="findings"):
-    return [finding["kind"] for finding in report[section]]
 
 
 def diagnose_output(lab, node, *args):
@@ -28,50 +22,22 @@ def diagnose_output(lab, node, *args):
 @case("input-formats", core=True)
 def input_formats(lab):
     a, b, c, replica = lab.cluster("cluster-replica-no-failover yes", replicas=(2,))
-    styles = [["--raw"], ["--no-raw"], ["--no-raw", "-3"]]
-    queries = ["nodes", "slots"]
-    if lab.version >= (7, 0):
-        styles.append(["--json"])
-        queries.append("shards")
-    outputs = [[*style, "cluster", query] for style in styles for query in queries]
-    for args in outputs:
-        report = diagnose_output(lab, replica, *args)
-        assert report["missing_nodes"] == sorted(node.address for node in (a, b, c)), args
-        assert (report["exit"], report["findings"]) == (3, []), args
+    for style in ["--raw"], ["--no-raw"], ["--no-raw", "-3"]:
+        report = diagnose_output(lab, replica, *style, "cluster", "nodes")
+        assert {each["node"] for each in report["unhealthy"]} >= {a.address, b.address, c.address}
+        assert (report["exit"], report["findings"]) == (3, []), style
 
     lab.half()
-    check = ["--cluster", "check", a.address]
-    (finding,) = diagnose_output(lab, a, *check)["findings"]
-    assert finding["problem"] == f"half migrated from {a.address} to {b.address}"
+    (finding,) = diagnose_output(lab, a, "cluster", "nodes")["findings"]
+    assert f"MIGRATING to {b.address}" in finding["problem"] and not finding["commands"]
+    for args in ["--cluster", "check", a.address], ["cluster", "slots"], ["cluster", "info"]:
+        assert diagnose_output(lab, a, *args)["exit"] == 2, args
 
     lab.fail(c)
-    for args in [check, ["cluster", "info"], *(args for args in outputs if "slots" not in args)]:
-        report = diagnose_output(lab, replica, *args)
-        assert report["unserved_slots"] == lab.first_owner.count(c), args
-        assert "info" in args or replica.address in report["findings"][0]["problem"], args
+    replica("CLUSTER", "SAVECONFIG")
     saved = lab.finish(lab.start("diagnose", replica.dir + "/nodes.conf", "--json"))
-    assert list_kinds(saved) == ["failed-master"]
-
-
-@case("pasted-info-under-writes", core=True)
-def pasted_info_under_writes(lab):
-    """All that a healthy cluster prints must be understood, and must not contradict itself."""
-    nodes = lab.cluster(replicas=(0, 1))
-    keys, send = lab.fill(100, 2000) + lab.fill(8000, 2000), make_client(lab)
-    commands = ["cluster nodes", "cluster info", "info everything", "cluster countkeysinslot 100"]
-    if lab.version >= ((8, 4) if lab.product == "redis" else (9, 0)):
-        jobs = "migration status all" if lab.product == "redis" else "getslotmigrations"
-        commands.append("--no-raw cluster " + jobs)
-    text, cycle = "", itertools.cycle(keys[::100])
-    for master, replica in zip(nodes, nodes[3:]):
-        wait_for_sync(master, replica)
-    with repeating(lambda: send("INCR", next(cycle)), 0.002):
-        for node, command in itertools.product(nodes, commands):
-            args = ["-p", str(node.port), *command.split()]
-            reply = subprocess.check_output([lab.options.tool, *args], text=True)
-            text += f"$ redis-cli {' '.join(args)}\n{reply}"
-    report = lab.finish(lab.start("diagnose", "-", "--json"), text)
-    assert (report["exit"], report["unknown"], report["warnings"]) == (0, [], [])
+    for report in saved, diagnose_output(lab, replica, "cluster", "nodes"):
+        assert (report["exit"], report["unserved_slots"]) == (1, lab.first_owner.count(c))
 
 
 @case("acl-for-diagnosis", core=True)
@@ -156,8 +122,7 @@ def all_addresses_changed(lab):
         lab.entry = f"{lab.host}:{node.port}"
         lab.flags += ["--from", lab.entry]
     lab.until_all_list(lambda text: text.count("fail?") == 2)
-    assert list_kinds(lab.diagnose()) == ["changed-addresses"]
-    lab.repair()
+    lab.expect_refusal("not-flagged")
 
 
 @case("mutual-noaddr", valkey=NEVER)
@@ -173,27 +138,21 @@ def mutual_noaddr(lab):
         line = rf"({peer.id}) [\d.:@]+(\S* master)"
         path.write_text(re.sub(line, r"\1 :0@0\2,noaddr", path.read_text()))
         node.start()
-    assert "changed-addresses" in list_kinds(lab.diagnose())
-    lab.repair()
-    assert not any("noaddr" in node.text() for node in lab.nodes)
+    lab.expect_refusal("not-flagged")
 
 
 @case("node-with-new-id")
 def node_with_new_id(lab):
     a, _, _, replica = lab.cluster(replicas=(0,))
     wait_for_sync(a, replica)
-    old_id = a.id
     lab.fail(a)
     until(lambda: all(node.owners()[0] == replica.id for node in lab.live()))
     os.remove(a.dir + "/nodes.conf")
     a.start("--dbfilename", "empty.rdb")
     until(lambda: all("noaddr" in node.text() for node in lab.nodes[1:]))
     report = lab.diagnose()
-    assert (report["exit"], list_kinds(report, "warnings")) == (0, ["stale-entry"])
-    lab.flags = ["--from", a.address]
-    assert list_kinds(lab.diagnose()) == ["unjoined-node"]
-    lab.repair()
-    assert a("ROLE")[2] == replica.port and not any(old_id in node.text() for node in lab.nodes)
+    assert report["exit"] == 1 and "not-flagged" in list_conditions(report)
+    lab.expect_refusal("known-to-all", "--from", a.address)
 
 
 @case("dead-master-forgotten")
@@ -203,6 +162,4 @@ def dead_master_forgotten(lab):
     lab.fail(a)
     for node in b, c:
         node.link.many([("CLUSTER", "FORGET", a.id)])  # since 7.2, gossip may be faster
-    lab.expect_no_change()
-    assert "TAKEOVER" in lab.output
-    lab.repair("--allow-data-loss")
+    lab.expect_refusal("known-to-all")

@@ -46,6 +46,10 @@ def identify(server):
     return product, (int(major), int(minor))
 
 
+def list_conditions(diagnosis, section="unhealthy"):
+    return [each["condition"] for each in diagnosis[section]]
+
+
 def canonical(read, value):
     if read[0] == "HGETALL":
         return sorted(zip(value[::2], value[1::2]))
@@ -266,6 +270,14 @@ class Lab:
         report = self.attempt(*options)
         assert report["exit"] != 0 and self.fingerprint() == before
         return report
+
+    def expect_refusal(self, condition, *options):
+        """`repair` must name the condition and change nothing. Returns its diagnosis."""
+        report = self.expect_no_change("--max-wait", "2s", *options)
+        assert (report["commands"], report["journal"]) == (0, "")
+        diagnosis = report["diagnosis"]
+        assert condition in list_conditions(diagnosis, "unmet") + list_conditions(diagnosis)
+        return diagnosis
 
     def repair(self, *options, statuses=(0,)):
         """One run must suffice."""

@@ -2,12 +2,11 @@
 
 import os
 import signal
-import time
 
 from servers import find_port
 
-from .lab import case
-from .nodes import SLOTS, TAG, Connection, Node, raw, slot_of, until
+from .lab import NEVER, case
+from .nodes import SLOTS, TAG, Connection, Node, raw, until
 
 
 def wait_for_sync(master, replica):
@@ -41,13 +40,36 @@ def failed_over(lab, index, crashes):
     else:
         nodes[3]("CLUSTER", "FAILOVER")
     until(lambda: all(node.owners()[index * 5462] == nodes[3].id for node in lab.live()))
-    lab.repair()
     if crashes and index == 1 and lab.product == "valkey":
         # The former target undoes the failover if it finds that the source has released the slot.
-        assert nodes[0].owners()[100:102] == [nodes[0].id] * 2
+        lab.expect_refusal("master-replaced")
         nodes[1].start()
-        until(lambda: not nodes[1].is_master() and not lab.find_topology_problem())
-        lab.verify()
+        wait_for_sync(nodes[3], nodes[1])
+    lab.repair()
+    assert lab.diagnose()["exit"] == (len(lab.live()) < len(nodes))
+
+
+@case("target-crashes-after-step-4", "b", "")
+@case("target-crashes-before-its-claim-spreads", "", "")
+@case("slot-given-to-the-crashed-target", "", "ac", core=True, valkey=NEVER)
+def target_crashes(lab, before, after):
+    """The README's example. These nodes get SETSLOT NODE before and after the crash."""
+    a, b, c, replica = lab.cluster(replicas=(1,))
+    nodes = {"a": a, "b": b, "c": c}
+    lab.half(moved=20)
+    wait_for_sync(b, replica)
+    for name in before:
+        nodes[name].setslot(100, "NODE", b)
+        until(lambda: all(node.owners()[100] == b.id for node in lab.nodes))
+    lab.fail(b)
+    until(lambda: all(node.owners()[5462] == replica.id for node in lab.live()))
+    for name in after:
+        nodes[name].setslot(100, "NODE", b)
+    if lab.product == "valkey":
+        b.start()
+        wait_for_sync(replica, b)
+    lab.repair()
+    assert a.owners()[100] == replica.id
 
 
 @case("source-restarted", 0)
@@ -64,47 +86,31 @@ def restarted(lab, *indices):
     lab.repair()
 
 
-@case("takeover-stale-replica", False)
-@case("takeover-stale-replica-reversed", True)
-def takeover(lab, reverse):
-    """A dead master has two replicas, one of which stopped replicating earlier."""
-    # Without the barrier, the current replica can migrate to another master and drop its keys.
-    config = "cluster-replica-no-failover yes", "cluster-migration-barrier 2"
-    a, _, _, *replicas = lab.cluster(*config, replicas=(0, 0))
-    stale, current = sorted(replicas, key=lambda node: node.id, reverse=reverse)
-    wait_for_sync(a, stale)
-    stale("CONFIG", "SET", "masterauth", "wrong")
-    stale("CLIENT", "KILL", "TYPE", "master")
-    lab.fill(100, 100)
-    wait_for_sync(a, current)
+@case("replica-not-promoted", core=True)
+def replica_not_promoted(lab):
+    a, _, _, replica = lab.cluster("cluster-replica-no-failover yes", replicas=(0,))
+    wait_for_sync(a, replica)
     lab.fail(a)
-    lab.expect_no_change()
-    assert "--allow-data-loss" in lab.output
-    lab.repair("--allow-data-loss")
-    assert current.is_master()
+    lab.expect_refusal("not-flagged")
 
 
-@case("takeover-without-quorum")
-def takeover_without_quorum(lab):
+@case("no-quorum")
+def no_quorum(lab):
     a, b, replica = lab.cluster("cluster-node-timeout 5000", masters=2, replicas=(0,))
     wait_for_sync(a, replica)
     a.kill()
     lab.until_all_list(lambda text: "fail?" in text)
     lab.entry = b.address
-    lab.expect_no_change()
-    lab.repair("--allow-data-loss")
+    lab.expect_refusal("not-flagged")
 
 
 @case("dead-master-without-replica")
 def dead_master(lab):
     nodes = lab.cluster(masters=4, owner=lambda slot: 3 if slot < 200 else slot * 3 // SLOTS)
     lab.fill(50)
-    moved = lab.half()[:5]
+    lab.half()
     lab.fail(nodes[3])
-    lab.expect_no_change()
-    for name in [name for name in lab.data if slot_of(name[1]) < 200 and name[1] not in moved]:
-        del lab.data[name]
-    lab.repair("--allow-data-loss")
+    lab.expect_refusal("not-flagged")
 
 
 @case("dead-target-without-slots")
@@ -151,7 +157,6 @@ def many_slots_with_replicas(lab):
 
 @case("master-forgotten-during-repair")
 def master_forgotten_during_repair(lab):
-    """It has too few slots for their number to suggest a former owner."""
     *others, small = lab.cluster(masters=4, owner=lambda slot: slot * 3 // SLOTS if slot else 3)
     lab.fill(0)
     others[0].setslot(100, "MIGRATING", others[1])
@@ -172,9 +177,7 @@ def small_master_forgotten(lab, own):
     small.kill()
     for node in others:
         node.link.many([("CLUSTER", "FORGET", small.id)])
-    assert "forgotten" in lab.expect_no_change()["diagnosis"]["findings"][0]["discards"]
-    lab.data = {name: entry for name, entry in lab.data.items() if slot_of(name[1]) != own}
-    lab.repair("--allow-data-loss")
+    lab.expect_refusal("former-owner-known")
 
 
 @case("forgotten-by-a-restarted-node", redis=(7, 2))
@@ -189,7 +192,7 @@ def forgotten_by_a_restarted_node(lab):
     a.kill()
     a.start()
     lab.until_all_list(lambda text: "disconnected" not in text)
-    assert "forgotten" in lab.expect_no_change()["diagnosis"]["findings"][0]["discards"]
+    lab.expect_refusal("former-owner-known")
 
 
 @case("forgotten-master")
@@ -198,20 +201,9 @@ def forgotten_master(lab):
     a, forgotten, c = lab.cluster()
     for node in a, c:
         node.link.many([("CLUSTER", "FORGET", forgotten.id)])  # since 7.2, gossip may be faster
-    lab.expect_no_change()
+    lab.expect_refusal("former-owner-known")
     lab.entry = forgotten.address
-    time.sleep(61)  # the other nodes' blacklists expire
-    lab.repair()
-
-
-@case("master-forgotten-a-moment-ago", redis=(7, 2))
-def master_forgotten_a_moment_ago(lab):
-    """CLUSTER MEET succeeds, but the next heartbeats remove the master again."""
-    a, forgotten, c = lab.cluster()
-    for node in a, c:
-        node.link.many([("CLUSTER", "FORGET", forgotten.id)])
-    start, lab.entry = time.monotonic(), forgotten.address
-    assert lab.attempt()["exit"] == 1 or time.monotonic() - start > 60
+    lab.expect_refusal("known-to-all")
 
 
 def assert_slot_is_reported(lab):
@@ -301,18 +293,16 @@ def noaddr(lab):
     lab.until_all_list(lambda text: "noaddr" in text)
     lab.half()
     lab.repair()
-    assert all(replica.id in node.text() for node in lab.live())
-    lab.repair("--include-warnings")
-    assert not any(replica.id in node.text() for node in lab.live())
+    assert "still has a failed node" in " ".join(lab.output.split())
+    lab.expect_refusal("not-flagged")
 
 
 @case("stale-master-entry")
 def stale_master_entry(lab):
     spare = lab.cluster(masters=4, owner=lambda slot: slot * 3 // SLOTS)[3]
     lab.fail(spare)
-    assert lab.repair("--include-warnings")["commands"] == 0
-    lab.repair("--include-warnings", "--allow-data-loss")
-    assert not any(spare.id in node.text() for node in lab.live())
+    lab.half()
+    lab.expect_refusal("not-flagged")
 
 
 @case("handshake")
@@ -331,20 +321,18 @@ def target_refuses_writes(lab, setting, error):
     lab.half(101)
     assert lab.attempt_after(lambda: b("CONFIG", "SET", setting, 1))["exit"] == 1
     assert error in lab.output
-    report = lab.expect_no_change()
-    assert report["commands"] == 0 and setting in report["diagnosis"]["findings"][0]["no_plan"]
+    assert setting in lab.expect_refusal("accepts-writes")["unmet"][0]["fact"]
     b("CONFIG", "SET", setting, 0)
     lab.repair()
 
 
-@case("target-would-evict")
-def target_would_evict(lab):
+@case("target-can-evict", core=True)
+def target_can_evict(lab):
     _, b, _ = lab.cluster("maxmemory-policy allkeys-lru")
-    lab.put(TAG[100] + b"large", "SET", b"x" * 30_000_000)
     lab.half()
-    b("CONFIG", "SET", "maxmemory", "20mb")
-    assert "evicts" in lab.expect_no_change()["diagnosis"]["findings"][0]["discards"]
     b("CONFIG", "SET", "maxmemory", "1gb")
+    lab.expect_refusal("no-eviction")
+    b("CONFIG", "SET", "maxmemory-policy", "noeviction")
     lab.repair()
 
 

@@ -5,11 +5,10 @@ import signal
 
 from servers import find_port
 
-from .diagnosis_cases import list_kinds
-from .lab import NEVER, case
+from .lab import NEVER, case, list_conditions
 from .node_cases import wait_for_sync
 from .nodes import TAG, Proxy, raw, until
-from .slot_cases import make_client, repeating, start_atomic_migration
+from .slot_cases import make_client, repeating
 
 MANUAL = "cluster-replica-no-failover yes", "cluster-allow-replica-migration no"
 # Short waits for a replica that will not recover.
@@ -21,10 +20,6 @@ def disconnect(replica):
     replica("CLIENT", "KILL", "TYPE", "master")
 
 
-def no_plan(report):
-    return " ".join(finding["no_plan"] for finding in report["diagnosis"]["findings"])
-
-
 def kill_before_sync(lab, master, replica):
     """The replica changes to `master`, and keeps the keys and the offset of its former shard."""
     master("CONFIG", "SET", "repl-diskless-sync", "yes")
@@ -33,7 +28,7 @@ def kill_before_sync(lab, master, replica):
     lab.fail(master)
 
 
-@case("takeover-with-foreign-replica", core=True)
+@case("dead-master-with-foreign-replica")
 def foreign_replica(lab):
     a, b, _, own, moved = lab.cluster(*MANUAL, replicas=(0, 1))
     lab.fill(100, 200)
@@ -41,18 +36,7 @@ def foreign_replica(lab):
     wait_for_sync(a, own)
     wait_for_sync(b, moved)
     kill_before_sync(lab, a, moved)
-    discards = lab.diagnose()["findings"][0]["discards"]
-    assert f"205 keys of {own.address}" in discards and "2,000 keys" in discards
-    lab.repair("--allow-data-loss")
-    assert own.is_master()
-
-
-@case("only-a-foreign-replica")
-def only_foreign_replica(lab):
-    a, b, _, moved = lab.cluster(*MANUAL, replicas=(1,))
-    wait_for_sync(b, moved)
-    kill_before_sync(lab, a, moved)
-    assert "empty the shard" in no_plan(lab.expect_no_change("--allow-data-loss"))
+    lab.expect_refusal("not-flagged")
 
 
 @case("replicas-with-two-histories")
@@ -66,8 +50,8 @@ def two_histories(lab):
     until(lambda: not lab.find_topology_problem() and new.count_keys() == 0)
     lab.fill(100, 50)
     wait_for_sync(a, new)
-    lab.fail(a)
-    assert "latest data" in no_plan(lab.expect_no_change("--allow-data-loss"))
+    lab.half(101)
+    lab.expect_refusal("in-sync")
 
 
 @case("only-copy-on-a-disconnected-replica", core=True)
@@ -80,8 +64,7 @@ def only_copy_on_replica(lab):
     a.kill()
     a.start("--dbfilename", "empty.rdb")
     until(lambda: not lab.find_topology_problem())
-    (finding,) = lab.diagnose()["findings"]
-    assert "205 keys" in finding["data_at_risk"] and "First save" in finding["next_step"]
+    assert lab.expect_refusal("in-sync")["status"] == "failed"
 
 
 @case("only-copy-of-moved-keys-on-a-replica")
@@ -97,65 +80,7 @@ def only_copy_of_moved_keys(lab):
     b.kill()
     b.start()
     until(lambda: lab.find_topology_problem() == "open slots")
-    lab.expect_no_change(*IMPATIENT)
-    assert "has 20 keys that its master" in lab.output
-
-
-def restart_empty(node):
-    node.kill()
-    node.start("--dbfilename", "empty.rdb")
-
-
-@case("candidate-restarts-at-the-prompt", restart_empty, "drift")
-@case("candidate-flushed-at-the-prompt", lambda node: node("FLUSHALL"), "keys-lost")
-def candidate_changes_at_prompt(lab, change, outcome):
-    a, _, _, replica = lab.cluster(*MANUAL, "replica-read-only no", replicas=(0,))
-    wait_for_sync(a, replica)
-    lab.fail(a)
-    lab.flags = ["--allow-data-loss"]
-    report = lab.attempt_after(lambda: change(replica))
-    assert (report["outcome"], report["commands"]) == (outcome, 0)
-
-
-@case("later-replica-returns-at-the-prompt")
-def later_replica_returns(lab):
-    """The plan that was confirmed would erase the only copy of 100 keys."""
-    a, _, _, stale, current = lab.cluster(*MANUAL, replicas=(0, 0))
-    wait_for_sync(a, stale)
-    disconnect(stale)
-    lab.fill(100, 100)
-    wait_for_sync(a, current)
-    current("SAVE")
-    lab.fail(current)
-    lab.fail(a)
-    assert f"{current.address} is down and may have later data" in str(lab.diagnose())
-    lab.flags = ["--allow-data-loss"]
-    assert lab.attempt_after(lambda: (current.start(), current.text()))["commands"] == 0
-    lab.fail(a)  # the restarted replica must flag it too
-    lab.repair()
-    assert current.is_master()
-
-
-@case("promoted-replica-loses-keys")
-def promoted_replica_loses_keys(lab):
-    """DEBUG stands for any cause that is not a client's deletion."""
-    debug = ["enable-debug-command yes"] * (lab.version >= (7, 0))
-    a, _, _, replica = lab.cluster(*MANUAL, *debug, replicas=(0,))
-    wait_for_sync(a, replica)
-    replica("SAVE")
-    lab.fill(100, 50)
-    wait_for_sync(a, replica)
-    lab.fail(a)
-    local = find_port()
-
-    def reload(request):
-        if b"FAILOVER" in request:
-            replica("DEBUG", "RELOAD", "NOSAVE")
-
-    Proxy(lab, local, replica.port).drop = reload
-    lab.flags = ["--map", f"{replica.address}={lab.host}:{local}"]
-    report = lab.attempt("--allow-data-loss")
-    assert report["outcome"] == "keys-lost" and "50 keys" in report["reason"]
+    lab.expect_refusal("in-sync")
 
 
 @case("replica-stops-applying-writes")
@@ -164,21 +89,10 @@ def replica_stops_applying(lab):
     wait_for_sync(b, replica)
     replica("CLIENT", "PAUSE", 600000, "WRITE")
     lab.fill(8000, 200)
-    assert lab.diagnose()["exit"] == 3 and "has applied none" in lab.output
+    assert lab.diagnose()["exit"] == 1 and "has applied no write" in lab.output
     replica("CLIENT", "UNPAUSE")
     wait_for_sync(b, replica)
     assert lab.diagnose()["exit"] == 0
-
-
-@case("atomic-migration-to-an-old-replica", redis=(8, 4), valkey=(9, 0))
-def atomic_migration_to_old_replica(lab):
-    """It is cancelled although it makes progress. A proxy changes the replica's version."""
-    a, _ = start_atomic_migration(lab, 200000, replicas=(1,))
-    replica, local = lab.nodes[3], find_port()
-    proxy = Proxy(lab, local, replica.port)
-    proxy.rewrite = lambda reply: re.sub(rb"(?<=_version:)\d\.\d", b"7.2", reply)
-    lab.flags = ["--map", f"{replica.address}={lab.host}:{local}"]
-    assert lab.repair()["commands"] > 0 and a.owners()[100] == a.id
 
 
 @case("promotion-would-delete-moved-keys", redis=NEVER, valkey=(8, 0))
@@ -192,7 +106,7 @@ def missed_importing_state(lab):
     replica("CONFIG", "SET", "masterauth", "")
     wait_for_sync(b, replica)
     lab.fail(b)
-    assert "5 keys of a migration" in no_plan(lab.expect_no_change("--allow-data-loss"))
+    lab.expect_refusal("not-flagged")
 
 
 @case("target-replica-disconnected", core=True)
@@ -200,7 +114,7 @@ def target_replica_disconnected(lab):
     _, b, _, replica = lab.cluster(replicas=(1,))
     lab.half(moved=0)
     disconnect(replica)
-    assert "is not connected" in no_plan(lab.expect_no_change("--allow-data-loss", *IMPATIENT))
+    lab.expect_refusal("in-sync")
     replica("CONFIG", "SET", "masterauth", "")
     lab.repair()
     assert replica.count_keys() == b.count_keys()
@@ -211,7 +125,7 @@ def target_replica_down(lab):
     replica = lab.cluster(replicas=(1,))[3]
     lab.half(moved=0)
     lab.fail(replica)
-    assert "is down" in no_plan(lab.expect_no_change())
+    lab.expect_refusal("not-flagged")
 
 
 @case("target-replica-fails-at-the-prompt", disconnect)
@@ -232,7 +146,7 @@ def replica_rejects_keys(lab):
     wait_for_sync(b, replica)
     lab.half(moved=0)
     assert "has rejected" in lab.attempt()["reason"] and b.count_keys() == 6
-    assert "lacks keys" in no_plan(lab.expect_no_change())
+    lab.expect_refusal("in-sync")
 
 
 @case("replica-lacks-keys", False, core=True)
@@ -244,7 +158,7 @@ def replica_lacks_keys(lab, writes):
     with repeating(lambda: writes and send("INCR", keys[0]), 0.002):
         assert lab.diagnose()["exit"] == 0
         replica("FLUSHALL")
-        assert list_kinds(lab.diagnose()) == ["stale-replica"]
+        assert list_conditions(lab.diagnose()) == ["in-sync"]
 
 
 @case("replica-with-slots")
@@ -256,8 +170,7 @@ def replica_with_slots(lab):
     wait_for_sync(replica, b)
     until(lambda: not lab.find_topology_problem())
     b.many([("CLUSTER", "DELSLOTS", *range(100)), ("CLUSTER", "ADDSLOTS", *range(100))])
-    assert "DELSLOTS" in lab.diagnose()["findings"][0]["commands"][0]
-    lab.repair()
+    lab.expect_refusal("in-sync")
 
 
 @case("too-few-replicas-to-write")
@@ -276,16 +189,16 @@ def too_few_replicas(lab):
 def flush(lab, outcome, *commands):
     _, b, _ = lab.cluster()
     lab.half(count=60)
-    child = lab.start_on_cluster("repair", "--yes", "--batch", 1, "--pause", "50ms")
+    child = lab.start_on_cluster("repair", "--yes", "--batch", 1, "--batch-interval", "50ms")
     until(lambda: b.count_keys() > 15)
     b.many(commands)
     assert lab.finish(child)["outcome"] == outcome and "REPAIRED" not in lab.output
 
 
 @case("eviction-during-repair", False)
-@case("eviction-of-orphaned-keys", True, "--allow-data-loss")
-def eviction(lab, stranded, *options):
-    """The receiver gets its limit after the plan was made, so no plan has announced the loss."""
+@case("eviction-of-orphaned-keys", True)
+def eviction(lab, stranded):
+    """The receiver gets its limit after the plan was made, when the precondition was met."""
     a, b, _ = lab.cluster("maxmemory-policy allkeys-random")
     lab.strand(count=60, moved=55) if stranded else lab.half(count=60)
     receiver = a if stranded else b
@@ -299,7 +212,7 @@ def eviction(lab, stranded, *options):
     sender = b if stranded else a
     Proxy(lab, local, sender.port).drop = evict
     lab.flags = ["--map", f"{sender.address}={lab.host}:{local}"]
-    report = lab.attempt("--batch", 5, *options)
+    report = lab.attempt("--batch", 5)
     assert report["outcome"] == "keys-lost"
     assert re.search(r"has evicted \d+ keys?", report["reason"]), report["reason"]
 
@@ -314,7 +227,7 @@ def deletes(lab, command, *args):
         if len(keys) > 20 and send(command, keys[-1], *args):
             del lab.data[0, keys.pop()]
 
-    child = lab.start_on_cluster("repair", "--yes", "--batch", 2, "--pause", "20ms")
+    child = lab.start_on_cluster("repair", "--yes", "--batch", 2, "--batch-interval", "20ms")
     until(lambda: lab.nodes[1].count_keys() > 15)
     with repeating(delete, 0.02):
         report = lab.finish(child)
@@ -327,7 +240,7 @@ def keys_expire(lab):
     a, _, _ = lab.cluster()
     a.many([("SET", TAG[100] + raw(i), "v", "PX", 300 * i) for i in range(1, 200)])
     lab.half(count=30)
-    report = lab.attempt("--batch", 1, "--pause", "10ms")
+    report = lab.attempt("--batch", 1, "--batch-interval", "10ms")
     assert report["exit"] == 0 and report["keys_after"] < report["keys_before"]
 
 
@@ -347,7 +260,7 @@ def info_denied(lab):
     lab.log_in("ops", "+@all -info")
     report = lab.expect_no_change()["diagnosis"]
     assert report["findings"][0]["keys"] == {a.address: 15, b.address: 5}
-    assert "Permit the refused commands" in report["next_step"]
+    assert "ACL rules" in report["next_step"]
 
 
 @case("split-brain", core=True)
@@ -365,10 +278,4 @@ def split_brain(lab):
     lab.until_all_list(lambda text: "fail" in text)
     for node in a, replica:
         until(lambda: node.link.many([("SET", node.id, "v")]) == [b"OK"])
-    (finding,) = lab.expect_no_change("--allow-data-loss", *IMPATIENT)["diagnosis"]["findings"]
-    assert finding["kind"] == "split-brain"
-    # Redis 6 loads its master's epoch as a replica's own, so the takeover does not bump it.
-    epochs = {node("CLUSTER", "INFO").split(b"my_epoch:")[1].split()[0] for node in (a, replica)}
-    losers = finding["next_step"].removeprefix("First stop the writes to ").split(" and save")[0]
-    expected = {a.address, replica.address} if len(epochs) == 1 else {a.address}
-    assert set(losers.split(", ")) == expected
+    assert lab.expect_refusal("no-split-brain")["impact"].startswith("split brain")

@@ -10,7 +10,7 @@ import subprocess
 import threading
 import time
 
-from .lab import NEVER, PASSWORD, case
+from .lab import NEVER, PASSWORD, case, list_conditions
 from .nodes import SLOTS, TAG, Connection, Error, Node, raw, slot_of, until
 
 
@@ -23,7 +23,7 @@ from .nodes import SLOTS, TAG, Connection, Error, Node, raw, slot_of, until
 def half_moved(lab, count, moved, *config):
     lab.cluster(*config)
     lab.half(count=count, moved=moved)
-    assert lab.expect_no_change("--dry-run")["findings"][0]["commands"]
+    assert lab.diagnose()["findings"][0]["commands"]
     report = lab.repair()
     assert report["keys_before"] == report["keys_after"] == count
     events = list(map(json.loads, (lab.dir / report["journal"]).read_text().splitlines()))
@@ -69,6 +69,9 @@ def slot_dropped(lab, count, is_open):
     (lab.half if is_open else lab.fill)(100)
     for node in nodes[:count]:
         node("CLUSTER", "DELSLOTS", 100)
+    if count == len(nodes):
+        lab.expect_refusal("former-owner-known")
+        nodes[0]("CLUSTER", "ADDSLOTS", 100)
     lab.repair()
 
 
@@ -144,7 +147,7 @@ def multi_db_wrong_dialect(lab):
     lab.cluster("cluster-databases 16")
     lab.fill(100, db=1)
     lab.half()
-    lab.expect_no_change("--dialect", "redis-7.0")
+    lab.expect_refusal("one-version", "--dialect", "redis-7.0")
     lab.repair()
 
 
@@ -306,7 +309,7 @@ def writers(lab):
         send("SET", key + b"-expiring", "v", "PX", 5)
 
     with repeating(write, 0.001):
-        assert lab.attempt("--batch", 10, "--pause", "2ms")["exit"] == 0
+        assert lab.attempt("--batch", 10, "--batch-interval", "2ms")["exit"] == 0
     until(lambda: b"expires=0" in lab.nodes[1]("INFO", "keyspace"))
     lab.verify()
 
@@ -365,8 +368,7 @@ def mixed_faults(lab):
     c.setslot(12000, "NODE", a)
     c.setslot(400, "IMPORTING", a)
     c.setslot(13000, "MIGRATING", b)
-    for node in b, a, c:
-        node("CLUSTER", "DELSLOTS", 7000)
+    b("CLUSTER", "DELSLOTS", 7000)
     lab.repair()
 
 
@@ -447,7 +449,7 @@ def stale_plan(lab):
 def disturbed(lab, outcome):
     a, b, _ = lab.cluster()
     lab.half(count=5000)
-    child = lab.start_on_cluster("repair", "--yes", "--batch", 1, "--pause", "20ms")
+    child = lab.start_on_cluster("repair", "--yes", "--batch", 1, "--batch-interval", "20ms")
     until(lambda: b.count_keys() > 15)
     if outcome == "drift":
         a.setslot(100, "STABLE")
@@ -461,7 +463,7 @@ def disturbed(lab, outcome):
 def target_restarts_empty(lab):
     _, b, _ = lab.cluster()
     lab.half(count=1000)
-    child = lab.start_on_cluster("repair", "--yes", "--batch", 1, "--pause", "20ms")
+    child = lab.start_on_cluster("repair", "--yes", "--batch", 1, "--batch-interval", "20ms")
     until(lambda: b.count_keys() > 15)
     b.kill()
     b.start()
@@ -469,8 +471,8 @@ def target_restarts_empty(lab):
     assert report["outcome"] == "drift" and "has restarted" in report["reason"]
 
 
-def start_atomic_migration(lab, save_delay_us, behind_bgsave=False, replicas=()):
-    a, b, *_ = lab.cluster("repl-timeout 3600", password=PASSWORD, replicas=replicas)
+def start_atomic_migration(lab, save_delay_us, behind_bgsave=False):
+    a, b, *_ = lab.cluster("repl-timeout 3600", password=PASSWORD)
     for i in range(600):
         lab.put(TAG[100 + i % 3] + raw(i), "SET", os.urandom(8000))
     a("CONFIG", "SET", "rdb-key-save-delay", save_delay_us)
@@ -491,28 +493,38 @@ def atomic_stalled(lab, behind_bgsave):
     until(lambda: behind_bgsave or b.count_keys() > 5 or b("CLUSTER", "COUNTKEYSINSLOT", 100))
     os.killpg(a.process.pid, signal.SIGSTOP)  # the snapshot child stays stopped
     a.process.send_signal(signal.SIGCONT)
-    lab.repair("--stall-time", "2s")
-    assert a.owners()[100] == a.id
+    report = lab.attempt()
+    assert (report["exit"], report["outcome"], report["commands"]) == (1, "refused", 0)
+    assert "no-atomic-migration" in list_conditions(report["diagnosis"], "unmet")
+    assert lab.jobs(a) and a.owners()[100] == a.id
 
 
 @case("atomic-target-restarted", 1, redis=(8, 4), valkey=(9, 0))
 @case("atomic-source-restarted", 0, redis=(8, 4), valkey=(9, 0))
 def atomic_restarted(lab, index):
-    _, b = start_atomic_migration(lab, 100000)
+    a, b = start_atomic_migration(lab, 100000)
     until(lambda: b.count_keys() > 5 or b("CLUSTER", "COUNTKEYSINSLOT", 100))
     node = lab.nodes[index]
     node("CONFIG", "SET", "rdb-key-save-delay", 0)
     node.link.socket.sendall(b"SHUTDOWN SAVE\r\n")
     node.process.wait(60)
     node.start()
-    lab.repair("--stall-time", "2s")
+    report = lab.attempt()
+    if report["outcome"] == "refused":  # Redis starts the migration again
+        assert report["commands"] == 0
+        assert "no-atomic-migration" in list_conditions(report["diagnosis"], "unmet")
+        for each in b, a:
+            each("CLUSTER", "MIGRATION", "CANCEL", "ALL")
+    lab.repair()
 
 
 @case("atomic-in-progress", redis=(8, 4), valkey=(9, 0))
 def atomic_in_progress(lab):
     a, b = start_atomic_migration(lab, 30000)
-    assert lab.repair("--max-wait", "2m")["commands"] == 0
-    assert a.owners()[100] == b.id
+    assert lab.attempt()["outcome"] == "refused"
+    until(lambda: a.owners()[100] == b.id and not lab.jobs(a))
+    until(lambda: lab.diagnose()["exit"] == 0)
+    lab.verify()
 
 
 @case("unsafe-stable", 5, "SETSLOT STABLE", "leaves orphaned keys")

@@ -25,226 +25,16 @@ def plan_commands(result):
     ]
 
 
-def check(slotlab, text, status, expected, *options):
-    """Checks both output formats, and that there is no plan."""
-    result = slotlab.run("diagnose", "-", *options, input=text)
-    assert result.returncode == status, result.stdout + result.stderr
-    assert expected in " ".join((result.stdout + result.stderr).split())
-    assert result.stdout.startswith("OK") == (status == 0)
-    result = slotlab.run("diagnose", "-", "--json", *options, input=text)
-    assert result.returncode == status
-    if status != 2:
-        assert plan_commands(result) == []
-
-
-def test_healthy_views(slotlab):
-    check(slotlab, format_views(), 0, "Keys were not checked")
-    check(
-        slotlab,
-        "== node 1 ==\n"
-        + format_views().replace("connected 0", "connected\n0")
-        + "10.0.0.1:6379> cluster info\r\ncluster_state:ok\r\nme@host:~$ \n",
-        0,
-        "OK",
-    )
-    assert slotlab.run("route", "b", "--nodes", "-", input=format_views()).returncode == 0
-
-
-def test_no_success_without_complete_evidence(slotlab):
-    def one_view(*change):
-        return format_views((A, B, C)) + format_views([R], edit_line(*change))
-
-    for text, status, expected in [
-        (format_views((A, B)), 3, "missing from 10.0.0.3"),
-        (one_view(A, "master", "master,fail?"), 1, "flagged as failing"),
-        (one_view(A, "connected", "disconnected"), 3, "not a connected master"),
-        (one_view(A, "0-5460", "1-5460"), 3, "slot maps"),
-        (format_views().replace("10.0.0.2", "10.0.0.1"), 3, "two masters have the address"),
-        (format_views() + "cluster_state:fail\n", 1, "is down"),
-        (format_views() + '{"cluster_state": "fail"}\n', 1, "is down"),
-        (format_views() + "(error) CLUSTERDOWN The cluster is down\n", 1, "is down"),
-        (format_views() + "cluster_slots_pfail:12\n", 1, "-:16"),
-        (format_views() + "Could not connect to Redis at 10.0.0.1:6379\n", 3, "-:16"),
-        (format_views() + "10.0.0.2:6379> cluster countkeysinslot 7\nNOPERM\n", 3, "-:16"),
-        (format_views() + f"> {A} {LINES[A]}\n".replace("master", "master,fail"), 1, "-:16"),
-        (format_views() + "vars currentEpoch 3 lastVoteEpoch 0\n", 3, "nodes.conf"),
-    ]:
-        check(slotlab, text, status, expected)
-        assert slotlab.run("route", "b", "--nodes", "-", input=text).returncode in (1, 3)
-
-
-def test_command_needs_a_reply(slotlab):
-    for command in ("cluster info", "cluster nodes", "info", "cluster countkeysinslot $s"):
-        line = f"$ redis-cli {command}\n"
-        check(
-            slotlab, format_views() + line + "me@host:~$\n", 3, "-:16: this command has no complete"
-        )
-        check(slotlab, line + "\n" + format_views(), 3, "-:1: this command has no complete")
-    check(slotlab, format_views() + "$ redis-cli info keyspace\n# Keyspace\n", 0, "OK")
-
-
-def test_active_migration_in_cluster_info(slotlab):
-    check(slotlab, format_views() + "cluster_slot_migration_active_tasks:1\n", 3, "in progress")
-    check(slotlab, format_views() + "cluster_slot_migration_active_tasks:0\n", 0, "OK")
-
-
-def test_keys_on_a_master_without_slots(slotlab):
-    text = format_views(LINES, edit_line(R, f"slave {A}", "master -"))
-    info = "$ redis-cli -h 10.0.0.{} info keyspace\n# Keyspace\ndb0:keys=5\n"
-    check(slotlab, text + info.format(4), 1, "5 orphaned keys on 10.0.0.4:6379")
-    check(slotlab, text + info.format(1), 0, "OK")
-
-
-def test_list_of_migrations_must_be_complete(slotlab):
-    job = (
-        f"name {X} operation EXPORT slot_ranges 1-5 target_node {B} source_node {A} "
-        "state cancelled message  "
-    ).replace(" ", "\n")
-    part = job[: job.index("state")]
-    for reply, status in [
-        ("(empty array)\n", 0),
-        (job, 0),
-        ("", 3),
-        ("timeout\n", 3),
-        (part, 3),
-        (job + part, 3),
-    ]:
-        text = "".join(
-            f"10.0.0.{i}:6379> cluster getslotmigrations\n{item}"
-            for i, item in enumerate([reply, job * 2, job], 1)
-        )
-        check(
-            slotlab,
-            format_views() + text,
-            status,
-            "no complete reply" if status else "OK",
-            "--dialect",
-            "valkey-9",
-        )
-
-
-@pytest.mark.parametrize(
-    "line",
-    (
-        "ConnectionError: CLUSTER INFO failed",
-        "No reachable cluster nodes",
-        "CLUSTER NODES timed out",
-        "Error: cannot run redis-cli cluster nodes",
-    ),
-)
-def test_error_that_names_a_command_is_not_parsed_as_one(slotlab, line):
-    check(slotlab, format_views((A, B)) + line + "\n" + format_view(C), 3, "-:11: this line is not")
-
-
-def test_no_migrate_while_the_cluster_is_down(slotlab):
-    check(slotlab, format_views(open_slots=HALF) + "cluster_state:fail\n", 1, "MIGRATE fails")
-    check(
-        slotlab,
-        format_views(lines=edit_line(C, "10923", "10924"), open_slots=HALF),
-        1,
-        "MIGRATE fails",
-    )
-
-
-def test_two_plans_together_take_the_last_slot(slotlab):
-    lines = {**edit_line(A, "0-5460", "0-1"), B: LINES[B].replace("5461", "2")}
-    slots = {A: f" [0->-{B}] [1->-{C}]", B: f" [0-<-{A}]", C: f" [1-<-{A}]"}
-    check(
-        slotlab,
-        format_views(lines=lines, open_slots=slots),
-        1,
-        "10.0.0.1:6379 can lose its last slot",
-    )
-
-
-def diagnose_slot(slotlab, open_slots, *counts):
-    keys = [f"--keys=10.0.0.{i}:6379={count}" for i, count in enumerate(counts, 1)]
-    result = slotlab.run(
-        "diagnose", "-", "--json", *keys, input=format_views(open_slots=open_slots)
-    )
-    return json.loads(result.stdout)["findings"][0]
-
-
-def test_unknown_eviction_policy_is_a_risk(slotlab):
-    assert "10.0.0.2:6379 may evict" in str(diagnose_slot(slotlab, HALF)["risks"])
-
-
-def test_plan_covers_all_databases(slotlab):
-    text = format_views(open_slots=HALF) + "valkey_version:9.1.0\n"
-    assert "in each database" in slotlab.run("diagnose", "-", input=text).stdout
-
-
-def test_orphaned_keys_may_have_been_deleted(slotlab):
-    assert "reappear" in str(diagnose_slot(slotlab, {B: HALF[B]}, 2, 2)["risks"])
-    assert "reappear" not in str(diagnose_slot(slotlab, HALF, 2, 2)["risks"])
-
-
-@pytest.mark.parametrize("counts, deletes", [((), True), ((1, 5), True), ((5, 1), False)])
-def test_fix_can_delete_keys(slotlab, counts, deletes):
-    fix = diagnose_slot(slotlab, HALF, *counts)["unsafe_actions"][-1]
-    assert (fix["command"], "can delete keys" in fix["effect"]) == (
-        "redis-cli --cluster fix",
-        deletes,
-    )
-
-
-def test_route_does_not_confirm_a_redirection_loop(slotlab):
-    text = format_views(open_slots={A: f" [3300->-{B}]"})
-    assert slotlab.run("route", "b", "--nodes", "-", input=text).returncode == 3
-
-
-def test_plans_that_depend_on_unread_facts_are_withheld(slotlab):
-    half = format_views(open_slots=HALF)
-    dead = {**LINES, X: "10.0.0.5:6379@16379 master,fail - 0 0 0 disconnected"}
-    alone = {X: "10.0.0.5:6379@16379 master - 0 0 9 connected 0-16383"}
-    for text, expected in [
-        (half + "db2:keys=1,expires=0\n", "outside database 0"),
-        (format_views((B, C), open_slots=HALF), "missing from 10.0.0.1"),
-        (format_views(lines=edit_line(A, "0-5460", "9-5460")), "Compare with the replicas or a"),
-        (
-            format_views((B, C), {B: LINES[B], C: LINES[C], R: LINES[R].replace(A, "-")}),
-            "master of replica 10.0.0.4:6379 is unknown",
-        ),
-        (format_views(lines=dead, open_slots={A: f" [7->-{X}]"}), "whether 10.0.0.5:6379 has"),
-        (format_views() + format_views([X], alone), "different clusters"),
-    ]:
-        check(slotlab, text, 1, expected)
-
-
-def test_replaced_master_does_not_prevent_a_plan(slotlab):
-    dead = {**LINES, X: "10.0.0.5:6379@16379 master,fail - 0 0 0 disconnected"}
-    result = slotlab.run("diagnose", "-", "--json", input=format_views(lines=dead, open_slots=HALF))
-    assert len(plan_commands(result)) == 3
-    assert "stay down: 10.0.0.5:6379" in result.stdout
-
-
-def test_forgotten_master_is_met_at_its_bus_port(slotlab):
-    lines = edit_line(B, "@16379", "@7000")
-    text = format_views((A, B), lines) + format_views([C], {id: lines[id] for id in (A, C, R)})
-    assert plan_commands(slotlab.run("diagnose", "-", "--json", input=text)) == [
-        "On 10.0.0.3:6379: CLUSTER MEET 10.0.0.2 6379 7000"
-    ]
-
-
-@pytest.mark.parametrize("host", ("$(id>pwned)", "`id`", "a;b", "a'b", "-x", "a\x9b2J"))
-def test_addresses_are_validated(slotlab, host):
-    for open_slots, status in (HALF, 1), (None, 3):
-        text = format_views(open_slots=open_slots).replace("10.0.0.2", host)
-        check(slotlab, text, status, "-:3:1")
-        assert host not in slotlab.run("diagnose", "-", input=text).stdout
-
-
 @pytest.mark.parametrize(
     "args, text",
     [
-        (["diagnose", "-"], format_views() + "\x1b[2J:1> cluster countkeysinslot 7\n1\n"),
-        (["diagnose", "-"], format_views().replace("slave", "slave,\x9b2J")),
+        (["diagnose", "-"], format_views().replace("slave", "slave,\u202e")),
         (["route", "k\x1b[2J\u202e", "--nodes", "-"], format_views()),
     ],
 )
 def test_control_characters_are_escaped(slotlab, args, text):
     result = slotlab.run(*args, input=text)
-    assert re.search(r"\A[ -~\n]*\\x[19]b[ -~\n]*\Z", result.stdout + result.stderr)
+    assert re.search(r"\A[ -~\n]*\\x(1b|e2)[ -~\n]*\Z", result.stdout + result.stderr)
 
 
 def test_damaged_views_cause_no_internal_error(slotlab):
@@ -313,7 +103,7 @@ def set_replies(nodes, lines=LINES, open_slots=None):
         node.replies = {
             "AUTH secret": "+OK\r\n",
             "INFO": info,
-            "INFO server": info,
+            "INFO commandstats": bulk("# Commandstats\r\n"),
             "CLUSTER NODES": bulk(format_view(id, lines, open_slots)),
             "CLUSTER INFO": bulk("cluster_state:ok\r\ncluster_current_epoch:3\r\n"),
             "INFO keyspace": bulk("# Keyspace\r\n"),
@@ -441,37 +231,88 @@ def test_route_to_an_unreachable_owner(slotlab, nodes):
     probe(slotlab, nodes, 3, "route", "c")
 
 
-def test_failed_query_withholds_the_plan_only_on_a_master(slotlab, nodes):
-    set_replies(nodes, open_slots=HALF)
-    nodes[R].replies["AUTH secret"] = "-ERR unknown command 'AUTH', with args 'secret'\r\n"
-    assert plan_commands(probe(slotlab, nodes, 1))
-    nodes[B].replies["INFO keyspace"] = "-NOPERM\r\n"
+def set_info(node, **fields):
+    fields = {"redis_version": "7.0.15", **fields}
+    node.replies["INFO"] = bulk("".join(f"{name}:{value}\r\n" for name, value in fields.items()))
+
+
+def expect_refusal(slotlab, nodes, condition):
+    """`diagnose` has no plan, and `repair` sends only queries."""
     assert not plan_commands(probe(slotlab, nodes, 1))
+    command = ["repair", "--yes", "--json", "--max-wait", "1ms"]
+    report = json.loads(probe(slotlab, nodes, 1, *command).stdout)
+    assert (report["outcome"], report["commands"]) == ("refused", 0)
+    assert condition in [each["condition"] for each in report["diagnosis"]["unmet"]]
+    received = " ".join(command for node in nodes.values() for command in node.received)
+    assert not re.search("SETSLOT |MIGRATE|BUMPEPOCH|SAVECONFIG", received + " ")
 
 
-def test_mixed_versions_are_an_assumption(slotlab, nodes):
-    set_replies(nodes, open_slots=HALF)
-    nodes[B].replies["INFO"] = bulk("redis_version:6.2.6\r\n")
-    result = probe(slotlab, nodes, 1)
-    assert "rejects keys" in result.stdout and not plan_commands(result)
-    nodes[B].replies["INFO"] = bulk("redis_version:7.2.4\r\n")
-    assert "run redis-7.0.15 and redis-7.2.4" in probe(slotlab, nodes, 1).stdout
+EVICTS = {"maxmemory": 9000, "maxmemory_policy": "allkeys-lru"}
+FULL = {"used_memory": 1500, "maxmemory": 1000, "maxmemory_policy": "noeviction"}
+
+
+@pytest.mark.parametrize(
+    "id, fields, condition",
+    [
+        (B, {"redis_version": "7.2.4"}, "one-version"),
+        (R, {"redis_version": "6.2.6"}, "one-version"),
+        (B, EVICTS, "no-eviction"),
+        (R, EVICTS, "no-eviction"),
+        (B, FULL, "accepts-writes"),
+        (B, {"min_slaves_good_slaves": 0}, "accepts-writes"),
+        (B, {"role": "slave"}, "converged"),
+        (R, {"role": "master"}, "in-sync"),
+        (R, {"master_link_status": "down"}, "in-sync"),
+        (R, {"master_replid": "other"}, "in-sync"),
+        (R, {"unexpected_error_replies": 1}, "in-sync"),
+        (R, {"loading": 1}, "replies"),
+        (C, {"dragonfly_version": "df-v1.20.0"}, "replies"),
+    ],
+)
+def test_facts_that_the_model_lacks_are_refused(slotlab, nodes, id, fields, condition):
+    set_replies(nodes, edit_line(R, f"slave {A}", f"slave {B}"), HALF)
+    set_info(nodes[B], master_replid="own")
+    set_info(nodes[id], **fields)
+    expect_refusal(slotlab, nodes, condition)
+
+
+@pytest.mark.parametrize(
+    "lines, open_slots, condition",
+    [
+        (edit_line(R, "slave", "slave,fail"), HALF, "not-flagged"),
+        (edit_line(C, "master", "master,fail"), HALF, "not-flagged"),
+        (edit_line(R, f"slave {A}", "master,fail -"), HALF, "not-flagged"),
+        (edit_line(C, " 3 ", " 2 "), HALF, "converged"),
+        (edit_line(C, "10923", "10924"), None, "former-owner-known"),
+    ],
+)
+def test_views_that_the_model_lacks_are_refused(slotlab, nodes, lines, open_slots, condition):
+    set_replies(nodes, lines, open_slots)
+    expect_refusal(slotlab, nodes, condition)
+
+
+def test_only_an_uninvolved_replica_may_be_unreachable(slotlab, nodes):
+    for master in A, C:
+        set_replies(nodes, edit_line(R, f"slave {A}", f"slave {master}"), HALF)
+        nodes[R].replies["AUTH secret"] = "-ERR unknown command 'AUTH', with args 'secret'\r\n"
+        set_info(nodes[A], **EVICTS)  # the source receives no keys
+        assert bool(plan_commands(probe(slotlab, nodes, 1))) == (master == C)
+
+
+@pytest.mark.parametrize("failed, status", [(0, 1), (1, 0)])
+def test_only_failed_setslots_explain_rejected_commands(slotlab, nodes, failed, status):
+    calls = {"cmdstat_cluster|setslot": f"calls=3,usec=9,rejected_calls=0,failed_calls={failed}"}
+    set_info(nodes[R], unexpected_error_replies=1, **calls)
+    probe(slotlab, nodes, status)
 
 
 def test_no_password_to_a_failed_node(slotlab, nodes):
     set_replies(nodes, edit_line(R, "slave", "slave,fail"))
-    probe(slotlab, nodes, 0)
+    assert "flagged fail" in probe(slotlab, nodes, 1).stdout
+    assert "NOT REPAIRED" in probe(slotlab, nodes, 1, "repair").stdout
     assert nodes[R].received == set()
-    probe(slotlab, nodes, 0, "diagnose", "--query-failed")
+    probe(slotlab, nodes, 1, "diagnose", "--from", nodes[R].address)
     assert "AUTH secret" in nodes[R].received
-
-
-def test_skipped_nodes_that_could_form_a_majority_are_unknown(slotlab, nodes):
-    lines = edit_line(R, "slave", "slave,fail")
-    lines[B] = lines[B].replace("5461-10922", "5461-16383")
-    lines[C] = lines[C].replace("master", "master,fail").replace(" 10923-16383", "")
-    set_replies(nodes, lines)
-    assert "there is a split brain" in " ".join(probe(slotlab, nodes, 3).stdout.split())
 
 
 def test_nodes_are_queried_in_parallel(slotlab, nodes):
@@ -525,14 +366,6 @@ def test_certificate_must_match_the_name(slotlab, nodes, tmp_path):
 def test_malformed_replies_are_rejected(slotlab, nodes, reply):
     nodes[B].replies["CLUSTER NODES"] = reply
     assert "malformed reply" in probe(slotlab, nodes, 3).stdout
-
-
-def test_failed_master_is_reported_as_unchecked(slotlab, nodes):
-    set_replies(nodes, edit_line(R, f"slave {A}", "master,fail -"))
-    text = " ".join(probe(slotlab, nodes, 0, "diagnose").stdout.split())
-    assert "no master has" not in text
-    assert f"keys on failed master {nodes[R].address}" in text
-    assert "only copy" in text
 
 
 def test_foreign_node_is_not_merged(slotlab, nodes):

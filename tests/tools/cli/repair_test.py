@@ -7,9 +7,8 @@ import subprocess
 
 import pytest
 
-from harness import ROOT, assert_rejected
+from harness import assert_rejected
 
-HALF_MOVED = ROOT / "tests/data/dumps/half-moved.txt"
 SCENARIO = """\
 title: A half-migrated slot with a duplicate key
 cluster:
@@ -23,10 +22,22 @@ expect: {slot-has-owner: holds}
 """
 
 
-def test_printed_plan_is_the_checked_plan(slotlab, write_file):
-    text = " ".join(slotlab.run("diagnose", HALF_MOVED, "--explain").stdout.split())
-    assert not re.search(r"set -e|xargs|\$\(", text) and "version unknown" in text
-    report = json.loads(slotlab.run("diagnose", HALF_MOVED, "--explain", "--json").stdout)
+@pytest.fixture
+def address(slotlab, write_file):
+    """Of a node of the served cluster."""
+    serve = [slotlab.path, "serve", write_file(SCENARIO)]
+    with subprocess.Popen(serve, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as server:
+        server.stdout.readline()
+        yield json.loads(server.stdout.readline())["nodes"]["A"]
+        server.terminate()
+
+
+def test_printed_plan_is_the_checked_plan(slotlab, write_file, address):
+    text = " ".join(slotlab.run("diagnose", "--from", address, "--explain").stdout.split())
+    assert not re.search(r"set -e|xargs|\$\(", text)
+    assert re.match("PROBLEM:.*Cause:.*At risk:.*Plan:.*Not checked:.*Next step:", text)
+    report = slotlab.json("diagnose", "--from", address, "--explain", status=1)
+    assert report["findings"][0]["commands"]
     (finding,) = report["findings"]
     for number, (command, step) in enumerate(zip(finding["commands"], finding["steps"]), 1):
         assert " ".join(step["checks"]) in text.split(f" {number}. {command} ")[1]
@@ -46,30 +57,36 @@ def test_printed_plan_is_the_checked_plan(slotlab, write_file):
         assert (check["verdict"], check["states"]) == (search["verdict"], search["states"])
 
 
+def test_unsafe_actions_have_counterexamples(slotlab, tmp_path, address):
+    report = slotlab.json("diagnose", "--from", address, "--explain", status=1)
+    actions = report["findings"][0]["unsafe_actions"]
+    assert [action["certain"] for action in actions] == [True, True, False]
+    for action in actions:
+        trace = tmp_path / "run.trace"
+        trace.write_text(action["replay"], encoding="utf-8")
+        shown = slotlab.run("show", trace)
+        assert re.search("VIOLATED|forever", shown.stdout), shown.stderr
+
+
 @pytest.fixture
-def repair(slotlab, write_file, tmp_path):
-    """A function that repairs a served cluster, and returns the exit status and the report."""
-    serve = [slotlab.path, "serve", write_file(SCENARIO)]
-    with subprocess.Popen(serve, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as server:
-        server.stdout.readline()
-        address = json.loads(server.stdout.readline())["nodes"]["A"]
+def repair(slotlab, address, tmp_path):
+    """A function that repairs the served cluster, and returns the exit status and the report."""
 
-        def run(*options, reply=b""):
-            command = [slotlab.path, "repair", "--from", address, "--json", *options]
-            result = subprocess.run(command, input=reply, capture_output=True, cwd=tmp_path)
-            return result.returncode, json.loads(result.stdout or "null")
+    def run(*options, reply=b""):
+        command = [slotlab.path, "repair", "--from", address, "--json", *options]
+        result = subprocess.run(command, input=reply, capture_output=True, cwd=tmp_path)
+        return result.returncode, json.loads(result.stdout or "null")
 
-        yield run
-        server.terminate()
+    return run
 
 
-def test_asks_saves_and_verifies(repair, tmp_path):
-    before = repair("--dry-run", "--yes")
+def test_asks_saves_and_verifies(slotlab, address, repair, tmp_path):
+    before = slotlab.json("diagnose", "--from", address, status=1)
     status, report = repair(reply=b"no\n")
     assert (status, report["outcome"], report["journal"]) == (1, "declined", "")
     assert list(report)[:5] == ["format", "status", "findings", "unchecked", "assumptions"]
     assert report["status"] == "failed"
-    assert repair("--dry-run") == before and before[0] == 1
+    assert slotlab.json("diagnose", "--from", address, status=1) == before
     status, report = repair(reply=b"yes\n")
     assert (status, report["keys_before"], report["keys_after"]) == (0, 4, 3)
     assert "RESTORE {b}2 0 " in (tmp_path / report["duplicates_file"]).read_text()

@@ -23,6 +23,11 @@ struct RoutedCluster {
 // The keys of a query that every node is assumed to store.
 enum class KeysPresent : std::uint8_t { none, first, all };
 
+std::size_t count_present_keys(const RouteQuery& query, KeysPresent present) {
+  if (present == KeysPresent::none) return 0;
+  return present == KeysPresent::first ? 1 : query.size();
+}
+
 std::vector<protocol::Slot> list_distinct_slots(const RouteQuery& query) {
   std::vector<protocol::Slot> slots;
   for (const std::string& key : query) {
@@ -32,6 +37,31 @@ std::vector<protocol::Slot> list_distinct_slots(const RouteQuery& query) {
   return slots;
 }
 
+// Returns the reasons why real nodes may not reply to a read of `slots` as the model does.
+std::vector<std::string> list_unconfirmed(const Evidence& evidence, const Diagnosis& diagnosis,
+                                          const std::vector<protocol::SlotRange>& slots) {
+  std::vector<std::string> reasons = diagnosis.list_unknown();
+  for (const UnmetCondition& unmet : diagnosis.unhealthy) {
+    if (get_spec(unmet.condition).status != Status::failed) continue;
+    const Member& member = diagnosis.topology.at(unmet.node);
+    if (member.is_owner() || !member.line.slots.empty()) reasons.push_back(unmet.fact);
+  }
+  if (const Names& refusing = diagnosis.impact.refusing; !refusing.empty())
+    reasons.push_back("the cluster is down according to " + format_names(refusing));
+  // The model omits unassigned slots, and only a live node reports their effect.
+  const auto lists_unserved_slots = [](const auto& each) { return each.second.unserved > 0; };
+  if (!evidence.live && std::ranges::any_of(diagnosis.topology.members, lists_unserved_slots))
+    reasons.emplace_back("some slots are not served, which by default takes the cluster down");
+  for (const Finding& finding : diagnosis.findings) {
+    if (finding.status.is_reachable()) continue;
+    for (const protocol::SlotRange& range : slots) {
+      if (std::ranges::binary_search(finding.slots, range.first))
+        reasons.push_back(fmt::format("slot {}: {}", range.first, finding.problem));
+    }
+  }
+  return reasons;
+}
+
 RoutedCluster import_routed_cluster(const Evidence& evidence,
                                     const std::vector<RouteQuery>& queries) {
   const Diagnosis diagnosis = diagnose(evidence);
@@ -39,32 +69,10 @@ RoutedCluster import_routed_cluster(const Evidence& evidence,
   for (const RouteQuery& query : queries) {
     for (const protocol::Slot slot : list_distinct_slots(query)) queried.push_back({slot, slot});
   }
-  RoutedCluster cluster{
-      .scenario = import_topology(diagnosis.topology, evidence.dialect, queried).scenario,
-      .dialect = evidence.dialect,
-      .cluster_down = diagnosis.impact.refusing,
-      .unknown = diagnosis.unknown};
-  std::vector<std::string>& unknown = cluster.unknown;
-  unknown.insert(unknown.end(), diagnosis.anomalies.begin(), diagnosis.anomalies.end());
-  if (!cluster.cluster_down.empty()) {
-    unknown.push_back("the cluster is down according to " + format_names(cluster.cluster_down));
-  }
-  // The model omits unassigned slots, and only a live node reports their effect.
-  if (!diagnosis.covered && !evidence.live) {
-    unknown.emplace_back("some slots are unassigned, which by default takes the cluster down");
-  }
-  for (const Finding& finding : diagnosis.findings) {
-    if (!finding.warning && finding.kind < FindingKind::slot_state)
-      unknown.push_back(finding.problem);
-    if (finding.warning || (finding.status && finding.status->is_reachable())) continue;
-    for (const protocol::SlotRange& range : queried) {
-      if (finding.kind < FindingKind::slot_state ||
-          !std::ranges::binary_search(finding.slots, range.first))
-        continue;
-      unknown.push_back(fmt::format("slot {}: {}", range.first, finding.problem));
-    }
-  }
-  return cluster;
+  return {.scenario = import_topology(diagnosis.topology, evidence.dialect, queried).scenario,
+          .dialect = evidence.dialect,
+          .cluster_down = diagnosis.impact.refusing,
+          .unknown = list_unconfirmed(evidence, diagnosis, queried)};
 }
 
 // Returns an operator that sends every query to every node and continues after errors.
@@ -112,10 +120,7 @@ std::vector<std::string> simulate_queries(const RoutedCluster& cluster,
   for (scenario::NodeSpec& node : setup.nodes) {
     node.keys.clear();
     for (const RouteQuery& query : queries) {
-      const std::size_t keys = present == KeysPresent::none  ? 0
-                               : present == KeysPresent::all ? query.size()
-                                                             : 1;
-      for (std::size_t i = 0; i < keys; ++i) {
+      for (std::size_t i = 0; i < count_present_keys(query, present); ++i) {
         const protocol::Slot slot = protocol::key_slot(query[i]);
         node.keys.push_back({.slot = {slot, {}}, .names = {{query[i], {}}}});
       }

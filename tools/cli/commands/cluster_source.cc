@@ -11,7 +11,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
-#include "tools/analysis/repair/pasted/parse_evidence.h"
+#include "tools/analysis/repair/evidence/saved_views.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/password.h"
 
@@ -19,14 +19,14 @@ namespace slotlab::cli {
 namespace {
 
 // Larger than the limit for scenario files: the output grows with the square of the node count.
-constexpr std::size_t kMaxPastedBytes = 16u << 20;
+constexpr std::size_t kMaxSavedBytes = 16u << 20;
 
 std::string read_standard_input() {
   std::string text;
   for (char chunk[4096]; std::cin.read(chunk, sizeof chunk).gcount() > 0;) {
     text.append(chunk, static_cast<std::size_t>(std::cin.gcount()));
-    if (text.size() > kMaxPastedBytes)
-      throw InputError("standard input is larger than 16 MB; pass an excerpt");
+    if (text.size() > kMaxSavedBytes)
+      throw InputError("standard input is larger than 16 MB; use --from HOST:PORT");
   }
   return text;
 }
@@ -38,7 +38,7 @@ std::vector<scenario::NodesDump> read_files(const std::vector<std::string>& path
     if (repair::parse_address(path) && !std::filesystem::exists(path, ignored))
       throw InputError(fmt::format("there is no file {0}; to query a node, use --from {0}", path));
     files.push_back({printable(path), path == "-" ? read_standard_input()
-                                                  : scenario::read_file(path, kMaxPastedBytes)});
+                                                  : scenario::read_file(path, kMaxSavedBytes)});
   }
   return files;
 }
@@ -93,8 +93,6 @@ void add_connection_options(CLI::App& command, ClusterSource& source) {
   command.add_option("--user", source.user, "ACL user name (password: REDISCLI_AUTH)")
       ->type_name("NAME");
   command.add_flag("--askpass", source.prompt_password, "Prompt for the password");
-  command.add_flag("--query-failed", source.query_failed,
-                   "Also send the password to nodes flagged fail or fail?");
   command
       .add_option("--timeout", source.timeout_seconds,
                   "Timeout for connections and replies (default: 5s)")
@@ -103,8 +101,9 @@ void add_connection_options(CLI::App& command, ClusterSource& source) {
   add_tls_options(command, source);
   add_dialect(command, source.dialect);
   command.get_option("--dialect")
-      ->description("Server version (default: as reported, else redis-7.0)");
-  mark_as_expert(command, {"--map", "--query-failed", "--timeout", "--sni", "--no-verify-name"});
+      ->description(
+          fmt::format("Server version (default: as reported, else {})", repair::kDefaultDialect));
+  mark_as_expert(command, {"--map", "--timeout", "--sni", "--no-verify-name"});
 }
 
 void validate_source(const ClusterSource& source) {
@@ -138,7 +137,7 @@ std::unique_ptr<repair::Transport> make_transport(const ClusterSource& source) {
 }
 
 repair::ProbeOptions make_probe_options(const ClusterSource& source) {
-  repair::ProbeOptions options{.seeds = {}, .query_failed = source.query_failed};
+  repair::ProbeOptions options;
   for (const std::string& seed : source.from)
     options.seeds.push_back(parse_address_option("--from", seed));
   return options;
@@ -152,12 +151,9 @@ repair::Evidence collect_evidence(const ClusterSource& source, repair::ProbeScop
     options.scope = scope;
     evidence = repair::probe_cluster(*make_transport(source), options, budget);
   } else {
-    evidence = repair::parse_evidence(read_files(source.files));
+    evidence = repair::parse_saved_views(read_files(source.files));
   }
-  if (source.dialect) {
-    evidence.dialect = *source.dialect;
-    evidence.dialect_guessed = false;
-  }
+  if (source.dialect) evidence.dialect = *source.dialect;
   return evidence;
 }
 

@@ -1,4 +1,4 @@
-// Input options of the commands that inspect a real cluster: saved command output, or the
+// Input options of the commands that inspect a real cluster: saved CLUSTER NODES output, or the
 // address of a live node.
 #pragma once
 
@@ -18,7 +18,6 @@ struct ClusterSource {
   std::vector<std::string> address_map;  // ANNOUNCED=LOCAL
   std::optional<std::string> dialect, user;
   double timeout_seconds = 5;
-  bool query_failed = false;
   bool prompt_password = false;
   bool tls = false;
   cluster::TlsOptions tls_options = {};
@@ -38,7 +37,7 @@ void validate_source(const ClusterSource& source);
 std::unique_ptr<repair::Transport> make_transport(const ClusterSource& source);
 repair::ProbeOptions make_probe_options(const ClusterSource& source);
 // Reads the files, or queries the cluster.
-// ERRORS: throws InputError for an unreadable file, and as parse_evidence() and probe_cluster().
+// ERRORS: throws InputError for an unreadable file, and as parse_saved_views() and probe_cluster().
 repair::Evidence collect_evidence(const ClusterSource& source, repair::ProbeScope scope,
                                   const sim::Budget& budget = {});
 

@@ -1,9 +1,6 @@
-// `slotlab diagnose`: reports the problems of a cluster and prints repair plans. Read-only.
-#include <fmt/format.h>
-
+// `slotlab diagnose`: reports the state of a cluster's slots and prints repair plans. Read-only.
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
-#include "sim/base/text.h"
 #include "tools/cli/commands/cluster_source.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
@@ -17,21 +14,19 @@ namespace {
 
 struct DiagnoseOptions {
   ClusterSource source;
-  std::vector<std::string> keys;        // ADDRESS=N
   std::optional<std::string> scenario;  // output path for the cluster state as a scenario
   bool explain = false;
   bool json = false;
 };
 
-// Applies a --keys argument such as "10.0.0.1:7001=4".
-void apply_key_count(const std::string& arg, repair::Evidence& evidence) {
-  const auto equals = arg.rfind('=');
-  const auto count = equals == std::string::npos
-                         ? std::nullopt
-                         : read_number<std::uint64_t>(std::string_view(arg).substr(equals + 1));
-  if (count && repair::add_key_count(evidence, arg.substr(0, equals), *count)) return;
-  throw InputError(
-      fmt::format("--keys: expected ADDRESS=N with the address of a listed node, found '{}'", arg));
+void write_scenario(const std::string& path, const repair::Topology& topology,
+                    const std::string& dialect) {
+  // One unowned slot stands for all. The scenario would otherwise omit them and look healthy.
+  std::vector<protocol::SlotRange> slots;
+  if (const auto unowned = repair::list_slots(topology.unowned); !unowned.empty())
+    slots.push_back({unowned.front(), unowned.front()});
+  const auto imported = repair::import_topology(topology, dialect, slots, /*letter_names=*/true);
+  write_file("--scenario", path, scenario::format_import(imported));
 }
 
 ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
@@ -39,25 +34,16 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
   if (options.scenario) require_writable("--scenario", *options.scenario);
   const Interrupt interrupt;
   const sim::Budget budget{.interrupt = &interrupt.flag()};
-  repair::Evidence evidence =
-      collect_evidence(options.source, repair::ProbeScope::topology_and_data, budget);
-  for (const std::string& arg : options.keys) apply_key_count(arg, evidence);
-  repair::Diagnosis diagnosis = repair::diagnose(evidence);
-  if (options.scenario) {
-    // One unowned slot stands for all. The scenario would otherwise omit them and look healthy.
-    std::vector<protocol::SlotRange> slots;
-    if (const auto unowned = repair::list_slots(diagnosis.topology.unowned); !unowned.empty())
-      slots.push_back({unowned.front(), unowned.front()});
-    write_file("--scenario", *options.scenario,
-               scenario::format_import(repair::import_topology(diagnosis.topology, evidence.dialect,
-                                                               slots, /*letter_names=*/true)));
-  }
-  const repair::RepairPlans plans =
-      repair::plan_repairs(evidence, diagnosis, {.unsafe_actions = true, .budget = budget},
-                           ProgressLine(true).make_context());
-  write_out(options.json ? format_json(report_to_json(
-                               summarize_diagnosis(evidence, diagnosis, plans, options.explain)))
-                         : format_diagnosis(evidence, diagnosis, plans, options.explain));
+  repair::Assessment assessment;
+  auto& [evidence, diagnosis, plans] = assessment;
+  evidence = collect_evidence(options.source, repair::ProbeScope::topology_and_data, budget);
+  diagnosis = repair::diagnose(evidence);
+  if (options.scenario) write_scenario(*options.scenario, diagnosis.topology, evidence.dialect);
+  plans = repair::plan_repairs(evidence, diagnosis, {.unsafe_actions = true, .budget = budget},
+                               ProgressLine(true).make_context());
+  write_out(options.json
+                ? format_json(report_to_json(summarize_diagnosis(assessment, options.explain)))
+                : format_diagnosis(assessment, options.explain) + format_next_step(assessment));
   return to_exit_status(diagnosis.status());
 } catch (const InputError& error) {
   throw InputError(printable(error.what()));
@@ -65,12 +51,7 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
 
 void declare(CLI::App& command, DiagnoseOptions& options) {
   add_source_options(command, options.source, "INPUT",
-                     "Output of CLUSTER NODES, SHARDS, SLOTS, INFO or --cluster check, or "
-                     "nodes.conf; - for standard input");
-  command
-      .add_option("--keys", options.keys, "Key count of each affected slot on a node (with files)")
-      ->type_name("ADDRESS=N")
-      ->excludes("--from");
+                     "Output of CLUSTER NODES, or nodes.conf; - for standard input");
   command.add_flag("--explain", options.explain,
                    "Show the checks of each step, and counterexamples");
   command.add_option("--scenario", options.scenario, "Write the cluster state as a scenario file")
@@ -83,9 +64,9 @@ void declare(CLI::App& command, DiagnoseOptions& options) {
 void add_diagnose(Program& program) {
   program.add({.name = "diagnose",
                .group = kLiveClusterGroup,
-               .description = "Find out why slots are not served, and print a plan (read-only)",
+               .description = "Find open, unowned and disputed slots, and print a plan (read-only)",
                .examples = "  slotlab diagnose --from 10.0.0.1:6379\n"
-                           "  slotlab diagnose nodes-*.txt --keys 10.0.0.1:6379=4"},
+                           "  slotlab diagnose nodes-*.txt --scenario incident.yaml"},
               declare, diagnose_cluster);
 }
 

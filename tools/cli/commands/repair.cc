@@ -22,11 +22,10 @@ namespace {
 
 struct RepairArguments {
   ClusterSource source;
-  bool yes = false, dry_run = false, allow_data_loss = false, explain = false, json = false;
-  bool include_warnings = false;
+  bool yes = false, explain = false, json = false;
   std::optional<std::string> journal;
   std::uint16_t batch = repair::MigrateOptions().batch;
-  double pause = 0, migrate_timeout = 5, max_wait = 30, stall_time = 10;  // seconds
+  double batch_interval = 0, migrate_timeout = 5, max_wait = 30;  // seconds
 };
 
 // Returns a line of standard input, or an empty string at its end or after Ctrl-C.
@@ -65,15 +64,7 @@ class RepairConsole final : public repair::RepairObserver {
   }
 
   void print_assessment(const repair::Assessment& assessment) {
-    // For a plan about slots or keys, the next step would be to run this command.
-    repair::Diagnosis diagnosis = assessment.diagnosis;
-    for (std::size_t i = 0; i < assessment.plans.repairs.size(); ++i) {
-      const repair::Repair& planned = assessment.plans.repairs[i];
-      if (planned.has_plan() && planned.kind != repair::RepairKind::node_commands)
-        diagnosis.findings[i].next_step.clear();
-    }
-    print(format_diagnosis(assessment.evidence, diagnosis, assessment.plans, arguments_.explain) +
-          "\n");
+    print(format_diagnosis(assessment, arguments_.explain) + "\n");
   }
 
   bool confirm(const repair::Assessment& assessment) override {
@@ -95,10 +86,8 @@ class RepairConsole final : public repair::RepairObserver {
                  {"keys", finding.keys}};
     add_repair_json({assessment.evidence, assessment.diagnosis.topology, finding, repair}, plan);
     journal_.record("plan", plan);
-    const std::string slots = finding.slots.empty()
-                                  ? ""
-                                  : fmt::format(" (slot{} {})", finding.slots.size() > 1 ? "s" : "",
-                                                repair::format_slot_list(finding.slots));
+    const std::string slots =
+        finding.slots.empty() ? "" : " (slot " + repair::format_slot_list(finding.slots) + ")";
     print(format_section("Executing:", repair.chosen.summary + slots + "."));
   }
 
@@ -118,26 +107,10 @@ repair::RepairOptions make_repair_options(const RepairArguments& arguments) {
   };
   return {.probe = make_probe_options(arguments.source),
           .plan = {.migrate = {arguments.batch, std::max(to_ms(arguments.migrate_timeout), 1u)},
-                   .allow_data_loss = arguments.allow_data_loss,
-                   .include_warnings = arguments.include_warnings,
                    .budget = {.interrupt = &Interrupt::flag()}},
           .dialect = arguments.source.dialect.value_or(""),
           .max_wait = sim::milliseconds(to_ms(arguments.max_wait)),
-          .stall_time = sim::milliseconds(to_ms(arguments.stall_time)),
-          .batch_pause = sim::milliseconds(to_ms(arguments.pause))};
-}
-
-ExitStatus show_plans(const RepairArguments& arguments, const repair::RepairOptions& options) {
-  const repair::Evidence evidence =
-      collect_evidence(arguments.source, options.probe.scope, options.plan.budget);
-  repair::Diagnosis diagnosis = repair::diagnose(evidence);
-  const repair::RepairPlans plans =
-      repair::plan_repairs(evidence, diagnosis, options.plan, ProgressLine(true).make_context());
-  write_out(arguments.json ? format_json(report_to_json(summarize_diagnosis(
-                                 evidence, diagnosis, plans, arguments.explain)))
-                           : format_diagnosis(evidence, diagnosis, plans, arguments.explain) +
-                                 "\nDry run: nothing was changed.\n");
-  return to_exit_status(diagnosis.status());
+          .batch_pause = sim::milliseconds(to_ms(arguments.batch_interval))};
 }
 
 ExitStatus run_repair(const RepairArguments& arguments) try {
@@ -145,18 +118,15 @@ ExitStatus run_repair(const RepairArguments& arguments) try {
   if (arguments.journal) require_writable("--journal", *arguments.journal);
   const Interrupt interrupt;
   const repair::RepairOptions options = make_repair_options(arguments);
-  if (arguments.dry_run) return show_plans(arguments, options);
   RepairJournal journal(
       arguments.journal.value_or("slotlab-repair-" + os::format_utc_now() + ".jsonl"));
   RepairConsole console(arguments, journal);
   const repair::RepairResult result = repair::repair_cluster(
       *make_transport(arguments.source), options, console, console.make_context());
   journal.finish(result);
-  const repair::Assessment& last = result.last;
-  const bool is_final = result.outcome <= repair::RepairOutcome::unrepaired;
   if (!journal.path().empty()) console.print("\n");
-  if (is_final && (result.status() != Status::passed || !last.diagnosis.findings.empty()))
-    console.print_assessment(last);
+  if (result.has_final_state() && result.status() != Status::passed)
+    console.print_assessment(result.last);
   console.print(format_repair_result(result, journal));
   if (arguments.json) {
     write_out(format_json(report_to_json(summarize_repair(result, journal, arguments.explain))));
@@ -170,11 +140,6 @@ void declare(CLI::App& command, RepairArguments& arguments) {
   add_connection_options(command, arguments.source);
   command.get_option("--from")->required()->description("Repair the cluster of this node");
   command.add_flag("--yes", arguments.yes, "Execute the plans without asking");
-  command.add_flag("--dry-run", arguments.dry_run, "Show the plans and change nothing");
-  command.add_flag("--allow-data-loss", arguments.allow_data_loss,
-                   "Permit plans that discard data, such as a takeover");
-  command.add_flag("--include-warnings", arguments.include_warnings,
-                   "Also execute the plans for warnings, such as stale entries");
   command
       .add_option("--journal", arguments.journal,
                   "Journal file (default: slotlab-repair-TIME.jsonl)")
@@ -187,14 +152,13 @@ void declare(CLI::App& command, RepairArguments& arguments) {
         ->type_name("TIME")
         ->transform(duration_validator());
   };
-  add_duration("--pause", arguments.pause, "Pause after each MIGRATE (default: none)");
+  add_duration("--batch-interval", arguments.batch_interval,
+               "Pause after each MIGRATE (default: none)");
   add_duration("--migrate-timeout", arguments.migrate_timeout,
                "Timeout argument of MIGRATE (default: 5s)");
   add_duration("--max-wait", arguments.max_wait,
                "Longest wait for nodes to converge (default: 30s)");
-  add_duration("--stall-time", arguments.stall_time,
-               "Cancel an atomic migration idle for this long (default: 10s)");
-  mark_as_expert(command, {"--batch", "--migrate-timeout", "--max-wait", "--stall-time"});
+  mark_as_expert(command, {"--batch", "--migrate-timeout", "--max-wait"});
   command.add_flag("--explain", arguments.explain,
                    "Show the checks of each step, and counterexamples");
   add_json(command, arguments.json);
@@ -206,7 +170,7 @@ void add_repair(Program& program) {
   program.add({.name = "repair",
                .group = kLiveClusterGroup,
                .description = "Execute a model-checked repair plan and verify the result",
-               .examples = "  slotlab repair --from 10.0.0.1:6379 --dry-run\n"
+               .examples = "  slotlab repair --from 10.0.0.1:6379\n"
                            "  slotlab repair --from 10.0.0.1:6379 --yes --journal repair.jsonl"},
               declare, run_repair);
 }

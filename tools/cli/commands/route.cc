@@ -37,7 +37,7 @@ repair::RoutingResult compute_routes(const RouteOptions& options) {
   if (!has_cluster(options)) {
     if (source.dialect) require_dialect(*source.dialect);
     return repair::route_keys(scenario::load_text("title: t\ncluster: {masters: 3}\n", ""),
-                              source.dialect.value_or("redis-8"), queries);
+                              source.dialect.value_or(repair::kDefaultDialect), queries);
   }
   validate_source(source);
   const std::string file = source.files.empty() ? "" : source.files.front();

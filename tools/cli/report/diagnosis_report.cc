@@ -1,5 +1,5 @@
-// The report: client impact, then each finding with its cause, data at risk and plan, then what
-// was not inspected.
+// The report: the effect on clients, the unhealthy nodes, each finding with its keys and its plan,
+// then what was not inspected.
 #include "tools/cli/report/diagnosis_report.h"
 
 #include <fmt/format.h>
@@ -8,7 +8,6 @@
 #include <algorithm>
 
 #include "sim/base/quantities.h"
-#include "sim/base/text.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/plan_report.h"
 #include "tools/cli/report/wrap.h"
@@ -16,10 +15,13 @@
 namespace slotlab::cli {
 namespace {
 
+using repair::Assessment;
 using repair::Diagnosis;
 using repair::Evidence;
 using repair::Finding;
+using repair::FindingKind;
 using repair::format_names;
+using repair::UnmetCondition;
 
 // Returns "1 slot (38) is" or "3 slots (1-3) are".
 std::string format_slot_subject(const repair::SlotSet& slots) {
@@ -29,169 +31,145 @@ std::string format_slot_subject(const repair::SlotSet& slots) {
 }
 
 // Returns clauses without a final period, the most severe first.
-std::vector<std::string> list_client_effects(const Evidence& evidence, const Diagnosis& diagnosis) {
+std::vector<std::string> list_client_effects(const Diagnosis& diagnosis) {
   const repair::Impact& impact = diagnosis.impact;
   std::vector<std::string> effects;
-  if (impact.split.any()) {
-    effects.push_back("split brain: " + format_slot_subject(impact.split) +
-                      " served by two masters that both accept writes, and healing the partition "
-                      "deletes one side's writes");
-  }
   if (!impact.refusing.empty()) {
-    const bool outside = std::ranges::all_of(impact.refusing, [&](const std::string& name) {
-      return diagnosis.topology.members.contains(name) && diagnosis.topology.at(name).outside;
-    });
-    effects.push_back((outside ? "clients get CLUSTERDOWN from "
-                               : "the cluster is down (cluster_state:fail) according to ") +
+    effects.push_back("the cluster is down (cluster_state:fail) according to " +
                       format_names(impact.refusing));
-  } else if (impact.no_quorum && evidence.infos.empty() && !evidence.live) {
-    effects.emplace_back("the cluster is down on the nodes that reach no majority of the masters");
   }
-  if (impact.unserved.any()) {
-    const bool state_unknown = effects.empty() && evidence.infos.empty() && !evidence.live;
-    effects.push_back(format_slot_subject(impact.unserved) + " not served");
-    if (state_unknown)
-      effects.back() += ", which can take the whole cluster down (cluster-require-full-coverage)";
-  } else if (impact.reported_unserved > 0) {
-    effects.push_back("no reachable owner is reported for " +
-                      format_count(impact.reported_unserved, "slot"));
-  }
-  if (const repair::SlotSet slots = impact.misrouted & ~impact.unserved & ~impact.split;
-      slots.any()) {
-    effects.push_back(format_slot_subject(slots) +
-                      " inconsistent, so requests can fail or miss keys");
-  }
-  if (const repair::SlotSet slots = impact.redirected & ~impact.unserved; slots.any()) {
-    effects.push_back(format_slot_subject(slots) +
-                      " open, so clients get ASK redirections and multi-key commands can fail");
-  }
-  if (std::ranges::count(diagnosis.findings, repair::FindingKind::hidden_keys, &Finding::kind) >
-      0) {
+  const auto add = [&](const repair::SlotSet& slots, const char* effect) {
+    if (slots.any()) effects.push_back(format_slot_subject(slots) + effect);
+  };
+  add(diagnosis.topology.unowned, " without an owner");
+  add(impact.owner_down, " owned by a master that is flagged as failing");
+  add(impact.misrouted & ~impact.owner_down, " inconsistent, so requests can fail or miss keys");
+  add(impact.redirected & ~impact.owner_down,
+      " open, so clients get ASK redirections and multi-key commands can fail");
+  if (diagnosis.has_finding(FindingKind::hidden_keys))
     effects.emplace_back("clients cannot read some keys");
-  }
-  if (!impact.stale_replicas.empty()) {
-    effects.push_back("clients that read from " + format_names(impact.stale_replicas) +
-                      " get missing or outdated keys, and a failover can lose data");
-  }
+  if (diagnosis.has_finding(FindingKind::atomic_migration))
+    effects.emplace_back("an atomic slot migration has not finished");
   return effects;
 }
 
 std::string describe_impact(const Evidence& evidence, const Diagnosis& diagnosis) {
-  if (!diagnosis.other_server.empty())
-    return "this is probably not a Redis or Valkey cluster: " + diagnosis.other_server + ".";
-  const std::vector<std::string> effects = list_client_effects(evidence, diagnosis);
-  if (!effects.empty()) return fmt::format("{}.", fmt::join(effects, "; "));
   if (diagnosis.status() == Status::passed) {
     return evidence.live
-               ? "all slots are served, none is open, and no reachable master has orphaned keys."
+               ? "all slots are served, none is open, and no master has orphaned keys."
                : "in these views all slots are served and none is open. Keys were not checked.";
   }
-  if (!diagnosis.has_problems())
-    return "no slot is known to be affected, but the evidence is incomplete.";
-  if (diagnosis.status() == Status::inconclusive) return "the cluster has not converged yet.";
-  const auto first = diagnosis.findings.front().kind;
-  if (first == repair::FindingKind::unjoined_node)
-    return "a node is outside the cluster and serves no clients.";
-  if (first == repair::FindingKind::separate_clusters)
-    return "clients see different data on different nodes.";
-  return diagnosis.list_unknown().empty() ? "all slots are served, but the cluster needs attention."
-                                          : "the effect on clients is unknown.";
+  const std::vector<UnmetCondition>& unhealthy = diagnosis.unhealthy;
+  if (!unhealthy.empty() && unhealthy.front().condition == repair::Condition::no_split_brain) {
+    return "split brain: " + unhealthy.front().fact +
+           ". When they connect, one of them deletes its keys of these slots.";
+  }
+  const std::vector<std::string> effects = list_client_effects(diagnosis);
+  if (!effects.empty()) return fmt::format("{}.", fmt::join(effects, "; "));
+  if (!unhealthy.empty()) return unhealthy.front().fact + ".";
+  return "the evidence is incomplete: " + diagnosis.unknown.front() + ".";
 }
 
-std::string format_impact(const Evidence& evidence, const Diagnosis& diagnosis) {
-  const Status status = diagnosis.status();
-  const std::string result = status == Status::passed   ? green("OK")
-                             : status == Status::failed ? red("PROBLEM")
-                                                        : yellow("INCONCLUSIVE");
-  return wrap_text("", result + ": " + describe_impact(evidence, diagnosis));
+std::string format_diagnosis_status(Status status) {
+  if (status == Status::passed) return green("OK");
+  return status == Status::failed ? red("PROBLEM") : yellow("INCONCLUSIVE");
 }
 
-repair::Names list_uncounted_nodes(const Finding& finding) {
-  return finding.status ? finding.status->possible_holders : repair::Names();
+repair::Names list_uncounted_nodes(const repair::Topology& topology, const Finding& finding) {
+  repair::Names nodes = finding.nodes;
+  std::erase_if(nodes, [&](const std::string& name) {
+    return topology.at(name).facts.keys.complete || topology.at(name).line.replica;
+  });
+  return nodes;
 }
 
-std::string format_key_counts(const Evidence& evidence, const Finding& finding) {
+std::string format_key_counts(const repair::Topology& topology, const Finding& finding) {
   std::vector<std::string> parts;
-  for (const auto& [node, count] : finding.keys) {
+  for (const auto& [node, count] : finding.keys)
     parts.push_back(fmt::format("{} on {}", format_number(count), node));
+  if (const repair::Names nodes = list_uncounted_nodes(topology, finding); !nodes.empty())
+    parts.push_back("unknown on " + format_names(nodes));
+  return parts.empty() ? "none found" : fmt::format("{}", fmt::join(parts, ", "));
+}
+
+std::string describe_data_at_risk(const Finding& finding) {
+  constexpr const char* kOrphans =
+      "clients cannot read the orphaned keys, and a restart can delete them";
+  const repair::SlotStatus& status = finding.status;
+  if (finding.kind == FindingKind::hidden_keys) return kOrphans;
+  if (finding.kind == FindingKind::atomic_migration) return "";
+  if (status.claimants.size() > 1)
+    return "the keys on the claimant with the lower epoch, which deletes them when it loses";
+  if (status.is_open()) {
+    return "keys that are not on the final owner, if the slot is closed before they are migrated. "
+           "Do not run redis-cli --cluster fix: it can delete keys";
   }
-  if (const repair::Names nodes = list_uncounted_nodes(finding); !nodes.empty()) {
-    parts.push_back(
-        fmt::format("unknown on {} (CLUSTER COUNTKEYSINSLOT)", fmt::join(nodes, " and ")));
-  }
-  if (parts.empty()) return evidence.live ? "none found" : "none in the input";
-  return fmt::format("{}", fmt::join(parts, ", "));
+  if (status.claimants.empty())
+    return "the slot's keys, if it is assigned to a node that does not have them";
+  return std::ranges::includes(status.claimants, status.holders) ? "" : kOrphans;
 }
 
 std::string format_finding(const PlanReport& report) {
   const Finding& finding = report.finding;
   std::string cause = finding.problem + ".";
-  if (finding.status || finding.migration) {
+  if (!finding.slots.empty()) {
     cause = fmt::format("Slot{} {}: {}", finding.slots.size() > 1 ? "s" : "",
                         repair::format_slot_list(finding.slots), cause);
   }
-  std::string text = format_section(finding.warning ? "Warning:" : "Cause:", cause);
-  if (finding.status) text += format_section("Keys:", format_key_counts(report.evidence, finding));
-  text += format_section("At risk:", finding.data_at_risk);
-  // A plan that discards data is the last resort.
-  const std::string plan = format_repair(report);
-  const std::string next_step = format_section("Next step:", finding.next_step);
-  return text + (finding.discards_data ? next_step + plan : plan + next_step) +
+  std::string text = format_section("Cause:", cause);
+  if (finding.kind == FindingKind::slot_state && report.evidence.live)
+    text += format_section("Keys:", format_key_counts(report.topology, finding));
+  return text + format_section("At risk:", describe_data_at_risk(finding)) + format_repair(report) +
          format_unsafe_actions(report);
 }
 
-// Returns how to obtain the missing facts; empty if none are missing.
-std::string suggest_more_evidence(const Evidence& evidence, const Diagnosis& diagnosis) {
-  if (diagnosis.list_unknown().empty()) return "";
-  if (!diagnosis.other_server.empty()) return "Use the tools of that server.";
-  const auto is_denied = [](const std::string& text) { return text.find("NOPERM") != text.npos; };
-  if (evidence.live && std::ranges::any_of(diagnosis.unknown, is_denied)) {
-    return "Permit the refused commands (ACL rules in docs/reference/diagnose.md), then run "
-           "slotlab "
-           "diagnose again.";
+// Describes the first instance of each unmet condition.
+std::vector<std::string> list_refusals(const Assessment& assessment) {
+  std::vector<std::string> refusals;
+  if (assessment.diagnosis.findings.empty()) return refusals;
+  const std::vector<UnmetCondition>& unmet = assessment.plans.unmet;
+  for (std::size_t i = 0; i < unmet.size(); ++i) {
+    if (i == 0 || unmet[i].condition != unmet[i - 1].condition)
+      refusals.push_back(describe_unmet_condition(unmet[i]));
   }
-  if (evidence.live) {
-    return diagnosis.missing.empty()
-               ? "Resolve what is unknown, then run slotlab diagnose again."
-               : "The cluster does not flag these masters, so check the access from this host. Use "
-                 "--map for port-forwards. Then run slotlab diagnose again.";
+  return refusals;
+}
+
+std::string suggest_next_step(const Assessment& assessment) {
+  const auto& [evidence, diagnosis, plans] = assessment;
+  if (diagnosis.status() == Status::passed) return "";
+  if (!evidence.live) return "Run slotlab diagnose --from HOST:PORT, which queries every node.";
+  if (plans.next) {
+    return "Run slotlab repair with the same options. It shows its plan and asks before it changes "
+           "anything.";
   }
-  std::string text =
-      "Run slotlab diagnose --from HOST:PORT, or add the current CLUSTER NODES and CLUSTER INFO "
-      "output of ";
-  text += diagnosis.missing.empty() ? "every node" : format_names(diagnosis.missing);
-  if (!diagnosis.migrations_unknown_at.empty()) {
-    text += ", and each master's " + join_with_spaces(repair::make_job_query(evidence.dialect));
+  const auto condition = &UnmetCondition::condition;
+  if (std::ranges::count(diagnosis.unhealthy, repair::Condition::replies, condition) > 0) {
+    return "Check the access from this host: use --map for port-forwards, and see "
+           "docs/reference/diagnose.md for the ACL rules.";
   }
-  return text + ".";
+  const bool waits = plans.unmet.empty()
+                         ? std::ranges::any_of(plans.repairs, &repair::Repair::waits)
+                         : std::ranges::all_of(plans.unmet, &UnmetCondition::temporary);
+  return waits ? "Wait for one node timeout, then run slotlab diagnose again." : "";
 }
 
 // Lists the checks that this kind of input cannot support. Failed queries are reported separately.
 std::vector<std::string> list_unchecked(const Evidence& evidence, const Diagnosis& diagnosis) {
-  std::vector<std::string> items = {"keys deleted earlier",
-                                    evidence.live ? "values on replicas" : "data on replicas"};
+  std::vector<std::string> items = {"keys deleted earlier", "values on replicas"};
+  if (!evidence.live) items = {"keys", "replication", "reachability", "atomic slot migrations"};
   for (const auto& [name, member] : diagnosis.topology.members) {
     if (member.is_owner() && member.facts.good_replicas > 0u && !member.facts.required_replicas)
       items.push_back("min-replicas-to-write on " + name);
-    if (!member.is_down()) continue;
-    if (member.is_retired() && !member.line.replica)
-      items.push_back("keys on failed master " + name);
-    if (!member.is_owner() && !member.facts.failure.empty())
-      items.push_back(fmt::format("{} ({})", name, member.facts.failure));
   }
-  if (evidence.live) return items;
-  items.emplace_back("orphaned keys and reachability (use --from)");
-  if (repair::make_job_query(evidence.dialect).empty() && evidence.dialect_guessed) {
-    items.emplace_back("atomic slot migrations (use --dialect redis-8 or valkey-9)");
-  }
+  for (const std::string& address : diagnosis.topology.handshakes)
+    items.push_back("the node at " + address + ", whose handshake has not finished");
   return items;
 }
 
 std::string describe_evidence(const Evidence& evidence, const Diagnosis& diagnosis) {
-  std::string text = evidence.views.empty()
-                         ? "no node table"
-                         : fmt::format("{} of {}", format_count(evidence.views.size(), "view"),
-                                       format_count(diagnosis.topology.members.size(), "node"));
+  std::string text = fmt::format("{} of {}", format_count(evidence.views.size(), "view"),
+                                 format_count(diagnosis.topology.members.size(), "node"));
   if (!evidence.versions.empty()) text += fmt::format(" ({})", format_names(evidence.versions));
   std::size_t counted = 0;
   for (const auto& [id, facts] : evidence.nodes) counted += facts.keys.complete ? 1 : 0;
@@ -199,29 +177,56 @@ std::string describe_evidence(const Evidence& evidence, const Diagnosis& diagnos
   return text + ".";
 }
 
-Json finding_to_json(const Finding& finding) {
-  return {{"kind", repair::finding_kind_name(finding.kind)},
-          {"slots", finding.slots},
-          {"nodes", finding.nodes},
-          {"problem", finding.problem},
-          {"keys", finding.keys},
-          {"keys_unknown_at", list_uncounted_nodes(finding)},
-          {"data_at_risk", finding.data_at_risk},
-          {"self_healing", finding.self_healing},
-          {"heals", finding.self_healing},  // the former name, which scripts still read
-          {"start_first", finding.start_first},
-          {"next_step", finding.next_step}};
+ReportedFinding summarize_slot_finding(const PlanReport& report) {
+  constexpr const char* kKindNames[] = {"slot-state", "hidden-keys", "atomic-migration"};
+  const Finding& finding = report.finding;
+  const char* kind = kKindNames[static_cast<std::size_t>(finding.kind)];
+  Json details = {{"kind", kind},
+                  {"slots", finding.slots},
+                  {"nodes", finding.nodes},
+                  {"problem", finding.problem},
+                  {"keys", finding.keys},
+                  {"keys_unknown_at", list_uncounted_nodes(report.topology, finding)},
+                  {"data_at_risk", describe_data_at_risk(finding)},
+                  {"self_healing", finding.self_healing}};
+  add_repair_json(report, details);
+  return {.property = kind, .outcome = finding.problem, .details = std::move(details)};
+}
+
+Json conditions_to_json(const std::vector<UnmetCondition>& conditions) {
+  Json json = Json::array();
+  for (const UnmetCondition& unmet : conditions) {
+    json.push_back({{"condition", repair::get_spec(unmet.condition).name},
+                    {"node", text_or_null(unmet.node)},
+                    {"fact", unmet.fact},
+                    {"temporary", unmet.temporary}});
+  }
+  return json;
 }
 
 }  // namespace
 
-std::string format_diagnosis(const Evidence& evidence, const Diagnosis& diagnosis,
-                             const repair::RepairPlans& plans, bool explain) {
-  std::string text = format_impact(evidence, diagnosis);
-  const auto plans_slot = [](const repair::Repair& each) {
-    return each.has_plan() && each.is_per_slot();
-  };
-  if (std::ranges::any_of(plans.repairs, plans_slot)) {
+std::string describe_unmet_condition(const UnmetCondition& unmet) {
+  return fmt::format("a repair requires that {}, but {}",
+                     repair::get_spec(unmet.condition).requirement, unmet.fact);
+}
+
+std::string format_unhealthy_nodes(const Diagnosis& diagnosis) {
+  constexpr std::size_t kMaxListed = 12;
+  std::vector<std::string> facts;
+  for (const UnmetCondition& unmet : diagnosis.unhealthy) facts.push_back(unmet.fact);
+  if (facts.size() > kMaxListed) {
+    facts.resize(kMaxListed - 1);
+    facts.push_back(fmt::format("--json lists {} more", diagnosis.unhealthy.size() - facts.size()));
+  }
+  return format_section_items("Nodes:", facts);
+}
+
+std::string format_diagnosis(const Assessment& assessment, bool explain) {
+  const auto& [evidence, diagnosis, plans] = assessment;
+  std::string text = wrap_text("", format_diagnosis_status(diagnosis.status()) + ": " +
+                                       describe_impact(evidence, diagnosis));
+  if (plans.next) {
     text +=
         "Check that no reshard, rebalance or fix is running: an active migration looks the same.\n";
   }
@@ -229,48 +234,41 @@ std::string format_diagnosis(const Evidence& evidence, const Diagnosis& diagnosi
     text += "\n" + format_finding({evidence, diagnosis.topology, diagnosis.findings[i],
                                    plans.repairs[i], explain});
   }
-  text += "\n" + format_section_items("Unknown:", diagnosis.list_unknown());
-  text += format_section("To see more:", suggest_more_evidence(evidence, diagnosis));
+  text += "\n" + format_unhealthy_nodes(diagnosis);
+  text += format_section_items("No plan:", list_refusals(assessment));
+  text += format_section_items("Unknown:", diagnosis.unknown);
   text += format_section("Evidence:", describe_evidence(evidence, diagnosis));
+  text += format_section("Not checked:",
+                         fmt::format("{}.", fmt::join(list_unchecked(evidence, diagnosis), ", ")));
   std::vector<std::string> assumptions;
   for (const scenario::Assumption& each : plans.assumptions) assumptions.push_back(each.text);
-  return text +
-         format_section("Not checked:",
-                        fmt::format("{}.", fmt::join(list_unchecked(evidence, diagnosis), ", "))) +
-         format_section_items("Assumptions:", assumptions);
+  return text + format_section_items("Assumptions:", assumptions);
 }
 
-Report summarize_diagnosis(const Evidence& evidence, const Diagnosis& diagnosis,
-                           const repair::RepairPlans& plans, bool explain) {
-  Report report{.format = "slotlab-diagnosis/5",
+std::string format_next_step(const Assessment& assessment) {
+  return format_section("Next step:", suggest_next_step(assessment));
+}
+
+Report summarize_diagnosis(const Assessment& assessment, bool explain) {
+  const auto& [evidence, diagnosis, plans] = assessment;
+  Report report{.format = "slotlab-diagnosis/6",
                 .status = diagnosis.status(),
                 .unchecked = diagnosis.list_unknown(),
                 .assumptions = plans.assumptions};
   for (const std::string& item : list_unchecked(evidence, diagnosis))
     report.unchecked.push_back(item);
-  Json warnings = Json::array();
   for (std::size_t i = 0; i < diagnosis.findings.size(); ++i) {
-    const Finding& finding = diagnosis.findings[i];
-    ReportedFinding reported{.property = std::string(repair::finding_kind_name(finding.kind)),
-                             .outcome = finding.problem,
-                             .details = finding_to_json(finding)};
-    add_repair_json({evidence, diagnosis.topology, finding, plans.repairs[i], explain},
-                    reported.details);
-    if (finding.warning) {
-      warnings.push_back(reported_finding_to_json(reported));
-    } else {
-      report.findings.push_back(std::move(reported));
-    }
+    report.findings.push_back(summarize_slot_finding(
+        {evidence, diagnosis.topology, diagnosis.findings[i], plans.repairs[i], explain}));
   }
+  const repair::SlotSet unserved = diagnosis.topology.unowned | diagnosis.impact.owner_down;
   report.details = {{"impact", describe_impact(evidence, diagnosis)},
-                    {"unserved_slots", std::max<std::uint64_t>(diagnosis.impact.unserved.count(),
-                                                               diagnosis.impact.reported_unserved)},
+                    {"unserved_slots", unserved.count()},
                     {"refusing_clients", diagnosis.impact.refusing},
-                    {"warnings", warnings},
-                    {"missing_nodes", diagnosis.missing},
-                    {"migrations_unknown_at", diagnosis.migrations_unknown_at},
+                    {"unhealthy", conditions_to_json(diagnosis.unhealthy)},
+                    {"unmet", conditions_to_json(plans.unmet)},
                     {"unknown", diagnosis.list_unknown()},
-                    {"next_step", suggest_more_evidence(evidence, diagnosis)},
+                    {"next_step", suggest_next_step(assessment)},
                     {"versions", evidence.versions}};
   return report;
 }

@@ -31,8 +31,7 @@ struct ActionText {
 };
 
 bool repeats_for_slots(const PlanReport& report) {
-  return report.repair.kind == repair::RepairKind::locate_keys ||
-         (report.repair.is_per_slot() && report.finding.slots.size() > 1);
+  return !report.repair.is_per_slot() || report.finding.slots.size() > 1;
 }
 
 std::string describe_check(const oper::Step& step) {
@@ -92,9 +91,8 @@ std::vector<ActionText> list_actions(const PlanReport& report, const oper::Plan&
 
 std::string describe_search(const VerificationResult& result) {
   const auto& delays = result.scenario.max_delays;
-  const std::string scope = !delays
-                                ? "all interleavings"
-                                : (*delays == 0 ? "" : "up to ") + format_count(*delays, "delay");
+  std::string scope = "all interleavings";
+  if (delays) scope = (*delays == 0 ? "" : "up to ") + format_count(*delays, "delay");
   const bool only_transient = !result.violations.empty() &&
                               std::ranges::all_of(result.violations, [](const PlanViolation& each) {
                                 return each.severity == sim::Severity::transient;
@@ -106,7 +104,6 @@ std::string describe_search(const VerificationResult& result) {
 }
 
 std::string describe_verification(const repair::Repair& repair) {
-  if (!repair.verification) return "no; these commands were not model-checked.";
   const VerificationResult& first = repair.verification->fault_free;
   const auto& nodes = first.scenario.nodes;
   const auto replicas = static_cast<std::size_t>(
@@ -125,10 +122,6 @@ std::string describe_verification(const repair::Repair& repair) {
   return text;
 }
 
-std::string describe_discards(const repair::Repair& repair) {
-  return repair.loss.empty() ? repair.discards : repair.discards + ". " + repair.loss;
-}
-
 // Returns the searches in the order in which they ran.
 std::vector<const VerificationResult*> list_searches(const repair::Repair& repair) {
   if (!repair.verification) return {};
@@ -136,12 +129,38 @@ std::vector<const VerificationResult*> list_searches(const repair::Repair& repai
   return {&repair.verification->fault_free, &*repair.verification->with_crash};
 }
 
-std::vector<std::string> list_risks(const repair::Repair& repair) {
-  std::vector<std::string> risks = repair.risks;
+// Returns an empty string if a crash causes no lasting damage.
+std::string describe_crash_risk(const VerificationResult& with_crash) {
+  if (with_crash.verdict == sim::Verdict::inconclusive)
+    return "the effect of a crash during the repair is unknown: that search was inconclusive";
+  const char* documented = with_crash.scenario.servers.persist_keys
+                               ? " (asynchronous replication)"
+                               : " (no append-only file, or asynchronous replication)";
+  std::vector<std::string> effects;
+  for (const PlanViolation& violation : with_crash.violations) {
+    if (violation.severity == sim::Severity::transient) continue;
+    effects.push_back(repair::describe_violation(violation) +
+                      (violation.severity == sim::Severity::documented ? documented : ""));
+  }
+  if (effects.empty()) return "";
+  return fmt::format("a crash before the cluster has converged {}. No candidate plan does better",
+                     fmt::join(effects, ", "));
+}
+
+std::vector<std::string> list_risks(const PlanReport& report) {
+  const repair::Repair& repair = report.repair;
+  if (!repair.has_plan()) return {};
+  std::vector<std::string> risks;
+  if (std::string risk = describe_crash_risk(*repair.verification->with_crash); !risk.empty())
+    risks.push_back(std::move(risk));
+  const repair::SlotStatus& status = report.finding.status;
+  if (repair.kind == repair::RepairKind::close_slot && !status.is_reachable() &&
+      !std::ranges::includes(status.claimants, status.holders))
+    risks.emplace_back("keys that clients have deleted reappear if an orphaned copy exists");
   const auto is_bounded = [](const auto* search) {
     return search->scenario.max_delays.has_value();
   };
-  if (repair.has_plan() && std::ranges::any_of(list_searches(repair), is_bounded)) {
+  if (std::ranges::any_of(list_searches(repair), is_bounded)) {
     risks.emplace_back("schedules with more delays or faults were not searched");
   }
   return risks;
@@ -205,7 +224,7 @@ Json unsafe_action_to_json(const PlanReport& report, const repair::UnsafeAction&
   const PlanViolation& violation = action.violation;
   Json json = {
       {"command", action.name},
-      {"effect", action.effect},
+      {"effect", repair::describe_violation(violation)},
       {"certain", violation.certain},
       {"trace", violation.counterexample ? timeline_to_json(*violation.counterexample) : Json()},
       {"replay",
@@ -234,31 +253,20 @@ std::string format_repair(const PlanReport& report) {
     return format_section("Plan:", "none: " + repair.no_plan_reason + ".") +
            format_counterexamples(report);
   }
-  if (report.finding.warning) {
-    const std::string flags =
-        repair.discards.empty() ? "--include-warnings" : "--include-warnings and --allow-data-loss";
-    return format_section(
-               "Plan:",
-               "optional and not model-checked; slotlab repair executes it with " + flags + ".") +
-           format_actions(report);
-  }
   std::string text =
       format_section("Plan:", repair.chosen.summary +
                                   (repeats_for_slots(report) ? ", one <slot> at a time." : ".") +
                                   (repair.chosen.partial ? " A further plan follows." : ""));
   text += format_actions(report);
-  if (!repair.discards.empty()) {
-    text += format_section("Discards:",
-                           describe_discards(repair) + ". The plan requires --allow-data-loss.");
-  }
   return text + format_section("Verified:", describe_verification(repair)) +
-         format_section_items("Risk:", list_risks(repair)) + format_counterexamples(report);
+         format_section_items("Risk:", list_risks(report)) + format_counterexamples(report);
 }
 
 std::string format_unsafe_actions(const PlanReport& report) {
   std::string text;
   for (const repair::UnsafeAction& action : report.repair.unsafe_actions) {
-    text += format_section("Unsafe:", action.name + ": " + action.effect);
+    text += format_section("Unsafe:",
+                           action.name + ": " + repair::describe_violation(action.violation));
     if (report.explain && action.violation.counterexample)
       text += format_timeline(*action.violation.counterexample);
   }
@@ -269,8 +277,7 @@ void add_repair_json(const PlanReport& report, Json& json) {
   const repair::Repair& repair = report.repair;
   json["plan"] = repair.chosen.summary;
   json["no_plan"] = repair.no_plan_reason;
-  json["discards"] = describe_discards(repair);
-  json["risks"] = list_risks(repair);
+  json["risks"] = list_risks(report);
   add_steps(report, repair.chosen.plan, json);
   json["verification"] = Json::array();
   for (const VerificationResult* search : list_searches(repair)) {

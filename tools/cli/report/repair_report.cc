@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <array>
 
 #include "sim/base/input_error.h"
@@ -19,25 +18,32 @@ namespace {
 using repair::RepairOutcome;
 using repair::RepairResult;
 
-constexpr const char* kRepairFormat = "slotlab-repair/1";
+constexpr const char* kRepairFormat = "slotlab-repair/2";
 constexpr const char* kDuplicatesSuffix = ".duplicates";
 
 // Indexed by RepairOutcome.
-constexpr std::array<const char*, 8> kOutcomeNames = {"verified",    "unverified", "unrepaired",
-                                                      "declined",    "drift",      "failed",
-                                                      "interrupted", "keys-lost"};
+constexpr std::array<const char*, 9> kOutcomeNames = {"verified", "unverified",  "unrepaired",
+                                                      "refused",  "declined",    "drift",
+                                                      "failed",   "interrupted", "keys-lost"};
 
 [[noreturn]] void fail_journal(const InputError& error) {
   throw InputError(fmt::format(
       "{}; the repair has stopped, and can be resumed with another --journal", error.what()));
 }
 
-bool needs_consent(const RepairResult& result) {
-  const repair::Assessment& last = result.last;
-  for (std::size_t i = 0; i < last.plans.repairs.size() && !last.plans.next; ++i) {
-    if (!last.plans.repairs[i].discards.empty() && !last.diagnosis.findings[i].warning) return true;
-  }
-  return false;
+std::string describe_success(const RepairResult& result) {
+  if (result.commands == 0) return green("OK") + ": there is nothing to repair";
+  std::string text = green("REPAIRED") +
+                     ": all running nodes agree on one owner per slot, no slot is open, and no "
+                     "keys are orphaned";
+  if (result.slots.any()) text += ". The keys are on their masters and running replicas";
+  if (!result.last.diagnosis.unhealthy.empty()) text += ". The cluster still has a failed node";
+  return text;
+}
+
+std::string describe_refusal(const repair::Assessment& last) {
+  if (last.diagnosis.findings.empty()) return "the problem is with nodes, not with slots";
+  return describe_unmet_condition(last.plans.unmet.front());
 }
 
 // Returns the headline, without a final period, and the next step.
@@ -47,22 +53,17 @@ std::pair<std::string, std::string> summarize(const RepairResult& result) {
   };
   switch (result.outcome) {
     case RepairOutcome::verified:
-      if (result.commands == 0) return {green("OK") + ": there is nothing to repair", ""};
-      return {
-          green("REPAIRED") +
-              ": all nodes agree on one owner per slot, no slot is open, and no keys are orphaned" +
-              (result.slots.any() ? ". The keys are on their masters and running replicas" : ""),
-          ""};
+      return {describe_success(result), ""};
     case RepairOutcome::unverified:
       return {yellow("INCONCLUSIVE") + reason_or("the final state could not be verified"),
               "Resolve what is listed above, then run slotlab diagnose."};
     case RepairOutcome::unrepaired:
-      if (needs_consent(result)) {
-        return {red("NOT REPAIRED") + ": a plan can discard data",
-                "If the loss described above is acceptable, add --allow-data-loss."};
-      }
       return {red("NOT REPAIRED") + reason_or("the remaining findings have no plan"),
-              "Follow the next steps above, then run slotlab repair again."};
+              "Back up the nodes before a manual repair. slotlab diagnose --scenario lets you "
+              "check a plan of your own."};
+    case RepairOutcome::refused:
+      return {red("NOT REPAIRED") + ": " + describe_refusal(result.last),
+              "Resolve what is listed above, then run slotlab repair again."};
     case RepairOutcome::declined:
       return {red("NOT REPAIRED") + ": the plan was not confirmed",
               "Type yes at the prompt, or add --yes."};
@@ -84,14 +85,13 @@ std::pair<std::string, std::string> summarize(const RepairResult& result) {
 
 std::string describe_key_counts(const RepairResult& result) {
   if (result.slots.none() || !result.keys_after) return "";
-  const bool adds_up = result.keys_before == *result.keys_after + result.duplicates;
-  const bool explained = !adds_up && result.outcome == RepairOutcome::verified;
-  return fmt::format("{} before and {} after, in {}.{}", format_number(result.keys_before),
-                     format_number(*result.keys_after), format_count(result.slots.count(), "slot"),
-                     !explained ? ""
-                     : *result.keys_after + result.duplicates > result.keys_before
-                         ? " Keys were added meanwhile."
-                         : " Clients wrote or keys expired meanwhile, and no node was flushed.");
+  const std::string counts =
+      fmt::format("{} before and {} after, in {}.", format_number(result.keys_before),
+                  format_number(*result.keys_after), format_count(result.slots.count(), "slot"));
+  const std::uint64_t accounted = *result.keys_after + result.duplicates;
+  if (result.outcome != RepairOutcome::verified || accounted == result.keys_before) return counts;
+  if (accounted > result.keys_before) return counts + " Keys were added meanwhile.";
+  return counts + " Clients wrote or keys expired meanwhile, and no node was flushed.";
 }
 
 Json repair_result_to_json(const RepairResult& result, const RepairJournal& journal) {
@@ -156,6 +156,8 @@ std::string format_repair_result(const RepairResult& result, const RepairJournal
   const bool unchanged = result.commands == 0 && result.outcome != RepairOutcome::verified;
   std::string text = wrap_text("", headline + (unchanged ? ". Nothing was changed." : ".")) +
                      format_section("Keys:", describe_key_counts(result));
+  if (result.outcome == RepairOutcome::verified)
+    text += format_unhealthy_nodes(result.last.diagnosis);
   if (result.duplicates > 0) {
     text += format_section(
         "Duplicates:",
@@ -169,9 +171,8 @@ std::string format_repair_result(const RepairResult& result, const RepairJournal
 Report summarize_repair(const RepairResult& result, const RepairJournal& journal, bool explain) {
   Report report;
   Json diagnosis;
-  if (result.outcome <= RepairOutcome::unrepaired) {
-    const repair::Assessment& last = result.last;
-    report = summarize_diagnosis(last.evidence, last.diagnosis, last.plans, explain);
+  if (result.has_final_state()) {
+    report = summarize_diagnosis(result.last, explain);
     diagnosis = report_to_json(report);
   } else {
     report.unchecked.emplace_back("the final state, because the repair stopped early");

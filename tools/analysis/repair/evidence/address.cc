@@ -4,15 +4,6 @@
 
 namespace slotlab::repair {
 
-bool Address::is_numeric() const {
-  return is_known() &&
-         (host.find(':') != host.npos || host.find_first_not_of("0123456789.") == host.npos);
-}
-
-bool Address::is_loopback() const {
-  return host.starts_with("127.") || host == "::1" || host == "localhost";
-}
-
 std::optional<Address> parse_address(std::string_view text) {
   const auto colon = text.rfind(':');
   if (colon == text.npos) return std::nullopt;

@@ -19,8 +19,6 @@ struct Address {
   std::string hostname = {};  // cluster-announce-hostname, if set; used for TLS
 
   bool is_known() const { return !host.empty() && port != 0; }
-  bool is_numeric() const;  // the host is an IP address, as CLUSTER MEET requires
-  bool is_loopback() const;
   // HOST:PORT as in CLUSTER NODES, which does not put IPv6 addresses in brackets.
   std::string text() const { return host + ":" + std::to_string(port); }
 };

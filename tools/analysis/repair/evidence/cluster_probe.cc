@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
@@ -56,13 +57,6 @@ bool is_table_of(const protocol::Reply& reply, const std::string& id) {
   });
 }
 
-// Whether the view is that of a replica that flags its own master.
-bool has_failing_master(const View& view) {
-  const auto master =
-      std::ranges::find(view.table.nodes, view.self()->master_id, &protocol::NodeLine::id);
-  return master != view.table.nodes.end() && (master->fail || master->pfail);
-}
-
 const char* suggest_for_seed(const std::string& failure) {
   const auto has = [&](const char* code) { return failure.find(code) != failure.npos; };
   if (has("NOAUTH")) return "set REDISCLI_AUTH, or use --askpass";
@@ -84,14 +78,12 @@ class ClusterProbe {
       query_round(round);
       for (NodeProbe& probe : round) merge(probe);
     }
-    if (options_.scope != ProbeScope::topology) check_announced_addresses();
-    if (options_.scope != ProbeScope::topology) compare_replicas();
-    read_key_names();
-    out_.dialect_guessed = out_.versions.empty();
-    if (out_.dialect.empty()) {
-      out_.dialect =
-          out_.dialect_guessed ? kDefaultDialect : find_nearest_dialect(*out_.versions.begin());
+    if (options_.scope == ProbeScope::topology_and_data) {
+      check_announced_addresses();
+      compare_replicas();
+      read_key_names();
     }
+    if (!out_.versions.empty()) out_.dialect = find_nearest_dialect(*out_.versions.begin());
     if (budget_.exhausted()) out_.unknown.emplace_back("the diagnosis was interrupted");
     return std::move(out_);
   }
@@ -122,16 +114,13 @@ class ClusterProbe {
     }
     const bool any_connected =
         std::ranges::any_of(pending_, [](const auto& each) { return each.second.connected; });
-    const bool skip_flagged = !options_.query_failed && !transport_.migrate_auth().empty();
+    const bool skip_flagged = !transport_.migrate_auth().empty();
     std::vector<NodeProbe> round;
     for (const auto& [id, line] : pending_) {
       if (any_connected && !line.connected) continue;
       round.push_back({get_address(line), id});
-      if (skip_flagged && flagged_.contains(id)) {
-        round.back().facts.was_skipped = true;
-        round.back().facts.failure =
-            "not queried: the password is sent to a failing node only with --query-failed";
-      }
+      if (skip_flagged && flagged_.contains(id))
+        round.back().facts.failure = "a flagged node gets the password only if --from names it";
     }
     return round;
   }
@@ -169,19 +158,13 @@ class ClusterProbe {
     attempt([&] { query_cluster_state(*session, own, facts); });
     attempt([&] { query_status(*session, own, facts); });
     if (options_.scope == ProbeScope::topology) return;
-    query_statistics(*session, own, facts);
+    query_statistics(*session, facts);
     facts.peer_port = query_peer_port(*session, self, transport_.uses_tls());
     facts.prefers_hostnames = query_prefers_hostnames(*session);
-    if (self.replica) {
-      if (facts.master_link_down || has_failing_master(own)) query_replica_keys(*session, facts);
-      return;
-    }
+    if (self.replica) return;
     attempt([&] { query_key_counts(*session, facts); });
     if (facts.version.empty()) return;
-    attempt([&] {
-      probe.jobs = query_jobs(*session, facts.version);
-      facts.jobs_listed = true;
-    });
+    attempt([&] { probe.jobs = query_jobs(*session, facts.version); });
     query_write_pause(*session, self, facts);
   }
 
@@ -194,15 +177,12 @@ class ClusterProbe {
       if (!get_address(line).is_known() || line.handshake || line.no_addr) continue;
       if (!out_.nodes.contains(line.id) && !pending_[line.id].connected) pending_[line.id] = line;
     }
-    if (!facts.version.empty()) {
-      out_.versions.insert(facts.version);
-      // With mixed versions, the plans must cover the databases of every master.
-      if ((out_.dialect.empty() || facts.uses_other_databases()) && !probe.view->self()->replica) {
-        out_.dialect = find_nearest_dialect(facts.version);
-      }
-    }
+    if (!facts.version.empty()) out_.versions.insert(facts.version);
     out_.other_databases = out_.other_databases || facts.uses_other_databases();
-    out_.jobs.insert(out_.jobs.end(), probe.jobs.begin(), probe.jobs.end());
+    // Both the source and the target list a job.
+    for (const MigrationJob& job : probe.jobs) {
+      if (std::ranges::count(out_.jobs, job.id, &MigrationJob::id) == 0) out_.jobs.push_back(job);
+    }
     out_.views.push_back(*std::move(probe.view));
   }
 
@@ -271,10 +251,9 @@ class ClusterProbe {
     const ReplicationState before = facts.replication;
     const ReplicationState& expected = out_.nodes.at(master->self()->id).replication;
     const bool behind = before.offset && before.offset < expected.offset;
-    if (facts.master_link_down || !facts.failure.empty() ||
-        (before.id == expected.id && !behind &&
-         (before.offset == expected.offset || before.keys >= expected.keys)))
-      return;
+    const bool may_lack_keys = before.offset != expected.offset && before.keys < expected.keys;
+    if (facts.master_link_down || !facts.failure.empty()) return;
+    if (before.id == expected.id && !behind && !may_lack_keys) return;
     catch_query_error([&] {
       const auto to_master = transport_.connect(master->reached_at);
       const auto to_replica = transport_.connect(replica.reached_at);
@@ -324,6 +303,7 @@ class ClusterProbe {
 
 Evidence probe_cluster(Transport& transport, const ProbeOptions& options,
                        const sim::Budget& budget) {
+  SIM_ASSERT(!options.seeds.empty());
   Evidence evidence = ClusterProbe(transport, options, budget).run();
   const std::size_t auth_args = transport.migrate_auth().size();
   if (auth_args == 2) evidence.migrate_auth = {"AUTH", "<password>"};

@@ -13,14 +13,13 @@ enum class ProbeScope : std::uint8_t { topology, topology_and_data };
 struct ProbeOptions {
   std::vector<Address> seeds;  // not empty
   ProbeScope scope = ProbeScope::topology_and_data;
-  // Also send the password to nodes that are flagged fail or fail?. Seeds always receive it.
-  bool query_failed = false;
 };
 
 // Queries the seeds, then every node that a queried node lists, in parallel. A connection error, an
 // error reply or a malformed reply is recorded in NodeFacts::failure. After an error reply, the
 // node's other queries continue. Once `budget` is exhausted, the remaining queries are recorded as
-// failed. ERRORS: throws InputError if no seed returns its CLUSTER NODES.
+// failed. The address of a flagged node may have been reused, so it gets no password unless it is
+// a seed. ERRORS: throws InputError if no seed returns its CLUSTER NODES.
 Evidence probe_cluster(Transport& transport, const ProbeOptions& options,
                        const sim::Budget& budget = {});
 

@@ -1,5 +1,7 @@
 #include "tools/analysis/repair/evidence/evidence.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "models/protocol/dialect.h"
@@ -10,16 +12,6 @@ namespace slotlab::repair {
 const protocol::NodeLine* View::self() const {
   const auto line = std::ranges::find_if(table.nodes, &protocol::NodeLine::myself);
   return line == table.nodes.end() ? nullptr : &*line;
-}
-
-bool View::reaches_majority() const {
-  std::size_t owners = 0, flagged = 0;
-  for (const protocol::NodeLine& line : table.nodes) {
-    if (line.slots.empty() || line.replica) continue;
-    ++owners;
-    if (line.fail || line.pfail || line.no_addr) ++flagged;
-  }
-  return flagged == 0 || 2 * flagged < owners;
 }
 
 std::string View::location() const {
@@ -45,10 +37,12 @@ std::optional<std::uint64_t> NodeFacts::count_keys() const {
 
 std::string NodeFacts::describe_write_errors() const {
   if (cannot_persist) return "cannot write to its disk (MISCONF)";
-  if (memory && memory->refuses_above > 0 &&
-      memory->used - std::min(memory->used, memory->exempt) > memory->refuses_above)
-    return "is above maxmemory";
-  return refuses_writes;
+  if (memory.refuses_writes()) return "is above maxmemory";
+  if (good_replicas && required_replicas > good_replicas) {
+    return fmt::format("has too few replicas for min-replicas-to-write ({} of {})", *good_replicas,
+                       *required_replicas);
+  }
+  return good_replicas == 0u ? "has too few replicas for min-replicas-to-write" : "";
 }
 
 bool NodeFacts::uses_other_databases() const {
@@ -57,24 +51,6 @@ bool NodeFacts::uses_other_databases() const {
 
 bool Evidence::supports_databases() const {
   return protocol::find_dialect(dialect)->descends_from(protocol::Release::valkey_9);
-}
-
-std::optional<std::string> find_node_id(const Evidence& evidence, const std::string& address) {
-  std::set<std::string> reached, own, healthy, failed;
-  const auto wanted = parse_address(address);
-  if (!wanted) return std::nullopt;
-  for (const View& view : evidence.views) {
-    if (view.reached_at.text() == wanted->text() && view.self()) reached.insert(view.self()->id);
-    for (const protocol::NodeLine& line : view.table.nodes) {
-      if (line.handshake || line.port != wanted->port || line.ip != wanted->host) continue;
-      (line.myself ? own : line.fail ? failed : healthy).insert(line.id);
-    }
-  }
-  // Several nodes can be reached at the same address, such as 127.0.0.1 in their containers.
-  for (const auto* ids : {&reached, &own, &healthy, &failed}) {
-    if (ids->size() == 1) return *ids->begin();
-  }
-  return std::nullopt;
 }
 
 std::pair<std::string, int> parse_release(const std::string& version) {

@@ -25,13 +25,25 @@ bool read_database(std::string_view name, std::string_view value, NodeFacts& fac
   return facts.databases->size() <= kMaxDatabases;
 }
 
-void read_memory_limit(std::string_view name, std::string_view value, NodeFacts& facts) {
-  MemoryUse& memory = *facts.memory;
+void read_memory(std::string_view name, std::string_view value, MemoryUse& memory) {
   const std::uint64_t bytes = read_digits<std::uint64_t>(value).value_or(0);
-  if (name == "maxmemory") memory.evicts_above = bytes;
-  if (name == "maxmemory_policy" && value == "noeviction")
-    std::swap(memory.refuses_above, memory.evicts_above);
+  if (name == "used_memory") memory.used = bytes;
   if (name == "mem_not_counted_for_evict") memory.exempt = bytes;
+  if (name == "maxmemory") memory.limit = bytes;
+  if (name == "maxmemory_policy") memory.no_eviction = value == "noeviction";
+}
+
+// Valkey and the other servers also report a fixed redis_version, for old clients.
+void read_version(std::string_view name, std::string_view value, NodeFacts& facts) {
+  constexpr std::size_t kMaxLength = 16;
+  const std::string number(
+      value.substr(0, std::min(value.find_first_not_of("0123456789."), kMaxLength)));
+  if (name == "valkey_version" && !number.empty()) facts.version = "valkey-" + number;
+  if (name == "redis_version" && !number.empty() && facts.version.empty())
+    facts.version = "redis-" + number;
+  for (const char* product : {"Dragonfly", "Garnet", "Kvrocks"}) {
+    if (name.starts_with(to_lower(product))) facts.other_product = product;
+  }
 }
 
 // Returns true for a field that the diagnosis does not use.
@@ -40,22 +52,17 @@ bool is_valid_info_value(std::string_view name, std::string_view value) {
   static const std::map<std::string_view, std::string_view> syntax = {
       {"aof_enabled", "0|1"},
       {"aof_last_write_status", "ok|err"},
-      {"connected_slaves", "N"},
       {"evicted_keys", "N"},
       {"expired_keys", "N"},
       {"loading", "0|1"},
-      {"master_link_down_since_seconds", "N|-1"},
       {"master_link_status", "up|down"},
-      {"master_port", "N"},
       {"master_repl_offset", "N"},
-      {"master_sync_in_progress", "0|1"},
       {"maxmemory", "N"},
       {"maxmemory_policy", "noeviction|allkeys-|volatile-"},
       {"mem_not_counted_for_evict", "N"},
       {"min_slaves_good_slaves", "N"},
       {"rdb_last_bgsave_status", "ok|err"},
       {"role", "master|primary|slave|replica"},
-      {"second_repl_offset", "N|-1"},
       {"slave_repl_offset", "N"},
       {"unexpected_error_replies", "N"},
       {"used_memory", "N"}};
@@ -73,30 +80,15 @@ void read_replication(std::string_view name, std::string_view value, NodeFacts& 
     facts.reports_replica = value == "slave" || value == "replica";
     facts.reports_master = !facts.reports_replica;
   }
-  if (name == "connected_slaves") facts.connected_replicas = number;
-  if (name == "master_host") facts.master_address.host = protocol::is_host(value) ? value : "?";
-  if (name == "master_port")
-    facts.master_address.port = read_digits<std::uint16_t>(value).value_or(0);
-  if (name == "master_link_status") {
-    facts.master_link_down = value == "down";
-    facts.master_link_up = value == "up";
-  }
-  if (name == "master_link_down_since_seconds") facts.link_down_seconds = number;
-  if (name == "master_sync_in_progress") facts.syncing = value == "1";
+  if (name == "master_link_status") facts.master_link_down = value == "down";
   if (name == "master_replid") facts.replication.id = value;
-  if (name == "master_replid2" && value.find_first_not_of('0') != value.npos)
-    facts.replication.previous_id = value;
-  if (name == "second_repl_offset") facts.replication.previous_end = number;
   // "slave0", "ip=10.0.0.2,port=6379,state=online,offset=14,lag=0"
   if (const auto lag = value.find(",lag="); lag != value.npos && name.starts_with("slave")) {
     const auto seconds = read_digits<std::uint64_t>(split(value.substr(lag + 5), ',').front());
     if (seconds && *seconds <= 2 && value.find("state=online") != value.npos)
       ++facts.active_replicas;
   }
-  if (name == "min_slaves_good_slaves") {
-    facts.good_replicas = number;
-    if (number == 0u) facts.refuses_writes = "has too few replicas for min-replicas-to-write";
-  }
+  if (name == "min_slaves_good_slaves") facts.good_replicas = number;
   if (name == "slave_repl_offset" || (name == "master_repl_offset" && !facts.reports_replica))
     facts.replication.offset = number;
 }
@@ -121,13 +113,6 @@ void read_statistic(std::string_view name, std::string_view value, Statistics& s
   if (name == "unexpected_error_replies") statistics.rejected = read(value);
 }
 
-// Removes the longest prefix that consists of `characters` from `text`, and returns it.
-std::string_view take_prefix(std::string_view& text, std::string_view characters) {
-  const std::string_view prefix = text.substr(0, text.find_first_not_of(characters));
-  text.remove_prefix(prefix.size());
-  return prefix;
-}
-
 }  // namespace
 
 bool read_info_line(std::string_view line, NodeFacts& facts) {
@@ -143,61 +128,17 @@ bool read_info_line(std::string_view line, NodeFacts& facts) {
   // Redis 8 also has fields such as db0_distrib_strings_sizes.
   if (name.starts_with("db") && read_digits<std::uint64_t>(name.substr(2)))
     return read_database(name, value, facts);
-  const auto number = read_digits<std::uint64_t>(value);
-  if (name.ends_with("_version")) {
-    for (const std::string& version : parse_versions(line)) {
-      facts.version = std::max(facts.version, version);  // prefers valkey_version
-    }
-  }
+  if (name.ends_with("_version")) read_version(name, value, facts);
   if (name == "run_id") facts.run_id = value;
   if (name == "loading") facts.loading = value == "1";
   if (name == "aof_enabled") facts.append_only = value == "1";
-  // These servers also report a redis_version.
-  for (const char* product : {"Dragonfly", "Garnet", "Kvrocks"}) {
-    if (name.ends_with("_version") && name.starts_with(to_lower(product)))
-      facts.other_product = product;
-  }
   read_statistic(name, value, facts.statistics);
-  if (name == "used_memory" && number) facts.memory = MemoryUse{.used = *number};
-  if (facts.memory) read_memory_limit(name, value, facts);
+  read_memory(name, value, facts.memory);
   if (name == "paused_actions") facts.paused = value != "none";
   if (line == "rdb_last_bgsave_status:err" || line == "aof_last_write_status:err")
     facts.cannot_persist = true;
   read_replication(name, value, facts);
   return true;
-}
-
-std::set<std::string> parse_versions(std::string_view info) {
-  // Valkey also reports a fixed redis_version, for old clients.
-  for (const std::string product : {"valkey", "redis"}) {
-    const std::string field = product + "_version:";
-    std::set<std::string> versions;
-    for (const std::string_view token : split_whitespace(info)) {
-      if (!token.starts_with(field)) continue;
-      const std::string_view rest = token.substr(field.size(), 16);
-      const std::string_view number = rest.substr(0, rest.find_first_not_of("0123456789."));
-      if (!number.empty()) versions.insert(product + "-" + std::string(number));
-    }
-    if (!versions.empty()) return versions;
-  }
-  return {};
-}
-
-std::map<std::string, std::string> parse_cluster_fields(std::string_view text) {
-  constexpr std::string_view kPrefix = "cluster_";
-  constexpr std::string_view kWord = "abcdefghijklmnopqrstuvwxyz0123456789_";
-  std::map<std::string, std::string> fields;
-  for (auto at = text.find(kPrefix); at != text.npos; at = text.find(kPrefix)) {
-    text.remove_prefix(at + kPrefix.size());
-    const std::string name(take_prefix(text, kWord));
-    const bool assigned = take_prefix(text, "\"' :=>\\").find_first_of(":=") != text.npos;
-    if (!assigned || text.starts_with(kPrefix)) continue;
-    // Without line breaks, the next field follows at once.
-    const std::string_view value =
-        text.substr(0, std::min(text.find_first_not_of(kWord), text.find(kPrefix)));
-    if (!value.empty() && fields[name] != "fail") fields[name] = value;
-  }
-  return fields;
 }
 
 }  // namespace slotlab::repair

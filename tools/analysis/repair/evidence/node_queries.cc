@@ -1,13 +1,12 @@
 #include "tools/analysis/repair/evidence/node_queries.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <numeric>
 
 #include "models/protocol/dialect.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/rules.h"
+#include "models/protocol/server_text.h"
 #include "sim/base/text.h"
 #include "tools/analysis/repair/evidence/info_text.h"
 
@@ -210,12 +209,34 @@ std::optional<std::set<std::string>> query_shard(Session& session, const std::st
   return std::nullopt;
 }
 
-bool lists_unassigned_slot(const View& view) {
-  std::size_t assigned = 0;
-  for (const protocol::NodeLine& line : view.table.nodes) {
-    for (const protocol::SlotRange& range : line.slots) assigned += range.last + 1u - range.first;
+// Parses the field names and values of one job. Returns nullopt if an essential one is missing.
+// SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
+std::optional<MigrationJob> parse_job(const Reply& reply) {
+  std::vector<std::string> values;
+  append_scalars(reply, values);
+  MigrationJob job;
+  for (std::size_t i = 0; i + 1 < values.size(); i += 2) {
+    const std::string &field = values[i], &value = values[i + 1];
+    if (field == "name" || field == "id") job.id = value;
+    if (field == "source_node" || field == "source") job.source = value;
+    if (field == "target_node" || field == "dest") job.target = value;
+    if (field == "state") job.state = value;
+    if (field == "message" || field == "last_error") job.error = value;
+    if (field != "slot_ranges" && field != "slots") continue;
+    for (const std::string_view token : split_whitespace(value)) {
+      if (const auto range = protocol::parse_slot_range(token)) job.slots.push_back(*range);
+    }
   }
-  return assigned < protocol::kSlots;
+  if (job.id.empty() || job.slots.empty() || job.state.empty()) return std::nullopt;
+  return job;
+}
+
+bool is_active(const MigrationJob& job, bool retries_failed_jobs) {
+  // A former replica lists the jobs of its master, without node ids.
+  if (job.source.empty() || job.target.empty()) return false;
+  if (job.state == "failed") return retries_failed_jobs;
+  return job.state != "success" && job.state != "completed" && job.state != "canceled" &&
+         job.state != "cancelled";
 }
 
 void read_info_reply(Session& session, NodeFacts& facts) {
@@ -245,12 +266,19 @@ View query_view(Session& session, const Address& address) {
 
 void query_cluster_state(Session& session, View& view, NodeFacts& facts) {
   const std::string status = query(session, {"CLUSTER", "INFO"}, Reply::Type::bulk).text;
+  std::map<std::string_view, std::string_view> fields;
+  for (std::string_view line : split(status, '\n')) {
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    if (const auto field = protocol::split_info_line(line)) {
+      const auto [name, value] = *field;
+      fields[name] = value;
+    }
+  }
   // The server omits the counters that are 0.
-  facts.has_received_votes = status.find("_messages_auth-ack_received:") != status.npos;
-  auto fields = parse_cluster_fields(status);
-  const auto epoch = read_number<std::uint32_t>(fields["current_epoch"]);
-  facts.cluster_down = fields["state"] == "fail";
-  if (!epoch || (!facts.cluster_down && fields["state"] != "ok")) {
+  facts.has_received_votes = fields.contains("cluster_stats_messages_auth-ack_received");
+  const auto epoch = read_number<std::uint32_t>(fields["cluster_current_epoch"]);
+  facts.cluster_down = fields["cluster_state"] == "fail";
+  if (!epoch || (!facts.cluster_down && fields["cluster_state"] != "ok")) {
     throw ConnectionError("CLUSTER INFO: unexpected reply");
   }
   view.table.current_epoch = *epoch;
@@ -258,6 +286,8 @@ void query_cluster_state(Session& session, View& view, NodeFacts& facts) {
 
 void query_status(Session& session, const View& view, NodeFacts& facts) {
   read_info_reply(session, facts);
+  if (!facts.other_product.empty())
+    throw ConnectionError("it runs " + facts.other_product + ", not Redis or Valkey");
   if (facts.version.empty()) throw ConnectionError("INFO: no server version in the reply");
   if (facts.loading) throw ConnectionError("it is loading its data set");
   const bool lists_failing_master = std::ranges::any_of(view.table.nodes, [](const auto& line) {
@@ -270,25 +300,14 @@ void query_status(Session& session, const View& view, NodeFacts& facts) {
   if (facts.good_replicas) {
     facts.required_replicas =
         read_number<std::uint64_t>(query_parameter(session, "min-replicas-to-write"));
-    if (facts.required_replicas > facts.good_replicas) {
-      facts.refuses_writes =
-          fmt::format("has too few replicas for min-replicas-to-write ({} of {})",
-                      *facts.good_replicas, *facts.required_replicas);
-    }
   }
   // Depending on its settings, the server refuses both writes and PING, or neither.
   if (facts.cannot_persist) facts.cannot_persist = session.call({"PING"}).is_error();
 }
 
-void query_statistics(Session& session, const View& view, NodeFacts& facts) {
-  constexpr std::string_view kPrefix = "cluster|";
+void query_statistics(Session& session, NodeFacts& facts) {
   const Reply stats = session.call({"INFO", "commandstats"});
   for (const std::string_view line : split(stats.text, '\n')) read_info_line(line, facts);
-  if (!lists_unassigned_slot(view)) return;
-  for (const auto& [name, calls] : facts.statistics.calls) {
-    if (name.starts_with(kPrefix) && calls > 0)
-      facts.subcommands.insert(name.substr(kPrefix.size()));
-  }
 }
 
 ReplicationState query_replication(Session& session) {
@@ -358,16 +377,6 @@ void query_key_counts(Session& session, NodeFacts& facts) {
   facts.uncounted = uncounted;
 }
 
-void query_replica_keys(Session& session, NodeFacts& facts) {
-  NodeFacts counted{.version = facts.version};
-  try {
-    query_key_counts(session, counted);
-    facts.replica_keys = std::move(counted.keys);
-  } catch (const QueryRefused&) {
-    // The total from INFO remains.
-  }
-}
-
 void query_key_names(Session& session, Slot slot, SlotKeys& keys) {
   const Args command = {"CLUSTER", "GETKEYSINSLOT", std::to_string(slot),
                         std::to_string(keys.count + 1)};
@@ -376,15 +385,17 @@ void query_key_names(Session& session, Slot slot, SlotKeys& keys) {
 }
 
 std::vector<MigrationJob> query_jobs(Session& session, const std::string& version) {
-  const Args command = make_job_query(find_nearest_dialect(version));
-  // Redis has atomic slot migration since 8.4.
-  if (command.empty() || parse_release(version).second < 804) return {};
+  const auto [product, release] = parse_release(version);
+  const bool redis = product == "redis";
+  if (release < (redis ? 804 : 900)) return {};
+  const Args command =
+      redis ? Args{"CLUSTER", "MIGRATION", "STATUS", "ALL"} : Args{"CLUSTER", "GETSLOTMIGRATIONS"};
   const Reply reply = query(session, command, Reply::Type::array);
-  std::vector<std::string> values;
-  append_scalars(reply, values);
-  std::vector<MigrationJob> jobs = parse_jobs(values);
-  if (jobs.size() != reply.items.size()) {
-    throw ConnectionError(join_with_spaces(command) + ": unexpected reply");
+  std::vector<MigrationJob> jobs;
+  for (const Reply& item : reply.items) {
+    const std::optional<MigrationJob> job = parse_job(item);
+    if (!job) throw ConnectionError(join_with_spaces(command) + ": unexpected reply");
+    if (is_active(*job, /*retries_failed_jobs=*/redis)) jobs.push_back(*job);
   }
   return jobs;
 }

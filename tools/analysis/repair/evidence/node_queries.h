@@ -23,7 +23,7 @@ void query_cluster_state(Session& session, View& view, NodeFacts& facts);
 // set is an error.
 void query_status(Session& session, const View& view, NodeFacts& facts);
 // Sends INFO commandstats. Error replies are ignored.
-void query_statistics(Session& session, const View& view, NodeFacts& facts);
+void query_statistics(Session& session, NodeFacts& facts);
 // Sends INFO.
 ReplicationState query_replication(Session& session);
 
@@ -39,8 +39,6 @@ bool query_prefers_hostnames(Session& session);
 // Counts the keys of each slot in all databases, and leaves any of them selected.
 // If INFO is refused, it counts database 0 before it throws. REQUIRES: database 0 is selected.
 void query_key_counts(Session& session, NodeFacts& facts);
-// Likewise sets NodeFacts::replica_keys. Error replies are ignored.
-void query_replica_keys(Session& session, NodeFacts& facts);
 
 // Adds the names of the slot's keys in the selected database.
 void query_key_names(Session& session, protocol::Slot slot, SlotKeys& keys);
@@ -50,7 +48,7 @@ void query_key_names(Session& session, protocol::Slot slot, SlotKeys& keys);
 // SOURCE: Redis 7.0.15, processCommand in src/server.c.
 void query_write_pause(Session& session, const protocol::NodeLine& self, NodeFacts& facts);
 
-// Lists the atomic slot migrations, if this server version has them.
+// Lists the unfinished atomic slot migrations, if this server version has them.
 std::vector<MigrationJob> query_jobs(Session& session, const std::string& version);
 
 }  // namespace slotlab::repair

@@ -13,13 +13,6 @@
 
 namespace slotlab::repair {
 
-// One diagnosis of the cluster, with its plans.
-struct Assessment {
-  Evidence evidence = {};
-  Diagnosis diagnosis = {};
-  RepairPlans plans = {};
-};
-
 // The copy of a duplicate key that is about to be deleted, or a key that MIGRATE has sent to a
 // server outside the cluster or to a master that fails to replicate it.
 struct LosingCopy {
@@ -50,18 +43,18 @@ class RepairObserver {
 
 struct RepairOptions {
   ProbeOptions probe = {};
-  PlanOptions plan = {};                        // its budget also interrupts the execution
-  std::string dialect = {};                     // empty: as reported
-  sim::Duration max_wait = sim::seconds(30);    // for gossip, at each point that needs it
-  sim::Duration stall_time = sim::seconds(10);  // without progress, before a migration is cancelled
-  sim::Duration batch_pause = {};               // after each MIGRATE
+  PlanOptions plan = {};                      // its budget also interrupts the execution
+  std::string dialect = {};                   // empty: as reported
+  sim::Duration max_wait = sim::seconds(30);  // for gossip, at each point that needs it
+  sim::Duration batch_pause = {};             // after each MIGRATE
   unsigned max_retries = 3;  // new diagnoses after a temporary error or a missing reply
 };
 
 enum class RepairOutcome : std::uint8_t {
-  verified,    // the last diagnosis is clean, all nodes agree, and the keys are accounted for
-  unverified,  // it has no problem, but some facts are unknown
-  unrepaired,  // a problem remains, and has no plan that may be executed
+  verified,    // no finding remains, all nodes agree, and the keys are accounted for
+  unverified,  // no finding needs a plan, but the final state is not known to be good
+  unrepaired,  // a finding remains, and has no plan
+  refused,     // the precondition is unmet, or the only problem is a node
   declined,    // RepairObserver::confirm() returned false
   drift,       // the cluster differs from the diagnosis, or another tool is changing it
   failed,      // an error reply or a missing reply
@@ -72,7 +65,7 @@ enum class RepairOutcome : std::uint8_t {
 struct RepairResult {
   RepairOutcome outcome = RepairOutcome::unverified;
   std::string reason = {};       // printable, without a final period; may be empty
-  Assessment last = {};          // describes the final state only for the first three outcomes
+  Assessment last = {};          // see has_final_state()
   std::uint64_t commands = 0;    // sent that can change a node
   std::uint64_t duplicates = 0;  // copies saved
   SlotSet slots = {};            // for which a plan was started
@@ -81,6 +74,8 @@ struct RepairResult {
   std::optional<std::uint64_t> keys_after = {};
 
   Status status() const;
+  // Whether `last` describes the cluster after the last command.
+  bool has_final_state() const { return outcome <= RepairOutcome::refused; }
 };
 
 // ERRORS: throws InputError if the first diagnosis fails; see probe_cluster().

@@ -8,13 +8,17 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "tools/analysis/repair/evidence/info_text.h"
-#include "tools/analysis/repair/findings/checks.h"
-#include "tools/analysis/repair/findings/replica_data.h"
 
 namespace slotlab::repair {
 namespace {
 
 using SlotCounts = std::map<protocol::Slot, std::int64_t>;
+
+std::uint64_t count_keys_in(const NodeKeys& keys, const SlotSet& slots) {
+  std::uint64_t count = 0;
+  for (const auto& [slot, each] : keys.slots) count += slots[slot] ? each.count : 0;
+  return count;
+}
 
 // Counts the keys in the databases that `master` uses.
 SlotCounts count_slot_keys(Sessions& sessions, const std::string& node, const Member& master,
@@ -61,28 +65,6 @@ bool was_reset(const Statistics& before, const Statistics& now) {
          });
 }
 
-// Valkey omits imported keys from INFO keyspace, and Redis from the counts of slots.
-std::uint64_t count_received_keys(const Topology& topology, const MigrationJob& job,
-                                  Sessions& sessions) {
-  const Member* source = topology.find_by_id(job.source);
-  const Member* target = topology.find_by_id(job.target);
-  if (source == nullptr || target == nullptr || !source->facts.databases) return 0;
-  auto count = static_cast<std::uint64_t>(std::max<std::int64_t>(target->facts.uncounted, 0));
-  for (const auto& [database, keys] : *source->facts.databases) {
-    std::vector<protocol::Args> commands = {{"SELECT", std::to_string(database)}};
-    for (const protocol::SlotRange& range : job.slots) {
-      for (int slot = range.first; slot <= range.last; ++slot) {
-        commands.push_back({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
-      }
-    }
-    for (const protocol::Reply& reply : sessions.call_all(target->name, commands)) {
-      if (reply.is_error()) throw make_error_stop(target->name, commands.back(), reply.text);
-      count += static_cast<std::uint64_t>(reply.number);
-    }
-  }
-  return count;
-}
-
 // Clients keep changing the counts. A replica that is read between two reads of its master passes
 // with the lower of them, and has further attempts.
 void verify_replica_keys(const RepairEnvironment& environment, const Topology& topology,
@@ -90,7 +72,7 @@ void verify_replica_keys(const RepairEnvironment& environment, const Topology& t
   constexpr int kAttempts = 20;
   SIM_ASSERT(master.facts.databases.has_value(), master.name);
   Sessions sessions(environment.transport, topology);
-  for (const Member* replica : list_running_replicas(topology, master)) {
+  for (const Member* replica : topology.list_running_replicas(master)) {
     SlotCounts pending;  // the number of missing keys
     for (const protocol::Slot slot : list_slots(slots)) pending[slot] = 0;
     for (int attempt = 0; attempt < kAttempts && !pending.empty(); ++attempt) {
@@ -113,6 +95,15 @@ void verify_replica_keys(const RepairEnvironment& environment, const Topology& t
   }
 }
 
+// `earlier` is the node in the first diagnosis.
+void require_no_eviction(const Member& earlier, const Statistics& now) {
+  const std::uint64_t before = earlier.facts.statistics.evicted;
+  if (now.evicted <= before) return;
+  throw RepairStop{RepairOutcome::keys_lost,
+                   fmt::format("{} has evicted {} at maxmemory while it received keys",
+                               earlier.name, format_count(now.evicted - before, "key"))};
+}
+
 }  // namespace
 
 std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet& slots) {
@@ -125,20 +116,9 @@ std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet&
   return count;
 }
 
-std::map<std::string, std::uint64_t> measure_migrations(const Evidence& evidence,
-                                                        Transport& transport) {
-  const Topology topology = merge_views(evidence);
-  Sessions sessions(transport, topology);
-  std::map<std::string, std::uint64_t> received;
-  for (const ActiveMigration& migration : find_active_migrations(evidence.jobs)) {
-    received[migration.job.id] = count_received_keys(topology, migration.job, sessions);
-  }
-  return received;
-}
-
 std::uint64_t await_replicas(const RepairEnvironment& environment, const Topology& topology,
                              Sessions& sessions, const Member& master) {
-  const std::vector<const Member*> replicas = list_running_replicas(topology, master);
+  const std::vector<const Member*> replicas = topology.list_running_replicas(master);
   if (replicas.empty()) return 0;
   NodeFacts source = sessions.read_info(master.name, {"replication"});
   const ReplicationState goal = source.replication;
@@ -179,10 +159,8 @@ void verify_replicas(const RepairEnvironment& environment, const Topology& start
     const bool has_demoted = std::ranges::any_of(now.list_replicas(master), was_master);
     if (slots.none() || (count_keys_in(master.facts.keys, slots) == 0 && !has_demoted)) continue;
     verify_replica_keys(environment, now, master, slots);
-    if (!receivers.contains(master.line.id) || !list_running_replicas(now, master).empty())
-      continue;
     for (const Member* replica : now.list_replicas(master)) {
-      if (!replica->has_lost_address())
+      if (replica->is_down() && receivers.contains(master.line.id))
         throw RepairStop{.reason = fmt::format("replica {} of {} is down", replica->name, name)};
     }
   }
@@ -193,24 +171,16 @@ void verify_replicas(const RepairEnvironment& environment, const Topology& start
       "the slots are repaired, but their keys may be missing after a failover: " + stop.reason};
 }
 
-void require_no_eviction(const Member& earlier, const Statistics& now) {
-  const std::uint64_t before = earlier.facts.statistics.evicted;
-  if (now.evicted <= before) return;
-  throw RepairStop{RepairOutcome::keys_lost,
-                   fmt::format("{} has evicted {} at maxmemory while it received keys",
-                               earlier.name, format_count(now.evicted - before, "key"))};
-}
-
 void verify_key_total(const RepairEnvironment& environment, const Topology& start,
-                      const Topology& now, const KeyTotal& total) {
+                      const Topology& now, const Names& receivers) {
   const RepairResult& result = environment.result;
+  SIM_ASSERT(result.keys_after.has_value());
   const auto is_involved = [&](const Member& member) {
-    return (member.slots & total.slots).any() || member.facts.uncounted != 0 ||
-           count_keys_in(member.facts.keys, total.slots) > 0 ||
-           total.receivers.contains(member.line.id);
+    return (member.slots & result.slots).any() || member.facts.uncounted != 0 ||
+           count_keys_in(member.facts.keys, result.slots) > 0 || receivers.contains(member.line.id);
   };
   Sessions sessions(environment.transport, now);
-  std::uint64_t explained = total.after + result.duplicates, client_calls = 0;
+  std::uint64_t explained = *result.keys_after + result.duplicates, client_calls = 0;
   std::string unknown;
   for (const auto& [name, member] : now.members) {
     const Member* earlier = start.find_by_id(member.line.id);
@@ -228,13 +198,11 @@ void verify_key_total(const RepairEnvironment& environment, const Topology& star
     }
     client_calls += count_client_calls(after) - count_client_calls(before);
     explained += after.expired - std::min(before.expired, after.expired);
-    if (total.receivers.contains(member.line.id) && !total.may_evict.contains(member.line.id)) {
-      require_no_eviction(*earlier, after);
-    }
+    if (receivers.contains(member.line.id)) require_no_eviction(*earlier, after);
     explained += after.evicted - std::min(before.evicted, after.evicted);
   }
-  if (explained >= total.before) return;
-  const std::string missing = format_count(total.before - explained, "key");
+  if (explained >= result.keys_before) return;
+  const std::string missing = format_count(result.keys_before - explained, "key");
   if (!unknown.empty()) {
     throw RepairStop{RepairOutcome::unverified,
                      fmt::format("the slots lack {}, and the statistics of {} do not show why",

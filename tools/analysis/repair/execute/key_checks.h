@@ -1,5 +1,5 @@
 // Counts keys during a repair, and checks that they reach masters and replicas. Only reads.
-// Internal to tools/analysis/repair/execute.
+// Internal to this directory.
 // ERRORS: all functions throw RepairStop if the check fails or a reply is missing.
 #pragma once
 
@@ -9,10 +9,6 @@ namespace slotlab::repair {
 
 // Returns the keys of `slots` on all masters, or nullopt if a running master was not counted.
 std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet& slots);
-
-// By job id, the number of keys that the target of an active atomic migration has received.
-std::map<std::string, std::uint64_t> measure_migrations(const Evidence& evidence,
-                                                        Transport& transport);
 
 // Waits until each running replica has applied all that `master` has written so far. Returns the
 // total number of commands that they have rejected and of keys that they have evicted.
@@ -24,20 +20,10 @@ std::uint64_t await_replicas(const RepairEnvironment& environment, const Topolog
 void verify_replicas(const RepairEnvironment& environment, const Topology& start,
                      const Topology& now, const Names& receivers);
 
-// Requires that a node has evicted no key since the diagnosis in which it was `earlier`.
-void require_no_eviction(const Member& earlier, const Statistics& now);
-
-// The keys that some slots have on all masters together.
-struct KeyTotal {
-  SlotSet slots = {};
-  std::uint64_t before = 0, after = 0;
-  // The ids of the nodes that were sent keys, and of those whose evictions were announced.
-  Names receivers = {}, may_evict = {};
-};
-
 // Requires that no node was flushed since the diagnosis `start`, and that expiry or clients can
-// explain a decrease of the total. `now` is the diagnosis that counted KeyTotal::after.
+// explain a decrease from RepairResult::keys_before to keys_after. `now` is the diagnosis that
+// counted the latter. REQUIRES: keys_after is set.
 void verify_key_total(const RepairEnvironment& environment, const Topology& start,
-                      const Topology& now, const KeyTotal& total);
+                      const Topology& now, const Names& receivers);
 
 }  // namespace slotlab::repair

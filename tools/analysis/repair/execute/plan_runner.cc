@@ -231,10 +231,6 @@ void PlanRunner::before_batch(const oper::Operator& op) {
   const Member& target = topology_.at(move.to.value);
   const bool replicated = !topology_.list_replicas(target).empty();
   if (replicated) require_replication(target);
-  if (target.facts.memory && target.facts.memory->evicts_above > 0 &&
-      !environment_.options.plan.allow_data_loss) {
-    require_no_eviction(target, sessions_.read_info(target.name, {"stats"}).statistics);
-  }
   if (!replicated && last_key_list_.items.empty()) return;  // the checks have just run
   if (++batches_ % kBatchesPerViewCheck != 0 && !replicated) return;
   oper::Plan checks;

@@ -1,6 +1,6 @@
 // Drives oper::Operator over real connections. The operator decides every command of a plan; the
 // runner only adds pauses, queries, CLUSTER SAVECONFIG and reasons to stop, and shortens the first
-// batch of keys. Internal to tools/analysis/repair/execute.
+// batch of keys. Internal to this directory.
 #pragma once
 
 #include "models/operator/operator.h"

@@ -45,11 +45,10 @@ bool is_queried_master(const Member& member) {
 const char* find_change(const protocol::NodeLine& before, const protocol::NodeLine& now) {
   if (now.id != before.id) return "node id";
   if (now.replica != before.replica) return "role";
-  if (now.replica && now.master_id != before.master_id) return "master";
   if (make_slot_set(now) != make_slot_set(before)) return "set of slots";
   if (now.migrating != before.migrating || now.importing != before.importing)
     return "set of open slots";
-  return !now.replica && now.epoch != before.epoch ? "config epoch" : nullptr;
+  return now.epoch != before.epoch ? "config epoch" : nullptr;
 }
 
 }  // namespace
@@ -130,16 +129,6 @@ void Sessions::require_unchanged(const Member& member) try {
                                                      change, member.name)};
 } catch (const InputError&) {
   throw make_error_stop(member.name, {"CLUSTER", "NODES"}, "malformed reply");
-}
-
-void Sessions::require_same_data(const Member& replica) {
-  require_unchanged(replica);
-  const NodeFacts now = read_info(replica.name, {"server", "replication", "commandstats"});
-  require_no_flush(replica, now.statistics);
-  if (now.run_id == replica.facts.run_id && now.replication.id == replica.facts.replication.id)
-    return;
-  throw RepairStop{RepairOutcome::drift,
-                   replica.name + " has restarted or resynchronized since the diagnosis"};
 }
 
 void Sessions::require_masters_unchanged() {

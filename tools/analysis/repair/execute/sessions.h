@@ -1,5 +1,5 @@
 // The connections of one round of a repair, and the detection of changes by others. Internal to
-// tools/analysis/repair/execute.
+// this directory.
 #pragma once
 
 #include <map>
@@ -36,8 +36,6 @@ class Sessions {
   // Throws RepairStop unless the node's own line of CLUSTER NODES is as diagnosed.
   void require_unchanged(const Member& member);
   void require_masters_unchanged();
-  // Also throws if the replica has restarted, changed its history or been flushed.
-  void require_same_data(const Member& replica);
   // Throws RepairStop if, since the first call, a master has executed more MIGRATE or SETSLOT
   // commands than were sent here. Servers before 7.0 count only MIGRATE separately. Also throws if
   // a master has been flushed since the diagnosis.

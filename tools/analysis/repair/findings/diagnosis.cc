@@ -1,134 +1,124 @@
+// Collects the findings about slots and keys, and their effect on clients.
 #include "tools/analysis/repair/findings/diagnosis.h"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 
-#include "tools/analysis/repair/findings/checks.h"
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
 
 namespace slotlab::repair {
 namespace {
 
-// Whether each step has an unambiguous receiver, and each MEET an IP address.
-bool is_addressable(const Topology& topology, const oper::Plan& plan) {
-  for (const oper::Step& step : plan) {
-    if (topology.at(step.to.value).has_lost_address()) return false;
-    for (const oper::CommandArg& arg : step.send->args) {
-      if (arg.kind != oper::CommandArg::Kind::node_address) continue;
-      const Member& peer = topology.at(arg.text);
-      if (peer.has_lost_address() || !peer.peer_address.is_numeric()) return false;
-    }
+// Also removes the slots' keys from the facts about the target: they are copies, not orphans.
+void add_atomic_migration(const MigrationJob& job, Diagnosis& out) {
+  Topology& topology = out.topology;
+  protocol::NodeLine migrated;
+  migrated.slots = job.slots;
+  Finding finding{.kind = FindingKind::atomic_migration,
+                  .slots = list_slots(make_slot_set(migrated))};
+  const auto add_node = [&](const std::string& id) -> std::string {
+    const Member* member = topology.find_by_id(id);
+    return member == nullptr ? "an unknown node" : *finding.nodes.insert(member->name).first;
+  };
+  const std::string source = add_node(job.source), target = add_node(job.target);
+  finding.problem =
+      printable(fmt::format("atomic slot migration from {} to {} is in state {}{}", source, target,
+                            job.state, job.error.empty() ? "" : ": " + job.error));
+  if (topology.members.contains(target)) {
+    NodeFacts& facts = topology.members.at(target).facts;
+    for (const protocol::Slot slot : finding.slots) facts.keys.slots.erase(slot);
+    facts.uncounted = 0;
   }
-  return true;
+  out.findings.push_back(std::move(finding));
 }
 
-// Redis and Valkey need a separate port for the cluster bus.
-// SOURCE: the output of Dragonfly in dragonflydb/dragonfly#1298.
-std::string detect_other_server(const Evidence& evidence) {
-  for (const auto& [id, facts] : evidence.nodes) {
-    if (!facts.other_product.empty()) return "INFO shows " + facts.other_product;
+void add_hidden_keys(const Member& master, Diagnosis& out) {
+  if (master.facts.uncounted < 0) {
+    out.unhealthy.push_back(
+        {Condition::replies, master.name, "the key counts of " + master.name + " do not add up"});
   }
-  const auto lacks_bus = [](const View& view) {
-    return view.has_all_columns() && std::ranges::all_of(view.table.nodes, [](const auto& line) {
-             return line.epoch == 0 && line.port != 0 && line.bus_port == line.port;
-           });
-  };
-  if (std::ranges::none_of(evidence.views, lacks_bus)) return evidence.other_server;
-  return "every node has epoch 0 and no separate cluster bus port, as in Dragonfly";
+  if (master.facts.uncounted <= 0) return;
+  const auto count = static_cast<std::uint64_t>(master.facts.uncounted);
+  out.findings.push_back(
+      {.kind = FindingKind::hidden_keys,
+       .nodes = {master.name},
+       .problem = fmt::format("{} on {}: INFO keyspace exceeds the sum of the slots' key counts",
+                              format_count(count, "orphaned key"), master.name),
+       .keys = {{master.name, count}}});
+}
+
+// A target whose view was not read is presumably importing the slot.
+bool is_presumably_reachable(const Topology& topology, SlotStatus status) {
+  for (const auto& [source, target] : status.migrating) {
+    if (target.empty()) continue;
+    const Member& member = topology.at(target);
+    if (!member.replied && !member.is_down()) status.importing.emplace(target, source);
+  }
+  return status.is_reachable();
+}
+
+void add_slot_state(const SlotStatus& status, const SlotGroup& group, Diagnosis& out) {
+  out.findings.push_back({.slots = group.slots,
+                          .nodes = status.list_nodes(),
+                          .problem = describe(status),
+                          .keys = group.keys,
+                          .status = status});
+  if (status.claimants.empty()) return;
+  SlotSet& effect =
+      is_presumably_reachable(out.topology, status) ? out.impact.redirected : out.impact.misrouted;
+  effect |= make_slot_set(group.slots);
 }
 
 }  // namespace
 
-std::string_view finding_kind_name(FindingKind kind) {
-  constexpr std::string_view kNames[] = {"separate-clusters",
-                                         "split-brain",
-                                         "changed-addresses",
-                                         "partition",
-                                         "lost-quorum",
-                                         "failed-master",
-                                         "unjoined-node",
-                                         "unknown-node",
-                                         "no-slots",
-                                         "cluster-state",
-                                         "slot-state",
-                                         "hidden-keys",
-                                         "atomic-migration",
-                                         "epoch-collision",
-                                         "wrong-role",
-                                         "stale-replica",
-                                         "incompatible-versions",
-                                         "log-message",
-                                         "failed-replica",
-                                         "stale-entry",
-                                         "handshake",
-                                         "shard-id"};
-  static_assert(std::size(kNames) == static_cast<std::size_t>(FindingKind::shard_id) + 1);
-  return kNames[static_cast<std::size_t>(kind)];
+Status Diagnosis::status() const {
+  const auto is_failure = [](const UnmetCondition& unmet) {
+    return get_spec(unmet.condition).status == Status::failed;
+  };
+  if (!impact.refusing.empty() || !std::ranges::all_of(findings, &Finding::self_healing) ||
+      std::ranges::any_of(unhealthy, is_failure))
+    return Status::failed;
+  const bool clean = findings.empty() && unhealthy.empty() && unknown.empty();
+  return clean ? Status::passed : Status::inconclusive;
 }
 
-bool Diagnosis::has_problems() const { return !std::ranges::all_of(findings, &Finding::warning); }
+bool Diagnosis::has_finding(FindingKind kind) const {
+  return std::ranges::count(findings, kind, &Finding::kind) > 0;
+}
 
 std::vector<std::string> Diagnosis::list_unknown() const {
-  std::vector<std::string> all = unknown;
-  if (!migrations_unknown_at.empty()) {
-    all.push_back("the list of atomic slot migrations is missing from " +
-                  format_names(migrations_unknown_at));
+  std::vector<std::string> all;
+  for (const UnmetCondition& unmet : unhealthy) {
+    if (get_spec(unmet.condition).status == Status::inconclusive) all.push_back(unmet.fact);
   }
-  if (!has_problems()) all.insert(all.end(), anomalies.begin(), anomalies.end());
+  all.insert(all.end(), unknown.begin(), unknown.end());
   return all;
-}
-
-Status Diagnosis::status() const {
-  const auto needs_action = [](const Finding& finding) {
-    return !finding.warning && !finding.self_healing;
-  };
-  if (!impact.refusing.empty() || std::ranges::any_of(findings, needs_action))
-    return Status::failed;
-  return has_problems() || !list_unknown().empty() ? Status::inconclusive : Status::passed;
 }
 
 Diagnosis diagnose(const Evidence& evidence) {
   Diagnosis out;
   out.topology = merge_views(evidence);
+  out.unhealthy = check_nodes(evidence, out.topology);
   out.unknown = evidence.unknown;
-  out.anomalies = evidence.anomalies;
-  out.other_server = detect_other_server(evidence);
-  if (!out.other_server.empty()) {
-    out.unknown.emplace_back("the state of the slots: the checks apply only to Redis and Valkey");
-    return out;
+  for (const MigrationJob& job : evidence.jobs) add_atomic_migration(job, out);
+  for (const auto& [name, member] : out.topology.members) {
+    if (member.facts.cluster_down) out.impact.refusing.insert(name);
+    if (member.is_down()) out.impact.owner_down |= member.slots;
+    add_hidden_keys(member, out);
   }
-  if (check_one_cluster(out)) {
-    check_completeness(evidence, out);
-    check_failures(evidence, out);
-    check_membership(evidence, out);
-    check_replication(evidence, out);
-    check_versions(evidence, out);
-    check_slots(evidence, out);
-    check_split_brain(evidence, out);
+  for (const auto& [status, group] : group_slots_by_status(out.topology))
+    add_slot_state(status, group, out);
+  std::ranges::stable_sort(out.findings, {}, &Finding::kind);
+  // The findings cover only the views of masters.
+  const std::string stale = find_stale_view(out.topology);
+  if (out.findings.empty() && !stale.empty()) {
+    out.unhealthy.push_back({Condition::converged, stale,
+                             "the slot map of " + stale + " differs from the owners' claims",
+                             /*temporary=*/true});
   }
-  check_reported_state(evidence, out);
-  for (Finding& finding : out.findings) {
-    if (evidence.redacted || !is_addressable(out.topology, finding.commands))
-      finding.commands.clear();
-    if (finding.commands.empty()) finding.discards_data = false;
-    if (finding.data_at_risk.empty() && !finding.warning) finding.data_at_risk = "unknown";
-    oper::number_steps(finding.commands);
-  }
-  std::ranges::stable_sort(out.findings, {}, [](const Finding& finding) {
-    return std::pair(finding.warning, finding.kind);
-  });
   return out;
-}
-
-bool add_key_count(Evidence& evidence, const std::string& address, std::uint64_t count) {
-  const auto id = find_node_id(evidence, address);
-  if (!id) return false;
-  const auto groups = group_slots_by_status(merge_views(evidence));
-  NodeKeys& keys = evidence.nodes[*id].keys;
-  keys.complete = true;
-  for (const auto& [status, group] : groups) {
-    for (const protocol::Slot slot : group.slots)
-      keys.slots[slot].count = std::max(keys.slots[slot].count, count);
-  }
-  return true;
 }
 
 }  // namespace slotlab::repair

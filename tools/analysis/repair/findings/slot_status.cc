@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "models/protocol/server_text.h"
+#include "sim/base/assert.h"
 
 namespace slotlab::repair {
 namespace {
@@ -14,7 +14,7 @@ class SlotClassifier {
  public:
   explicit SlotClassifier(const Topology& topology) : topology_(topology) {
     for (const auto& [name, member] : topology.members) {
-      if (member.outside || member.line.replica) continue;
+      if (member.line.replica) continue;
       masters_.push_back(&member);
       boundaries_ |= member.slots ^ (member.slots << 1);
       add_view(member);
@@ -36,8 +36,7 @@ class SlotClassifier {
     for (protocol::Slot slot = 0; slot < protocol::kSlots; ++slot) {
       if (slot == 0 || boundaries_[slot]) {
         ownership = compute_ownership(slot);
-        agreed =
-            ownership.is_healthy() || (ownership.claimants.empty() && !topology_.unowned[slot]);
+        agreed = ownership.is_healthy();
       }
       const auto owns = [&](const Member* holder) { return holder->slots[slot]; };
       if (agreed && !open_.contains(slot) && std::ranges::all_of(holders_[slot], owns)) continue;
@@ -56,7 +55,6 @@ class SlotClassifier {
  private:
   struct SlotMap {
     const std::string* viewer;
-    bool partial;
     std::vector<const std::string*> owners;  // by slot; null if unassigned
   };
 
@@ -76,7 +74,7 @@ class SlotClassifier {
         boundaries_.set(range.first).set((range.last + 1u) % protocol::kSlots);
       }
     }
-    maps_.push_back({&master.name, view->second.partial, std::move(owners)});
+    maps_.push_back({&master.name, std::move(owners)});
   }
 
   SlotStatus compute_ownership(protocol::Slot slot) const {
@@ -89,28 +87,19 @@ class SlotClassifier {
       const auto is_unknown = [&](const std::string& claimant) {
         return topology_.at(claimant).unknown_to.contains(*map.viewer);
       };
-      if (!owner && (map.partial || std::ranges::any_of(status.claimants, is_unknown))) continue;
+      if (!owner && std::ranges::any_of(status.claimants, is_unknown)) continue;
       status.views.emplace_hint(status.views.end(), *map.viewer, owner ? *owner : "");
     }
     return status;
   }
 
-  // `--cluster check` does not print the peers, but one source and one target imply them.
   void add_open_states(protocol::Slot slot, SlotStatus& status) const {
     const auto open = open_.find(slot);
     if (open == open_.end()) return;
     status.migrating = open->second.migrating;
     status.importing = open->second.importing;
-    if (status.migrating.size() != 1 || status.importing.size() != 1) return;
-    auto& [source, to] = *status.migrating.begin();
-    auto& [target, from] = *status.importing.begin();
-    if (!to.empty() || !from.empty()) return;
-    to = target;
-    from = source;
   }
 
-  // A master that was not queried may have keys if it is an owner or a migration target. One that
-  // released the slot has none, or SETSLOT NODE would have failed.
   void add_keys(protocol::Slot slot, SlotStatus& status) const {
     std::set<std::string_view> distinct;
     std::uint64_t total = 0;
@@ -122,15 +111,6 @@ class SlotClassifier {
     }
     // Counts without names cannot rule out duplicates.
     status.may_have_duplicates = status.holders.size() > 1 && distinct.size() != total;
-    Names involved = status.claimants;
-    for (const auto& [name, from] : status.importing) involved.insert(name);
-    for (const auto& [name, to] : status.migrating) involved.insert(to);
-    involved.erase("");
-    for (const std::string& name : involved) {
-      const Member& member = topology_.at(name);
-      if (member.line.replica || member.facts.keys.is_known(slot) || member.is_retired()) continue;
-      status.possible_holders.insert(name);
-    }
   }
 
   const Topology& topology_;
@@ -148,6 +128,16 @@ std::string describe_open_state(const std::string& name, const char* state, cons
 }
 
 }  // namespace
+
+Names SlotStatus::list_nodes() const {
+  Names nodes = claimants;
+  nodes.insert(holders.begin(), holders.end());
+  for (const auto* open_states : {&migrating, &importing}) {
+    for (const auto& [node, peer] : *open_states) nodes.insert({node, peer});
+  }
+  nodes.erase("");
+  return nodes;
+}
 
 bool SlotStatus::is_healthy() const {
   if (claimants.size() != 1 || is_open()) return false;
@@ -178,18 +168,21 @@ std::map<SlotStatus, SlotGroup> group_slots_by_status(const Topology& topology) 
   return SlotClassifier(topology).run();
 }
 
-std::string describe(const SlotStatus& status, bool owner_unknown) {
+std::string describe(const SlotStatus& status) {
+  SIM_ASSERT(!status.is_healthy());
   const std::string owner = fmt::format("{}", fmt::join(status.claimants, " and "));
   if (status.claimants.size() > 1) return "claimed by " + owner;
   const auto target = status.migrating.find(owner);
   const bool half_migrated =
       target != status.migrating.end() && status.importing.contains(target->second);
-  std::string text =
-      half_migrated             ? fmt::format("half migrated from {} to {}", owner, target->second)
-      : !owner.empty()          ? "owned by " + owner
-      : owner_unknown           ? "open"
-      : status.released_early() ? "no owner: the source released it before the target took it"
-                                : "no owner";
+  std::string text = "no owner";
+  if (half_migrated) {
+    text = fmt::format("half migrated from {} to {}", owner, target->second);
+  } else if (!owner.empty()) {
+    text = "owned by " + owner;
+  } else if (status.released_early()) {
+    text += ": the source released it before the target took it";
+  }
   for (const auto& [node, to] : status.migrating) {
     if (!half_migrated || node != owner) text += describe_open_state(node, "MIGRATING", "to", to);
   }
@@ -210,23 +203,6 @@ std::string describe(const SlotStatus& status, bool owner_unknown) {
                         nodes.size() == 1 ? "s" : "", seen.empty() ? "no node" : seen);
   }
   return text;
-}
-
-std::string format_slot_list(const std::vector<protocol::Slot>& slots, std::size_t max_ranges) {
-  std::vector<std::string> parts;
-  std::size_t more = 0;
-  for (std::size_t i = 0; i < slots.size();) {
-    std::size_t end = i + 1;
-    while (end < slots.size() && slots[end] == slots[end - 1] + 1) ++end;
-    if (parts.size() == max_ranges) {
-      more += end - i;
-    } else {
-      parts.push_back(protocol::format_slot_range({slots[i], slots[end - 1]}));
-    }
-    i = end;
-  }
-  if (more > 0) parts.push_back(fmt::format("and {} more", more));
-  return fmt::format("{}", fmt::join(parts, ", "));
 }
 
 }  // namespace slotlab::repair

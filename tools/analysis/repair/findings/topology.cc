@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "models/protocol/server_text.h"
 #include "sim/base/input_error.h"
 
 namespace slotlab::repair {
@@ -37,30 +38,18 @@ struct NodeLines {
     }
     return found;
   }
-
-  // Returns the address of a running node that no other node reaches. A loopback address in a
-  // cluster that uses others is a port-forward or a shell in the node's container.
-  Address find_current_address() const {
-    Address current = get_address(*own);
-    const Address& reached = own_view->reached_at;
-    const Address listed = find_listed_address();
-    const bool usable = reached.is_numeric() && (!reached.is_loopback() || listed.is_loopback());
-    if (reached.is_known() && (usable || !listed.is_known())) current.host = reached.host;
-    return current.is_known() ? current : listed;
-  }
-
-  bool is_isolated() const {
-    if (own_view == nullptr || own_view->format != View::Format::nodes) return false;
-    if (!others.empty()) {
-      return std::ranges::all_of(others,
-                                 [](const NodeLine* line) { return has_failure_flag(*line); });
-    }
-    if (own_view->table.nodes.size() == 1) return false;
-    return std::ranges::all_of(own_view->table.nodes, [](const NodeLine& line) {
-      return line.myself || line.handshake || has_failure_flag(line);
-    });
-  }
 };
+
+// A promoted replica is in the same shard, has a greater epoch, and has taken all slots that it
+// knew of. If the server does not report shards, the master must at least have won an election.
+bool may_have_replaced(const Member& master, const Member& failed) {
+  const auto line = failed.seen_by.find(master.name);
+  if (!master.is_owner() || line == failed.seen_by.end() || !line->second.slots.empty() ||
+      master.line.epoch <= failed.line.epoch)
+    return false;
+  const NodeFacts& facts = master.facts;
+  return facts.shard ? facts.shard->contains(failed.line.id) : facts.has_received_votes;
+}
 
 class ViewMerger {
  public:
@@ -93,10 +82,8 @@ class ViewMerger {
       if (line.myself) {
         lines.own_view = &view;
         lines.own = &line;
-      } else if (view.format != View::Format::check) {
+      } else {
         lines.others.push_back(&line);
-      } else if (lines.own == nullptr) {
-        lines.own = &line;
       }
     }
   }
@@ -108,19 +95,11 @@ class ViewMerger {
     if (const auto facts = evidence_.nodes.find(member.line.id); facts != evidence_.nodes.end()) {
       member.facts = facts->second;
     }
-    const Address listed = lines.find_listed_address();
-    const bool relocate = lines.is_isolated() || (lines.own_view && !listed.is_known());
-    member.peer_address = relocate ? lines.find_current_address() : listed;
+    if (member.replied) member.address = lines.own_view->reached_at;
+    member.peer_address = lines.find_listed_address();
+    // A node learns its own IP address only from its first peer.
+    if (!member.peer_address.is_known()) member.peer_address = member.address;
     if (member.peer_address.is_known()) member.name = member.peer_address.text();
-    member.address =
-        evidence_.live && lines.own_view ? lines.own_view->reached_at : member.peer_address;
-    if (lines.own_view != nullptr) {
-      const auto is_peer = [](const NodeLine& line) { return !line.myself && !line.handshake; };
-      const bool alone =
-          lines.others.empty() && std::ranges::none_of(lines.own_view->table.nodes, is_peer);
-      member.outside = alone && !lines.own_view->partial && member.line.slots.empty();
-      member.moved = !alone && listed.is_known() && member.name != listed.text();
-    }
     if (member.facts.peer_port != 0) member.peer_address.port = member.facts.peer_port;
     return member;
   }
@@ -135,50 +114,38 @@ class ViewMerger {
   }
 
   void add_view(View view) {
-    const Member* self = view.self() ? out_.find_by_id(view.self()->id) : nullptr;
-    const std::string viewer = self ? self->name : "the output at " + view.location();
-    std::erase_if(view.table.nodes, [&](const NodeLine& line) {
-      if (!line.handshake || line.myself) return false;
-      out_.handshakes[get_address(line).text()].insert(viewer);
-      return true;
-    });
-    if ((self && self->outside) || view.table.nodes.empty()) return;
+    const std::string viewer = out_.names.at(view.self()->id);
+    const auto is_handshake = [](const NodeLine& line) { return line.handshake && !line.myself; };
     SlotSet served;
-    int majority = 0;
     for (const NodeLine& line : view.table.nodes) {
-      if (!line.slots.empty()) majority += line.fail || line.pfail ? -1 : 1;
+      if (is_handshake(line)) {
+        out_.handshakes.insert(get_address(line).text());
+        continue;
+      }
       if (!line.fail && !line.slots.empty()) served |= make_slot_set(line);
-      if (line.myself || view.format == View::Format::check) continue;
-      out_.members.at(out_.names.at(line.id)).seen_by[viewer] = line;
+      Member& member = out_.members.at(out_.names.at(line.id));
+      if (!line.myself) member.seen_by[viewer] = line;
+      if (line.fail) member.flags.insert("fail");
+      if (line.pfail) member.flags.insert("fail?");
+      if (line.no_addr) member.flags.insert("noaddr");
+      if (has_failure_flag(line)) member.flagged_by.insert(viewer);
     }
-    if (self) out_.members.at(viewer).unserved = (~served).count();
-    if (self && !view.partial) complete_viewers_.insert(viewer);
-    if (self && !view.partial && majority <= 0) minority_viewers_.insert(viewer);
+    out_.members.at(viewer).unserved = (~served).count();
+    std::erase_if(view.table.nodes, is_handshake);
     out_.views[viewer] = std::move(view);
   }
 
   void link_member(Member& member) const {
     const Member* master = out_.find_by_id(member.line.master_id);
     if (member.line.replica && master != nullptr) member.master = master->name;
-    bool linked = false, suspected = false;
-    for (const auto& [viewer, line] : member.seen_by) {
-      linked = linked || (line.connected && !has_failure_flag(line) &&
-                          out_.views.at(viewer).format == View::Format::nodes);
-      suspected = suspected || line.fail || (line.pfail && !minority_viewers_.contains(viewer));
-      if (line.fail) member.flags.insert("fail");
-      if (line.pfail) member.flags.insert("fail?");
-      if (line.no_addr) member.flags.insert("noaddr");
-      if (has_failure_flag(line)) member.flagged_by.insert(viewer);
-    }
-    member.reached = !evidence_.live && linked && !suspected;
-    for (const std::string& viewer : complete_viewers_) {
+    for (const auto& [viewer, view] : out_.views) {
       if (viewer != member.name && !member.seen_by.contains(viewer))
         member.unknown_to.insert(viewer);
     }
   }
 
-  // A master that did not reply owns the slots that any view lists for it, unless a master that
-  // replied or that has a greater epoch has them.
+  // A master that did not reply owns the slots that any view lists for it, unless it was replaced,
+  // or a master that replied or that has a greater epoch has them.
   void assign_slots() {
     SlotSet taken;
     std::vector<Member*> unread;
@@ -191,26 +158,30 @@ class ViewMerger {
     std::ranges::stable_sort(unread, std::greater(),
                              [](const Member* member) { return member->line.epoch; });
     for (Member* member : unread) {
+      member->successors = list_successors(*member);
+      if (!member->successors.empty()) continue;
       for (const auto& [viewer, line] : member->seen_by) member->slots |= make_slot_set(line);
       member->slots &= ~taken;
       taken |= member->slots;
     }
-    const auto is_complete = [](const auto& view) { return !view.second.partial; };
-    if (std::ranges::any_of(out_.views, is_complete)) out_.unowned = ~taken;
+    out_.unowned = ~taken;
+  }
+
+  Names list_successors(const Member& master) const {
+    if (!master.flags.contains("fail") && !master.flags.contains("noaddr")) return {};
+    Names successors;
+    for (const auto& [name, other] : out_.members) {
+      if (may_have_replaced(other, master)) successors.insert(name);
+    }
+    return successors;
   }
 
   const Evidence& evidence_;
   std::map<std::string, NodeLines> lines_;  // by id
-  Names complete_viewers_;
-  Names minority_viewers_;  // they flag at least half of the slot owners
   Topology out_;
 };
 
 }  // namespace
-
-bool Member::is_retired() const {
-  return is_down() && (flags.contains("fail") || flags.contains("noaddr")) && !is_owner();
-}
 
 const Member* Topology::find_by_id(const std::string& id) const {
   const auto name = names.find(id);
@@ -225,16 +196,32 @@ std::vector<const Member*> Topology::list_replicas(const Member& master) const {
   return replicas;
 }
 
+std::vector<const Member*> Topology::list_running_replicas(const Member& master) const {
+  std::vector<const Member*> replicas = list_replicas(master);
+  std::erase_if(replicas, [](const Member* replica) { return replica->is_down(); });
+  return replicas;
+}
+
+bool Topology::is_running_master(const std::string& name) const {
+  const auto member = members.find(name);
+  return member != members.end() && member->second.is_running_master();
+}
+
 Topology merge_views(const Evidence& evidence) { return ViewMerger(evidence).run(); }
+
+std::string find_stale_view(const Topology& topology) {
+  for (const auto& [name, member] : topology.members) {
+    for (const auto& [viewer, line] : member.seen_by) {
+      if (make_slot_set(line) != member.slots) return viewer;
+    }
+  }
+  return "";
+}
 
 scenario::ImportResult import_topology(const Topology& topology, const std::string& dialect,
                                        std::vector<protocol::SlotRange> slots, bool letter_names) {
   std::vector<scenario::NodesTable> tables;
-  for (const auto& [viewer, view] : topology.views) {
-    if (view.self() != nullptr) tables.push_back({view.source, view.table});
-  }
-  if (tables.empty())
-    throw InputError("the input has no complete CLUSTER NODES output of a cluster member");
+  for (const auto& [viewer, view] : topology.views) tables.push_back({view.source, view.table});
   scenario::ImportOptions options{
       .dialect = dialect, .slots = std::move(slots), .keep_unassigned = true};
   if (!letter_names) options.names = topology.names;
@@ -260,12 +247,35 @@ SlotSet make_slot_set(const NodeLine& line) {
   return slots;
 }
 
+SlotSet make_slot_set(const std::vector<protocol::Slot>& slots) {
+  SlotSet set;
+  for (const protocol::Slot slot : slots) set.set(slot);
+  return set;
+}
+
 std::vector<protocol::Slot> list_slots(const SlotSet& slots) {
   std::vector<protocol::Slot> list;
   for (protocol::Slot slot = 0; slot < protocol::kSlots; ++slot) {
     if (slots[slot]) list.push_back(slot);
   }
   return list;
+}
+
+std::string format_slot_list(const std::vector<protocol::Slot>& slots, std::size_t max_ranges) {
+  std::vector<std::string> parts;
+  std::size_t more = 0;
+  for (std::size_t i = 0; i < slots.size();) {
+    std::size_t end = i + 1;
+    while (end < slots.size() && slots[end] == slots[end - 1] + 1) ++end;
+    if (parts.size() == max_ranges) {
+      more += end - i;
+    } else {
+      parts.push_back(protocol::format_slot_range({slots[i], slots[end - 1]}));
+    }
+    i = end;
+  }
+  if (more > 0) parts.push_back(fmt::format("and {} more", more));
+  return fmt::format("{}", fmt::join(parts, ", "));
 }
 
 std::string format_names(const Names& names) {

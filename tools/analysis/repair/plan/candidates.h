@@ -5,19 +5,17 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/repair/findings/diagnosis.h"
+#include "models/operator/plan.h"
 #include "tools/analysis/repair/plan/slot_scenario.h"
 
 namespace slotlab::repair {
 
 // In the order of execution: each kind can be a precondition of the later ones.
 enum class RepairKind : std::uint8_t {
-  node_commands,     // Finding::commands
-  cancel_migration,  // cancels an atomic slot migration
-  locate_keys,       // finds the slots of hidden keys, and makes these keys visible
-  update_views,      // corrects the masters that list another owner
-  assign_slot,       // gives an unowned slot an owner
-  close_slot,        // collects all keys at one owner and closes the slot
+  locate_keys,   // finds the slots of hidden keys, and makes these keys visible
+  update_views,  // corrects the masters that list another owner
+  assign_slot,   // gives an unowned slot an owner
+  close_slot,    // collects all keys at one owner and closes the slot
 };
 
 struct MigrateOptions {
@@ -26,28 +24,28 @@ struct MigrateOptions {
   std::uint32_t timeout_ms = 5000;
 };
 
+// The state of the slot that a plan must reach.
+enum class Goal : std::uint8_t {
+  none,
+  owned,
+  agreed,  // all nodes list the same owner
+  closed,  // agreed, not open on any node, and without orphaned keys
+};
+
 struct Candidate {
   std::string summary = {};  // "finish the migration to 10.0.0.2:7001"
   std::string owner = {};    // of the slot after the plan
   oper::Plan plan = {};
-  std::vector<std::string> postconditions = {};  // names of properties
-  bool partial = false;                          // a further plan will be needed
-  bool returns_slot = false;                     // that plan migrates the slot back
+  Goal goal = Goal::none;
+  bool partial = false;  // a further plan will be needed
 };
 
 // Returns assign_slot, update_views or close_slot.
 RepairKind classify_slot_repair(const SlotStatus& status);
 // Returns plans of that kind, the preferred one first.
-// REQUIRES: the claimants and the nodes that may have keys are live masters.
+// REQUIRES: the claimants and the nodes that have keys are running masters.
 std::vector<Candidate> generate_slot_repairs(const SlotContext& context,
                                              const MigrateOptions& options);
-
-// REQUIRES: the slot is healthy, and `target` is another live master.
-Candidate make_migration(const SlotContext& context, const MigrateOptions& options,
-                         const std::string& target);
-
-// Adds checks to Finding::commands.
-Candidate make_node_repair(const Topology& topology, const Finding& finding);
 
 // Counts the keys that `node` hides in the slot, in a transaction that leaves the slot closed. If
 // there are any, sets the slot to importing. `peer` is any other master.
@@ -61,14 +59,5 @@ struct UnsafeCandidate {
 // Returns the actions that are commonly tried or recommended for a slot in this state.
 std::vector<UnsafeCandidate> generate_unsafe_candidates(protocol::Slot slot,
                                                         const SlotStatus& status);
-
-// The command that starts an atomic slot migration, and a safe and an unsafe way to cancel it.
-struct CancelPlan {
-  oper::Step start;
-  Candidate safe;
-  UnsafeCandidate unsafe;
-};
-CancelPlan make_cancel_plan(protocol::Slot slot, const Member& source, const Member& target,
-                            bool target_driven);
 
 }  // namespace slotlab::repair

@@ -66,20 +66,16 @@ class SlotScenarioBuilder {
  private:
   void select_masters() {
     nodes_ = context_.list_involved();
-    for (const std::string& name : context_.also_modelled) {
-      nodes_.insert(name);
-      if (!topology_.at(name).master.empty()) nodes_.insert(topology_.at(name).master);
-    }
     // Each distinct view of the owner needs one node that has it.
     Names represented;
     for (const auto& [viewer, owner] : status_.views) {
-      if (context_.is_live_master(owner)) nodes_.insert(owner);
+      if (topology_.is_running_master(owner)) nodes_.insert(owner);
     }
     for (const auto& [viewer, owner] : status_.views) {
       if (nodes_.contains(viewer)) represented.insert(owner);
     }
     for (const auto& [viewer, owner] : status_.views) {
-      if (context_.is_live_master(viewer) && represented.insert(owner).second)
+      if (topology_.is_running_master(viewer) && represented.insert(owner).second)
         nodes_.insert(viewer);
     }
     const auto is_voter = [&](const std::string& name) { return topology_.at(name).slots.any(); };
@@ -92,13 +88,9 @@ class SlotScenarioBuilder {
   // Prefers a replica that can be elected.
   void select_replicas() {
     for (const std::string& name : Names(nodes_)) {
-      std::vector<const Member*> replicas = topology_.list_replicas(topology_.at(name));
-      std::erase_if(replicas, [](const Member* each) { return each->is_down(); });
-      if (replicas.empty() || topology_.at(name).line.replica) continue;
-      const auto rank = [&](const Member* each) {
-        return std::pair(!nodes_.contains(each->name), each->line.no_failover);
-      };
-      nodes_.insert(std::ranges::min(replicas, {}, rank)->name);
+      const auto replicas = topology_.list_running_replicas(topology_.at(name));
+      const auto cannot_be_elected = [](const Member* each) { return each->line.no_failover; };
+      if (!replicas.empty()) nodes_.insert(std::ranges::min(replicas, {}, cannot_be_elected)->name);
     }
   }
 
@@ -115,10 +107,7 @@ class SlotScenarioBuilder {
   scenario::KeysInSlot make_keys(int number) const {
     scenario::KeysInSlot keys{.slot = {context_.slot}, .names = {}};
     keys.names.push_back({make_key_in_slot(context_.slot, number)});
-    const std::size_t uncounted = status_.possible_holders.size();
-    if (status_.may_have_duplicates || (uncounted > 0 && uncounted + status_.holders.size() > 1)) {
-      keys.names.push_back({make_key_in_slot(context_.slot, 0)});
-    }
+    if (status_.may_have_duplicates) keys.names.push_back({make_key_in_slot(context_.slot, 0)});
     return keys;
   }
 
@@ -128,15 +117,13 @@ class SlotScenarioBuilder {
     node.id = {{.value = member.line.id, .at = {}}};
     node.no_failover = member.line.no_failover;
     if (member.line.replica) {
-      require(nodes_.contains(member.master) && !topology_.at(member.master).line.replica,
-              "a replica has no master");
       node.replica_of = {{.value = member.master, .at = {}}};
       return node;
     }
     node.epoch = {{.value = member.line.epoch, .at = {}}};
     node.anchor = member.slots.count() > (member.slots[context_.slot] ? 1u : 0u);
     if (member.name == owner_) node.slots.push_back(slot_range());
-    if (status_.may_have_keys(member.name)) node.keys = {make_keys(number)};
+    if (status_.holders.contains(member.name)) node.keys = {make_keys(number)};
     return node;
   }
 
@@ -167,8 +154,6 @@ class SlotScenarioBuilder {
     const Member* listed = topology_.find_by_id(open->id);
     require(listed != nullptr, "an open slot refers to an unknown node");
     const std::string peer = map_peer(member.name, listed->name);
-    require(!topology_.at(peer).unknown_to.contains(member.name),
-            "a node refers to a master that it does not know");
     entries.push_back({slot_range(), peer});
   }
 
@@ -177,12 +162,9 @@ class SlotScenarioBuilder {
     scenario::ViewSpec view;
     view.node.value = member.name;
     const scenario::ViewSpec converged = view;
-    const auto table = topology_.views.find(member.name);
-    std::string owner = table == topology_.views.end() || table->second.partial ? owner_ : "";
+    std::string owner = member.replied ? "" : owner_;
     for (const std::string& name : nodes_) {
       const Member& peer = topology_.at(name);
-      if (peer.unknown_to.contains(member.name) && name != member.master)
-        view.unknown.push_back(name);
       const auto seen = peer.seen_by.find(member.name);
       if (seen == peer.seen_by.end() || peer.line.replica || seen->second.replica) continue;
       if (seen->second.epoch != peer.line.epoch) view.epochs.emplace_back(name, seen->second.epoch);
@@ -210,13 +192,6 @@ class SlotScenarioBuilder {
         name = condition.test == Test::owner ? map_owner(name) : map_peer(step.to.value, name);
       }
     }
-    // Model nodes have the default bus port, and only one slot is reassigned.
-    if (is_cluster_command(step, "MEET")) {
-      step.send = oper::make_command_step("", {"CLUSTER", "MEET", step.send->args[2]}).send;
-    } else if (is_cluster_command(step, "ADDSLOTS") || is_cluster_command(step, "ADDSLOTSRANGE")) {
-      step.send =
-          oper::make_command_step("", {"CLUSTER", "ADDSLOTS", oper::slot_arg(context_.slot)}).send;
-    }
     return step;
   }
 
@@ -229,16 +204,10 @@ class SlotScenarioBuilder {
 
 }  // namespace
 
-bool SlotContext::is_live_master(const std::string& name) const {
-  const auto member = topology.members.find(name);
-  return member != topology.members.end() && !member->second.line.replica &&
-         !member->second.is_down() && !member->second.outside;
-}
-
 std::vector<std::string> SlotContext::list_voters() const {
   std::vector<std::string> voters;
   for (const auto& [name, member] : topology.members) {
-    if (is_live_master(name) && member.slots.any()) voters.push_back(name);
+    if (member.is_running_master() && member.is_owner()) voters.push_back(name);
   }
   std::ranges::stable_sort(voters, std::greater(),
                            [&](const std::string& name) { return topology.at(name).line.epoch; });
@@ -246,13 +215,8 @@ std::vector<std::string> SlotContext::list_voters() const {
 }
 
 Names SlotContext::list_involved() const {
-  Names nodes = status.claimants;
-  nodes.insert(status.holders.begin(), status.holders.end());
-  nodes.insert(status.possible_holders.begin(), status.possible_holders.end());
-  for (const auto* open_states : {&status.migrating, &status.importing}) {
-    for (const auto& [node, peer] : *open_states) nodes.insert({node, peer});
-  }
-  std::erase_if(nodes, [&](const std::string& name) { return !is_live_master(name); });
+  Names nodes = status.list_nodes();
+  std::erase_if(nodes, [&](const std::string& name) { return !topology.is_running_master(name); });
   return nodes;
 }
 

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "models/operator/plan.h"
 #include "sim/parallel/budget.h"
 #include "tools/analysis/repair/findings/slot_status.h"
 
@@ -18,20 +19,17 @@ struct SlotContext {
   protocol::Slot slot = 0;
   sim::Budget budget = {};  // an exhausted budget makes a check inconclusive
   VerificationCache* cache = nullptr;
-  Names also_modelled = {};  // further nodes that the model must contain, even if they are down
 
-  bool is_live_master(const std::string& name) const;  // false for an unknown or empty name
-  // Returns the live masters that own slots, by descending config epoch.
+  // Returns the running masters that own slots, by descending config epoch.
   std::vector<std::string> list_voters() const;
-  // Returns the live masters that claim the slot, have keys of it, or have it open, and their
-  // peers.
+  // Returns the running masters of SlotStatus::list_nodes().
   Names list_involved() const;
 };
 
 // Returns a scenario with the slot, sample keys and, unless `plan` is empty, an operator. It has
 // the involved masters, the one with the highest epoch, and others up to three voters.
-// `with_replicas` adds one live replica of each. Steps for other nodes are omitted. ERRORS: throws
-// InputError if the model cannot represent the state or the plan.
+// `with_replicas` adds one running replica of each. Steps for other nodes are omitted. ERRORS:
+// throws InputError if the model cannot represent the state or the plan.
 scenario::Scenario reduce_to_slot(const SlotContext& context, const oper::Plan& plan,
                                   bool with_replicas);
 

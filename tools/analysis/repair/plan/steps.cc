@@ -1,5 +1,7 @@
 #include "tools/analysis/repair/plan/steps.h"
 
+#include "sim/base/assert.h"
+
 namespace slotlab::repair {
 
 oper::Condition make_node_condition(Test test, const std::string& node, std::uint64_t number) {
@@ -8,13 +10,10 @@ oper::Condition make_node_condition(Test test, const std::string& node, std::uin
 
 oper::Step make_identity_check(const Member& member) {
   const std::string& name = member.name;
+  SIM_ASSERT(!member.line.replica, name);
   oper::Step step = oper::make_command_step(name, {"CLUSTER", "NODES"});
-  step.expect = {make_node_condition(Test::myself, name),
-                 make_node_condition(member.line.replica ? Test::replica : Test::master, name)};
-  // The epoch that a replica lists for itself depends on the server version.
-  if (!member.line.replica) {
-    step.expect.push_back(make_node_condition(Test::epoch, name, member.line.epoch));
-  }
+  step.expect = {make_node_condition(Test::myself, name), make_node_condition(Test::master, name),
+                 make_node_condition(Test::epoch, name, member.line.epoch)};
   return step;
 }
 
@@ -40,10 +39,9 @@ bool is_queued(const oper::Step& step) {
 }
 
 bool is_check(const oper::Step& step) {
-  if (is_cluster_command(step, "MIGRATION")) return step.send->args[2].text == "STATUS";
   // Within a transaction, the count is a part of the action.
   if (is_cluster_command(step, "COUNTKEYSINSLOT")) return !is_queued(step);
-  return is_cluster_command(step, "NODES") || is_cluster_command(step, "GETSLOTMIGRATIONS");
+  return is_cluster_command(step, "NODES");
 }
 
 Names list_plan_nodes(const oper::Plan& plan) {
@@ -95,7 +93,7 @@ oper::Binding bind_plan(const Topology& topology, const oper::Plan& plan) {
 
 std::string describe_condition(const oper::Step& check, const oper::Condition& condition) {
   if (is_cluster_command(check, "COUNTKEYSINSLOT")) return "has no keys in the slot";
-  if (!condition.tests_view()) return "has no migration in its handover phase";
+  if (!condition.tests_view()) return oper::format_condition(condition);
   std::string nodes;
   for (const std::string& node : condition.nodes) {
     nodes += (nodes.empty() ? "" : " or ") + (node.empty() ? "no node" : node);
@@ -105,13 +103,9 @@ std::string describe_condition(const oper::Step& check, const oper::Condition& c
     case Test::myself:
       return "has the diagnosed node id";
     case Test::master:
-      return self ? "is a master" : "lists " + nodes + " as a master";
-    case Test::replica:
-      return "is a replica";
+      return "is a master";
     case Test::healthy:
       return "lists " + nodes + " as healthy";
-    case Test::failing:
-      return "lists " + nodes + " as failing";
     case Test::epoch:
       return "has config epoch " + std::to_string(condition.number);
     case Test::owner:

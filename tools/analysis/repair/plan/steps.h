@@ -15,6 +15,7 @@ using Test = oper::Condition::Test;
 oper::Condition make_node_condition(Test test, const std::string& node, std::uint64_t number = 0);
 
 // CLUSTER NODES, which must show the id, role and config epoch that were diagnosed.
+// REQUIRES: `member` is a master.
 oper::Step make_identity_check(const Member& member);
 // A command that must reply with exactly `reply`.
 oper::Step expect_reply(oper::Step step, std::string reply = "OK");

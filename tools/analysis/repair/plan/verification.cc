@@ -23,9 +23,8 @@ constexpr std::uint64_t kMaxLevelZeroStates = 400'000;
 
 // Returns a higher number for a property whose violation does more damage, and 0 for unlisted ones.
 unsigned rank_damage(const PlanViolation& violation) {
-  constexpr std::array<std::string_view, 6> kWorstFirst = {"no-key-loss",    "no-lost-writes",
-                                                           "slot-has-owner", "no-orphaned-keys",
-                                                           "linearizable",   "views-agree"};
+  constexpr std::array<std::string_view, 5> kWorstFirst = {
+      "no-key-loss", "slot-has-owner", "no-orphaned-keys", "linearizable", "views-agree"};
   return static_cast<unsigned>(
       kWorstFirst.end() - std::ranges::find(kWorstFirst, std::string_view(violation.property)));
 }
@@ -51,9 +50,7 @@ void add_client(Scenario& setup, std::string name, const std::vector<client::Arg
 // An owned slot keeps an owner, and no key is lost.
 void add_invariants(Scenario& setup, const SlotStatus& status) {
   if (!status.claimants.empty()) add_check(setup, Modality::always, "slot-has-owner");
-  if (!status.holders.empty() || !status.possible_holders.empty()) {
-    add_check(setup, Modality::always, "no-key-loss");
-  }
+  if (!status.holders.empty()) add_check(setup, Modality::always, "no-key-loss");
 }
 
 void add_postconditions(Scenario& setup, const std::vector<std::string>& postconditions) {
@@ -62,9 +59,16 @@ void add_postconditions(Scenario& setup, const std::vector<std::string>& postcon
   }
 }
 
+std::vector<std::string> list_postconditions(Goal goal) {
+  if (goal == Goal::owned) return {"slot-has-owner"};
+  if (goal == Goal::agreed) return {"views-agree"};
+  if (goal == Goal::closed) return {"views-agree", "no-open-slots", "no-orphaned-keys"};
+  return {};
+}
+
 void add_plan_checks(Scenario& setup, const SlotStatus& status, const Candidate& candidate) {
   add_invariants(setup, status);
-  add_postconditions(setup, candidate.postconditions);
+  add_postconditions(setup, list_postconditions(candidate.goal));
   add_check(setup, Modality::sometimes, "procedure-done");
 }
 
@@ -172,11 +176,6 @@ VerificationResult check_cluster_fix(const SlotContext& context, const std::stri
   return check;
 }
 
-oper::Plan prepend(const oper::Step& step, oper::Plan plan) {
-  plan.insert(plan.begin(), step);
-  return plan;
-}
-
 }  // namespace
 
 unsigned PlanVerification::risk() const {
@@ -202,43 +201,11 @@ PlanVerification verify_repair(const SlotContext& context, const Candidate& cand
   VerificationResult with_crash = check;
   with_crash.scenario.servers.failure_detection = scenario::has_failure_detection(check.scenario);
   with_crash.scenario.faults.emplace_back().any = true;
-  // With an atomic migration, rating each loss of keys makes the search take minutes.
-  with_crash.scenario.servers.persist_keys = list_volatile_masters(context.topology).empty() ||
-                                             !find_active_migrations(context.evidence.jobs).empty();
+  with_crash.scenario.servers.persist_keys = list_volatile_masters(context.topology).empty();
   add_check(check.scenario, Modality::eventually_always, "procedure-terminates");
   PlanVerification out{run_verification(context, check)};
   if (out.fault_free.passed()) out.with_crash = run_verification(context, with_crash);
   return out;
-}
-
-PlanVerification verify_replacement(const SlotContext& context, const Candidate& candidate,
-                                    const std::string& master, bool promotes) {
-  VerificationResult check =
-      prepare(context, "a failed master is replaced", candidate.plan, /*with_replicas=*/true);
-  add_plan_checks(check.scenario, promotes ? context.status : SlotStatus(), candidate);
-  scenario::FaultSpec& crash = check.scenario.faults.emplace_back();
-  crash.actors.push_back({master});
-  crash.recovers = promotes;
-  check.scenario.servers.failure_detection = true;
-  return {run_verification(context, check)};
-}
-
-PlanVerification verify_cancel(const SlotContext& context, const CancelPlan& cancel_plan) {
-  // no-orphaned-keys is not checked: a source that cancels before it learns that the target took
-  // the slot keeps hidden copies of the keys until it restarts.
-  Candidate candidate = cancel_plan.safe;
-  candidate.plan = prepend(cancel_plan.start, candidate.plan);
-  return verify_repair(context, candidate);
-}
-
-VerificationResult check_unsafe_cancel(const SlotContext& context, const CancelPlan& cancel_plan) {
-  VerificationResult check =
-      prepare(context, "an unsafe action", prepend(cancel_plan.start, cancel_plan.unsafe.plan),
-              /*with_replicas=*/false);
-  const std::string key = make_key_in_slot(context.slot, 0);
-  add_client(check.scenario, "client", {{"SET", key, "new"}, {"GET", key}});
-  add_check(check.scenario, Modality::always, "no-lost-writes");
-  return run_verification(context, check);
 }
 
 VerificationResult check_unsafe_action(const SlotContext& context, const UnsafeCandidate& action) {
@@ -260,7 +227,6 @@ std::string describe_violation(const PlanViolation& violation) {
   const std::string leaves = violation.certain ? "leaves " : "can leave ";
   if (property == "slot-has-owner") return leaves + "the slot without an owner";
   if (property == "no-key-loss") return violation.certain ? "deletes keys" : "can delete keys";
-  if (property == "no-lost-writes") return "can lose acknowledged writes";
   if (property == "no-orphaned-keys") return leaves + "orphaned keys";
   if (property == "views-agree") return leaves + "nodes disagreeing about the owner";
   if (property == "no-open-slots") return leaves + "the slot open";

@@ -50,15 +50,8 @@ struct PlanVerification {
 // Checks whether the nodes come to agree on the slot's owner without intervention.
 VerificationResult verify_self_healing(const SlotContext& context);
 PlanVerification verify_repair(const SlotContext& context, const Candidate& candidate);
-// Checks a plan that follows a crash of `master`. If the plan `promotes` a replica, the master may
-// restart at any time. Otherwise it stays down, and its keys are given up.
-PlanVerification verify_replacement(const SlotContext& context, const Candidate& candidate,
-                                    const std::string& master, bool promotes);
-// Checks the cancellation of an atomic slot migration at any point of its progress.
-PlanVerification verify_cancel(const SlotContext& context, const CancelPlan& cancel_plan);
 
 // Unsafe actions are checked without replicas and faults, so a violation is due to the action.
-VerificationResult check_unsafe_cancel(const SlotContext& context, const CancelPlan& cancel_plan);
 VerificationResult check_unsafe_action(const SlotContext& context, const UnsafeCandidate& action);
 
 // Describes the effect of the violation, such as "deletes keys" or "can delete keys".

@@ -66,6 +66,11 @@ struct Dialect {
   std::string_view text(ServerString id) const;  // a format string with {0}, {1} ... placeholders
 };
 
+// The dialect of every command that is given neither a dialect nor a server. A scenario file that
+// lists its nodes and omits `dialect` gets the baseline instead, so that its expectations keep
+// their meaning when this constant moves to a newer release.
+inline constexpr const char* kDefaultDialect = "redis-8";
+
 // Looks up a dialect such as "redis-7.0". Suffixes "+RULE" and "-RULE" enable and disable rules, as
 // in "redis-7.0-bump-on-import". A server version ("redis-6.2", "redis-7.2.11") gets all rule
 // differences that are known for it. Returns nullopt if the name is unknown or a suffix has no

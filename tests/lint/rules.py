@@ -116,8 +116,7 @@ LITERAL_BANS = [
 # scenario generators. A textbook model has properties of its own.
 PROPERTY_NAME_FILES = ("models/properties/", "models/scenario/default_checks.cc",
                        "tools/analysis/fuzz/scenario_generator.cc",
-                       "tools/analysis/compare/walk_generator.cc", "models/textbook/",
-                       "tools/analysis/repair/", "tools/cli/report/repair_report.cc")
+                       "tools/analysis/compare/walk_generator.cc", "models/textbook/")
 # These are also the names of states and keys.
 AMBIGUOUS_PROPERTY_NAMES = {"paused", "partitioned", "goal"}
 

@@ -162,4 +162,4 @@ def dead_master_forgotten(lab):
     lab.fail(a)
     for node in b, c:
         node.link.many([("CLUSTER", "FORGET", a.id)])  # since 7.2, gossip may be faster
-    lab.expect_refusal("known-to-all")
+    lab.expect_refusal("not-flagged")

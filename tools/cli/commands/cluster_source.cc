@@ -102,7 +102,7 @@ void add_connection_options(CLI::App& command, ClusterSource& source) {
   add_dialect(command, source.dialect);
   command.get_option("--dialect")
       ->description(
-          fmt::format("Server version (default: as reported, else {})", repair::kDefaultDialect));
+          fmt::format("Server version (default: as reported, else {})", protocol::kDefaultDialect));
   mark_as_expert(command, {"--map", "--timeout", "--sni", "--no-verify-name"});
 }
 

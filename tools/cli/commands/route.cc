@@ -1,6 +1,7 @@
 // `slotlab route`: shows which node serves each key and how the other nodes reply.
 #include <filesystem>
 
+#include "models/protocol/dialect.h"
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
 #include "sim/base/input_error.h"
@@ -37,7 +38,7 @@ repair::RoutingResult compute_routes(const RouteOptions& options) {
   if (!has_cluster(options)) {
     if (source.dialect) require_dialect(*source.dialect);
     return repair::route_keys(scenario::load_text("title: t\ncluster: {masters: 3}\n", ""),
-                              source.dialect.value_or(repair::kDefaultDialect), queries);
+                              source.dialect.value_or(protocol::kDefaultDialect), queries);
   }
   validate_source(source);
   const std::string file = source.files.empty() ? "" : source.files.front();

@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "models/properties/names.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
@@ -180,7 +181,7 @@ Report summarize_repair(const RepairResult& result, const RepairJournal& journal
   report.format = kRepairFormat;
   report.status = result.status();
   if (result.outcome == RepairOutcome::keys_lost) {
-    report.findings.push_back({.property = "no-key-loss", .outcome = result.reason});
+    report.findings.push_back({.property = properties::kNoKeyLoss, .outcome = result.reason});
   } else if (result.outcome == RepairOutcome::unverified && !result.reason.empty()) {
     report.unchecked.insert(report.unchecked.begin(), result.reason);
   }

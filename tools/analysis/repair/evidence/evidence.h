@@ -8,13 +8,12 @@
 #include <string>
 #include <vector>
 
+#include "models/protocol/dialect.h"
 #include "models/protocol/nodes_text.h"
 #include "tools/analysis/repair/evidence/address.h"
 
 namespace slotlab::repair {
 
-// Assumed if the server version is neither reported nor specified.
-inline constexpr const char* kDefaultDialect = "redis-8";
 // The cluster size that the Redis Cluster specification gives as its goal.
 inline constexpr std::size_t kMaxClusterNodes = 1000;
 
@@ -121,9 +120,9 @@ struct Evidence {
   std::vector<View> views = {};                 // at most one with each node's `myself` line
   std::map<std::string, NodeFacts> nodes = {};  // by node id; empty unless `live`
   std::vector<MigrationJob> jobs = {};
-  std::string dialect = kDefaultDialect;       // the rules that the model uses
-  std::set<std::string> versions = {};         // as reported: "redis-7.0.15"
-  bool other_databases = false;                // some node has keys outside database 0
+  std::string dialect = protocol::kDefaultDialect;  // the rules that the model uses
+  std::set<std::string> versions = {};              // as reported: "redis-7.0.15"
+  bool other_databases = false;                     // some node has keys outside database 0
   std::vector<std::string> migrate_auth = {};  // for display: AUTH <password>, with placeholders
   std::vector<std::string> unknown = {};  // reasons against an OK result, without a final period
 

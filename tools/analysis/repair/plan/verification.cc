@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "models/properties/names.h"
 #include "models/scenario/default_checks.h"
 #include "sim/base/input_error.h"
 #include "tools/analysis/check/make_trace.h"
@@ -24,7 +25,8 @@ constexpr std::uint64_t kMaxLevelZeroStates = 400'000;
 // Returns a higher number for a property whose violation does more damage, and 0 for unlisted ones.
 unsigned rank_damage(const PlanViolation& violation) {
   constexpr std::array<std::string_view, 5> kWorstFirst = {
-      "no-key-loss", "slot-has-owner", "no-orphaned-keys", "linearizable", "views-agree"};
+      properties::kNoKeyLoss, properties::kSlotHasOwner, properties::kNoOrphanedKeys,
+      properties::kLinearizable, properties::kViewsAgree};
   return static_cast<unsigned>(
       kWorstFirst.end() - std::ranges::find(kWorstFirst, std::string_view(violation.property)));
 }
@@ -49,27 +51,28 @@ void add_client(Scenario& setup, std::string name, const std::vector<client::Arg
 
 // An owned slot keeps an owner, and no key is lost.
 void add_invariants(Scenario& setup, const SlotStatus& status) {
-  if (!status.claimants.empty()) add_check(setup, Modality::always, "slot-has-owner");
-  if (!status.holders.empty()) add_check(setup, Modality::always, "no-key-loss");
+  if (!status.claimants.empty()) add_check(setup, Modality::always, properties::kSlotHasOwner);
+  if (!status.holders.empty()) add_check(setup, Modality::always, properties::kNoKeyLoss);
 }
 
 void add_postconditions(Scenario& setup, const std::vector<std::string>& postconditions) {
   for (const std::string& property : postconditions) {
-    add_check(setup, Modality::leads_to, "procedure-done", property);
+    add_check(setup, Modality::leads_to, properties::kProcedureDone, property);
   }
 }
 
 std::vector<std::string> list_postconditions(Goal goal) {
-  if (goal == Goal::owned) return {"slot-has-owner"};
-  if (goal == Goal::agreed) return {"views-agree"};
-  if (goal == Goal::closed) return {"views-agree", "no-open-slots", "no-orphaned-keys"};
+  if (goal == Goal::owned) return {properties::kSlotHasOwner};
+  if (goal == Goal::agreed) return {properties::kViewsAgree};
+  if (goal == Goal::closed)
+    return {properties::kViewsAgree, properties::kNoOpenSlots, properties::kNoOrphanedKeys};
   return {};
 }
 
 void add_plan_checks(Scenario& setup, const SlotStatus& status, const Candidate& candidate) {
   add_invariants(setup, status);
   add_postconditions(setup, list_postconditions(candidate.goal));
-  add_check(setup, Modality::sometimes, "procedure-done");
+  add_check(setup, Modality::sometimes, properties::kProcedureDone);
 }
 
 SearchOptions make_search_options(const SlotContext& context, std::optional<std::uint32_t> delays) {
@@ -138,8 +141,8 @@ bool is_certain(const SlotContext& context, const Scenario& setup, const std::st
   const auto make_predicate = [&](std::string_view name) {
     return properties::make_property(name, Modality::always, target.roles).holds;
   };
-  const sim::Predicate done = make_predicate("procedure-done");
-  const sim::Predicate agree = make_predicate("views-agree");
+  const sim::Predicate done = make_predicate(properties::kProcedureDone);
+  const sim::Predicate agree = make_predicate(properties::kViewsAgree);
   const sim::Predicate intact = make_predicate(property);
   sim::Property unavoidable;
   unavoidable.name = "unavoidable";
@@ -163,7 +166,7 @@ VerificationResult check_cluster_fix(const SlotContext& context, const std::stri
     add_client(setup, fmt::format("c{}", setup.clients.sessions.size() + 1),
                {client::Args{"GET", node.keys[0].names[0].value}});
   }
-  add_check(setup, Modality::always, "linearizable");
+  add_check(setup, Modality::always, properties::kLinearizable);
   // Do not attribute a violation to the tool if it also occurs without it.
   if (setup.clients.sessions.empty() || !run_verification(context, check).violations.empty()) {
     return {.verdict = Verdict::holds};
@@ -191,7 +194,7 @@ unsigned PlanVerification::risk() const {
 VerificationResult verify_self_healing(const SlotContext& context) {
   VerificationResult check = prepare(context, "no intervention", {}, /*with_replicas=*/true);
   add_invariants(check.scenario, context.status);
-  add_check(check.scenario, Modality::eventually_always, "views-agree");
+  add_check(check.scenario, Modality::eventually_always, properties::kViewsAgree);
   return run_verification(context, check);
 }
 
@@ -202,7 +205,7 @@ PlanVerification verify_repair(const SlotContext& context, const Candidate& cand
   with_crash.scenario.servers.failure_detection = scenario::has_failure_detection(check.scenario);
   with_crash.scenario.faults.emplace_back().any = true;
   with_crash.scenario.servers.persist_keys = list_volatile_masters(context.topology).empty();
-  add_check(check.scenario, Modality::eventually_always, "procedure-terminates");
+  add_check(check.scenario, Modality::eventually_always, properties::kProcedureTerminates);
   PlanVerification out{run_verification(context, check)};
   if (out.fault_free.passed()) out.with_crash = run_verification(context, with_crash);
   return out;
@@ -213,7 +216,7 @@ VerificationResult check_unsafe_action(const SlotContext& context, const UnsafeC
   VerificationResult check =
       prepare(context, "an unsafe action", action.plan, /*with_replicas=*/false);
   add_invariants(check.scenario, context.status);
-  add_postconditions(check.scenario, {"views-agree", "no-orphaned-keys"});
+  add_postconditions(check.scenario, {properties::kViewsAgree, properties::kNoOrphanedKeys});
   check = run_verification(context, check);
   if (!check.violations.empty()) {
     PlanViolation& worst = check.violations.front();
@@ -225,12 +228,13 @@ VerificationResult check_unsafe_action(const SlotContext& context, const UnsafeC
 std::string describe_violation(const PlanViolation& violation) {
   const std::string& property = violation.property;
   const std::string leaves = violation.certain ? "leaves " : "can leave ";
-  if (property == "slot-has-owner") return leaves + "the slot without an owner";
-  if (property == "no-key-loss") return violation.certain ? "deletes keys" : "can delete keys";
-  if (property == "no-orphaned-keys") return leaves + "orphaned keys";
-  if (property == "views-agree") return leaves + "nodes disagreeing about the owner";
-  if (property == "no-open-slots") return leaves + "the slot open";
-  if (property == "linearizable") return "can hide existing keys from clients";
+  if (property == properties::kSlotHasOwner) return leaves + "the slot without an owner";
+  if (property == properties::kNoKeyLoss)
+    return violation.certain ? "deletes keys" : "can delete keys";
+  if (property == properties::kNoOrphanedKeys) return leaves + "orphaned keys";
+  if (property == properties::kViewsAgree) return leaves + "nodes disagreeing about the owner";
+  if (property == properties::kNoOpenSlots) return leaves + "the slot open";
+  if (property == properties::kLinearizable) return "can hide existing keys from clients";
   return "may not complete";
 }
 

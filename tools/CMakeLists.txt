@@ -33,12 +33,14 @@ else()
     DEPENDS analysis/compare/embed_transcripts.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake
             ${transcripts} ${PROJECT_SOURCE_DIR}/tests/data/suite/generated.json
     VERBATIM)
+  # The commands for a live cluster.
+  set(live analysis/diagnose/*.cc analysis/repair/*.cc analysis/route/*.cc)
   slotlab_library(slotlab_analysis OPTIMIZE -Og
-    SOURCES analysis/*.cc EXCLUDE ${portable} analysis/repair/*.cc analysis/slotlab.cc
+    SOURCES analysis/*.cc EXCLUDE ${portable} ${live} analysis/slotlab.cc
             SEPARATE ${builtin_transcripts}
     LINKS slotlab_cluster slotlab_check)
   slotlab_library(slotlab_repair OPTIMIZE -Og
-    SOURCES analysis/repair/*.cc
+    SOURCES ${live}
     LINKS slotlab_cluster slotlab_check)
 
   # The public API. Its users get <slotlab.h>, but neither our other headers nor our warning flags.

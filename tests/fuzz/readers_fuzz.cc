@@ -28,8 +28,8 @@
 #include "sim/trace/trace.h"
 #include "tests/sim/toy_actors.h"
 #include "tools/analysis/compare/transcript.h"
-#include "tools/analysis/repair/evidence/saved_views.h"
-#include "tools/analysis/repair/findings/diagnosis.h"
+#include "tools/analysis/diagnose/evidence/saved_views.h"
+#include "tools/analysis/diagnose/findings/diagnosis.h"
 
 namespace slotlab {
 namespace {

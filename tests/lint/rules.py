@@ -21,8 +21,8 @@ LAYERS = {
                       "call_table server_inspection connection", "model process workload",
                       "monitor", "serve"],
     "tools/analysis": ["context", "check", "explain", "replay crash_points show",
-                       "fuzz learn test", "compare repair slotlab"],
-    "tools/analysis/repair": ["evidence", "findings", "plan routing", "execute"],
+                       "fuzz learn test", "compare diagnose slotlab", "repair route"],
+    "tools/analysis/diagnose": ["evidence", "findings", "plan"],
     "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
                   "main wasm"],
 }
@@ -73,7 +73,7 @@ BANS = [
     Ban(r"\bdynamic_cast<[\w: ]*Cluster[*&]>", "a downcast of a cluster",
         "add the operation to cluster::Cluster", ("tools/analysis/compare/runner.cc",)),
     Ban(r"\bWorkerPool\b|\brun_pinned_workers\((?!1,)|\ball_gather\b", "a second batch runner",
-        "use sim/parallel/batch.h", ("sim/", "tools/analysis/repair/evidence/transport.cc")),
+        "use sim/parallel/batch.h", ("sim/", "tools/analysis/diagnose/evidence/transport.cc")),
     # Text is made last. The `text` of a reply, a token or a line is input, and may be searched.
     Ban(rf"{OWN_MESSAGE}(?:\(\))?\.{SEARCH}|\bsplit\w*\(\s*[\w.>-]*?{OWN_MESSAGE}\b"
         r"|\b(?:describe_\w+|explain_\w+|format_(?:violation|outcome|excuse))"

@@ -18,7 +18,7 @@
 #include "models/protocol/rules.h"
 #include "models/scenario/load.h"
 #include "sim/os/pinned_workers.h"
-#include "tools/analysis/repair/execute/executor.h"
+#include "tools/analysis/repair/executor.h"
 #include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::repair {

@@ -16,7 +16,7 @@
 #include "sim/os/pinned_workers.h"
 #include "tools/analysis/fuzz/server/generator.h"
 #include "tools/analysis/fuzz/server/script_runner.h"
-#include "tools/analysis/repair/execute/executor.h"
+#include "tools/analysis/repair/executor.h"
 
 namespace slotlab::repair::generated {
 namespace {

@@ -11,7 +11,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
-#include "tools/analysis/repair/evidence/saved_views.h"
+#include "tools/analysis/diagnose/evidence/saved_views.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/password.h"
 

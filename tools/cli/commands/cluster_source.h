@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/repair/evidence/cluster_probe.h"
+#include "tools/analysis/diagnose/evidence/cluster_probe.h"
 
 namespace slotlab::cli {
 

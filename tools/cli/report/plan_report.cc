@@ -8,7 +8,7 @@
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
-#include "tools/analysis/repair/plan/steps.h"
+#include "tools/analysis/diagnose/plan/steps.h"
 #include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tools/analysis/repair/plan/planner.h"
+#include "tools/analysis/diagnose/plan/planner.h"
 #include "tools/cli/report/json_report.h"
 
 namespace slotlab::cli {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "sim/os/append_file.h"
-#include "tools/analysis/repair/execute/executor.h"
+#include "tools/analysis/repair/executor.h"
 #include "tools/cli/report/report.h"
 
 namespace slotlab::cli {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tools/analysis/repair/routing.h"
+#include "tools/analysis/route/routing.h"
 #include "tools/cli/report/json_report.h"
 
 namespace slotlab::cli {

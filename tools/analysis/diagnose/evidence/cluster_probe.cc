@@ -1,0 +1,314 @@
+// Nodes are queried in rounds. The results of a round are merged in a fixed order, so the evidence
+// does not depend on the order in which replies arrive.
+#include "tools/analysis/diagnose/evidence/cluster_probe.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/base/assert.h"
+#include "sim/base/input_error.h"
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "tools/analysis/diagnose/evidence/node_queries.h"
+
+namespace slotlab::repair {
+namespace {
+
+constexpr std::uint64_t kMaxKeyNames = 10000;       // per slot and node
+constexpr std::size_t kMaxKeyNameBytes = 4u << 20;  // per node; no further slot is read after that
+constexpr std::size_t kMaxErrorBytes = 240;
+
+struct NodeProbe {
+  Address address;
+  std::string id = {};  // expected; empty for a seed
+  std::optional<View> view = {};
+  NodeFacts facts = {};
+  std::vector<MigrationJob> jobs = {};
+};
+
+std::string format_query_error(const cluster::ConnectionError& error) {
+  return printable(std::string_view(error.what()).substr(0, kMaxErrorBytes));
+}
+
+// Returns the error that ended `queries`, safe for printing, or an empty string.
+std::string catch_query_error(const std::function<void()>& queries) {
+  try {
+    queries();
+    return {};
+  } catch (const cluster::ConnectionError& error) {
+    return format_query_error(error);
+  } catch (const InputError& error) {
+    return "CLUSTER NODES: " + printable(error.message().substr(0, kMaxErrorBytes));
+  }
+}
+
+std::string omit_address(std::string error, const Address& address) {
+  const std::string prefix = address.text() + ": ";
+  if (error.starts_with(prefix)) error.erase(0, prefix.size());
+  if (error.ends_with('.')) error.pop_back();
+  return error;
+}
+
+// Whether the reply to CLUSTER NODES comes from the node with this id.
+bool is_table_of(const protocol::Reply& reply, const std::string& id) {
+  return std::ranges::any_of(split(reply.text, '\n'), [&](std::string_view line) {
+    return line.starts_with(id) && line.find(" myself,") != line.npos;
+  });
+}
+
+const char* suggest_for_seed(const std::string& failure) {
+  const auto has = [&](const char* code) { return failure.find(code) != failure.npos; };
+  if (has("NOAUTH")) return "set REDISCLI_AUTH, or use --askpass";
+  if (has("without any password configured")) return "unset REDISCLI_AUTH";
+  if (has("WRONGPASS")) return "check --user and the password";
+  if (has("NOPERM")) return "grant the ACL rules in docs/reference/diagnose.md";
+  return "check the address and the TLS options, or try another node";
+}
+
+class ClusterProbe {
+ public:
+  ClusterProbe(Transport& transport, const ProbeOptions& options, const sim::Budget& budget)
+      : transport_(transport), options_(options), budget_(budget) {}
+
+  Evidence run() {
+    query_seeds();
+    while (!pending_.empty()) {
+      std::vector<NodeProbe> round = select_round();
+      query_round(round);
+      for (NodeProbe& probe : round) merge(probe);
+    }
+    if (options_.scope == ProbeScope::topology_and_data) {
+      check_announced_addresses();
+      compare_replicas();
+      read_key_names();
+    }
+    if (!out_.versions.empty()) out_.dialect = find_nearest_dialect(*out_.versions.begin());
+    if (budget_.exhausted()) out_.unknown.emplace_back("the diagnosis was interrupted");
+    return std::move(out_);
+  }
+
+ private:
+  void query_seeds() {
+    std::vector<NodeProbe> seeds;
+    for (const Address& address : options_.seeds) seeds.push_back({address});
+    query_round(seeds);
+    for (NodeProbe& seed : seeds) {
+      if (!seed.view) {
+        out_.unknown.push_back(seed.address.text() + ": " + seed.facts.failure);
+      } else if (!out_.nodes.contains(seed.id)) {
+        merge(seed);
+      }
+    }
+    if (!out_.views.empty()) return;
+    throw InputError(fmt::format("cannot query {}; {}", out_.unknown.front(),
+                                 suggest_for_seed(seeds.front().facts.failure)));
+  }
+
+  // Nodes with a broken link go last: by then another view may have flagged them, or may list a
+  // newer address.
+  std::vector<NodeProbe> select_round() {
+    if (out_.nodes.size() + pending_.size() > kMaxClusterNodes) {
+      throw InputError(
+          fmt::format("the cluster lists more than {} nodes, the maximum", kMaxClusterNodes));
+    }
+    const bool any_connected =
+        std::ranges::any_of(pending_, [](const auto& each) { return each.second.connected; });
+    const bool skip_flagged = !transport_.migrate_auth().empty();
+    std::vector<NodeProbe> round;
+    for (const auto& [id, line] : pending_) {
+      if (any_connected && !line.connected) continue;
+      round.push_back({get_address(line), id});
+      if (skip_flagged && flagged_.contains(id))
+        round.back().facts.failure = "a flagged node gets the password only if --from names it";
+    }
+    return round;
+  }
+
+  void query_round(std::vector<NodeProbe>& round) const {
+    transport_.run_tasks(round.size(), [&](std::size_t i) {
+      std::string& failure = round[i].facts.failure;
+      if (!round[i].id.empty() && budget_.exhausted()) failure = "interrupted";
+      if (!failure.empty()) return;
+      const std::string error = catch_query_error([&] { query_node(round[i]); });
+      if (failure.empty()) failure = omit_address(error, round[i].address);
+    });
+  }
+
+  void query_node(NodeProbe& probe) const {
+    const std::unique_ptr<Session> session = transport_.connect(probe.address);
+    View view = query_view(*session, probe.address);
+    const protocol::NodeLine self = *view.self();
+    if (!probe.id.empty() && self.id != probe.id) {
+      throw cluster::ConnectionError(
+          fmt::format("another node ({}) replies at this address; to inspect it, add --from {}",
+                      self.id, probe.address.text()));
+    }
+    probe.id = self.id;
+    View& own = probe.view.emplace(std::move(view));
+    NodeFacts& facts = probe.facts;
+    const auto attempt = [&](const std::function<void()>& queries) {
+      try {
+        queries();
+      } catch (const QueryRefused& error) {
+        if (facts.failure.empty())
+          facts.failure = omit_address(format_query_error(error), probe.address);
+      }
+    };
+    attempt([&] { query_cluster_state(*session, own, facts); });
+    attempt([&] { query_status(*session, own, facts); });
+    if (options_.scope == ProbeScope::topology) return;
+    query_statistics(*session, facts);
+    facts.peer_port = query_peer_port(*session, self, transport_.uses_tls());
+    facts.prefers_hostnames = query_prefers_hostnames(*session);
+    if (self.replica) return;
+    attempt([&] { query_key_counts(*session, facts); });
+    if (facts.version.empty()) return;
+    attempt([&] { probe.jobs = query_jobs(*session, facts.version); });
+    query_write_pause(*session, self, facts);
+  }
+
+  void merge(NodeProbe& probe) {
+    pending_.erase(probe.id);
+    const NodeFacts& facts = out_.nodes[probe.id] = std::move(probe.facts);
+    if (!probe.view) return;
+    for (const protocol::NodeLine& line : probe.view->table.nodes) {
+      if (line.fail || line.pfail) flagged_.insert(line.id);
+      if (!get_address(line).is_known() || line.handshake || line.no_addr) continue;
+      if (!out_.nodes.contains(line.id) && !pending_[line.id].connected) pending_[line.id] = line;
+    }
+    if (!facts.version.empty()) out_.versions.insert(facts.version);
+    out_.other_databases = out_.other_databases || facts.uses_other_databases();
+    // Both the source and the target list a job.
+    for (const MigrationJob& job : probe.jobs) {
+      if (std::ranges::count(out_.jobs, job.id, &MigrationJob::id) == 0) out_.jobs.push_back(job);
+    }
+    out_.views.push_back(*std::move(probe.view));
+  }
+
+  // Returns the address of a slot owner to which the other nodes redirect clients, if the owner was
+  // reached at another one.
+  std::optional<Address> find_untried_address(const View& own) const {
+    const protocol::NodeLine& self = *own.self();
+    if (self.slots.empty() || flagged_.contains(self.id)) return std::nullopt;
+    for (const View& view : out_.views) {
+      const auto line = std::ranges::find(view.table.nodes, self.id, &protocol::NodeLine::id);
+      if (line == view.table.nodes.end() || line->myself || !line->connected) continue;
+      const Address address = get_address(*line);
+      if (address.is_known() && address.text() != own.reached_at.text()) return address;
+    }
+    return std::nullopt;
+  }
+
+  // The cluster bus has a port of its own, so a wrong client port causes no failure flag.
+  void check_announced_addresses() {
+    std::vector<std::string> errors(out_.views.size());
+    transport_.run_tasks(out_.views.size(), [&](std::size_t i) {
+      const View& view = out_.views[i];
+      const std::optional<Address> address = find_untried_address(view);
+      NodeFacts& facts = out_.nodes.at(view.self()->id);
+      if (!address || !facts.failure.empty() || budget_.exhausted()) return;
+      const std::string error = catch_query_error([&] {
+        const protocol::Reply reply = transport_.connect(*address)->call({"CLUSTER", "NODES"});
+        if (is_table_of(reply, view.self()->id)) return;
+        facts.failure =
+            "another server replies at this address, which the node announces to clients (check "
+            "cluster-announce-ip and cluster-announce-port)";
+      });
+      if (error.empty()) return;
+      errors[i] = fmt::format(
+          "the node at {} announces {} to clients, but was not reached there (for a port-forward, "
+          "use --map): {}",
+          view.reached_at.text(), address->text(), omit_address(error, *address));
+    });
+    std::erase(errors, "");
+    out_.unknown.insert(out_.unknown.end(), errors.begin(), errors.end());
+  }
+
+  // A replica that is behind its master is watched until it makes progress. After a full sync, the
+  // stream can start a second late.
+  void compare_replicas() {
+    constexpr int kAttempts = 16;
+    constexpr sim::Duration kInterval = sim::milliseconds(200);
+    const auto is_stalled = [](const auto& each) { return each.second.stalled; };
+    for (int attempt = 0; attempt < kAttempts && !budget_.exhausted(); ++attempt) {
+      if (attempt > 0) transport_.wait(kInterval);
+      transport_.run_tasks(out_.views.size(), [&](std::size_t i) {
+        if (attempt == 0 || out_.nodes.at(out_.views[i].self()->id).stalled)
+          compare_replica(out_.views[i]);
+      });
+      if (std::ranges::none_of(out_.nodes, is_stalled)) return;
+    }
+  }
+
+  // Client writes since the master was read can explain that a replica has fewer keys. Reading both
+  // in quick succession leaves less to explain. After a failure, the earlier replies are used.
+  void compare_replica(const View& replica) {
+    const auto master = std::ranges::find(out_.views, replica.self()->master_id,
+                                          [](const View& view) { return view.self()->id; });
+    if (master == out_.views.end() || master->self()->replica) return;
+    NodeFacts& facts = out_.nodes.at(replica.self()->id);
+    const ReplicationState before = facts.replication;
+    const ReplicationState& expected = out_.nodes.at(master->self()->id).replication;
+    const bool behind = before.offset && before.offset < expected.offset;
+    const bool may_lack_keys = before.offset != expected.offset && before.keys < expected.keys;
+    if (facts.master_link_down || !facts.failure.empty()) return;
+    if (before.id == expected.id && !behind && !may_lack_keys) return;
+    catch_query_error([&] {
+      const auto to_master = transport_.connect(master->reached_at);
+      const auto to_replica = transport_.connect(replica.reached_at);
+      const ReplicationState state = query_replication(*to_master);
+      facts.replication = query_replication(*to_replica);
+      facts.master_replication = state;
+      facts.stalled =
+          behind && facts.replication.id == state.id && facts.replication.offset == before.offset;
+    });
+  }
+
+  // Names only serve to rule out keys that exist on two masters. Without them, such keys are
+  // assumed to exist, so a failure here is ignored.
+  void read_key_names() {
+    std::vector<int> holders(protocol::kSlots);
+    for (const auto& [id, facts] : out_.nodes) {
+      for (const auto& [slot, keys] : facts.keys.slots) ++holders[slot];
+    }
+    transport_.run_tasks(out_.views.size(), [&](std::size_t i) {
+      catch_query_error([&] { read_shared_slots(out_.views[i], holders); });
+    });
+  }
+
+  void read_shared_slots(const View& view, const std::vector<int>& holders) {
+    NodeFacts& facts = out_.nodes.at(view.self()->id);
+    if (!facts.failure.empty() || facts.uses_other_databases()) return;
+    std::unique_ptr<Session> session;
+    std::size_t bytes = 0;
+    for (auto& [slot, keys] : facts.keys.slots) {
+      if (holders[slot] < 2 || keys.count > kMaxKeyNames) continue;
+      if (bytes > kMaxKeyNameBytes || budget_.exhausted()) return;
+      if (!session) session = transport_.connect(view.reached_at);
+      query_key_names(*session, slot, keys);
+      for (const std::string& name : keys.names) bytes += sizeof(std::string) + name.size();
+    }
+  }
+
+  Transport& transport_;
+  const ProbeOptions& options_;
+  const sim::Budget& budget_;
+  std::map<std::string, protocol::NodeLine> pending_;  // listed and not queried yet, by id
+  std::set<std::string> flagged_;                      // ids
+  Evidence out_{.live = true};
+};
+
+}  // namespace
+
+Evidence probe_cluster(Transport& transport, const ProbeOptions& options,
+                       const sim::Budget& budget) {
+  SIM_ASSERT(!options.seeds.empty());
+  Evidence evidence = ClusterProbe(transport, options, budget).run();
+  const std::size_t auth_args = transport.migrate_auth().size();
+  if (auth_args == 2) evidence.migrate_auth = {"AUTH", "<password>"};
+  if (auth_args == 3) evidence.migrate_auth = {"AUTH2", "<user>", "<password>"};
+  return evidence;
+}
+
+}  // namespace slotlab::repair

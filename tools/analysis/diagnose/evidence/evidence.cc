@@ -1,0 +1,76 @@
+#include "tools/analysis/diagnose/evidence/evidence.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/protocol/dialect.h"
+#include "sim/base/text.h"
+
+namespace slotlab::repair {
+
+const protocol::NodeLine* View::self() const {
+  const auto line = std::ranges::find_if(table.nodes, &protocol::NodeLine::myself);
+  return line == table.nodes.end() ? nullptr : &*line;
+}
+
+std::string View::location() const {
+  return source + ":" + std::to_string(table.nodes.front().line);
+}
+
+std::uint64_t Statistics::count_calls(const std::string& command) const {
+  const auto entry = calls.find(command);
+  return entry == calls.end() ? 0 : entry->second;
+}
+
+std::uint64_t Statistics::count_flushes() const {
+  return count_calls("flushall") + count_calls("flushdb") + count_calls("sflush") +
+         count_calls("cluster|flushslot");
+}
+
+std::optional<std::uint64_t> NodeFacts::count_keys() const {
+  if (!databases) return std::nullopt;
+  std::uint64_t total = 0;
+  for (const auto& [database, count] : *databases) total += static_cast<std::uint64_t>(count);
+  return total;
+}
+
+std::string NodeFacts::describe_write_errors() const {
+  if (cannot_persist) return "cannot write to its disk (MISCONF)";
+  if (memory.refuses_writes()) return "is above maxmemory";
+  if (good_replicas && required_replicas > good_replicas) {
+    return fmt::format("has too few replicas for min-replicas-to-write ({} of {})", *good_replicas,
+                       *required_replicas);
+  }
+  return good_replicas == 0u ? "has too few replicas for min-replicas-to-write" : "";
+}
+
+bool NodeFacts::uses_other_databases() const {
+  return databases && databases->size() > databases->count(0);
+}
+
+bool Evidence::supports_databases() const {
+  return protocol::find_dialect(dialect)->descends_from(protocol::Release::valkey_9);
+}
+
+std::pair<std::string, int> parse_release(const std::string& version) {
+  const auto dash = version.find('-');
+  const auto parts = split(std::string_view(version).substr(dash + 1), '.');
+  const int minor = parts.size() > 1 ? read_digits<std::uint16_t>(parts[1]).value_or(0) : 0;
+  return {version.substr(0, dash), read_digits<std::uint16_t>(parts[0]).value_or(0) * 100 + minor};
+}
+
+std::string find_nearest_dialect(const std::string& version) {
+  if (protocol::find_dialect(version)) return version;
+  const auto [family, wanted] = parse_release(version);
+  std::string best, oldest;
+  for (const std::string& name : protocol::dialect_names()) {
+    const auto [product, number] = parse_release(name);
+    if (product != family) continue;
+    if (oldest.empty() || number < parse_release(oldest).second) oldest = name;
+    if (number <= wanted && (best.empty() || number > parse_release(best).second)) best = name;
+  }
+  return best.empty() ? oldest : best;
+}
+
+}  // namespace slotlab::repair

@@ -1,0 +1,140 @@
+// The facts that were read from a cluster or from saved files, and the queries that failed.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "models/protocol/dialect.h"
+#include "models/protocol/nodes_text.h"
+#include "tools/analysis/diagnose/evidence/address.h"
+
+namespace slotlab::repair {
+
+// The cluster size that the Redis Cluster specification gives as its goal.
+inline constexpr std::size_t kMaxClusterNodes = 1000;
+
+// The node table of one node, from CLUSTER NODES or nodes.conf.
+struct View {
+  std::string source = {};         // a file name or an address
+  protocol::NodesText table = {};  // has distinct ids
+  Address reached_at = {};         // unknown for a file
+
+  std::string location() const;  // FILE:LINE of the first line
+  // Returns the line flagged myself. Each view in an Evidence has one.
+  const protocol::NodeLine* self() const;
+};
+
+// The keys of a slot at one node.
+struct SlotKeys {
+  std::uint64_t count = 0;
+  std::vector<std::string> names = {};  // incomplete if there are many or only the count was read
+};
+struct NodeKeys {
+  std::map<protocol::Slot, SlotKeys> slots = {};
+  bool complete = false;  // all slots were queried, so a slot without an entry is empty
+};
+
+// From INFO memory, in bytes.
+struct MemoryUse {
+  std::uint64_t used = 0;
+  std::uint64_t exempt = 0;  // the part of `used` that does not count
+  std::uint64_t limit = 0;   // maxmemory; 0 for none
+  bool no_eviction = false;  // maxmemory-policy
+
+  bool can_evict() const { return limit > 0 && !no_eviction; }
+  bool refuses_writes() const { return limit > 0 && no_eviction && used > exempt + limit; }
+};
+
+// A position in a replication stream, from one reply to INFO.
+struct ReplicationState {
+  std::string id = {};  // master_replid; not safe to print. Offsets compare only if it is equal
+  std::optional<std::uint64_t> offset = {};  // bytes
+  std::optional<std::uint64_t> keys = {};    // in all databases
+};
+
+// Counts of events since the node's start or the last CONFIG RESETSTAT.
+struct Statistics {
+  // Executions by command, such as "cluster|forget". Empty if INFO commandstats was not read.
+  std::map<std::string, std::uint64_t> calls = {};
+  std::uint64_t expired = 0;          // keys and hash fields
+  std::uint64_t evicted = 0;          // keys
+  std::uint64_t rejected = 0;         // commands of the replication stream that failed
+  std::uint64_t failed_setslots = 0;  // from any client
+
+  std::uint64_t count_calls(const std::string& command) const;
+  std::uint64_t count_flushes() const;  // commands that delete a database or whole slots
+};
+
+// The facts about a node other than its view. All are optional.
+struct NodeFacts {
+  std::string failure = {};        // the first query that failed, and why
+  std::string version = {};        // "redis-7.0.15"
+  std::string run_id = {};         // changes with each restart; not safe to print
+  std::string other_product = {};  // "Dragonfly", if INFO shows neither Redis nor Valkey
+  bool cluster_down = false;
+  bool loading = false;
+  // The ids of the nodes in its shard. Read only from a master that lists a failing master, on
+  // Valkey and since Redis 8.0.
+  std::optional<std::set<std::string>> shard = {};
+  bool cannot_persist = false;      // a failed save or AOF write makes it reply MISCONF
+  bool paused = false;              // by CLIENT PAUSE, a failover or a slot handover
+  bool has_received_votes = false;  // since its start, as a replica in an election
+  bool prefers_hostnames = false;   // in redirections; false if CONFIG is denied
+  bool reports_master = false, reports_replica = false;  // in INFO replication
+  bool master_link_down = false;
+  bool stalled = false;  // its link is up, but it applies nothing of what its master has written
+  ReplicationState replication = {};
+  std::optional<ReplicationState> master_replication = {};  // read just before `replication`
+  std::size_t active_replicas = 0;  // online, and with an acknowledgement in the last 2 s
+  // Set only if min-replicas-to-write is. The second is unset if CONFIG is denied.
+  std::optional<std::uint64_t> good_replicas = {}, required_replicas = {};
+  std::optional<bool> append_only = {};
+  Statistics statistics = {};
+  MemoryUse memory = {};
+  // From INFO keyspace: the key count of each database that has keys.
+  std::optional<std::map<std::uint32_t, std::int64_t>> databases = {};
+  NodeKeys keys = {};           // masters only; summed over all databases
+  std::int64_t uncounted = 0;   // INFO keyspace minus the sum of `keys`
+  std::uint16_t peer_port = 0;  // the port for MIGRATE, if not the listed one
+
+  std::string describe_write_errors() const;  // "is above maxmemory"; empty if none are expected
+  std::optional<std::uint64_t> count_keys() const;  // the sum of `databases`
+  bool uses_other_databases() const;                // other than 0
+};
+
+// An unfinished atomic slot migration (Valkey 9, Redis 8.4). CLUSTER NODES does not show it.
+struct MigrationJob {
+  std::string id = {};
+  std::string source = {}, target = {};  // node ids
+  std::vector<protocol::SlotRange> slots = {};
+  std::string state = {}, error = {};
+};
+
+// All strings except those in `jobs` and key names are safe to print.
+struct Evidence {
+  bool live = false;                            // read from the nodes, not from files
+  std::vector<View> views = {};                 // at most one with each node's `myself` line
+  std::map<std::string, NodeFacts> nodes = {};  // by node id; empty unless `live`
+  std::vector<MigrationJob> jobs = {};
+  std::string dialect = protocol::kDefaultDialect;  // the rules that the model uses
+  std::set<std::string> versions = {};              // as reported: "redis-7.0.15"
+  bool other_databases = false;                     // some node has keys outside database 0
+  std::vector<std::string> migrate_auth = {};  // for display: AUTH <password>, with placeholders
+  std::vector<std::string> unknown = {};  // reasons against an OK result, without a final period
+
+  // Whether the dialect has databases other than 0 in cluster mode.
+  bool supports_databases() const;
+};
+
+// Returns `version` ("redis-7.0.15") if the model accepts it as a dialect, else the newest dialect
+// of that product that is not newer, else the oldest.
+std::string find_nearest_dialect(const std::string& version);
+
+// Splits "redis-7.2.4" into the product and major * 100 + minor.
+std::pair<std::string, int> parse_release(const std::string& version);
+
+}  // namespace slotlab::repair

@@ -1,0 +1,403 @@
+#include "tools/analysis/diagnose/evidence/node_queries.h"
+
+#include <algorithm>
+#include <numeric>
+
+#include "models/protocol/dialect.h"
+#include "models/protocol/key_slot.h"
+#include "models/protocol/rules.h"
+#include "models/protocol/server_text.h"
+#include "sim/base/text.h"
+#include "tools/analysis/diagnose/evidence/info_text.h"
+
+namespace slotlab::repair {
+namespace {
+
+using cluster::ConnectionError;
+using protocol::Args;
+using protocol::Reply;
+using protocol::Slot;
+
+constexpr std::int64_t kSmallDatabaseKeys = 100;
+
+// Appends the scalar elements of a reply in depth-first order.
+void append_scalars(const Reply& reply, std::vector<std::string>& values) {
+  if (reply.type == Reply::Type::array) {
+    for (const Reply& item : reply.items) append_scalars(item, values);
+  } else {
+    values.push_back(reply.type == Reply::Type::integer ? std::to_string(reply.number)
+                                                        : reply.text);
+  }
+}
+
+// ERRORS: throws ConnectionError unless the reply has this type.
+void require_type(const Reply& reply, Reply::Type type, const std::string& command) {
+  if (reply.type == type) return;
+  if (reply.is_error()) throw QueryRefused(command + ": " + reply.text);
+  throw ConnectionError(command + ": unexpected reply");
+}
+
+Reply query(Session& session, const Args& args, Reply::Type type) {
+  Reply reply = session.call(args);
+  require_type(reply, type, join_with_spaces(args));
+  return reply;
+}
+
+// Key counts by database, from the reply to INFO keyspace: "db0:keys=5,expires=0".
+std::map<std::uint32_t, std::int64_t> parse_keyspace(const Reply& reply) {
+  require_type(reply, Reply::Type::bulk, "INFO keyspace");
+  const ConnectionError malformed("INFO keyspace: unexpected reply");
+  if (!reply.text.starts_with("# Keyspace")) throw malformed;
+  NodeFacts facts;
+  for (const std::string_view line : split(reply.text, '\n')) {
+    if (!read_info_line(line, facts)) throw malformed;
+  }
+  if (!facts.databases) throw malformed;
+  return *facts.databases;
+}
+
+struct KeyCounts {
+  std::map<Slot, std::int64_t> by_slot;  // without empty slots
+  std::int64_t uncounted = 0;            // INFO keyspace minus the sum of by_slot
+  bool operator==(const KeyCounts&) const = default;
+};
+
+// Covers a small database in one call.
+Args make_scan() { return {"SCAN", "0", "COUNT", std::to_string(10 * kSmallDatabaseKeys)}; }
+
+// Returns the results, or nothing if the server refuses the transaction.
+std::vector<Reply> run_transaction(Session& session, const std::vector<Args>& commands) {
+  if (session.call({"MULTI"}).is_error()) return {};
+  session.call_all(commands);
+  Reply results = session.call({"EXEC"});
+  if (results.items.size() != commands.size()) return {};
+  return std::move(results.items);
+}
+
+// COUNTKEYSINSLOT for some slots of the selected database, then INFO keyspace.
+class CountQuery {
+ public:
+  explicit CountQuery(std::vector<Slot> slots) : slots_(std::move(slots)) {
+    for (const Slot slot : slots_)
+      commands_.push_back({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
+    commands_.push_back({"INFO", "keyspace"});
+  }
+
+  KeyCounts run(Session& session, std::uint32_t database) const {
+    return parse(session.call_all(commands_), database);
+  }
+
+  // For a server that refuses INFO. The result has no meaningful `uncounted`.
+  KeyCounts run_without_total(Session& session) const {
+    std::vector<Reply> replies = session.call_all(commands_);
+    replies.back() = Reply::bulk("# Keyspace");
+    return parse(replies, 0);
+  }
+
+  // Returns nullopt if the server refuses the transaction.
+  std::optional<KeyCounts> run_atomically(Session& session, std::uint32_t database) const {
+    const std::vector<Reply> results = run_transaction(session, commands_);
+    if (results.empty()) return std::nullopt;
+    return parse(results, database);
+  }
+
+  // Also returns nullopt unless a complete SCAN at the same instant equals `scan`, and no key can
+  // be missing from it because of its expiry.
+  std::optional<KeyCounts> run_with_scan(Session& session, const Reply& scan) const {
+    std::vector<Args> commands = commands_;
+    commands.push_back(make_scan());
+    std::vector<Reply> results = run_transaction(session, commands);
+    if (results.empty() || results.back() != scan || scan.items[0].text != "0") return std::nullopt;
+    results.pop_back();
+    if (results.back().text.find(",expires=0,") == std::string::npos) return std::nullopt;
+    return parse(results, 0);
+  }
+
+ private:
+  KeyCounts parse(const std::vector<Reply>& replies, std::uint32_t database) const {
+    const std::string command = "CLUSTER COUNTKEYSINSLOT";
+    KeyCounts counts;
+    counts.uncounted = parse_keyspace(replies.back())[database];
+    for (std::size_t i = 0; i < slots_.size(); ++i) {
+      require_type(replies[i], Reply::Type::integer, command);
+      const std::int64_t count = replies[i].number;
+      if (count < 0 || count > kMaxKeyCount)
+        throw ConnectionError(command + ": count out of range");
+      if (count > 0) counts.by_slot[slots_[i]] = count;
+      counts.uncounted -= count;
+    }
+    return counts;
+  }
+
+  std::vector<Slot> slots_;
+  std::vector<Args> commands_;
+};
+
+const CountQuery& get_all_slots_query() {
+  static const CountQuery all_slots = [] {
+    std::vector<Slot> slots(protocol::kSlots);
+    std::iota(slots.begin(), slots.end(), Slot{0});
+    return CountQuery(std::move(slots));
+  }();
+  return all_slots;
+}
+
+// In a small database, one SCAN shows which slots to count. Returns nullopt unless these slots
+// account for all visible keys at one instant. Servers that hide keys have only database 0.
+std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t database,
+                                             bool hides_keys) {
+  const Reply scan = session.call(make_scan());
+  if (scan.items.size() != 2) return std::nullopt;
+  std::set<Slot> slots;
+  for (const Reply& key : scan.items[1].items) slots.insert(protocol::key_slot(key.text));
+  const CountQuery scanned(std::vector(slots.begin(), slots.end()));
+  auto counts = scanned.run_atomically(session, database);
+  if (!counts || counts->uncounted == 0) return counts;
+  return hides_keys ? scanned.run_with_scan(session, scan) : std::nullopt;
+}
+
+// Redis 8.6.2 and 8.8.0 reply 0 for a slot that the node neither owns nor imports (`hides_keys`),
+// so such keys show only in the total. Under client writes the total is comparable only if it is
+// read in the same transaction.
+KeyCounts count_all_slots(Session& session, std::uint32_t database, bool hides_keys) {
+  const CountQuery& all_slots = get_all_slots_query();
+  KeyCounts counts = all_slots.run(session, database);
+  const auto is_unchanged = [&] { return all_slots.run(session, database) == counts; };
+  // Concurrent writes can mask hidden keys in one pass, so confirm the counts with a second.
+  if (counts.uncounted == 0 && (!hides_keys || is_unchanged())) return counts;
+  if (auto atomic = all_slots.run_atomically(session, database)) return *std::move(atomic);
+  if (is_unchanged()) return counts;
+  if (hides_keys) throw QueryRefused("key counts are changing, and the server refuses MULTI/EXEC");
+  counts.uncounted = 0;  // every slot was counted, and writes explain the difference
+  return counts;
+}
+
+// Returns an empty string if CONFIG is denied or renamed, or if there is no such parameter.
+std::string query_parameter(Session& session, const std::string& name) {
+  const Reply reply = session.call({"CONFIG", "GET", name});
+  return reply.items.size() == 2 ? reply.items[1].text : "";
+}
+
+// CLUSTER SHARDS lists both ports of a node. Returns the one from which the bus port derives, or 0.
+std::uint16_t infer_peer_port(Session& session, const protocol::NodeLine& self) {
+  if (self.bus_port == self.port + kBusPortOffset) return 0;
+  std::vector<std::string> values;
+  append_scalars(session.call({"CLUSTER", "SHARDS"}), values);
+  bool own = false;
+  for (std::size_t i = 0; i + 1 < values.size(); ++i) {
+    if (values[i] == "id") own = values[i + 1] == self.id;
+    if (!own || (values[i] != "port" && values[i] != "tls-port")) continue;
+    const auto port = read_number<std::uint16_t>(values[i + 1]);
+    if (port && *port + kBusPortOffset == self.bus_port) return *port;
+  }
+  return 0;
+}
+
+// Returns the ids in the shard of `id`, or nullopt if CLUSTER SHARDS fails or does not list it.
+std::optional<std::set<std::string>> query_shard(Session& session, const std::string& id) {
+  const Reply shards = session.call({"CLUSTER", "SHARDS"});
+  for (const Reply& shard : shards.items) {
+    std::vector<std::string> values;
+    append_scalars(shard, values);
+    std::set<std::string> ids;
+    for (std::size_t i = 0; i + 2 < values.size(); ++i) {
+      // Unlike the id of the shard, that of a node is followed by its port.
+      if (values[i] == "id" && values[i + 2].ends_with("port")) ids.insert(values[i + 1]);
+    }
+    if (ids.contains(id)) return ids;
+  }
+  return std::nullopt;
+}
+
+// Parses the field names and values of one job. Returns nullopt if an essential one is missing.
+// SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
+std::optional<MigrationJob> parse_job(const Reply& reply) {
+  std::vector<std::string> values;
+  append_scalars(reply, values);
+  MigrationJob job;
+  for (std::size_t i = 0; i + 1 < values.size(); i += 2) {
+    const std::string &field = values[i], &value = values[i + 1];
+    if (field == "name" || field == "id") job.id = value;
+    if (field == "source_node" || field == "source") job.source = value;
+    if (field == "target_node" || field == "dest") job.target = value;
+    if (field == "state") job.state = value;
+    if (field == "message" || field == "last_error") job.error = value;
+    if (field != "slot_ranges" && field != "slots") continue;
+    for (const std::string_view token : split_whitespace(value)) {
+      if (const auto range = protocol::parse_slot_range(token)) job.slots.push_back(*range);
+    }
+  }
+  if (job.id.empty() || job.slots.empty() || job.state.empty()) return std::nullopt;
+  return job;
+}
+
+bool is_active(const MigrationJob& job, bool retries_failed_jobs) {
+  // A former replica lists the jobs of its master, without node ids.
+  if (job.source.empty() || job.target.empty()) return false;
+  if (job.state == "failed") return retries_failed_jobs;
+  return job.state != "success" && job.state != "completed" && job.state != "canceled" &&
+         job.state != "cancelled";
+}
+
+void read_info_reply(Session& session, NodeFacts& facts) {
+  const std::string info = query(session, {"INFO"}, Reply::Type::bulk).text;
+  for (const std::string_view line : split(info, '\n')) {
+    if (!read_info_line(line, facts)) throw ConnectionError("INFO: unexpected reply");
+  }
+}
+
+}  // namespace
+
+View query_view(Session& session, const Address& address) {
+  const std::string text = query(session, {"CLUSTER", "NODES"}, Reply::Type::bulk).text;
+  View view{.source = address.text(),
+            .table = protocol::parse_nodes_text(text, address.text()),
+            .reached_at = address};
+  const std::vector<protocol::NodeLine>& lines = view.table.nodes;
+  if (std::ranges::count_if(lines, &protocol::NodeLine::myself) != 1 || view.self()->handshake) {
+    throw ConnectionError("CLUSTER NODES: expected one line flagged myself");
+  }
+  std::set<std::string> ids;
+  for (const protocol::NodeLine& line : lines) ids.insert(line.id);
+  if (ids.size() != lines.size()) throw ConnectionError("CLUSTER NODES: an id appears twice");
+  if (ids.size() > kMaxClusterNodes) throw ConnectionError("CLUSTER NODES: too many nodes");
+  return view;
+}
+
+void query_cluster_state(Session& session, View& view, NodeFacts& facts) {
+  const std::string status = query(session, {"CLUSTER", "INFO"}, Reply::Type::bulk).text;
+  std::map<std::string_view, std::string_view> fields;
+  for (std::string_view line : split(status, '\n')) {
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    if (const auto field = protocol::split_info_line(line)) {
+      const auto [name, value] = *field;
+      fields[name] = value;
+    }
+  }
+  // The server omits the counters that are 0.
+  facts.has_received_votes = fields.contains("cluster_stats_messages_auth-ack_received");
+  const auto epoch = read_number<std::uint32_t>(fields["cluster_current_epoch"]);
+  facts.cluster_down = fields["cluster_state"] == "fail";
+  if (!epoch || (!facts.cluster_down && fields["cluster_state"] != "ok")) {
+    throw ConnectionError("CLUSTER INFO: unexpected reply");
+  }
+  view.table.current_epoch = *epoch;
+}
+
+void query_status(Session& session, const View& view, NodeFacts& facts) {
+  read_info_reply(session, facts);
+  if (!facts.other_product.empty())
+    throw ConnectionError("it runs " + facts.other_product + ", not Redis or Valkey");
+  if (facts.version.empty()) throw ConnectionError("INFO: no server version in the reply");
+  if (facts.loading) throw ConnectionError("it is loading its data set");
+  const bool lists_failing_master = std::ranges::any_of(view.table.nodes, [](const auto& line) {
+    return line.master && (line.fail || line.pfail || line.no_addr);
+  });
+  const auto [product, release] = parse_release(facts.version);
+  if (lists_failing_master && view.self()->master && (product == "valkey" || release >= 800)) {
+    facts.shard = query_shard(session, view.self()->id);
+  }
+  if (facts.good_replicas) {
+    facts.required_replicas =
+        read_number<std::uint64_t>(query_parameter(session, "min-replicas-to-write"));
+  }
+  // Depending on its settings, the server refuses both writes and PING, or neither.
+  if (facts.cannot_persist) facts.cannot_persist = session.call({"PING"}).is_error();
+}
+
+void query_statistics(Session& session, NodeFacts& facts) {
+  const Reply stats = session.call({"INFO", "commandstats"});
+  for (const std::string_view line : split(stats.text, '\n')) read_info_line(line, facts);
+}
+
+ReplicationState query_replication(Session& session) {
+  NodeFacts facts;
+  read_info_reply(session, facts);
+  return facts.replication;
+}
+
+void query_write_pause(Session& session, const protocol::NodeLine& self, NodeFacts& facts) {
+  const auto [product, release] = parse_release(facts.version);
+  if (self.slots.empty() || (product == "valkey" && release >= 900)) return;
+  const protocol::SlotRange owned = std::ranges::max(
+      self.slots, {}, [](const protocol::SlotRange& range) { return range.last - range.first; });
+  std::string key;
+  for (int tag = 0; key.empty(); ++tag) {
+    const Slot slot = protocol::key_slot(std::to_string(tag));
+    if (owned.first <= slot && slot <= owned.last)
+      key = "slotlab-pause-probe{" + std::to_string(tag) + "}";
+  }
+  try {
+    session.call({"PFCOUNT", key});
+  } catch (const ConnectionError&) {
+    facts.paused = true;
+  }
+}
+
+bool query_prefers_hostnames(Session& session) {
+  return query_parameter(session, "cluster-preferred-endpoint-type") == "hostname";
+}
+
+std::uint16_t query_peer_port(Session& session, const protocol::NodeLine& self,
+                              bool session_uses_tls) {
+  const std::string tls_cluster = query_parameter(session, "tls-cluster");
+  if (tls_cluster.empty()) return infer_peer_port(session, self);
+  if ((tls_cluster == "yes") == session_uses_tls) return 0;
+  const Args parameters =
+      tls_cluster == "yes" ? Args{"cluster-announce-tls-port", "cluster-announce-port", "tls-port"}
+                           : Args{"cluster-announce-port", "port"};
+  for (const std::string& name : parameters) {
+    const auto port = read_number<std::uint16_t>(query_parameter(session, name));
+    if (port && *port != 0) return *port;
+  }
+  return 0;
+}
+
+void query_key_counts(Session& session, NodeFacts& facts) {
+  const auto dialect = protocol::find_dialect(find_nearest_dialect(facts.version));
+  const bool hides_keys = !dialect || dialect->has(protocol::Rule::unowned_keys_hidden);
+  const Reply keyspace = session.call({"INFO", "keyspace"});
+  if (keyspace.is_error()) {
+    for (const auto& [slot, count] : get_all_slots_query().run_without_total(session).by_slot)
+      facts.keys.slots[slot].count = static_cast<std::uint64_t>(count);
+  }
+  facts.databases = parse_keyspace(keyspace);
+  NodeKeys keys{.complete = true};
+  std::int64_t uncounted = 0;
+  for (const auto& [database, total] : *facts.databases) {
+    if (database != 0) query(session, {"SELECT", std::to_string(database)}, Reply::Type::status);
+    auto counts = total <= kSmallDatabaseKeys ? count_scanned_slots(session, database, hides_keys)
+                                              : std::nullopt;
+    if (!counts) counts = count_all_slots(session, database, hides_keys);
+    uncounted += counts->uncounted;
+    for (const auto& [slot, count] : counts->by_slot)
+      keys.slots[slot].count += static_cast<std::uint64_t>(count);
+  }
+  facts.keys = std::move(keys);
+  facts.uncounted = uncounted;
+}
+
+void query_key_names(Session& session, Slot slot, SlotKeys& keys) {
+  const Args command = {"CLUSTER", "GETKEYSINSLOT", std::to_string(slot),
+                        std::to_string(keys.count + 1)};
+  Reply names = query(session, command, Reply::Type::array);
+  for (Reply& name : names.items) keys.names.push_back(std::move(name.text));
+}
+
+std::vector<MigrationJob> query_jobs(Session& session, const std::string& version) {
+  const auto [product, release] = parse_release(version);
+  const bool redis = product == "redis";
+  if (release < (redis ? 804 : 900)) return {};
+  const Args command =
+      redis ? Args{"CLUSTER", "MIGRATION", "STATUS", "ALL"} : Args{"CLUSTER", "GETSLOTMIGRATIONS"};
+  const Reply reply = query(session, command, Reply::Type::array);
+  std::vector<MigrationJob> jobs;
+  for (const Reply& item : reply.items) {
+    const std::optional<MigrationJob> job = parse_job(item);
+    if (!job) throw ConnectionError(join_with_spaces(command) + ": unexpected reply");
+    if (is_active(*job, /*retries_failed_jobs=*/redis)) jobs.push_back(*job);
+  }
+  return jobs;
+}
+
+}  // namespace slotlab::repair

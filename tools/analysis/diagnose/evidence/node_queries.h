@@ -1,0 +1,54 @@
+// Read-only queries to one node.
+// ERRORS: all throw cluster::ConnectionError for a missing, malformed or error reply.
+#pragma once
+
+#include "tools/analysis/diagnose/evidence/evidence.h"
+#include "tools/analysis/diagnose/evidence/transport.h"
+
+namespace slotlab::repair {
+
+// An error reply. Unlike after any other ConnectionError, the session remains usable.
+class QueryRefused : public cluster::ConnectionError {
+ public:
+  explicit QueryRefused(const std::string& message) : ConnectionError(message) {}
+};
+
+// Sends CLUSTER NODES. The result has a `myself` line.
+// ERRORS: also throws InputError for a malformed line.
+View query_view(Session& session, const Address& address);
+
+// Sends CLUSTER INFO.
+void query_cluster_state(Session& session, View& view, NodeFacts& facts);
+// Sends INFO and, if needed, CLUSTER SHARDS, CONFIG GET and PING. A node that is loading its data
+// set is an error.
+void query_status(Session& session, const View& view, NodeFacts& facts);
+// Sends INFO commandstats. Error replies are ignored.
+void query_statistics(Session& session, NodeFacts& facts);
+// Sends INFO.
+ReplicationState query_replication(Session& session);
+
+// Returns the port at which other nodes reach this one, or 0 for the port in `self`. CLUSTER NODES
+// lists the port for the client's kind of connection, but MIGRATE uses TLS exactly if tls-cluster
+// is set. Error replies are ignored.
+// SOURCE: Redis 7.0.15, migrateGetSocket and deriveAnnouncedPorts in src/cluster.c.
+std::uint16_t query_peer_port(Session& session, const protocol::NodeLine& self,
+                              bool session_uses_tls);
+// Whether the node redirects clients to host names. False if CONFIG is denied or renamed.
+bool query_prefers_hostnames(Session& session);
+
+// Counts the keys of each slot in all databases, and leaves any of them selected.
+// If INFO is refused, it counts database 0 before it throws. REQUIRES: database 0 is selected.
+void query_key_counts(Session& session, NodeFacts& facts);
+
+// Adds the names of the slot's keys in the selected database.
+void query_key_names(Session& session, protocol::Slot slot, SlotKeys& keys);
+
+// Sets NodeFacts::paused if INFO does not report it. PFCOUNT of a missing key changes nothing, but
+// a write pause delays it. The session must not be used afterwards. Error replies are ignored.
+// SOURCE: Redis 7.0.15, processCommand in src/server.c.
+void query_write_pause(Session& session, const protocol::NodeLine& self, NodeFacts& facts);
+
+// Lists the unfinished atomic slot migrations, if this server version has them.
+std::vector<MigrationJob> query_jobs(Session& session, const std::string& version);
+
+}  // namespace slotlab::repair

@@ -1,0 +1,174 @@
+#include "tools/analysis/diagnose/evidence/transport.h"
+
+#include <algorithm>
+
+#include "sim/base/text.h"
+#include "sim/parallel/worker_pool.h"
+#include "tools/cluster/cluster.h"
+
+namespace slotlab::repair {
+namespace {
+
+using cluster::ConnectionError;
+using protocol::Args;
+using protocol::Reply;
+
+constexpr std::size_t kMaxParallelNodes = 32;
+
+os::Milliseconds to_wall_time(sim::Duration time) {
+  return static_cast<os::Milliseconds>(time.us / 1000);
+}
+
+class SocketSession final : public Session {
+ public:
+  SocketSession(const Address& address, const ConnectionOptions& options,
+                const std::optional<cluster::TlsOptions>& tls)
+      : connection_(address.host, address.port, options.timeout, tls),
+        password_(options.password) {}
+
+  std::vector<Reply> call_all(const std::vector<Args>& commands, sim::Duration grace) override {
+    std::vector<Reply> replies = connection_.call_all(commands, to_wall_time(grace));
+    for (std::size_t i = 0; i < replies.size(); ++i) {
+      if (replies[i].is_error()) remove_password(commands[i], replies[i].text);
+    }
+    return replies;
+  }
+
+ private:
+  void remove_password(const Args& command, std::string& error) const {
+    if (password_.empty() || std::ranges::count(command, password_) == 0) return;
+    // This error quotes the arguments, and may truncate them.
+    constexpr std::string_view kUnknown = "unknown command";
+    if (const auto at = error.find(kUnknown); at != error.npos) error.resize(at + kUnknown.size());
+    replace_all(error, password_, "<password>");
+  }
+
+  cluster::Connection connection_;
+  std::string password_;
+};
+
+class SocketTransport final : public Transport {
+ public:
+  explicit SocketTransport(ConnectionOptions options) : options_(std::move(options)) {}
+
+  std::unique_ptr<Session> connect(const Address& address) override {
+    const Address target = map_address(address);
+    auto session =
+        std::make_unique<SocketSession>(target, options_, make_tls_options(address, target));
+    if (Args auth = migrate_auth(); !auth.empty()) {
+      auth.front() = "AUTH";
+      const Reply reply = session->call(auth);
+      if (reply != Reply::ok()) {
+        throw ConnectionError("AUTH: " + (reply.is_error() ? reply.text : "unexpected reply"));
+      }
+    }
+    return session;
+  }
+
+  void wait(sim::Duration time) override { os::sleep_ms(to_wall_time(time)); }
+
+  void run_tasks(std::size_t count, const std::function<void(std::size_t)>& task) override {
+    const std::size_t threads = std::clamp<std::size_t>(count, 1, kMaxParallelNodes);
+    sim::WorkerPool(static_cast<unsigned>(threads)).run(count, task);
+  }
+
+  Args migrate_auth() const override {
+    if (options_.password.empty()) return {};
+    if (options_.user.empty()) return {"AUTH", options_.password};
+    return {"AUTH2", options_.user, options_.password};
+  }
+
+  bool uses_tls() const override { return options_.tls.has_value(); }
+
+ private:
+  Address map_address(const Address& announced) const {
+    for (const std::string& host : {announced.host, announced.hostname}) {
+      const auto mapped = options_.address_map.find(Address{host, announced.port}.text());
+      if (mapped != options_.address_map.end()) return mapped->second;
+    }
+    return announced;
+  }
+
+  std::optional<cluster::TlsOptions> make_tls_options(const Address& announced,
+                                                      const Address& target) const {
+    std::optional<cluster::TlsOptions> tls = options_.tls;
+    if (!tls || !tls->server_names.empty()) return tls;
+    if (!announced.hostname.empty()) tls->server_names.push_back(announced.hostname);
+    tls->server_names.push_back(announced.host);
+    if (target.host != announced.host) tls->server_names.push_back(target.host);
+    return tls;
+  }
+
+  ConnectionOptions options_;
+};
+
+class BackendSession final : public Session {
+ public:
+  BackendSession(cluster::Cluster& cluster, std::string node, std::uint32_t connection,
+                 BackendOptions options)
+      : cluster_(cluster), node_(std::move(node)), connection_(connection), options_(options) {}
+  ~BackendSession() override { cluster_.disconnect(node_, connection_); }
+
+  std::vector<Reply> call_all(const std::vector<Args>& commands, sim::Duration grace) override {
+    std::vector<Reply> replies;
+    std::vector<cluster::CallId> calls;
+    for (const Args& command : commands) {
+      calls.push_back(cluster_.send_async(node_, command, connection_));
+      if (options_.pipelined && &command != &commands.back()) continue;
+      cluster_.advance(options_.timeout + grace,
+                       [&] { return cluster_.poll(calls.back()).complete; });
+      for (const cluster::CallId call : calls) {
+        std::optional<Reply> reply = cluster_.poll(call).reply;
+        if (!reply) throw ConnectionError("no reply");
+        replies.push_back(*std::move(reply));
+      }
+      calls.clear();
+    }
+    return replies;
+  }
+
+ private:
+  cluster::Cluster& cluster_;
+  std::string node_;
+  std::uint32_t connection_;
+  BackendOptions options_;
+};
+
+class BackendTransport final : public Transport {
+ public:
+  BackendTransport(cluster::Cluster& cluster, BackendOptions options)
+      : cluster_(cluster), next_connection_(options.first_connection), options_(options) {}
+
+  std::unique_ptr<Session> connect(const Address& address) override {
+    for (const cluster::Endpoint& endpoint : cluster_.endpoints()) {
+      if (endpoint.address() != address.text()) continue;
+      return std::make_unique<BackendSession>(cluster_, endpoint.name, next_connection_++,
+                                              options_);
+    }
+    throw ConnectionError("no node has this address");
+  }
+
+  void wait(sim::Duration time) override { cluster_.advance(time); }
+
+ private:
+  cluster::Cluster& cluster_;
+  std::uint32_t next_connection_;
+  BackendOptions options_;
+};
+
+}  // namespace
+
+void Transport::run_tasks(std::size_t count, const std::function<void(std::size_t)>& task) {
+  for (std::size_t i = 0; i < count; ++i) task(i);
+}
+
+std::unique_ptr<Transport> make_socket_transport(ConnectionOptions options) {
+  return std::make_unique<SocketTransport>(std::move(options));
+}
+
+std::unique_ptr<Transport> make_backend_transport(cluster::Cluster& cluster,
+                                                  BackendOptions options) {
+  return std::make_unique<BackendTransport>(cluster, options);
+}
+
+}  // namespace slotlab::repair

@@ -1,0 +1,80 @@
+// The connections over which the probe and the repair reach nodes: sockets for a production
+// cluster, or any cluster::Cluster.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/protocol/resp.h"
+#include "sim/time/instant.h"
+#include "tools/analysis/diagnose/evidence/address.h"
+#include "tools/cluster/connection.h"
+
+namespace slotlab::cluster {
+class Cluster;
+}
+
+namespace slotlab::repair {
+
+// One authenticated connection. It never reconnects, so all replies come from one server process,
+// and state such as SELECT and MULTI persists.
+class Session {
+ public:
+  virtual ~Session() = default;
+
+  // Sends the commands in a pipeline and returns their replies, including error replies. `grace` is
+  // added to the transport's timeout, for commands that block, such as MIGRATE and WAIT.
+  // ERRORS: throws cluster::ConnectionError if a reply is missing. The commands may have been
+  // executed, and the session must not be used again.
+  virtual std::vector<protocol::Reply> call_all(const std::vector<protocol::Args>& commands,
+                                                sim::Duration grace = {}) = 0;
+  protocol::Reply call(const protocol::Args& args, sim::Duration grace = {}) {
+    return std::move(call_all({args}, grace).front());
+  }
+};
+
+class Transport {
+ public:
+  virtual ~Transport() = default;
+
+  // Connects and authenticates. The session must not outlive the transport.
+  // ERRORS: throws cluster::ConnectionError.
+  virtual std::unique_ptr<Session> connect(const Address& address) = 0;
+  // Lets real or virtual time pass.
+  virtual void wait(sim::Duration time) = 0;
+  // Runs task(0) to task(count - 1), concurrently if the transport supports that. Tasks may call
+  // connect(), but must not share sessions.
+  virtual void run_tasks(std::size_t count, const std::function<void(std::size_t)>& task);
+
+  // Returns the AUTH or AUTH2 option of MIGRATE, or nothing. It contains the password.
+  virtual protocol::Args migrate_auth() const { return {}; }
+  virtual bool uses_tls() const { return false; }
+};
+
+struct ConnectionOptions {
+  std::string user = {};      // empty: the default user
+  std::string password = {};  // empty: none
+  std::optional<cluster::TlsOptions> tls = {};
+  // The address to connect to, by announced HOST:PORT. Other addresses are used as announced.
+  std::map<std::string, Address> address_map = {};
+  os::Milliseconds timeout = 5000;  // see cluster::Connection
+};
+
+std::unique_ptr<Transport> make_socket_transport(ConnectionOptions options);
+
+struct BackendOptions {
+  sim::Duration timeout = sim::seconds(5);  // for each reply, or for a whole pipeline
+  bool pipelined = false;                   // REQUIRES: the backend supports it
+  std::uint32_t first_connection = 1000;    // sessions use the connection numbers from here upwards
+};
+
+// Addresses are those of Cluster::endpoints(). REQUIRES: `cluster` outlives the transport.
+std::unique_ptr<Transport> make_backend_transport(cluster::Cluster& cluster,
+                                                  BackendOptions options = {});
+
+}  // namespace slotlab::repair

@@ -1,0 +1,56 @@
+// The conditions that a cluster must meet to be healthy, and to be repaired. Slotlab states which
+// are unmet; it gives no advice on nodes.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tools/analysis/context.h"
+#include "tools/analysis/diagnose/findings/topology.h"
+
+namespace slotlab::repair {
+
+// In the order of the report. See ConditionSpec::requirement for their meanings.
+enum class Condition : std::uint8_t {
+  // The health of the nodes; see check_nodes().
+  no_split_brain,
+  not_flagged,
+  known_to_all,
+  addressable,
+  in_sync,
+  replies,
+  accepts_writes,
+  converged,
+  // Only for a repair; see find_unmet_conditions().
+  live_evidence,
+  one_version,
+  no_atomic_migration,
+  no_eviction,
+  master_replaced,
+  former_owner_known,
+};
+
+struct ConditionSpec {
+  std::string_view name;         // in JSON
+  std::string_view requirement;  // follows "a repair requires that"
+  Status status;                 // of a diagnosis in which the condition is unmet
+};
+const ConditionSpec& get_spec(Condition condition);
+
+struct UnmetCondition {
+  Condition condition = Condition::replies;
+  std::string node = {};   // the Member::name that it is about; empty if it is about several
+  std::string fact = {};   // a sentence without its period, for people only
+  bool temporary = false;  // the cluster usually meets the condition soon by itself
+};
+
+// Returns the unmet conditions on the health of the nodes, ordered by condition.
+std::vector<UnmetCondition> check_nodes(const Evidence& evidence, const Topology& topology);
+
+// Describes a role, config epoch or bus link on which the nodes have not converged, or returns an
+// empty string. Until they have, an epoch bump can collide or fall short.
+std::string describe_disagreement(const Topology& topology);
+
+}  // namespace slotlab::repair

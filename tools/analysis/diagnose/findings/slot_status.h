@@ -1,0 +1,47 @@
+// The status of a slot across the cluster: ownership claims, local views, migrating and importing
+// states, and key locations. Slots with equal status are reported and repaired together.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "models/protocol/slots.h"
+#include "tools/analysis/diagnose/findings/topology.h"
+
+namespace slotlab::repair {
+
+struct SlotStatus {
+  std::set<std::string> claimants = {};  // masters that list themselves as the owner
+  // the owner in each master's view; empty if unassigned
+  std::map<std::string, std::string> views = {};
+  std::map<std::string, std::string> migrating = {}, importing = {};  // node -> peer, if known
+  std::set<std::string> holders = {};  // masters that are known to have keys
+  bool may_have_duplicates = false;    // a key exists, or may exist, on two nodes
+  auto operator<=>(const SlotStatus&) const = default;
+
+  bool is_open() const { return !migrating.empty() || !importing.empty(); }
+  Names list_nodes() const;  // claimants, holders, nodes that have the slot open, and their peers
+  bool is_healthy() const;
+  // Whether redirections lead to every key: one agreed owner, and a migration open at both ends.
+  bool is_reachable() const;
+  // The source lists an importing node as the owner. SETSLOT NODE allows that only without keys.
+  bool released_early() const;
+};
+
+struct SlotGroup {
+  std::vector<protocol::Slot> slots;          // ascending
+  std::map<std::string, std::uint64_t> keys;  // key counts by node
+};
+
+// Groups the unhealthy slots by status. A master that does not know a slot's owner has no entry in
+// SlotStatus::views for it: that is Condition::known_to_all.
+std::map<SlotStatus, SlotGroup> group_slots_by_status(const Topology& topology);
+
+// Returns a phrase such as "half migrated from A to B". REQUIRES: !status.is_healthy().
+std::string describe(const SlotStatus& status);
+
+}  // namespace slotlab::repair

@@ -1,0 +1,289 @@
+#include "tools/analysis/diagnose/findings/topology.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "models/protocol/server_text.h"
+#include "sim/base/input_error.h"
+
+namespace slotlab::repair {
+namespace {
+
+using protocol::NodeLine;
+
+bool has_failure_flag(const NodeLine& line) { return line.fail || line.pfail || line.no_addr; }
+
+// All lines about one node id.
+struct NodeLines {
+  const View* own_view = nullptr;
+  const NodeLine* own = nullptr;
+  std::vector<const NodeLine*> others;
+
+  const NodeLine& best() const {
+    if (own != nullptr) return *own;
+    return **std::ranges::max_element(others, {}, [](const NodeLine* line) {
+      return std::pair(line->epoch, !line->master_id.empty());
+    });
+  }
+
+  // A node's own line can keep an outdated IP address, so that of a peer with a link is preferred.
+  Address find_listed_address() const {
+    Address found = get_address(best());
+    for (const NodeLine* line : others) {
+      if (!get_address(*line).is_known()) continue;
+      found = get_address(*line);
+      if (line->connected && !has_failure_flag(*line)) break;
+    }
+    return found;
+  }
+};
+
+// A promoted replica is in the same shard, has a greater epoch, and has taken all slots that it
+// knew of. If the server does not report shards, the master must at least have won an election.
+bool may_have_replaced(const Member& master, const Member& failed) {
+  const auto line = failed.seen_by.find(master.name);
+  if (!master.is_owner() || line == failed.seen_by.end() || !line->second.slots.empty() ||
+      master.line.epoch <= failed.line.epoch)
+    return false;
+  const NodeFacts& facts = master.facts;
+  return facts.shard ? facts.shard->contains(failed.line.id) : facts.has_received_votes;
+}
+
+class ViewMerger {
+ public:
+  explicit ViewMerger(const Evidence& evidence) : evidence_(evidence) {}
+
+  Topology run() {
+    for (const View& view : evidence_.views) index_view(view);
+    if (std::max(lines_.size(), evidence_.views.size()) > kMaxClusterNodes) {
+      throw InputError(
+          fmt::format("the input has more than {} nodes, the maximum", kMaxClusterNodes));
+    }
+    std::vector<Member> members;
+    for (const auto& [id, lines] : lines_) members.push_back(make_member(lines));
+    // The first node with an address gets it as its name.
+    std::ranges::stable_sort(members, {}, [](const Member& member) {
+      return std::pair(!member.replied, has_failure_flag(member.line));
+    });
+    for (Member& member : members) add_member(std::move(member));
+    for (const View& view : evidence_.views) add_view(view);
+    for (auto& [name, member] : out_.members) link_member(member);
+    assign_slots();
+    return std::move(out_);
+  }
+
+ private:
+  void index_view(const View& view) {
+    for (const NodeLine& line : view.table.nodes) {
+      if (line.handshake && !line.myself) continue;
+      NodeLines& lines = lines_[line.id];
+      if (line.myself) {
+        lines.own_view = &view;
+        lines.own = &line;
+      } else {
+        lines.others.push_back(&line);
+      }
+    }
+  }
+
+  Member make_member(const NodeLines& lines) const {
+    Member member;
+    member.line = lines.best();
+    member.replied = lines.own != nullptr;
+    if (const auto facts = evidence_.nodes.find(member.line.id); facts != evidence_.nodes.end()) {
+      member.facts = facts->second;
+    }
+    if (member.replied) member.address = lines.own_view->reached_at;
+    member.peer_address = lines.find_listed_address();
+    // A node learns its own IP address only from its first peer.
+    if (!member.peer_address.is_known()) member.peer_address = member.address;
+    if (member.peer_address.is_known()) member.name = member.peer_address.text();
+    if (member.facts.peer_port != 0) member.peer_address.port = member.facts.peer_port;
+    return member;
+  }
+
+  void add_member(Member member) {
+    for (std::size_t digits = 8; member.name.empty() || out_.members.contains(member.name);
+         ++digits) {
+      member.name = "node-" + member.line.id.substr(0, digits);
+    }
+    const std::string& name = out_.names[member.line.id] = member.name;
+    out_.members.emplace(name, std::move(member));
+  }
+
+  void add_view(View view) {
+    const std::string viewer = out_.names.at(view.self()->id);
+    const auto is_handshake = [](const NodeLine& line) { return line.handshake && !line.myself; };
+    SlotSet served;
+    for (const NodeLine& line : view.table.nodes) {
+      if (is_handshake(line)) {
+        out_.handshakes.insert(get_address(line).text());
+        continue;
+      }
+      if (!line.fail && !line.slots.empty()) served |= make_slot_set(line);
+      Member& member = out_.members.at(out_.names.at(line.id));
+      if (!line.myself) member.seen_by[viewer] = line;
+      if (line.fail) member.flags.insert("fail");
+      if (line.pfail) member.flags.insert("fail?");
+      if (line.no_addr) member.flags.insert("noaddr");
+      if (has_failure_flag(line)) member.flagged_by.insert(viewer);
+    }
+    out_.members.at(viewer).unserved = (~served).count();
+    std::erase_if(view.table.nodes, is_handshake);
+    out_.views[viewer] = std::move(view);
+  }
+
+  void link_member(Member& member) const {
+    const Member* master = out_.find_by_id(member.line.master_id);
+    if (member.line.replica && master != nullptr) member.master = master->name;
+    for (const auto& [viewer, view] : out_.views) {
+      if (viewer != member.name && !member.seen_by.contains(viewer))
+        member.unknown_to.insert(viewer);
+    }
+  }
+
+  // A master that did not reply owns the slots that any view lists for it, unless it was replaced,
+  // or a master that replied or that has a greater epoch has them.
+  void assign_slots() {
+    SlotSet taken;
+    std::vector<Member*> unread;
+    for (auto& [name, member] : out_.members) {
+      if (member.line.replica) continue;
+      if (member.replied) member.slots = make_slot_set(member.line);
+      if (!member.replied) unread.push_back(&member);
+      taken |= member.slots;
+    }
+    std::ranges::stable_sort(unread, std::greater(),
+                             [](const Member* member) { return member->line.epoch; });
+    for (Member* member : unread) {
+      member->successors = list_successors(*member);
+      if (!member->successors.empty()) continue;
+      for (const auto& [viewer, line] : member->seen_by) member->slots |= make_slot_set(line);
+      member->slots &= ~taken;
+      taken |= member->slots;
+    }
+    out_.unowned = ~taken;
+  }
+
+  Names list_successors(const Member& master) const {
+    if (!master.flags.contains("fail") && !master.flags.contains("noaddr")) return {};
+    Names successors;
+    for (const auto& [name, other] : out_.members) {
+      if (may_have_replaced(other, master)) successors.insert(name);
+    }
+    return successors;
+  }
+
+  const Evidence& evidence_;
+  std::map<std::string, NodeLines> lines_;  // by id
+  Topology out_;
+};
+
+}  // namespace
+
+const Member* Topology::find_by_id(const std::string& id) const {
+  const auto name = names.find(id);
+  return name == names.end() ? nullptr : &at(name->second);
+}
+
+std::vector<const Member*> Topology::list_replicas(const Member& master) const {
+  std::vector<const Member*> replicas;
+  for (const auto& [name, member] : members) {
+    if (member.master == master.name) replicas.push_back(&member);
+  }
+  return replicas;
+}
+
+std::vector<const Member*> Topology::list_running_replicas(const Member& master) const {
+  std::vector<const Member*> replicas = list_replicas(master);
+  std::erase_if(replicas, [](const Member* replica) { return replica->is_down(); });
+  return replicas;
+}
+
+bool Topology::is_running_master(const std::string& name) const {
+  const auto member = members.find(name);
+  return member != members.end() && member->second.is_running_master();
+}
+
+Topology merge_views(const Evidence& evidence) { return ViewMerger(evidence).run(); }
+
+std::string find_stale_view(const Topology& topology) {
+  for (const auto& [name, member] : topology.members) {
+    for (const auto& [viewer, line] : member.seen_by) {
+      if (make_slot_set(line) != member.slots) return viewer;
+    }
+  }
+  return "";
+}
+
+scenario::ImportResult import_topology(const Topology& topology, const std::string& dialect,
+                                       std::vector<protocol::SlotRange> slots, bool letter_names) {
+  std::vector<scenario::NodesTable> tables;
+  for (const auto& [viewer, view] : topology.views) tables.push_back({view.source, view.table});
+  scenario::ImportOptions options{
+      .dialect = dialect, .slots = std::move(slots), .keep_unassigned = true};
+  if (!letter_names) options.names = topology.names;
+  for (const auto& [name, member] : topology.members) {
+    for (const auto& [slot, keys] : member.facts.keys.slots) {
+      if (keys.count > 0 && !member.slots[slot]) options.slots.push_back({slot, slot});
+    }
+  }
+  return scenario::import_tables(std::move(tables), options);
+}
+
+SlotSet make_slot_set(const NodeLine& line) {
+  constexpr std::size_t kMinShiftedRange = 256;  // shorter ones are faster bit by bit
+  SlotSet slots;
+  for (const protocol::SlotRange& range : line.slots) {
+    const std::size_t length = range.last + 1u - range.first;
+    if (length >= kMinShiftedRange) {
+      slots |= ~SlotSet() >> (protocol::kSlots - length) << range.first;
+      continue;
+    }
+    for (std::size_t slot = range.first; slot <= range.last; ++slot) slots[slot] = true;
+  }
+  return slots;
+}
+
+SlotSet make_slot_set(const std::vector<protocol::Slot>& slots) {
+  SlotSet set;
+  for (const protocol::Slot slot : slots) set.set(slot);
+  return set;
+}
+
+std::vector<protocol::Slot> list_slots(const SlotSet& slots) {
+  std::vector<protocol::Slot> list;
+  for (protocol::Slot slot = 0; slot < protocol::kSlots; ++slot) {
+    if (slots[slot]) list.push_back(slot);
+  }
+  return list;
+}
+
+std::string format_slot_list(const std::vector<protocol::Slot>& slots, std::size_t max_ranges) {
+  std::vector<std::string> parts;
+  std::size_t more = 0;
+  for (std::size_t i = 0; i < slots.size();) {
+    std::size_t end = i + 1;
+    while (end < slots.size() && slots[end] == slots[end - 1] + 1) ++end;
+    if (parts.size() == max_ranges) {
+      more += end - i;
+    } else {
+      parts.push_back(protocol::format_slot_range({slots[i], slots[end - 1]}));
+    }
+    i = end;
+  }
+  if (more > 0) parts.push_back(fmt::format("and {} more", more));
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+std::string format_names(const Names& names) {
+  constexpr std::size_t kMaxListed = 6;
+  if (names.size() <= kMaxListed) return fmt::format("{}", fmt::join(names, ", "));
+  return fmt::format("{} and {} more",
+                     fmt::join(names.begin(), std::next(names.begin(), kMaxListed - 1), ", "),
+                     names.size() - kMaxListed + 1);
+}
+
+}  // namespace slotlab::repair

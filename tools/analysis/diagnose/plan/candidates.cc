@@ -1,0 +1,382 @@
+// Plans for a slot that is open, unowned or disputed, or that has orphaned keys.
+#include "tools/analysis/diagnose/plan/candidates.h"
+
+#include <algorithm>
+
+#include "sim/base/assert.h"
+#include "tools/analysis/diagnose/plan/steps.h"
+
+namespace slotlab::repair {
+namespace {
+
+using oper::OnDuplicate;
+
+std::string find_or_empty(const std::map<std::string, std::string>& map, const std::string& key) {
+  const auto entry = map.find(key);
+  return entry == map.end() ? "" : entry->second;
+}
+
+oper::Plan make_plan(const std::vector<oper::Step>& steps) {
+  oper::Plan plan;
+  for (const oper::Step& step : steps) append_step(plan, step);
+  return plan;
+}
+
+// Appends actions, each after checks of the state that the earlier actions must have produced.
+class PlanBuilder {
+ public:
+  PlanBuilder(const SlotContext& context, const MigrateOptions& options, std::string owner)
+      : context_(context),
+        options_(options),
+        owner_(std::move(owner)),
+        involved_(context.list_involved()),
+        expected_(context.status) {
+    involved_.insert(owner_);
+  }
+
+  Candidate assign(bool bump) {
+    // A node that others still list as the owner may have taken the slot back.
+    for (const auto& [viewer, listed] : expected_.views) {
+      if (context_.topology.is_running_master(listed)) involved_.insert(listed);
+    }
+    if (bump) bump_epoch();
+    take_slot();
+    const bool pinned = !expected_.importing.empty();  // such a node can ignore gossip
+    return finish("assign the slot to " + owner_, pinned ? Goal::owned : Goal::agreed);
+  }
+
+  Candidate update_views(bool bump) {
+    if (bump) bump_epoch();
+    for (const auto& [viewer, listed] : context_.status.views) {
+      if (listed == owner_) continue;
+      set_slot(viewer, "NODE", owner_);
+      expected_.views[viewer] = owner_;
+      if (!expected_.holders.contains(viewer)) expected_.migrating.erase(viewer);
+    }
+    return finish("correct the masters that do not list " + owner_ + " as the owner", Goal::agreed);
+  }
+
+  Candidate keep_at_owner() {
+    close(owner_);
+    const bool collects = expected_.holders.size() > expected_.holders.count(owner_);
+    collect_orphans(owner_);
+    const char* summary =
+        collects ? "move the orphaned keys to the owner, " : "close the slot and leave it on ";
+    return finish(summary + owner_, Goal::closed);
+  }
+
+  Candidate migrate_from(const std::string& source) {
+    open_for_import(owner_, source);
+    collect_orphans(source);
+    if (expected_.importing.contains(source)) close(source);
+    if (find_or_empty(expected_.migrating, source) != owner_) {
+      set_slot(source, "MIGRATING", owner_);
+      expected_.migrating[source] = owner_;
+    }
+    move_keys(source, OnDuplicate::keep_source);
+    take_slot();
+    close_former_owner(source);
+    return finish("finish the migration to " + owner_, Goal::closed);
+  }
+
+ private:
+  oper::Condition make_slot_condition(Test test, const std::string& node) const {
+    return make_node_condition(test, node, context_.slot);
+  }
+
+  oper::Condition make_owner_condition(const std::string& node) const {
+    const std::string listed = find_or_empty(expected_.views, node);
+    oper::Condition condition = make_slot_condition(Test::owner, listed);
+    // Gossip can correct a wrong view at any time.
+    if (listed != owner_ && expected_.claimants.contains(owner_)) condition.nodes.push_back(owner_);
+    return condition;
+  }
+
+  void check_view(const std::string& node) {
+    oper::Step step = make_identity_check(context_.topology.at(node));
+    if (node == owner_ && epoch_changed_) step.expect.pop_back();
+    step.expect.insert(
+        step.expect.end(),
+        {make_owner_condition(node),
+         make_slot_condition(Test::migrating, find_or_empty(expected_.migrating, node)),
+         make_slot_condition(Test::importing, find_or_empty(expected_.importing, node))});
+    // A node that is about to be failed over does not know that itself.
+    for (const std::string& peer : involved_) {
+      if (peer != node) step.expect.push_back(make_node_condition(Test::healthy, peer));
+    }
+    append_step(plan_, std::move(step));
+  }
+
+  oper::Step make_empty_check(const std::string& node) const {
+    oper::Step step = expect_reply(oper::make_command_step(node, {"CLUSTER", "COUNTKEYSINSLOT",
+                                                                  oper::slot_arg(context_.slot)}),
+                                   "0");
+    step.each_database = context_.evidence.supports_databases();
+    return step;
+  }
+
+  // Whether clients can create keys on the node, so that its key count is not predictable.
+  bool accepts_new_keys(const std::string& node) const {
+    if (expected_.claimants.contains(node)) return !expected_.migrating.contains(node);
+    return expected_.importing.contains(node) &&
+           std::ranges::any_of(expected_.migrating,
+                               [&](const auto& each) { return each.second == node; });
+  }
+
+  void check_node(const std::string& node) {
+    check_view(node);
+    if (accepts_new_keys(node)) expected_.holders.insert(node);
+    if (!expected_.holders.contains(node)) append_step(plan_, make_empty_check(node));
+  }
+
+  // The recipient is checked last, which keeps the time until its command short.
+  void act(oper::Step step) {
+    for (const std::string& node : involved_) {
+      if (node != step.to.value) check_node(node);
+    }
+    check_node(step.to.value);
+    append_step(plan_, std::move(step));
+  }
+
+  void set_slot(const std::string& node, const char* action, const std::string& peer = {}) {
+    act(expect_reply(oper::make_setslot_step(node, context_.slot, action, peer)));
+  }
+
+  void close(const std::string& node) {
+    if (!expected_.migrating.contains(node) && !expected_.importing.contains(node)) return;
+    set_slot(node, "STABLE");
+    expected_.migrating.erase(node);
+    expected_.importing.erase(node);
+  }
+
+  void open_for_import(const std::string& node, const std::string& source) {
+    if (expected_.migrating.contains(node)) close(node);
+    if (find_or_empty(expected_.importing, node) == source) return;
+    set_slot(node, "IMPORTING", source);
+    expected_.importing[node] = source;
+  }
+
+  void move_keys(const std::string& from, OnDuplicate duplicates) {
+    SIM_ASSERT(from != owner_, from);
+    oper::Step step = oper::make_migrate_step(context_.slot, from, owner_);
+    step.move->batch = options_.batch;
+    step.move->timeout_ms = options_.timeout_ms;
+    step.move->duplicates = duplicates;
+    step.each_database = context_.evidence.supports_databases();
+    act(std::move(step));
+    expected_.holders.erase(from);
+    expected_.holders.insert(owner_);
+  }
+
+  // Empties and closes the slot on all third nodes. Their copies lose, because clients do not read
+  // them. This precedes a handover: on Valkey, an importing node takes a slot that its source
+  // drops.
+  void collect_orphans(const std::string& current_owner) {
+    for (const std::string& node : Names(involved_)) {
+      if (node == owner_ || node == current_owner) continue;
+      if (expected_.holders.contains(node)) {
+        // MIGRATE runs on a node that does not own the slot only if the slot is importing.
+        if (!expected_.importing.contains(node)) open_for_import(node, current_owner);
+        move_keys(node, OnDuplicate::keep_target);
+      }
+      close(node);
+      involved_.erase(node);
+    }
+  }
+
+  void bump_epoch() {
+    act(oper::make_command_step(owner_, {"CLUSTER", "BUMPEPOCH"}));
+    epoch_changed_ = true;
+  }
+
+  void take_slot() {
+    set_slot(owner_, "NODE", owner_);
+    if (expected_.importing.erase(owner_) > 0) epoch_changed_ = true;
+    if (!expected_.holders.contains(owner_)) expected_.migrating.erase(owner_);
+    expected_.claimants = {owner_};
+    expected_.views[owner_] = owner_;
+    check_view(owner_);
+  }
+
+  // The source learns the new owner from that node's claim, together with the new epoch. SETSLOT
+  // NODE would release the slot even if the claim were lost. The source has already closed the slot
+  // if it has become a replica, and on Valkey.
+  void close_former_owner(const std::string& source) {
+    oper::Step poll = oper::make_command_step(source, {"CLUSTER", "NODES"});
+    poll.expect = {make_node_condition(Test::myself, source),
+                   {.test = Test::owner, .number = context_.slot, .nodes = {source, owner_}}};
+    poll.until = make_slot_condition(Test::owner, owner_);
+    const oper::OnlyIf still_open{{append_step(plan_, std::move(poll))},
+                                  make_slot_condition(Test::migrating, owner_)};
+    for (oper::Step step :
+         {make_identity_check(context_.topology.at(source)), make_empty_check(source),
+          expect_reply(oper::make_setslot_step(source, context_.slot, "STABLE"))}) {
+      step.only_if = still_open;
+      append_step(plan_, std::move(step));
+    }
+    expected_.migrating.erase(source);
+  }
+
+  Candidate finish(std::string summary, Goal goal) {
+    expected_.holders.erase(owner_);
+    return {std::move(summary), owner_, std::move(plan_), goal,
+            expected_.is_open() || !expected_.holders.empty()};
+  }
+
+  const SlotContext& context_;
+  const MigrateOptions& options_;
+  const std::string owner_;  // after the plan
+  Names involved_;           // the nodes that are checked before each action
+  SlotStatus expected_;      // after the steps so far; `holders` are the nodes that may have keys
+  bool epoch_changed_ = false;  // the owner may have bumped its epoch
+  oper::Plan plan_;
+};
+
+// Chooses the owner of an unowned slot. A source that still has keys comes first, then a holder
+// that is still listed as the owner: their copy of a duplicate key is the one that clients have
+// used. The last resort needs no new epoch.
+std::string choose_owner(const SlotContext& context) {
+  const SlotStatus& status = context.status;
+  std::vector<std::string> choices;
+  for (const std::string& node : status.holders) {
+    if (status.migrating.contains(node)) choices.push_back(node);
+  }
+  const auto sources = std::ssize(choices);
+  for (const auto& [node, source] : status.importing) {
+    if (status.holders.contains(source)) choices.push_back(source);
+  }
+  choices.insert(choices.end(), status.holders.begin(), status.holders.end());
+  const auto is_unlisted = [&](const std::string& node) {
+    return std::ranges::none_of(status.views,
+                                [&](const auto& view) { return view.second == node; });
+  };
+  std::ranges::stable_sort(choices.begin() + sources, choices.end(), {}, is_unlisted);
+  for (const auto& [node, source] : status.importing) choices.push_back(node);
+  for (const auto& [viewer, listed] : status.views) choices.push_back(listed);
+  for (const std::string& voter : context.list_voters()) choices.push_back(voter);
+  std::erase_if(choices,
+                [&](const std::string& name) { return !context.topology.is_running_master(name); });
+  return choices.empty() ? "" : choices.front();
+}
+
+std::vector<Candidate> generate_assignments(const SlotContext& context,
+                                            const MigrateOptions& options) {
+  const std::string owner = choose_owner(context);
+  if (owner.empty()) return {};
+  const auto assign = [&](bool bump) { return PlanBuilder(context, options, owner).assign(bump); };
+  if (context.status.importing.contains(owner)) return {assign(false)};  // SETSLOT bumps the epoch
+  // The claim must also prevail over that of a failed master, which the model omits.
+  const bool contested = std::ranges::any_of(context.status.views, [&](const auto& view) {
+    return !view.second.empty() && view.second != owner;
+  });
+  if (contested) return {assign(true)};
+  return {assign(false), assign(true)};
+}
+
+// A migration that redirects clients is completed, not rolled back: redirections work only from the
+// source to the target, so a rollback would hide the target's keys while it runs.
+std::vector<Candidate> generate_closures(const SlotContext& context,
+                                         const MigrateOptions& options) {
+  const SlotStatus& status = context.status;
+  const std::string& source = *status.claimants.begin();
+  const auto migrate_to = [&](const std::string& target) {
+    return PlanBuilder(context, options, target).migrate_from(source);
+  };
+  const std::string peer = find_or_empty(status.migrating, source);
+  if (peer != source && (status.importing.contains(peer) || status.holders.contains(peer))) {
+    return {migrate_to(peer)};
+  }
+  std::vector<Candidate> candidates;
+  for (const std::string& node : context.list_involved()) {
+    if (node == source || !status.holders.contains(node)) continue;
+    candidates.push_back(migrate_to(node));
+    if (!peer.empty()) return candidates;  // the target has failed over to this node
+    break;
+  }
+  candidates.insert(candidates.begin(), PlanBuilder(context, options, source).keep_at_owner());
+  return candidates;
+}
+
+}  // namespace
+
+RepairKind classify_slot_repair(const SlotStatus& status) {
+  if (status.claimants.empty()) return RepairKind::assign_slot;
+  const bool agreed = std::ranges::all_of(
+      status.views, [&](const auto& view) { return view.second == *status.claimants.begin(); });
+  return agreed ? RepairKind::close_slot : RepairKind::update_views;
+}
+
+std::vector<Candidate> generate_slot_repairs(const SlotContext& context,
+                                             const MigrateOptions& options) {
+  const SlotStatus& status = context.status;
+  SIM_ASSERT(!status.is_healthy() && options.batch > 0);
+  for (const Names* nodes : {&status.claimants, &status.holders}) {
+    for (const std::string& node : *nodes)
+      SIM_ASSERT(context.topology.is_running_master(node), node);
+  }
+  const RepairKind kind = classify_slot_repair(context.status);
+  if (kind == RepairKind::assign_slot) return generate_assignments(context, options);
+  if (kind == RepairKind::close_slot) return generate_closures(context, options);
+  // Of several claimants, only one without keys can release the slot.
+  const std::string owner =
+      std::ranges::max(context.status.claimants, {}, [&](const std::string& name) {
+        return std::pair(context.status.holders.contains(name),
+                         context.topology.at(name).line.epoch);
+      });
+  return {PlanBuilder(context, options, owner).update_views(false),
+          PlanBuilder(context, options, owner).update_views(true)};
+}
+
+Candidate make_locate_repair(const Member& node, const std::string& peer, protocol::Slot slot) {
+  const std::string& name = node.name;
+  SIM_ASSERT(!node.line.replica && !node.slots[slot] && peer != name, name);
+  oper::Step check = make_identity_check(node);
+  check.expect.push_back(make_node_condition(Test::migrating, "", slot));
+  check.expect.push_back(make_node_condition(Test::importing, "", slot));
+  oper::Step open = expect_reply(oper::make_setslot_step(name, slot, "IMPORTING", peer));
+  oper::Plan plan = make_plan(
+      {check, expect_reply(oper::make_command_step(name, {"MULTI"})), expect_reply(open, "QUEUED"),
+       expect_reply(
+           oper::make_command_step(name, {"CLUSTER", "COUNTKEYSINSLOT", oper::slot_arg(slot)}),
+           "QUEUED"),
+       expect_reply(oper::make_setslot_step(name, slot, "STABLE"), "QUEUED")});
+  open.only_if = {{append_step(plan, oper::make_command_step(name, {"EXEC"}))},
+                  {.test = Test::is_not, .text = "OK 0 OK"}};
+  append_step(plan, std::move(open));
+  return {.summary = "find the slots of the hidden keys, and make the keys visible",
+          .plan = std::move(plan),
+          .partial = true};
+}
+
+std::vector<UnsafeCandidate> generate_unsafe_candidates(protocol::Slot slot,
+                                                        const SlotStatus& status) {
+  std::vector<UnsafeCandidate> candidates;
+  oper::Plan stable;
+  std::set<std::string> open_nodes;
+  for (const auto* open_states : {&status.migrating, &status.importing}) {
+    for (const auto& [node, other] : *open_states) open_nodes.insert(node);
+  }
+  for (const std::string& node : open_nodes) {
+    stable.push_back(oper::make_setslot_step(node, slot, "STABLE"));
+  }
+  if (!stable.empty())
+    candidates.push_back(
+        {.name = "SETSLOT STABLE wherever the slot is open", .plan = make_plan(stable)});
+  for (const auto& [node, from] : status.importing) {
+    if (status.claimants.contains(node)) continue;
+    if (status.claimants.empty()) {
+      candidates.push_back(
+          {.name = "SETSLOT NODE on " + from + " to take the slot back",
+           .plan = make_plan({oper::make_setslot_step(from, slot, "NODE", from)})});
+    } else {
+      candidates.push_back(
+          {.name = "SETSLOT NODE on " + node + " before all keys are migrated",
+           .plan = make_plan({oper::make_setslot_step(node, slot, "NODE", node)})});
+    }
+  }
+  if (status.is_open())
+    candidates.push_back({.name = "redis-cli --cluster fix", .plan = {}, .runs_cluster_fix = true});
+  return candidates;
+}
+
+}  // namespace slotlab::repair

@@ -1,0 +1,63 @@
+// Generates candidate repair plans and common unsafe actions. Candidates are unverified until the
+// checker has accepted them (verification.h). docs/reference/diagnose.md describes the strategy.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "models/operator/plan.h"
+#include "tools/analysis/diagnose/plan/slot_scenario.h"
+
+namespace slotlab::repair {
+
+// In the order of execution: each kind can be a precondition of the later ones.
+enum class RepairKind : std::uint8_t {
+  locate_keys,   // finds the slots of hidden keys, and makes these keys visible
+  update_views,  // corrects the masters that list another owner
+  assign_slot,   // gives an unowned slot an owner
+  close_slot,    // collects all keys at one owner and closes the slot
+};
+
+struct MigrateOptions {
+  std::uint16_t batch = 100;  // keys per MIGRATE, 1..1000
+  // MIGRATE blocks the source while it waits, so this should be below cluster-node-timeout.
+  std::uint32_t timeout_ms = 5000;
+};
+
+// The state of the slot that a plan must reach.
+enum class Goal : std::uint8_t {
+  none,
+  owned,
+  agreed,  // all nodes list the same owner
+  closed,  // agreed, not open on any node, and without orphaned keys
+};
+
+struct Candidate {
+  std::string summary = {};  // "finish the migration to 10.0.0.2:7001"
+  std::string owner = {};    // of the slot after the plan
+  oper::Plan plan = {};
+  Goal goal = Goal::none;
+  bool partial = false;  // a further plan will be needed
+};
+
+// Returns assign_slot, update_views or close_slot.
+RepairKind classify_slot_repair(const SlotStatus& status);
+// Returns plans of that kind, the preferred one first.
+// REQUIRES: the claimants and the nodes that have keys are running masters.
+std::vector<Candidate> generate_slot_repairs(const SlotContext& context,
+                                             const MigrateOptions& options);
+
+// Counts the keys that `node` hides in the slot, in a transaction that leaves the slot closed. If
+// there are any, sets the slot to importing. `peer` is any other master.
+Candidate make_locate_repair(const Member& node, const std::string& peer, protocol::Slot slot);
+
+struct UnsafeCandidate {
+  std::string name;  // "SETSLOT STABLE wherever the slot is open"
+  oper::Plan plan;
+  bool runs_cluster_fix = false;  // instead of `plan`, run redis-cli --cluster fix under traffic
+};
+// Returns the actions that are commonly tried or recommended for a slot in this state.
+std::vector<UnsafeCandidate> generate_unsafe_candidates(protocol::Slot slot,
+                                                        const SlotStatus& status);
+
+}  // namespace slotlab::repair

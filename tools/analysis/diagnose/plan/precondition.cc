@@ -1,0 +1,172 @@
+// One function for each condition that only a repair has.
+#include "tools/analysis/diagnose/plan/precondition.h"
+
+#include <algorithm>
+
+#include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
+
+namespace slotlab::repair {
+namespace {
+
+// Whether the repair of the slots can send MIGRATE.
+bool may_move_keys(const SlotStatus& status) {
+  if (!status.migrating.empty() || status.holders.size() > 1) return true;
+  return !status.claimants.empty() && !std::ranges::includes(status.claimants, status.holders);
+}
+
+class PreconditionCheck {
+ public:
+  PreconditionCheck(const Evidence& evidence, const Diagnosis& diagnosis)
+      : evidence_(evidence), diagnosis_(diagnosis), topology_(diagnosis.topology) {
+    for (const Finding& finding : diagnosis.findings) add_involved(finding);
+  }
+
+  std::vector<UnmetCondition> run() {
+    for (const UnmetCondition& unmet : diagnosis_.unhealthy) {
+      if (!is_tolerated(unmet)) unmet_.push_back(unmet);
+    }
+    if (!diagnosis_.findings.empty()) check_version();
+    check_eviction();
+    for (const Finding& finding : diagnosis_.findings) {
+      if (finding.kind == FindingKind::atomic_migration)
+        unmet_.push_back({Condition::no_atomic_migration, "", "the " + finding.problem});
+      if (finding.kind != FindingKind::slot_state) continue;
+      check_failed_masters(finding);
+      check_former_owner(finding);
+      check_released_slot(finding.status);
+    }
+    std::ranges::stable_sort(unmet_, {}, &UnmetCondition::condition);
+    return std::move(unmet_);
+  }
+
+ private:
+  // Hidden keys can belong to any master. The source of a migration receives no keys.
+  void add_involved(const Finding& finding) {
+    if (finding.kind == FindingKind::hidden_keys) {
+      for (const auto& [name, member] : topology_.members) involved_.insert(name);
+      receivers_ = involved_;
+    }
+    for (const std::string& node : finding.nodes) {
+      involved_.insert(node);
+      if (may_move_keys(finding.status) && !finding.status.migrating.contains(node))
+        receivers_.insert(node);
+    }
+  }
+
+  bool is_tolerated(const UnmetCondition& unmet) const {
+    if (unmet.condition != Condition::not_flagged && unmet.condition != Condition::replies)
+      return false;
+    const Member& member = topology_.at(unmet.node);
+    if (!member.line.replica) return !member.successors.empty();
+    const bool unreachable = !member.replied || unmet.condition == Condition::replies;
+    return unreachable && !member.master.empty() && !involved_.contains(member.master) &&
+           topology_.at(member.master).is_running_master();
+  }
+
+  bool has_rule(protocol::Rule rule) const {
+    return protocol::find_dialect(evidence_.dialect)->has(rule);
+  }
+
+  // An older target or replica can reject the keys (docs/findings.md, 2).
+  void check_version() {
+    if (evidence_.versions.size() > 1) {
+      unmet_.push_back(
+          {Condition::one_version, "", "the nodes run " + format_names(evidence_.versions)});
+    } else if (evidence_.other_databases && !evidence_.supports_databases()) {
+      unmet_.push_back({Condition::one_version, "",
+                        "there are keys outside database 0, which a plan for " + evidence_.dialect +
+                            " would not move"});
+    }
+  }
+
+  // A replica ignores maxmemory only until its promotion.
+  void check_eviction() {
+    for (const auto& [name, member] : topology_.members) {
+      const bool receives = receivers_.contains(name) || receivers_.contains(member.master);
+      if (!receives || !member.facts.memory.can_evict()) continue;
+      unmet_.push_back({Condition::no_eviction, name,
+                        name + " has maxmemory, and a maxmemory-policy other than noeviction"});
+    }
+  }
+
+  void check_failed_masters(const Finding& finding) {
+    for (const auto& [name, failed] : topology_.members) {
+      if (failed.successors.empty()) continue;  // Condition::not_flagged covers the others
+      if (may_have_only_copies(failed, finding.status)) {
+        unmet_.push_back({Condition::master_replaced, name,
+                          name + " has failed, and may have the only copy of keys of slot " +
+                              format_slot_list(finding.slots)});
+      } else if (may_undo_failover(failed, finding)) {
+        unmet_.push_back({Condition::master_replaced, name,
+                          name + " may still be importing slot " + format_slot_list(finding.slots) +
+                              ", and on Valkey would then undo its failover when it restarts"});
+      }
+    }
+  }
+
+  // Whether the slots were moving to `failed`, and no successor is known to have their keys. If the
+  // server does not report shards, only the slots themselves identify the successor.
+  bool may_have_only_copies(const Member& failed, const SlotStatus& status) const {
+    const auto refers_to_failed = [&](const auto& each) { return each.second == failed.name; };
+    const bool was_target =
+        std::ranges::any_of(status.migrating, refers_to_failed) ||
+        (status.claimants.empty() && std::ranges::any_of(status.views, refers_to_failed));
+    const auto has_inherited = [&](const std::string& successor) {
+      if (status.migrating.contains(successor)) return false;
+      return topology_.at(successor).facts.shard || status.holders.contains(successor) ||
+             status.claimants.contains(successor);
+    };
+    return was_target && std::ranges::none_of(failed.successors, has_inherited);
+  }
+
+  // If a former target returns after the source has released the slot, it takes the slot with a new
+  // epoch, which rolls back its whole shard. Observed on Valkey 9.1.0.
+  bool may_undo_failover(const Member& failed, const Finding& finding) const {
+    const auto may_take_slot = [&](const std::string& successor) {
+      return finding.nodes.contains(successor) && !finding.status.claimants.contains(successor);
+    };
+    return has_rule(protocol::Rule::auto_finalise_import) &&
+           std::ranges::any_of(failed.successors, may_take_slot);
+  }
+
+  // After CLUSTER FORGET, the slots of a master look like slots that were never assigned.
+  void check_former_owner(const Finding& finding) {
+    const auto is_unassigned = [](const auto& view) { return view.second.empty(); };
+    const SlotStatus& status = finding.status;
+    if (!status.claimants.empty() || !std::ranges::all_of(status.views, is_unassigned)) return;
+    unmet_.push_back({Condition::former_owner_known, "",
+                      "slot " + format_slot_list(finding.slots) +
+                          " may belong to a master that the cluster has forgotten"});
+  }
+
+  // On Valkey, an importing node takes a slot with a new epoch as soon as a heartbeat shows that
+  // its source has released it.
+  void check_released_slot(const SlotStatus& status) {
+    if (!status.claimants.empty() || !has_rule(protocol::Rule::auto_finalise_import)) return;
+    for (const auto& [node, source] : status.importing) {
+      const auto view = status.views.find(node);
+      const bool lists_source = view != status.views.end() && view->second == source;
+      if (!lists_source || !topology_.is_running_master(source)) continue;
+      unmet_.push_back({Condition::converged, node,
+                        node + " is about to take a released slot by itself", /*temporary=*/true});
+    }
+  }
+
+  const Evidence& evidence_;
+  const Diagnosis& diagnosis_;
+  const Topology& topology_;
+  Names involved_;
+  Names receivers_;  // the involved masters to which a plan may move keys
+  std::vector<UnmetCondition> unmet_;
+};
+
+}  // namespace
+
+std::vector<UnmetCondition> find_unmet_conditions(const Evidence& evidence,
+                                                  const Diagnosis& diagnosis) {
+  if (evidence.live) return PreconditionCheck(evidence, diagnosis).run();
+  return {{Condition::live_evidence, "", "saved output shows neither keys nor replication"}};
+}
+
+}  // namespace slotlab::repair

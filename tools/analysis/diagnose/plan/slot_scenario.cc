@@ -1,0 +1,250 @@
+#include "tools/analysis/diagnose/plan/slot_scenario.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/protocol/key_slot.h"
+#include "sim/base/input_error.h"
+#include "tools/analysis/diagnose/plan/steps.h"
+
+namespace slotlab::repair {
+namespace {
+
+using protocol::Slot;
+
+constexpr std::size_t kMinVoters = 3;  // the smallest cluster that can elect a replica
+constexpr std::size_t kMaxModelNodes = 16;
+
+void require(bool condition, const char* reason) {
+  if (!condition) throw InputError(reason);
+}
+
+bool lists_slot(const protocol::NodeLine& line, Slot slot) {
+  return std::ranges::any_of(line.slots, [&](const protocol::SlotRange& range) {
+    return range.first <= slot && slot <= range.last;
+  });
+}
+
+class SlotScenarioBuilder {
+ public:
+  SlotScenarioBuilder(const SlotContext& context, bool with_replicas)
+      : context_(context), topology_(context.topology), status_(context.status) {
+    select_masters();
+    if (with_replicas) select_replicas();
+    require(!nodes_.empty(), "no master is running");
+    require(nodes_.size() <= kMaxModelNodes, "too many nodes are involved");
+    for (const std::string& name : status_.claimants) {
+      if (nodes_.contains(name)) owner_ = name;
+    }
+  }
+
+  scenario::Scenario build(const oper::Plan& plan) const {
+    scenario::Scenario out;
+    out.dialects = {{.value = context_.evidence.dialect, .at = {}}};
+    out.current_epoch = {{.value = find_current_epoch(), .at = {}}};
+    for (const bool replicas : {false, true}) {
+      for (const std::string& name : nodes_) {
+        const Member& member = topology_.at(name);
+        if (member.line.replica != replicas) continue;
+        out.nodes.push_back(make_node(member, static_cast<int>(out.nodes.size()) + 1));
+        add_view(member, out);
+      }
+    }
+    if (plan.empty()) return out;
+    scenario::OperatorSpec& op = out.operators.emplace_back();
+    op.name.value = "operator";
+    op.fair = true;
+    for (const oper::Step& step : plan) {
+      if (nodes_.contains(step.to.value)) op.steps.push_back(restrict_step(step));
+    }
+    require(!op.steps.empty() && std::ranges::includes(nodes_, list_plan_nodes(op.steps)),
+            "the plan involves a replica or a failed master");
+    return out;
+  }
+
+ private:
+  void select_masters() {
+    nodes_ = context_.list_involved();
+    // Each distinct view of the owner needs one node that has it.
+    Names represented;
+    for (const auto& [viewer, owner] : status_.views) {
+      if (topology_.is_running_master(owner)) nodes_.insert(owner);
+    }
+    for (const auto& [viewer, owner] : status_.views) {
+      if (nodes_.contains(viewer)) represented.insert(owner);
+    }
+    for (const auto& [viewer, owner] : status_.views) {
+      if (topology_.is_running_master(viewer) && represented.insert(owner).second)
+        nodes_.insert(viewer);
+    }
+    const auto is_voter = [&](const std::string& name) { return topology_.at(name).slots.any(); };
+    for (const std::string& name : context_.list_voters()) {
+      nodes_.insert(name);
+      if (static_cast<std::size_t>(std::ranges::count_if(nodes_, is_voter)) >= kMinVoters) break;
+    }
+  }
+
+  // Prefers a replica that can be elected.
+  void select_replicas() {
+    for (const std::string& name : Names(nodes_)) {
+      const auto replicas = topology_.list_running_replicas(topology_.at(name));
+      const auto cannot_be_elected = [](const Member* each) { return each->line.no_failover; };
+      if (!replicas.empty()) nodes_.insert(std::ranges::min(replicas, {}, cannot_be_elected)->name);
+    }
+  }
+
+  protocol::Epoch find_current_epoch() const {
+    protocol::Epoch epoch = 0;
+    for (const auto& [name, member] : topology_.members) epoch = std::max(epoch, member.line.epoch);
+    for (const auto& [name, view] : topology_.views) {
+      epoch = std::max(epoch, view.table.current_epoch.value_or(0));
+    }
+    return epoch;
+  }
+
+  // Each holder has a key of its own. If duplicates are possible, all also have a common key.
+  scenario::KeysInSlot make_keys(int number) const {
+    scenario::KeysInSlot keys{.slot = {context_.slot}, .names = {}};
+    keys.names.push_back({make_key_in_slot(context_.slot, number)});
+    if (status_.may_have_duplicates) keys.names.push_back({make_key_in_slot(context_.slot, 0)});
+    return keys;
+  }
+
+  scenario::NodeSpec make_node(const Member& member, int number) const {
+    scenario::NodeSpec node;
+    node.name.value = member.name;
+    node.id = {{.value = member.line.id, .at = {}}};
+    node.no_failover = member.line.no_failover;
+    if (member.line.replica) {
+      node.replica_of = {{.value = member.master, .at = {}}};
+      return node;
+    }
+    node.epoch = {{.value = member.line.epoch, .at = {}}};
+    node.anchor = member.slots.count() > (member.slots[context_.slot] ? 1u : 0u);
+    if (member.name == owner_) node.slots.push_back(slot_range());
+    if (status_.holders.contains(member.name)) node.keys = {make_keys(number)};
+    return node;
+  }
+
+  Sourced<protocol::SlotRange> slot_range() const {
+    return {.value = {context_.slot, context_.slot}, .at = {}};
+  }
+
+  // A slot whose owner is down or a replica is not served, just like an unassigned one.
+  std::string map_owner(const std::string& name) const {
+    return nodes_.contains(name) && !topology_.at(name).line.replica ? name : "";
+  }
+
+  // An open slot whose peer is omitted stays open, with another master as the peer.
+  std::string map_peer(const std::string& viewer, const std::string& peer) const {
+    if (peer.empty() || nodes_.contains(peer)) return peer;
+    const auto is_other_master = [&](const std::string& name) {
+      return !map_owner(name).empty() && name != viewer && name != topology_.at(viewer).master;
+    };
+    if (is_other_master(owner_)) return owner_;
+    const auto other = std::ranges::find_if(nodes_, is_other_master);
+    return other == nodes_.end() ? viewer : *other;
+  }
+
+  void add_open_slot(const Member& member, const std::vector<protocol::OpenSlot>& open_slots,
+                     std::vector<scenario::ViewSpec::SlotEntry>& entries) const {
+    const auto open = std::ranges::find(open_slots, context_.slot, &protocol::OpenSlot::slot);
+    if (open == open_slots.end()) return;
+    const Member* listed = topology_.find_by_id(open->id);
+    require(listed != nullptr, "an open slot refers to an unknown node");
+    const std::string peer = map_peer(member.name, listed->name);
+    entries.push_back({slot_range(), peer});
+  }
+
+  // A node whose view was not read is assumed to have the correct one.
+  void add_view(const Member& member, scenario::Scenario& out) const {
+    scenario::ViewSpec view;
+    view.node.value = member.name;
+    const scenario::ViewSpec converged = view;
+    std::string owner = member.replied ? "" : owner_;
+    for (const std::string& name : nodes_) {
+      const Member& peer = topology_.at(name);
+      const auto seen = peer.seen_by.find(member.name);
+      if (seen == peer.seen_by.end() || peer.line.replica || seen->second.replica) continue;
+      if (seen->second.epoch != peer.line.epoch) view.epochs.emplace_back(name, seen->second.epoch);
+      if (lists_slot(seen->second, context_.slot)) owner = name;
+    }
+    if (status_.claimants.contains(member.name)) owner = member.name;
+    if (owner != owner_ || owner.empty()) view.owners.push_back({slot_range(), owner});
+    // No plan can close a state that only a replica has; it has no effect until a promotion.
+    const std::string& master = member.line.replica ? member.master : member.name;
+    if (status_.migrating.contains(master))
+      add_open_slot(member, member.line.migrating, view.migrating);
+    if (status_.importing.contains(master))
+      add_open_slot(member, member.line.importing, view.importing);
+    if (!(view == converged)) out.views.push_back(std::move(view));
+  }
+
+  // Applies the substitutions of the initial state to the conditions.
+  oper::Step restrict_step(oper::Step step) const {
+    std::erase_if(step.expect, [&](const oper::Condition& each) {
+      return each.tests_view() && !each.tests_slot() && !nodes_.contains(each.nodes.front());
+    });
+    for (oper::Condition& condition : step.expect) {
+      if (!condition.tests_slot()) continue;
+      for (std::string& name : condition.nodes) {
+        name = condition.test == Test::owner ? map_owner(name) : map_peer(step.to.value, name);
+      }
+    }
+    return step;
+  }
+
+  const SlotContext& context_;
+  const Topology& topology_;
+  const SlotStatus& status_;
+  Names nodes_;
+  std::string owner_;  // one of the claimants, or empty
+};
+
+}  // namespace
+
+std::vector<std::string> SlotContext::list_voters() const {
+  std::vector<std::string> voters;
+  for (const auto& [name, member] : topology.members) {
+    if (member.is_running_master() && member.is_owner()) voters.push_back(name);
+  }
+  std::ranges::stable_sort(voters, std::greater(),
+                           [&](const std::string& name) { return topology.at(name).line.epoch; });
+  return voters;
+}
+
+Names SlotContext::list_involved() const {
+  Names nodes = status.list_nodes();
+  std::erase_if(nodes, [&](const std::string& name) { return !topology.is_running_master(name); });
+  return nodes;
+}
+
+scenario::Scenario reduce_to_slot(const SlotContext& context, const oper::Plan& plan,
+                                  bool with_replicas) {
+  return SlotScenarioBuilder(context, with_replicas).build(plan);
+}
+
+Names list_volatile_masters(const Topology& topology) {
+  Names masters;
+  for (const auto& [name, member] : topology.members) {
+    if (!member.line.replica && member.facts.append_only == false) masters.insert(name);
+  }
+  return masters;
+}
+
+std::string make_key_in_slot(Slot slot, int number) {
+  static const std::vector<int> least_tags = [] {
+    std::vector<int> tags(protocol::kSlots, -1);
+    for (int tag = 0, missing = protocol::kSlots; missing > 0; ++tag) {
+      int& least = tags[protocol::key_slot(std::to_string(tag))];
+      if (least >= 0) continue;
+      least = tag;
+      --missing;
+    }
+    return tags;
+  }();
+  return fmt::format("{{{}}}{}", least_tags[slot], number);
+}
+
+}  // namespace slotlab::repair

@@ -1,0 +1,42 @@
+// Reduces a diagnosed cluster to the initial state of a model check of one slot.
+#pragma once
+
+#include <string>
+
+#include "models/operator/plan.h"
+#include "sim/parallel/budget.h"
+#include "tools/analysis/diagnose/findings/slot_status.h"
+
+namespace slotlab::repair {
+
+struct VerificationCache;
+
+// The slot and the cluster state from which a plan starts.
+struct SlotContext {
+  const Evidence& evidence;
+  const Topology& topology;
+  SlotStatus status;
+  protocol::Slot slot = 0;
+  sim::Budget budget = {};  // an exhausted budget makes a check inconclusive
+  VerificationCache* cache = nullptr;
+
+  // Returns the running masters that own slots, by descending config epoch.
+  std::vector<std::string> list_voters() const;
+  // Returns the running masters of SlotStatus::list_nodes().
+  Names list_involved() const;
+};
+
+// Returns a scenario with the slot, sample keys and, unless `plan` is empty, an operator. It has
+// the involved masters, the one with the highest epoch, and others up to three voters.
+// `with_replicas` adds one running replica of each. Steps for other nodes are omitted. ERRORS:
+// throws InputError if the model cannot represent the state or the plan.
+scenario::Scenario reduce_to_slot(const SlotContext& context, const oper::Plan& plan,
+                                  bool with_replicas);
+
+// Returns the masters that are known to run without an append-only file.
+Names list_volatile_masters(const Topology& topology);
+
+// Returns a key that hashes to `slot`, a different one for each `number`.
+std::string make_key_in_slot(protocol::Slot slot, int number);
+
+}  // namespace slotlab::repair

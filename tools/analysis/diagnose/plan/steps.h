@@ -1,0 +1,40 @@
+// The steps from which repair plans are built. A plan consists of actions, which change a node, and
+// checks, which only read. All steps have the error policy oper::kStopOnFailure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "models/operator/binding.h"
+#include "tools/analysis/diagnose/findings/topology.h"
+
+namespace slotlab::repair {
+
+using Test = oper::Condition::Test;
+
+oper::Condition make_node_condition(Test test, const std::string& node, std::uint64_t number = 0);
+
+// CLUSTER NODES, which must show the id, role and config epoch that were diagnosed.
+// REQUIRES: `member` is a master.
+oper::Step make_identity_check(const Member& member);
+// A command that must reply with exactly `reply`.
+oper::Step expect_reply(oper::Step step, std::string reply = "OK");
+
+// Appends the step with the next number as its label, and returns that.
+std::string append_step(oper::Plan& plan, oper::Step step);
+
+bool is_cluster_command(const oper::Step& step, std::string_view subcommand);
+bool is_queued(const oper::Step& step);  // between MULTI and EXEC
+bool is_check(const oper::Step& step);
+// Returns the nodes that receive a command or are named in an argument or a condition.
+Names list_plan_nodes(const oper::Plan& plan);
+// Replaces the slot in all arguments and conditions.
+oper::Plan substitute_slot(oper::Plan plan, protocol::Slot slot);
+
+// Maps the names in `plan` to ids and to the addresses that other nodes use.
+oper::Binding bind_plan(const Topology& topology, const oper::Plan& plan);
+
+// Returns a phrase that follows the name of the checked node, such as "is a master".
+std::string describe_condition(const oper::Step& check, const oper::Condition& condition);
+
+}  // namespace slotlab::repair

@@ -1,0 +1,326 @@
+#include "tools/analysis/repair/executor.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "sim/base/assert.h"
+#include "sim/base/input_error.h"
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
+#include "tools/analysis/diagnose/plan/steps.h"
+#include "tools/analysis/repair/key_checks.h"
+
+namespace slotlab::repair {
+namespace {
+
+using protocol::Slot;
+
+constexpr sim::Duration kFirstPause = sim::milliseconds(20);
+// The least time for which the cluster is watched for other tools before the first change.
+constexpr sim::Duration kWatchTime = sim::milliseconds(100);
+// After a change, cluster_state and replication links can lag behind the node tables.
+constexpr sim::Duration kGracePeriod = sim::seconds(5);
+
+SlotSet find_open_slots(const Topology& topology) {
+  SlotSet open;
+  for (const auto& [name, member] : topology.members) {
+    for (const auto* open_slots : {&member.line.migrating, &member.line.importing}) {
+      for (const protocol::OpenSlot& each : *open_slots) open.set(each.slot);
+    }
+  }
+  return open;
+}
+
+// Plans with the slots to which they apply.
+class PlanSet {
+ public:
+  void add(const Repair& repair, const SlotSet& slots) { slots_[list_actions(repair)] |= slots; }
+  bool contains(const Repair& repair, const SlotSet& slots) const {
+    const auto entry = slots_.find(list_actions(repair));
+    return entry != slots_.end() && (slots & ~entry->second).none();
+  }
+  bool empty() const { return slots_.empty(); }
+
+ private:
+  // The recipients and commands of a plan, independent of its slot and its checks.
+  using Actions = std::vector<std::pair<std::string, std::string>>;
+
+  static Actions list_actions(const Repair& repair) {
+    Actions actions;
+    for (const oper::Step& step : substitute_slot(repair.chosen.plan, 0)) {
+      if (is_check(step)) continue;
+      actions.emplace_back(step.to.value,
+                           step.move ? step.move->to.value : step.send->command_text.value);
+    }
+    return actions;
+  }
+
+  std::map<Actions, SlotSet> slots_;
+};
+
+void require_same_cluster(const Topology& before, const Topology& now) {
+  const auto is_listed = [&](const auto& each) { return now.names.contains(each.first); };
+  if (std::ranges::none_of(before.names, is_listed))
+    throw RepairStop{RepairOutcome::drift, "another cluster replies at the given address"};
+  for (const auto& [name, member] : before.members) {
+    if (!member.replied || !member.is_owner() || now.names.contains(member.line.id)) continue;
+    throw RepairStop{RepairOutcome::drift, "the cluster has forgotten the running master " + name};
+  }
+}
+
+class Executor {
+ public:
+  explicit Executor(const RepairEnvironment& environment)
+      : environment_(environment),
+        options_(environment.options),
+        result_(environment.result),
+        last_(result_.last) {}
+
+  void run() {
+    diagnose_cluster(probe_cluster(environment_.transport, options_.probe, options_.plan.budget));
+    known_slots_ = find_open_slots(topology());
+    start_ = topology();
+    for (unsigned retries = 0;; ++retries) {
+      try {
+        if (retries > 0) {
+          environment_.wait(sim::seconds(retries));
+          diagnose_again();
+        }
+        while (run_round()) diagnose_again();
+        return conclude();
+      } catch (const RepairStop& stop) {
+        result_.outcome = stop.outcome;
+        result_.reason = stop.reason;
+        if (!stop.retry || retries == options_.max_retries) return;
+        environment_.context.on_warning(stop.reason + "; diagnosing again");
+      }
+    }
+  }
+
+ private:
+  const Topology& topology() const { return last_.diagnosis.topology; }
+
+  void diagnose_cluster(Evidence evidence) {
+    if (!options_.dialect.empty()) evidence.dialect = options_.dialect;
+    last_.diagnosis = diagnose(evidence);
+    last_.evidence = std::move(evidence);
+    last_.plans = {};
+  }
+
+  Evidence probe(ProbeScope scope) const try {
+    ProbeOptions options = options_.probe;
+    options.scope = scope;
+    return probe_cluster(environment_.transport, options, options_.plan.budget);
+  } catch (const InputError& error) {
+    throw RepairStop{.reason = printable(error.what()), .retry = true};
+  }
+
+  void await_convergence() {
+    for (;;) {
+      const Topology now = merge_views(probe(ProbeScope::topology));
+      if (describe_disagreement(now).empty() || !wait_for_gossip()) return;
+    }
+  }
+
+  // Counting keys is the expensive part, so it waits for the node tables.
+  void diagnose_again() {
+    await_convergence();
+    const Topology previous = topology();
+    diagnose_cluster(probe(ProbeScope::topology_and_data));
+    require_same_cluster(previous, topology());
+    require_no_restart();
+    for (const auto& [name, member] : start_.members) {
+      const Member* now = topology().find_by_id(member.line.id);
+      if (now != nullptr && !now->line.replica) require_no_flush(member, now->facts.statistics);
+    }
+    const SlotSet opened = find_open_slots(topology()) & ~known_slots_;
+    if (opened.none()) return;
+    throw RepairStop{RepairOutcome::drift, "another tool or a restart has opened slot " +
+                                               format_slot_list(list_slots(opened))};
+  }
+
+  // Keys that have moved are only as durable as the target's persistence and replication.
+  void require_no_restart() const {
+    for (const auto& [id, run_id] : run_ids_) {
+      const Member* member = topology().find_by_id(id);
+      if (member == nullptr) continue;
+      const bool restarted = !member->facts.run_id.empty() && member->facts.run_id != run_id;
+      if (!restarted && !member->is_down()) continue;
+      std::string reason = fmt::format("{} has {} during the repair and may have lost keys",
+                                       member->name, restarted ? "restarted" : "failed");
+      if (const auto keys = count_keys(topology(), result_.slots)) {
+        reason += fmt::format(": the slots had {} and now have {}",
+                              format_count(result_.keys_before, "key"), format_number(*keys));
+      }
+      throw RepairStop{RepairOutcome::drift, std::move(reason)};
+    }
+  }
+
+  // Returns false if the time is used up.
+  bool wait_for_gossip() {
+    const std::vector<UnmetCondition>& unmet = last_.plans.unmet;
+    environment_.context.on_progress(unmet.empty() ? "waiting for the cluster to converge"
+                                                   : "waiting: " + unmet.front().fact);
+    return backoff_.wait(environment_);
+  }
+
+  // Executes one plan or waits. Returns false if there is nothing more to do.
+  bool run_round() {
+    Sessions sessions(environment_.transport, topology());
+    if (!last_.diagnosis.findings.empty()) sessions.require_no_other_tool();
+    PlanOptions plan_options = options_.plan;
+    plan_options.next_only = !confirmed_.empty();
+    if (plan_options.cache == nullptr) plan_options.cache = &cache_;
+    last_.plans = plan_repairs(last_.evidence, last_.diagnosis, plan_options, environment_.context);
+    environment_.check_interrupt();
+    if (!last_.plans.next) return may_change_by_itself() && wait_for_gossip();
+    const Finding& finding = last_.diagnosis.findings[*last_.plans.next];
+    const Repair& repair = last_.plans.repairs[*last_.plans.next];
+    const SlotSet slots = make_slot_set(finding.slots);
+    // No plan is completed twice, which bounds the number of rounds.
+    if (completed_.contains(repair, slots)) return wait_for_gossip();
+    if (!confirmed_.contains(repair, slots)) confirm();
+    sessions.disconnect();  // servers and proxies close connections that were idle at the prompt
+    sessions.require_no_other_tool();
+    sessions.require_masters_unchanged();
+    execute(finding, repair, sessions);
+    backoff_ = Backoff(kFirstPause);
+    return true;
+  }
+
+  // Whether only nodes that the precondition tolerates are unhealthy.
+  bool are_slots_healthy() const {
+    const Diagnosis& diagnosis = last_.diagnosis;
+    return diagnosis.findings.empty() && diagnosis.impact.refusing.empty() &&
+           last_.plans.unmet.empty();
+  }
+
+  bool may_change_by_itself() const {
+    if (are_slots_healthy()) return false;
+    if (result_.commands > 0 && backoff_.elapsed() < kGracePeriod) return true;
+    const RepairPlans& plans = last_.plans;
+    if (!plans.unmet.empty()) return std::ranges::all_of(plans.unmet, &UnmetCondition::temporary);
+    // Without a finding, a replica still reports cluster_state:fail.
+    return plans.repairs.empty() || std::ranges::any_of(plans.repairs, &Repair::waits);
+  }
+
+  void confirm() {
+    const bool accepted = environment_.observer.confirm(last_);
+    environment_.check_interrupt();
+    if (!accepted) throw RepairStop{RepairOutcome::declined};
+    if (confirmed_.empty()) environment_.wait(kWatchTime);
+    for (std::size_t i = 0; i < last_.plans.repairs.size(); ++i) {
+      confirmed_.add(last_.plans.repairs[i], make_slot_set(last_.diagnosis.findings[i].slots));
+    }
+  }
+
+  void execute(const Finding& finding, const Repair& repair, Sessions& sessions) {
+    // The planner and the confirmation establish this. A bug in them must not reach a node.
+    SIM_ASSERT(last_.evidence.live && last_.plans.unmet.empty());
+    SIM_ASSERT(repair.verification && repair.verification->fault_free.passed());
+    SIM_ASSERT(confirmed_.contains(repair, make_slot_set(finding.slots)));
+    const oper::Plan& plan = repair.chosen.plan;
+    PlanRunner runner(environment_, topology(), sessions, plan);
+    environment_.observer.on_plan_start(last_);
+    std::vector<Slot> slots = finding.slots;
+    if (repair.is_per_slot()) {
+      record_baseline(finding, plan);
+    } else {
+      slots = locate_hidden_keys(environment_, topology(), sessions, plan);
+    }
+    const SlotSet done = run_for_slots(runner, plan, slots);
+    completed_.add(repair, done);
+    environment_.observer.on_plan_end(done.count());
+  }
+
+  // Records the state with which the key checks compare the final one.
+  void record_baseline(const Finding& finding, const oper::Plan& plan) {
+    const SlotSet added = make_slot_set(finding.slots) & ~result_.slots;
+    result_.keys_before += count_keys(topology(), added).value_or(0);
+    result_.slots |= added;
+    for (const std::string& name : list_plan_nodes(plan)) {
+      const Member& member = topology().at(name);
+      if (!member.facts.run_id.empty()) run_ids_.emplace(member.line.id, member.facts.run_id);
+    }
+    for (const oper::Step& step : plan) {
+      if (step.move && finding.status.holders.contains(step.to.value))
+        receivers_.insert(topology().at(step.move->to.value).line.id);
+    }
+  }
+
+  // The plan was verified with the diagnosed epochs. Once it has changed one, the remaining slots
+  // need a new diagnosis and a new check. Returns the completed slots.
+  SlotSet run_for_slots(PlanRunner& runner, const oper::Plan& plan,
+                        const std::vector<Slot>& slots) {
+    SlotSet done;
+    for (std::size_t i = 0; i < slots.size() && !runner.has_new_epoch(); ++i) {
+      known_slots_.set(slots[i]);
+      try {
+        runner.run(substitute_slot(plan, slots[i]),
+                   fmt::format("slot {} ({} of {})", slots[i], i + 1, slots.size()));
+      } catch (RepairStop& stop) {
+        if (!stop.reason.empty()) stop.reason = fmt::format("slot {}: {}", slots[i], stop.reason);
+        throw;
+      }
+      done.set(slots[i]);
+    }
+    return done;
+  }
+
+  void conclude() {
+    result_.keys_after = count_keys(topology(), result_.slots);
+    if (result_.slots.any() && result_.keys_after)
+      verify_key_total(environment_, start_, topology(), receivers_);
+    result_.outcome = classify_final_state();
+    const bool was_executed = result_.outcome == RepairOutcome::unrepaired && last_.plans.next;
+    result_.reason = was_executed ? "a problem remains although its plan was executed" : "";
+    if (result_.outcome == RepairOutcome::verified)
+      verify_replicas(environment_, start_, topology(), receivers_);
+  }
+
+  // A failed node that the precondition tolerates does not turn a repair into a failure. But it is
+  // never a reason to report that there is nothing to repair.
+  RepairOutcome classify_final_state() const {
+    const Diagnosis& diagnosis = last_.diagnosis;
+    const bool failed = diagnosis.status() == Status::failed;
+    if (failed && !diagnosis.findings.empty())
+      return last_.plans.unmet.empty() ? RepairOutcome::unrepaired : RepairOutcome::refused;
+    if (failed && result_.commands == 0) return RepairOutcome::refused;
+    const bool complete = diagnosis.list_unknown().empty() && result_.keys_after;
+    return are_slots_healthy() && complete ? RepairOutcome::verified : RepairOutcome::unverified;
+  }
+
+  const RepairEnvironment& environment_;
+  const RepairOptions& options_;
+  RepairResult& result_;
+  Assessment& last_;
+  Backoff backoff_{kFirstPause};  // since the last completed plan
+  VerificationCache cache_;
+  PlanSet confirmed_, completed_;
+  std::map<std::string, std::string> run_ids_;  // of the nodes in plans for slots, by node id
+  Topology start_;                              // of the first diagnosis
+  Names receivers_;                             // the ids of the nodes that were sent keys
+  SlotSet known_slots_;                         // open at the start, or opened by a plan
+};
+
+}  // namespace
+
+Status RepairResult::status() const {
+  if (outcome == RepairOutcome::verified) return Status::passed;
+  const bool unknown =
+      outcome == RepairOutcome::unverified || outcome == RepairOutcome::interrupted;
+  return unknown ? Status::inconclusive : Status::failed;
+}
+
+RepairResult repair_cluster(Transport& transport, const RepairOptions& options,
+                            RepairObserver& observer, const AnalysisContext& context) {
+  RepairResult result;
+  const RepairEnvironment environment{transport, options, observer, context, result};
+  Executor(environment).run();
+  return result;
+}
+
+}  // namespace slotlab::repair

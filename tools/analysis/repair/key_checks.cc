@@ -1,0 +1,216 @@
+#include "tools/analysis/repair/key_checks.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/base/assert.h"
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+#include "tools/analysis/diagnose/evidence/info_text.h"
+
+namespace slotlab::repair {
+namespace {
+
+using SlotCounts = std::map<protocol::Slot, std::int64_t>;
+
+std::uint64_t count_keys_in(const NodeKeys& keys, const SlotSet& slots) {
+  std::uint64_t count = 0;
+  for (const auto& [slot, each] : keys.slots) count += slots[slot] ? each.count : 0;
+  return count;
+}
+
+// Counts the keys in the databases that `master` uses.
+SlotCounts count_slot_keys(Sessions& sessions, const std::string& node, const Member& master,
+                           const SlotCounts& slots) {
+  SlotCounts counts;
+  for (const auto& [database, total] : *master.facts.databases) {
+    std::vector<protocol::Args> commands;
+    if (master.facts.uses_other_databases())
+      commands.push_back({"SELECT", std::to_string(database)});
+    std::size_t next = commands.size();
+    for (const auto& [slot, count] : slots)
+      commands.push_back({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
+    const std::vector<protocol::Reply> replies = sessions.call_all(node, commands);
+    for (std::size_t i = 0; i < replies.size(); ++i) {
+      if (replies[i].is_error()) throw make_error_stop(node, commands[i], replies[i].text);
+    }
+    for (const auto& [slot, count] : slots)
+      counts[slot] += std::clamp<std::int64_t>(replies[next++].number, 0, kMaxKeyCount);
+  }
+  return counts;
+}
+
+// Returns the executions of all commands that may have deleted a key on a client's request: those
+// that are not known to be sent by servers, by the repair or by monitoring, or to keep their keys.
+std::uint64_t count_client_calls(const Statistics& statistics) {
+  static const std::vector<std::string_view> known = split_whitespace(
+      "acl asking auth bgsave client cluster command config dbsize debug dump exec exists get "
+      "hello info keys latency memory mget migrate multi pfcount ping psync pttl replconf "
+      "restore-asking role save scan select slowlog ttl watch "
+      "append decr decrby hget hgetall hincrby hmget hmset hset incr incrby llen lpush lrange "
+      "mset publish readonly restore rpush sadd set setex setnx smembers type wait xadd zadd "
+      "zincrby zrange");
+  std::uint64_t calls = 0;
+  for (const auto& [name, count] : statistics.calls) {
+    if (std::ranges::count(known, name.substr(0, name.find('|'))) == 0) calls += count;
+  }
+  return calls;
+}
+
+bool was_reset(const Statistics& before, const Statistics& now) {
+  return now.count_calls("config|resetstat") > before.count_calls("config|resetstat") ||
+         std::ranges::any_of(before.calls, [&](const auto& each) {
+           return now.count_calls(each.first) < each.second;
+         });
+}
+
+// Clients keep changing the counts. A replica that is read between two reads of its master passes
+// with the lower of them, and has further attempts.
+void verify_replica_keys(const RepairEnvironment& environment, const Topology& topology,
+                         const Member& master, const SlotSet& slots) {
+  constexpr int kAttempts = 20;
+  SIM_ASSERT(master.facts.databases.has_value(), master.name);
+  Sessions sessions(environment.transport, topology);
+  for (const Member* replica : topology.list_running_replicas(master)) {
+    SlotCounts pending;  // the number of missing keys
+    for (const protocol::Slot slot : list_slots(slots)) pending[slot] = 0;
+    for (int attempt = 0; attempt < kAttempts && !pending.empty(); ++attempt) {
+      if (attempt > 0) environment.wait(sim::milliseconds(50));
+      SlotCounts before = count_slot_keys(sessions, master.name, master, pending);
+      await_replicas(environment, topology, sessions, master);
+      SlotCounts copies = count_slot_keys(sessions, replica->name, master, pending);
+      SlotCounts after = count_slot_keys(sessions, master.name, master, pending);
+      for (auto& [slot, missing] : pending)
+        missing = std::min(before[slot], after[slot]) - copies[slot];
+      std::erase_if(pending, [](const auto& each) { return each.second <= 0; });
+    }
+    if (pending.empty()) continue;
+    const auto [slot, missing] = *pending.begin();
+    throw RepairStop{RepairOutcome::unrepaired,
+                     fmt::format("replica {} of {} lacks {} of slot {}. Give it a full sync before "
+                                 "any failover",
+                                 replica->name, master.name,
+                                 format_count(static_cast<std::uint64_t>(missing), "key"), slot)};
+  }
+}
+
+// `earlier` is the node in the first diagnosis.
+void require_no_eviction(const Member& earlier, const Statistics& now) {
+  const std::uint64_t before = earlier.facts.statistics.evicted;
+  if (now.evicted <= before) return;
+  throw RepairStop{RepairOutcome::keys_lost,
+                   fmt::format("{} has evicted {} at maxmemory while it received keys",
+                               earlier.name, format_count(now.evicted - before, "key"))};
+}
+
+}  // namespace
+
+std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet& slots) {
+  std::uint64_t count = 0;
+  for (const auto& [name, member] : topology.members) {
+    if (member.line.replica || member.is_down()) continue;
+    if (!member.facts.keys.complete) return std::nullopt;
+    count += count_keys_in(member.facts.keys, slots);
+  }
+  return count;
+}
+
+std::uint64_t await_replicas(const RepairEnvironment& environment, const Topology& topology,
+                             Sessions& sessions, const Member& master) {
+  const std::vector<const Member*> replicas = topology.list_running_replicas(master);
+  if (replicas.empty()) return 0;
+  NodeFacts source = sessions.read_info(master.name, {"replication"});
+  const ReplicationState goal = source.replication;
+  std::uint64_t dropped = 0;
+  for (const Member* replica : replicas) {
+    const std::string subject = fmt::format("replica {} of {}", replica->name, master.name);
+    for (Backoff backoff({});;) {
+      const NodeFacts facts = sessions.read_info(replica->name, {"replication", "stats"});
+      if (!facts.reports_replica || facts.master_link_down)
+        throw RepairStop{.reason = subject + " is not connected", .retry = true};
+      if (goal.offset && facts.replication.id == goal.id &&
+          facts.replication.offset >= goal.offset) {
+        dropped += facts.statistics.rejected + facts.statistics.evicted;
+        break;
+      }
+      environment.context.on_progress("waiting for " + subject);
+      if (!backoff.wait(environment))
+        throw RepairStop{.reason = subject + " has not caught up within --max-wait"};
+    }
+  }
+  // If the network drops all packets, both ends report the link as up until repl-timeout.
+  for (Backoff backoff(sim::milliseconds(20)); source.active_replicas < replicas.size();) {
+    if (!backoff.wait(environment))
+      throw RepairStop{.reason = "a replica of " + master.name + " sends no acknowledgements"};
+    source = sessions.read_info(master.name, {"replication"});
+  }
+  return dropped;
+}
+
+void verify_replicas(const RepairEnvironment& environment, const Topology& start,
+                     const Topology& now, const Names& receivers) try {
+  const auto was_master = [&](const Member* replica) {
+    const Member* earlier = start.find_by_id(replica->line.id);
+    return earlier != nullptr && !earlier->line.replica;
+  };
+  for (const auto& [name, master] : now.members) {
+    const SlotSet slots = master.slots & environment.result.slots;
+    const bool has_demoted = std::ranges::any_of(now.list_replicas(master), was_master);
+    if (slots.none() || (count_keys_in(master.facts.keys, slots) == 0 && !has_demoted)) continue;
+    verify_replica_keys(environment, now, master, slots);
+    for (const Member* replica : now.list_replicas(master)) {
+      if (replica->is_down() && receivers.contains(master.line.id))
+        throw RepairStop{.reason = fmt::format("replica {} of {} is down", replica->name, name)};
+    }
+  }
+} catch (const RepairStop& stop) {
+  if (stop.outcome != RepairOutcome::failed) throw;
+  throw RepairStop{
+      RepairOutcome::unverified,
+      "the slots are repaired, but their keys may be missing after a failover: " + stop.reason};
+}
+
+void verify_key_total(const RepairEnvironment& environment, const Topology& start,
+                      const Topology& now, const Names& receivers) {
+  const RepairResult& result = environment.result;
+  SIM_ASSERT(result.keys_after.has_value());
+  const auto is_involved = [&](const Member& member) {
+    return (member.slots & result.slots).any() || member.facts.uncounted != 0 ||
+           count_keys_in(member.facts.keys, result.slots) > 0 || receivers.contains(member.line.id);
+  };
+  Sessions sessions(environment.transport, now);
+  std::uint64_t explained = *result.keys_after + result.duplicates, client_calls = 0;
+  std::string unknown;
+  for (const auto& [name, member] : now.members) {
+    const Member* earlier = start.find_by_id(member.line.id);
+    if (!member.replied || earlier == nullptr || (member.line.replica && earlier->line.replica))
+      continue;
+    explained += static_cast<std::uint64_t>(std::max<std::int64_t>(member.facts.uncounted, 0));
+    // Keys can expire while they are counted, so the statistics of the diagnosis are too old.
+    const Statistics after = sessions.read_info(name, {"stats", "commandstats"}).statistics;
+    const Statistics& before = earlier->facts.statistics;
+    require_no_flush(*earlier, after);
+    if (!is_involved(member) && !is_involved(*earlier)) continue;
+    if (before.calls.empty() || was_reset(before, after)) {
+      unknown = name;
+      continue;
+    }
+    client_calls += count_client_calls(after) - count_client_calls(before);
+    explained += after.expired - std::min(before.expired, after.expired);
+    if (receivers.contains(member.line.id)) require_no_eviction(*earlier, after);
+    explained += after.evicted - std::min(before.evicted, after.evicted);
+  }
+  if (explained >= result.keys_before) return;
+  const std::string missing = format_count(result.keys_before - explained, "key");
+  if (!unknown.empty()) {
+    throw RepairStop{RepairOutcome::unverified,
+                     fmt::format("the slots lack {}, and the statistics of {} do not show why",
+                                 missing, unknown)};
+  }
+  if (client_calls > result.duplicates) return;  // the repair sends one DEL for each duplicate
+  throw RepairStop{RepairOutcome::keys_lost,
+                   fmt::format("the slots lack {} that no client has deleted", missing)};
+}
+
+}  // namespace slotlab::repair

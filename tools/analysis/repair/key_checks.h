@@ -1,0 +1,29 @@
+// Counts keys during a repair, and checks that they reach masters and replicas. Only reads.
+// Internal to this directory.
+// ERRORS: all functions throw RepairStop if the check fails or a reply is missing.
+#pragma once
+
+#include "tools/analysis/repair/plan_runner.h"
+
+namespace slotlab::repair {
+
+// Returns the keys of `slots` on all masters, or nullopt if a running master was not counted.
+std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet& slots);
+
+// Waits until each running replica has applied all that `master` has written so far. Returns the
+// total number of commands that they have rejected and of keys that they have evicted.
+std::uint64_t await_replicas(const RepairEnvironment& environment, const Topology& topology,
+                             Sessions& sessions, const Member& master);
+
+// Requires the running replicas of each owner to have as many keys as it in each repaired slot.
+// `start` and `now` are the first and the last diagnosis; `receivers` were sent keys, by id.
+void verify_replicas(const RepairEnvironment& environment, const Topology& start,
+                     const Topology& now, const Names& receivers);
+
+// Requires that no node was flushed since the diagnosis `start`, and that expiry or clients can
+// explain a decrease from RepairResult::keys_before to keys_after. `now` is the diagnosis that
+// counted the latter. REQUIRES: keys_after is set.
+void verify_key_total(const RepairEnvironment& environment, const Topology& start,
+                      const Topology& now, const Names& receivers);
+
+}  // namespace slotlab::repair

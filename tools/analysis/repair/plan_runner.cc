@@ -1,0 +1,378 @@
+#include "tools/analysis/repair/plan_runner.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "sim/base/assert.h"
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
+#include "tools/analysis/diagnose/plan/steps.h"
+#include "tools/analysis/repair/key_checks.h"
+#include "tools/cluster/actor_driver.h"
+
+namespace slotlab::repair {
+namespace {
+
+using protocol::Args;
+using protocol::Reply;
+using protocol::Slot;
+using Purpose = oper::Request::Purpose;
+
+constexpr std::uint64_t kCommandsPerActivityCheck = 200;
+constexpr std::uint64_t kBatchesPerViewCheck = 20;
+constexpr unsigned kMaxRepeatedKeyLists = 5;
+constexpr std::size_t kSlotsPerTransaction = 512;
+constexpr std::size_t kMaxJournalledReplyBytes = 240;
+constexpr std::size_t kMaxBoundNodes = 250;  // see sim::ActorId
+// The timeout of MIGRATE applies to each of its reads and writes, so the command can take longer.
+constexpr std::uint64_t kMigrateTimeoutsPerReply = 12;
+// Valkey blocks SETSLOT for up to 2 s while it waits for the replicas.
+constexpr sim::Duration kCommandGrace = sim::seconds(2);
+
+const oper::Step& current_step(const oper::Operator& op) { return op.plan()[op.state().finished]; }
+
+// Explains why the operator has refused `reply`.
+RepairStop explain_refusal(const oper::Operator& op, const std::string& node, const Args& args,
+                           const Reply& reply) {
+  if (reply.is_error()) return make_error_stop(node, args, reply.text);
+  const oper::Step& step = current_step(op);
+  const oper::StepResult result{
+      oper::StepResult::Status::ok,
+      op.config().binding.replace_ids_with_names(oper::flatten_reply(reply))};
+  for (const oper::Condition& condition : step.expect) {
+    if (!is_check(step) || args.front() != "CLUSTER" || oper::matches(result, condition)) continue;
+    return {RepairOutcome::drift, fmt::format("the plan requires that {} {}, which is not the case",
+                                              node, describe_condition(step, condition))};
+  }
+  return make_error_stop(node, args, "unexpected reply");
+}
+
+// MIGRATE pipelines SELECT and RESTORE, so a target that refuses the SELECT stores the keys in
+// another database. Observed on Valkey 9.1.0 with unequal cluster-databases.
+void require_database(Sessions& sessions, const std::string& target, std::uint32_t database) {
+  if (database == 0) return;
+  const Reply reply = sessions.call_all(target, {{"SELECT", std::to_string(database)}}).front();
+  if (reply == Reply::ok()) return;
+  throw RepairStop{.reason =
+                       fmt::format("{} refuses database {} (check cluster-databases): {}", target,
+                                   database, reply.is_error() ? reply.text : "unexpected reply")};
+}
+
+// Adds the value and the TTL. Uses a connection of its own, which an oversized reply closes.
+std::optional<LosingCopy> read_copy(Transport& transport, const Topology& topology,
+                                    LosingCopy copy) try {
+  std::vector<Args> commands = {{"ASKING"}, {"PTTL", copy.key}, {"ASKING"}, {"DUMP", copy.key}};
+  if (copy.database != 0)
+    commands.insert(commands.begin(), Args{"SELECT", std::to_string(copy.database)});
+  std::vector<Reply> replies = Sessions(transport, topology).call_all(copy.node, commands);
+  if (replies.back().type != Reply::Type::bulk) return std::nullopt;
+  copy.ttl_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(replies.rbegin()[2].number, 0));
+  copy.payload = std::move(replies.back().text);
+  return copy;
+} catch (const RepairStop&) {
+  return std::nullopt;
+}
+
+// Returns the node's key count of each slot. A slot that the server refuses to open counts as 0.
+std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment,
+                                            Sessions& sessions, const std::string& node,
+                                            const std::vector<Args>& body,
+                                            std::span<const Slot> slots) {
+  const auto require = [&](bool condition, const Args& args, const Reply& reply) {
+    if (!condition)
+      throw make_error_stop(node, args, reply.is_error() ? reply.text : "unexpected reply");
+  };
+  std::vector<Args> commands;
+  for (const Slot slot : slots) {
+    for (const Args& args : body) commands.emplace_back(args)[2] = std::to_string(slot);
+  }
+  // Without a successful MULTI, the commands would take effect one by one.
+  const Reply started = sessions.call_all(node, {{"MULTI"}}).front();
+  require(started == Reply::ok(), {"MULTI"}, started);
+  const std::vector<Reply> queued = sessions.call_all(node, commands);
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    require(queued[i] == Reply::status("QUEUED"), commands[i], queued[i]);
+  }
+  ++environment.result.commands;
+  environment.observer.on_command(
+      {Purpose::command,
+       node,
+       {"EXEC", fmt::format("<count hidden keys in slots {}-{}>", slots.front(), slots.back())}});
+  const Reply results = sessions.call_all(node, {{"EXEC"}}).front();
+  require(results.items.size() == commands.size(), {"EXEC"}, results);
+  environment.observer.on_reply(format_count(results.items.size(), "result"));
+  std::vector<std::int64_t> counts;
+  for (std::size_t i = 1; i < commands.size(); i += body.size())
+    counts.push_back(results.items[i].number);
+  return counts;
+}
+
+// Returns batches of the slots that the node neither owns nor imports. Those that it still lists as
+// MIGRATING come last: the transaction clears that state, which has an effect only on an owner.
+std::vector<std::vector<Slot>> list_foreign_slots(const Member& node) {
+  SlotSet foreign = ~node.slots, migrating;
+  for (const protocol::OpenSlot& open : node.line.importing) foreign.reset(open.slot);
+  for (const protocol::OpenSlot& open : node.line.migrating) migrating.set(open.slot);
+  std::vector<std::vector<Slot>> batches;
+  for (const Slot slot : list_slots(foreign & ~migrating)) {
+    if (batches.empty() || batches.back().size() == kSlotsPerTransaction) batches.emplace_back();
+    batches.back().push_back(slot);
+  }
+  if ((foreign & migrating).any()) batches.push_back(list_slots(foreign & migrating));
+  return batches;
+}
+
+}  // namespace
+
+void RepairEnvironment::check_interrupt() const {
+  if (options.plan.budget.exhausted()) throw RepairStop{RepairOutcome::interrupted};
+}
+
+void RepairEnvironment::wait(sim::Duration time) const {
+  check_interrupt();
+  if (time.us > 0) transport.wait(time);
+  check_interrupt();
+}
+
+bool Backoff::wait(const RepairEnvironment& environment) {
+  if (elapsed_ >= environment.options.max_wait) return false;
+  environment.wait(next_);
+  elapsed_ = elapsed_ + next_;
+  next_ = std::clamp(next_ + next_, sim::milliseconds(1), sim::seconds(1));
+  return true;
+}
+
+PlanRunner::PlanRunner(const RepairEnvironment& environment, const Topology& topology,
+                       Sessions& sessions, const oper::Plan& plan)
+    : environment_(environment), topology_(topology), sessions_(sessions) {
+  if (list_plan_nodes(plan).size() > kMaxBoundNodes) {
+    throw RepairStop{.reason = fmt::format("the plan involves more than {} nodes", kMaxBoundNodes)};
+  }
+  config_.binding = bind_plan(topology, plan);
+  config_.migrate_options = environment.transport.migrate_auth();
+}
+
+void PlanRunner::run(oper::Plan plan, const std::string& title) {
+  for (const std::string& name : list_plan_nodes(plan)) {
+    const auto& bound = config_.binding.nodes.identities;
+    SIM_ASSERT(std::ranges::count(bound, name, &protocol::Identity::name) == 1, name);
+  }
+  title_ = title;
+  environment_.context.on_progress(title);
+  sync_slot_states(plan);
+  drive(std::move(plan));
+}
+
+bool PlanRunner::has_new_epoch() const {
+  return std::ranges::any_of(epochs_, [&](const auto& each) {
+    const Member* member = topology_.find_by_id(each.first);
+    return member == nullptr || member->line.epoch != each.second;
+  });
+}
+
+void PlanRunner::drive(oper::Plan plan) {
+  oper::Operator op(std::move(plan), config_);
+  Backoff polls({});
+  std::string node;
+  Args args;
+  Reply reply;
+  const auto before_step = [&] {
+    before_command(op, polls);
+    return true;
+  };
+  cluster::run_actor(op, before_step, [&](sim::ActorId to, const protocol::Command& command) {
+    node = config_.binding.nodes.identities[sim::index(to)].name;
+    args = command.args;
+    reply = send(op, args);
+    return std::optional(reply);
+  });
+  if (!op.is_done()) throw explain_refusal(op, node, args, reply);
+}
+
+void PlanRunner::before_command(const oper::Operator& op, Backoff& polls) {
+  environment_.check_interrupt();
+  const oper::Step& step = current_step(op);
+  if (step.until && polled_ && !polls.wait(environment_)) {
+    throw RepairStop{.reason = fmt::format("timed out waiting until {} {}", step.to.value,
+                                           describe_condition(step, *step.until))};
+  }
+  polled_ = step.until.has_value();
+  // Further queries must not fall into a transaction, or between ASKING and its command.
+  const bool starts_batch = op.state().cursor.next_purpose(step) == Purpose::list_keys;
+  if (++commands_ >= kCommandsPerActivityCheck && (starts_batch || op.state().finished == 0)) {
+    commands_ = 0;
+    sessions_.require_no_other_tool();
+  }
+  if (starts_batch) before_batch(op);
+}
+
+// SETSLOT does not sync nodes.conf. After a power loss, a node would hide or delete migrated keys,
+// or claim a slot that it had released; on Redis 7.0.15 the new owner then deletes the slot's keys.
+// A refusal leaves that risk as it was, so it is not a reason to stop.
+void PlanRunner::sync_slot_states(const oper::Plan& plan) {
+  for (const oper::Step& step : plan) {
+    const std::string& node = step.to.value;
+    if (!synced_.insert(node).second) continue;
+    const Reply reply =
+        sessions_.call_all(node, {{"CLUSTER", "SAVECONFIG"}}, kCommandGrace).front();
+    if (reply.is_error())
+      environment_.context.on_warning("CLUSTER SAVECONFIG on " + node + " failed: " + reply.text);
+  }
+}
+
+// A long migration repeats the checks of views that precede it. It does so for each batch if the
+// target can be failed over, because a replaced master loses the keys that it still accepts.
+void PlanRunner::before_batch(const oper::Operator& op) {
+  const oper::MigrateKeys& move = *current_step(op).move;
+  sync_slot_states(op.plan());
+  const Member& target = topology_.at(move.to.value);
+  const bool replicated = !topology_.list_replicas(target).empty();
+  if (replicated) require_replication(target);
+  if (!replicated && last_key_list_.items.empty()) return;  // the checks have just run
+  if (++batches_ % kBatchesPerViewCheck != 0 && !replicated) return;
+  oper::Plan checks;
+  for (std::size_t i = op.state().finished; i > 0 && is_check(op.plan()[i - 1]); --i) {
+    if (is_cluster_command(op.plan()[i - 1], "NODES")) checks.push_back(op.plan()[i - 1]);
+  }
+  drive(std::move(checks));
+  environment_.context.on_progress(fmt::format("{}: {} moved", title_, format_count(keys_, "key")));
+}
+
+// Each batch, and the handover, waits until the target's replicas have the previous batch.
+void PlanRunner::require_replication(const Member& target) try {
+  const std::uint64_t before =
+      std::exchange(dropped_, await_replicas(environment_, topology_, sessions_, target));
+  if (!last_key_list_.items.empty() && dropped_ > before) {
+    throw RepairStop{.reason =
+                         "a replica of " + target.name +
+                         " has rejected a command or evicted a key, so it may lack moved keys. "
+                         "Read its log, and give it a full sync before any failover"};
+  }
+  first_key_.reset();
+} catch (RepairStop& stop) {
+  if (const std::optional<LosingCopy> copy = std::exchange(first_key_, std::nullopt)) {
+    environment_.observer.save(*copy);
+    if (!stop.reason.empty()) stop.reason += ". The last key moved is also in the duplicates file";
+  }
+  throw;
+}
+
+Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
+  const oper::Step& step = current_step(op);
+  const oper::Request request = op.next_request();
+  const bool migrates = request.purpose == Purpose::migrate;
+  const bool routed = routed_.contains(request.node);
+  if (migrates) require_database(sessions_, step.move->to.value, op.state().cursor.database());
+  Reply reply =
+      migrates && !routed ? migrate_first_key(op, request, args) : execute(op, request, args);
+  if (request.purpose == Purpose::list_keys && !routed && reply.items.size() > 1)
+    reply.items.resize(1);
+  inspect_reply(op, request, reply);
+  if (migrates) environment_.wait(environment_.options.batch_pause);
+  return reply;
+}
+
+// The source connects to the target's announced address, at which another server may listen. The
+// checks cannot show that if they reach the target at another address, or from another network.
+Reply PlanRunner::migrate_first_key(const oper::Operator& op, const oper::Request& request,
+                                    const Args& args) {
+  const Member& target = topology_.at(current_step(op).move->to.value);
+  const auto key =
+      std::ranges::find(request.args, oper::CommandArg::Kind::key, &oper::CommandArg::kind);
+  const std::optional<LosingCopy> copy = read_copy(
+      environment_.transport, topology_, {request.node, op.state().cursor.database(), key->text});
+  const std::optional<std::uint64_t> before = sessions_.count_restores(target.name);
+  Reply reply = execute(op, request, args);
+  if (!before || sessions_.count_restores(target.name) != before) {
+    routed_.insert(request.node);
+    if (reply == Reply::ok()) first_key_ = copy;
+  } else if (reply == Reply::ok()) {
+    if (copy) environment_.observer.save(*copy);
+    throw RepairStop{
+        .reason = fmt::format(
+            "the target announces the address {}, but {} reaches another server there. That server "
+            "now has one key of the slot{}. Correct cluster-announce-ip or cluster-announce-port, "
+            "and restore the key",
+            target.peer_address.text(), request.node,
+            copy ? ", and so has the journal's duplicates file" : "")};
+  }
+  return reply;
+}
+
+Reply PlanRunner::execute(const oper::Operator& op, const oper::Request& request,
+                          const Args& args) {
+  const oper::Step& step = current_step(op);
+  const bool migrates = request.purpose == Purpose::migrate;
+  const bool changes = migrates || request.purpose == Purpose::delete_copy ||
+                       (request.purpose == Purpose::command && !is_check(step));
+  SIM_ASSERT(args.front() != "DEL" || dumped_key_ == args[1]);
+  if (changes) {
+    environment_.observer.on_command(request);
+    ++environment_.result.commands;
+  }
+  const sim::Duration grace =
+      step.move
+          ? sim::milliseconds(step.move->timeout_ms * (migrates ? kMigrateTimeoutsPerReply : 1u))
+          : kCommandGrace;
+  Reply reply = std::move(sessions_.call_all(request.node, {args}, grace).front());
+  if (changes) {
+    environment_.observer.on_reply(
+        printable(protocol::to_text(reply).substr(0, kMaxJournalledReplyBytes)));
+  }
+  if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
+    synced_.erase(request.node);
+  return reply;
+}
+
+// Runs before the operator receives the reply.
+void PlanRunner::inspect_reply(const oper::Operator& op, const oper::Request& request,
+                               const Reply& reply) {
+  if (request.purpose == Purpose::read_ttl) {
+    ttl_ms_ = static_cast<std::uint64_t>(std::max<std::int64_t>(reply.number, 0));
+  } else if (request.purpose == Purpose::read_value) {
+    dumped_key_ = request.args[1].text;
+    if (reply.type != Reply::Type::bulk) return;
+    environment_.observer.save(
+        {request.node, op.state().cursor.database(), request.args[1].text, ttl_ms_, reply.text});
+    ++environment_.result.duplicates;
+  } else if (request.purpose == Purpose::list_keys) {
+    keys_ += reply.items.size();
+    const bool repeated = !reply.items.empty() && reply == last_key_list_;
+    repeated_key_lists_ = repeated ? repeated_key_lists_ + 1 : 0;
+    last_key_list_ = reply;
+    if (repeated_key_lists_ < kMaxRepeatedKeyLists) return;
+    throw RepairStop{
+        .reason = request.node + " still lists keys that MIGRATE has moved or not found",
+        .retry = true};
+  } else if (is_cluster_command(current_step(op), "NODES")) {
+    oper::record_reported_epoch(reply.text, epochs_);
+  }
+}
+
+std::vector<Slot> locate_hidden_keys(const RepairEnvironment& environment, const Topology& topology,
+                                     Sessions& sessions, const oper::Plan& plan) {
+  const Member& node = topology.at(plan.front().to.value);
+  std::vector<Args> body;
+  for (const oper::Step& step : plan) {
+    if (is_queued(step)) body.push_back(bind_plan(topology, plan).resolve(step.send->args));
+  }
+  std::vector<Slot> found;
+  std::int64_t missing = node.facts.uncounted;
+  for (const std::vector<Slot>& batch : list_foreign_slots(node)) {
+    if (missing <= 0) break;
+    environment.check_interrupt();
+    sessions.require_unchanged(node);
+    const auto counts = count_hidden_keys(environment, sessions, node.name, body, batch);
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      if (counts[i] <= 0) continue;
+      found.push_back(batch[i]);
+      missing -= std::min(counts[i], missing);
+    }
+  }
+  return found;
+}
+
+}  // namespace slotlab::repair

@@ -1,0 +1,67 @@
+// The connections of one round of a repair, and the detection of changes by others. Internal to
+// this directory.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "tools/analysis/repair/executor.h"
+
+namespace slotlab::repair {
+
+// Thrown to end a round.
+struct RepairStop {
+  RepairOutcome outcome = RepairOutcome::failed;
+  std::string reason = {};
+  bool retry = false;  // the cause is likely to be temporary
+};
+
+// All functions throw RepairStop if a reply is missing. Only disconnect() reopens connections.
+class Sessions {
+ public:
+  Sessions(Transport& transport, const Topology& topology)
+      : transport_(transport), topology_(topology) {}
+
+  // Returns error replies too, made printable.
+  std::vector<protocol::Reply> call_all(const std::string& node,
+                                        const std::vector<protocol::Args>& commands,
+                                        sim::Duration grace = {});
+
+  void disconnect();
+
+  // Returns the facts in these sections of INFO.
+  NodeFacts read_info(const std::string& node, const std::vector<std::string>& sections);
+
+  // Throws RepairStop unless the node's own line of CLUSTER NODES is as diagnosed.
+  void require_unchanged(const Member& member);
+  void require_masters_unchanged();
+  // Throws RepairStop if, since the first call, a master has executed more MIGRATE or SETSLOT
+  // commands than were sent here. Servers before 7.0 count only MIGRATE separately. Also throws if
+  // a master has been flushed since the diagnosis.
+  void require_no_other_tool();
+  // Returns the number of keys that MIGRATE has sent to the node, or nullopt if it has no
+  // statistics.
+  std::optional<std::uint64_t> count_restores(const std::string& node);
+
+ private:
+  struct Peer {
+    std::unique_ptr<Session> session;
+    std::optional<std::uint64_t> expected_calls;
+  };
+
+  std::string query(const std::string& node, const protocol::Args& args);
+
+  Transport& transport_;
+  const Topology& topology_;
+  std::map<std::string, Peer> peers_;
+};
+
+// Throws RepairStop if `now` counts a flush that the member's statistics do not.
+void require_no_flush(const Member& member, const Statistics& now);
+
+// Describes an error reply, and decides whether it is temporary.
+RepairStop make_error_stop(const std::string& node, const protocol::Args& args,
+                           const std::string& error);
+
+}  // namespace slotlab::repair

@@ -1,0 +1,185 @@
+#include "tools/analysis/route/routing.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/protocol/key_slot.h"
+#include "models/scenario/build.h"
+#include "sim/system/world.h"
+#include "tools/analysis/diagnose/findings/diagnosis.h"
+
+namespace slotlab::repair {
+
+namespace {
+
+struct RoutedCluster {
+  scenario::Scenario scenario;
+  std::string dialect;
+  Names cluster_down = {};                // nodes that report cluster_state:fail
+  std::vector<std::string> unknown = {};  // reasons why real nodes may not reply as the model does
+};
+
+// The keys of a query that every node is assumed to store.
+enum class KeysPresent : std::uint8_t { none, first, all };
+
+std::size_t count_present_keys(const RouteQuery& query, KeysPresent present) {
+  if (present == KeysPresent::none) return 0;
+  return present == KeysPresent::first ? 1 : query.size();
+}
+
+std::vector<protocol::Slot> list_distinct_slots(const RouteQuery& query) {
+  std::vector<protocol::Slot> slots;
+  for (const std::string& key : query) {
+    const protocol::Slot slot = protocol::key_slot(key);
+    if (std::ranges::count(slots, slot) == 0) slots.push_back(slot);
+  }
+  return slots;
+}
+
+// Returns the reasons why real nodes may not reply to a read of `slots` as the model does.
+std::vector<std::string> list_unconfirmed(const Evidence& evidence, const Diagnosis& diagnosis,
+                                          const std::vector<protocol::SlotRange>& slots) {
+  std::vector<std::string> reasons = diagnosis.list_unknown();
+  for (const UnmetCondition& unmet : diagnosis.unhealthy) {
+    if (get_spec(unmet.condition).status != Status::failed) continue;
+    const Member& member = diagnosis.topology.at(unmet.node);
+    if (member.is_owner() || !member.line.slots.empty()) reasons.push_back(unmet.fact);
+  }
+  if (const Names& refusing = diagnosis.impact.refusing; !refusing.empty())
+    reasons.push_back("the cluster is down according to " + format_names(refusing));
+  // The model omits unassigned slots, and only a live node reports their effect.
+  const auto lists_unserved_slots = [](const auto& each) { return each.second.unserved > 0; };
+  if (!evidence.live && std::ranges::any_of(diagnosis.topology.members, lists_unserved_slots))
+    reasons.emplace_back("some slots are not served, which by default takes the cluster down");
+  for (const Finding& finding : diagnosis.findings) {
+    if (finding.status.is_reachable()) continue;
+    for (const protocol::SlotRange& range : slots) {
+      if (std::ranges::binary_search(finding.slots, range.first))
+        reasons.push_back(fmt::format("slot {}: {}", range.first, finding.problem));
+    }
+  }
+  return reasons;
+}
+
+RoutedCluster import_routed_cluster(const Evidence& evidence,
+                                    const std::vector<RouteQuery>& queries) {
+  const Diagnosis diagnosis = diagnose(evidence);
+  std::vector<protocol::SlotRange> queried;
+  for (const RouteQuery& query : queries) {
+    for (const protocol::Slot slot : list_distinct_slots(query)) queried.push_back({slot, slot});
+  }
+  return {.scenario = import_topology(diagnosis.topology, evidence.dialect, queried).scenario,
+          .dialect = evidence.dialect,
+          .cluster_down = diagnosis.impact.refusing,
+          .unknown = list_unconfirmed(evidence, diagnosis, queried)};
+}
+
+// Returns an operator that sends every query to every node and continues after errors.
+scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster,
+                                           const std::vector<RouteQuery>& queries) {
+  scenario::OperatorSpec op;
+  op.name.value = "client";
+  for (const RouteQuery& query : queries) {
+    std::vector<oper::CommandArg> args = {query.size() > 1 ? "MGET" : "GET"};
+    for (const std::string& key : query) args.push_back(oper::key_arg(key));
+    for (const scenario::NodeSpec& node : cluster.scenario.nodes) {
+      op.steps.push_back(oper::make_command_step(node.name.value, args));
+      op.steps.back().error_policy = oper::kContinueOnFailure;
+    }
+  }
+  oper::number_steps(op.steps);
+  return op;
+}
+
+// Returns an error reply with the node's name ("MOVED 7 10.0.0.1:7001"), or an empty string
+// if the reply is not an error.
+std::string format_route_error(const protocol::Directory& directory, const sim::Message& message) {
+  const auto* response = dynamic_cast<const protocol::ReplyMessage*>(&message);
+  if (response == nullptr || !response->reply.is_error()) return {};
+  std::string reply = response->reply.text;
+  for (const protocol::Identity& node : directory.identities) {
+    const std::string address = fmt::format("{}:{}", node.ip, node.port);
+    const std::size_t pos = reply.find(address);
+    if (pos == std::string::npos || pos + address.size() != reply.size()) continue;
+    return reply.replace(pos, address.size(), node.name);
+  }
+  return reply;
+}
+
+// Returns the replies ordered by query, then by node.
+std::vector<std::string> simulate_queries(const RoutedCluster& cluster,
+                                          const std::vector<RouteQuery>& queries,
+                                          KeysPresent present) {
+  scenario::Scenario setup = cluster.scenario;
+  setup.clients = {};
+  setup.faults.clear();
+  setup.checks.clear();
+  setup.expects.clear();
+  setup.operators = {make_query_operator(cluster, queries)};
+  for (scenario::NodeSpec& node : setup.nodes) {
+    node.keys.clear();
+    for (const RouteQuery& query : queries) {
+      for (std::size_t i = 0; i < count_present_keys(query, present); ++i) {
+        const protocol::Slot slot = protocol::key_slot(query[i]);
+        node.keys.push_back({.slot = {slot, {}}, .names = {{query[i], {}}}});
+      }
+    }
+  }
+  const scenario::CompiledScenario compiled = scenario::build(setup, {.dialect = cluster.dialect});
+  const sim::ActorId client = compiled.roles->operators.front();
+  sim::World world(compiled.system);
+  std::vector<std::string> out;
+  while (out.size() < setup.operators.front().steps.size()) {
+    const std::vector<sim::Action> enabled = world.enabled_actions();
+    const auto next = std::ranges::find_if(enabled, [&](sim::Action action) {
+      return action.kind() == sim::ActionKind::step && action.a() == index(client);
+    });
+    const sim::World::Event event = world.take(*next);
+    out.push_back(event.replies.empty() ? "no reply"
+                                        : format_route_error(compiled.roles->directory,
+                                                             *event.replies.front().message));
+  }
+  return out;
+}
+
+RoutingResult collect_replies(const RoutedCluster& cluster,
+                              const std::vector<RouteQuery>& queries) {
+  const std::vector<std::string> none = simulate_queries(cluster, queries, KeysPresent::none);
+  const std::vector<std::string> first = simulate_queries(cluster, queries, KeysPresent::first);
+  const std::vector<std::string> all = simulate_queries(cluster, queries, KeysPresent::all);
+  RoutingResult result{.routes = {}, .unknown = cluster.unknown};
+  for (const RouteQuery& query : queries) {
+    result.routes.push_back({query, list_distinct_slots(query), {}});
+  }
+  const std::size_t nodes = cluster.scenario.nodes.size();
+  for (std::size_t i = 0; i < none.size(); ++i) {
+    const std::string& node = cluster.scenario.nodes[i % nodes].name.value;
+    NodeReplies node_replies{node, none[i], first[i], all[i]};
+    if (std::ranges::count(cluster.cluster_down, node_replies.node) > 0) {
+      node_replies.none = node_replies.first = node_replies.all = "CLUSTERDOWN The cluster is down";
+    }
+    result.routes[i / nodes].replies.push_back(std::move(node_replies));
+  }
+  return result;
+}
+
+}  // namespace
+
+Status RoutingResult::status() const {
+  for (const Route& route : routes) {
+    if (std::ranges::none_of(route.replies, &NodeReplies::serves)) return Status::failed;
+  }
+  return unknown.empty() ? Status::passed : Status::inconclusive;
+}
+
+RoutingResult route_keys(const scenario::Scenario& scenario, const std::string& dialect,
+                         const std::vector<RouteQuery>& queries) {
+  return collect_replies({.scenario = scenario, .dialect = dialect}, queries);
+}
+
+RoutingResult route_keys(const Evidence& evidence, const std::vector<RouteQuery>& queries) {
+  return collect_replies(import_routed_cluster(evidence, queries), queries);
+}
+
+}  // namespace slotlab::repair

@@ -10,7 +10,6 @@
 #include "models/properties/names.h"
 #include "models/scenario/budgets.h"
 #include "models/scenario/build_parts.h"
-#include "models/scenario/fault_syntax.h"
 #include "models/scenario/requests.h"
 
 namespace slotlab::scenario {
@@ -187,7 +186,7 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (const auto rules = find_missing_rules(layout, settings); !rules.empty()) {
     list.push_back({"missing-rules", fmt::format("not modelled: {}", fmt::join(rules, ", "))});
   }
-  if (const auto ignored = list_unhonoured(scenario, kModelFeatures); !ignored.empty()) {
+  if (const auto ignored = list_unmodelled(scenario); !ignored.empty()) {
     list.push_back(
         {"server-only", fmt::format("ignored by the model: {}", fmt::join(ignored, ", "))});
   }

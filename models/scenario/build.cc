@@ -125,7 +125,7 @@ sim::FaultRule make_fault(const SystemLayout& layout, const FaultSpec& fault) {
   rule.max_count = fault.max_count;
   if (fault.window) rule.window = make_window(layout, *fault.window);
   const std::vector<sim::ActorId> actors = resolve_targets(layout, fault);
-  if (fault_syntax(fault.kind).target_kind != FaultSyntax::TargetKind::pairs) {
+  if (!fault_syntax(fault.kind).targets_pairs()) {
     rule.actors = actors;
     return rule;
   }
@@ -308,7 +308,7 @@ std::vector<sim::FaultRule> make_faults(const SystemLayout& layout) {
     faults.push_back(make_fault(layout, abort_fault));
   }
   for (const FaultSpec& fault : layout.scenario->faults) {
-    if (is_modelled(fault.kind)) faults.push_back(make_fault(layout, fault));
+    if (sim::is_modelled(fault.kind)) faults.push_back(make_fault(layout, fault));
   }
   return faults;
 }

@@ -280,17 +280,18 @@ class BystanderReducer {
     // Each permanent fault may disable one gossip relay. If some nodes can communicate only
     // through relays, each fault that clears a link also needs one more: one relay may have
     // received an earlier message while another has not. See
-    // scenarios/bystanders/two-relays-and-a-crash.yaml.
+    // scenarios/bystanders/two-relays-and-a-crash.yaml. The conditions name the harmless kinds, so
+    // that the reduction stays sound for a new kind.
     const bool needs_relay = !full_.network.suppressed_heartbeats.empty() ||
                              std::ranges::any_of(full_.faults, [](const FaultSpec& fault) {
-                               return fault.kind == sim::FaultKind::partition && !fault.recovers;
+                               return fault.kind != sim::FaultKind::crash && !fault.recovers;
                              });
     std::size_t relays = 1;
     for (const FaultSpec& fault : full_.faults) {
       const bool empties_links =
-          fault.kind == sim::FaultKind::crash || fault.kind == sim::FaultKind::partition;
+          can_affect_model_nodes(fault) && fault.kind != sim::FaultKind::pause;
       const bool disables_relay = targets_any_node(fault) && !fault.recovers;
-      const bool has_sides = fault.kind == sim::FaultKind::partition && !fault.any;
+      const bool has_sides = fault_syntax(fault.kind).targets_pairs() && !fault.any;
       const std::size_t links =
           has_sides ? fault.first_side_size * (fault.actors.size() - fault.first_side_size) : 1;
       if (disables_relay || (needs_relay && empties_links)) relays += fault.max_count * links;

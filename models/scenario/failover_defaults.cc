@@ -15,8 +15,8 @@ constexpr std::size_t kMaxElections = 254;
 
 // Whether the fault can keep one node from answering another.
 bool can_silence_node(const Scenario& scenario, const FaultSpec& fault) {
-  if (fault_syntax(fault.kind).targets_operators() || !is_modelled(fault.kind)) return false;
-  if (fault.kind != sim::FaultKind::partition || fault.any) return true;
+  if (!can_affect_model_nodes(fault)) return false;
+  if (!fault_syntax(fault.kind).targets_pairs() || fault.any) return true;
   const auto is_node = [&](const auto& name) { return scenario.node(name.value) != nullptr; };
   const auto second = fault.actors.begin() + static_cast<std::ptrdiff_t>(fault.first_side_size);
   return std::any_of(fault.actors.begin(), second, is_node) &&
@@ -36,8 +36,8 @@ std::size_t count_failures(const Scenario& scenario) {
       std::ranges::count_if(scenario.nodes, [](const NodeSpec& node) { return !node.replica_of; }));
   const std::size_t minority = masters < 3 ? 1 : (masters - 1) / 2;
   for (const FaultSpec& fault : scenario.faults) {
-    if (fault_syntax(fault.kind).targets_operators() || !is_modelled(fault.kind)) continue;
-    const bool splits_cluster = fault.kind == sim::FaultKind::partition && !fault.any;
+    if (!can_affect_model_nodes(fault)) continue;
+    const bool splits_cluster = fault_syntax(fault.kind).targets_pairs() && !fault.any;
     count += fault.max_count * (splits_cluster ? minority : 1);
   }
   return count;

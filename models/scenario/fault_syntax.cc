@@ -1,4 +1,3 @@
-// The fault syntax table and the formatting of fault names.
 #include "models/scenario/fault_syntax.h"
 
 #include <fmt/format.h>
@@ -10,27 +9,31 @@ namespace {
 using sim::FaultKind;
 using TargetKind = FaultSyntax::TargetKind;
 
+// clang-format off
 constexpr std::array<FaultSyntax, sim::kFaultKindCount> kFaultSyntax = {{
-    {FaultKind::crash, "crash", "restart", "crash", TargetKind::nodes, "restart", "power-loss",
+    {FaultKind::crash, "crash", "restart", "crash", TargetKind::nodes, "restart",
+     {"power-loss", "restart-binary"},
      "A node's process terminates and messages in flight to or from it are lost. It may restart "
      "from its persisted state."},
     {FaultKind::partition, "partition", "heal", "partition", TargetKind::pairs, "heals",
-     "symmetric",
+     {"symmetric"},
      "The links between two sides fail in one or both directions and bus messages in flight are "
      "lost. The partition may heal."},
-    {FaultKind::pause, "pause", "resume", "pause", TargetKind::nodes, "", "",
+    {FaultKind::pause, "pause", "resume", "pause", TargetKind::nodes, "", {},
      "A node is suspended temporarily. Messages to it are queued."},
-    {FaultKind::abort, "abort", "", "abort", TargetKind::operators, "", "",
+    {FaultKind::abort, "abort", "", "abort", TargetKind::operators, "", {},
      "An operator aborts its procedure between any two commands."},
-    {FaultKind::drop_reply, "drop-reply", "", "dropped reply", TargetKind::callers, "", "",
+    {FaultKind::drop_reply, "drop-reply", "", "dropped reply", TargetKind::callers, "", {},
      "A command is executed, but its reply is lost."},
-    {FaultKind::delay, "delay", "end-delay", "delay", TargetKind::pairs, "", "symmetric",
+    {FaultKind::delay, "delay", "end-delay", "delay", TargetKind::pairs, "",
+     {"symmetric", "max-delay-ms"},
      "The links between two sides are temporarily slow in one or both directions. Injected only "
      "into server binaries."},
-    {FaultKind::reset, "reset", "", "connection reset", TargetKind::pairs, "", "",
+    {FaultKind::reset, "reset", "", "connection reset", TargetKind::pairs, "", {},
      "The TCP connections between two sides are reset and data in flight is lost. Injected only "
      "into server binaries."},
 }};
+// clang-format on
 
 constexpr bool is_syntax_table_ordered() {
   for (std::size_t i = 0; i < kFaultSyntax.size(); ++i) {
@@ -70,8 +73,7 @@ const FaultSyntax& fault_syntax(FaultKind kind) {
 
 std::string fault_keyword(const sim::Fault& fault) {
   const FaultSyntax& syntax = fault_syntax(fault.kind);
-  return std::string(fault.recovery && !syntax.recovery_name.empty() ? syntax.recovery_name
-                                                                     : syntax.key);
+  return std::string(fault.recovery && syntax.has_recovery() ? syntax.recovery_name : syntax.key);
 }
 
 std::optional<sim::Fault> parse_fault_keyword(std::string_view keyword) {
@@ -81,6 +83,10 @@ std::optional<sim::Fault> parse_fault_keyword(std::string_view keyword) {
       return sim::Fault{.kind = syntax.kind, .recovery = is_recovery};
   }
   return std::nullopt;
+}
+
+bool can_affect_model_nodes(const FaultSpec& fault) {
+  return sim::is_modelled(fault.kind) && !fault_syntax(fault.kind).targets_operators();
 }
 
 std::string format_fault_name(const FaultSpec& fault) {

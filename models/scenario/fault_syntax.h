@@ -3,6 +3,7 @@
 // sim/system/fault_kinds.h defines the semantics.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <optional>
 #include <string>
@@ -22,9 +23,12 @@ struct FaultSyntax {
   // `callers` are operators and clients.
   enum class TargetKind : std::uint8_t { nodes, operators, callers, pairs } target_kind;
   std::string_view recovery_key;  // the key of `faults` that controls recovery; may be empty
-  std::string_view option_key;    // key specific to this fault kind; may be empty
+  // Its other keys in `faults`: "symmetric", "max-delay-ms", "power-loss" or "restart-binary".
+  std::array<std::string_view, 2> option_keys;
   std::string_view description;
 
+  bool has_recovery() const { return !recovery_name.empty(); }
+  bool has_delay() const { return std::ranges::count(option_keys, "max-delay-ms") > 0; }
   bool targets_pairs() const { return target_kind == TargetKind::pairs; }
   bool targets_operators() const {
     return target_kind == TargetKind::operators || target_kind == TargetKind::callers;
@@ -40,10 +44,8 @@ std::string fault_keyword(const sim::Fault& fault);
 // The inverse of fault_keyword(). The result has no target yet. Returns nullopt for any other text.
 std::optional<sim::Fault> parse_fault_keyword(std::string_view keyword);
 
-// Returns false for the kinds that can be injected only into server binaries.
-inline bool is_modelled(sim::FaultKind kind) {
-  return static_cast<std::size_t>(kind) < sim::kRuleFaultKindCount;
-}
+// Whether the model injects this fault into nodes or links, rather than into operators or clients.
+bool can_affect_model_nodes(const FaultSpec& fault);
 
 // Returns the name printed with the bounds, such as "permanent partition between A and B".
 std::string format_fault_name(const FaultSpec& fault);

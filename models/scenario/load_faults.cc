@@ -41,12 +41,9 @@ const FaultSyntax& read_kind(const Value& value) {
 }
 
 std::vector<std::string> allowed_fault_keys(const FaultSyntax& syntax) {
-  std::vector<std::string> keys;
-  for (const std::string_view key : {syntax.key, syntax.recovery_key, syntax.option_key}) {
-    if (!key.empty()) keys.emplace_back(key);
-  }
-  if (syntax.kind == sim::FaultKind::crash) keys.emplace_back("restart-binary");
-  if (syntax.kind == sim::FaultKind::delay) keys.emplace_back("max-delay-ms");
+  std::vector<std::string> keys = {std::string(syntax.key), std::string(syntax.recovery_key)};
+  keys.insert(keys.end(), syntax.option_keys.begin(), syntax.option_keys.end());
+  std::erase(keys, "");
   keys.insert(keys.end(), {"max", "between-steps", "after-step", "before-step"});
   return keys;
 }

@@ -211,14 +211,15 @@ class ScriptStepReader {
     FaultAction action{.fault = parse_fault_keyword(is_graceful ? "crash" : keys_.front()).value(),
                        .is_graceful = is_graceful};
     sim::Fault& fault = action.fault;
-    const bool is_local = !fault_syntax(fault.kind).targets_pairs();
+    const FaultSyntax& syntax = fault_syntax(fault.kind);
+    const bool is_local = !syntax.targets_pairs();
     const std::vector<std::string> targets = read_nodes(value);
     if (targets.size() > (is_local ? 1u : 2u)) {
       value.expected(is_local ? "one node" : "one or two nodes");
     }
     fault.actor = targets.front();
     if (targets.size() == 2) fault.peer = targets.back();
-    if (fault.kind == sim::FaultKind::delay) fault.delay = read_script_duration(map_.require("by"));
+    if (syntax.has_delay()) fault.delay = read_script_duration(map_.require("by"));
     if (const auto flag = map_.find("symmetric")) fault.one_way = !flag->flag();
     if (const auto flag = map_.find("power-loss")) fault.power_loss = flag->flag();
     if (const auto binary = map_.find("binary")) fault.binary = binary->text("a binary's name");

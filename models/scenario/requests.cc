@@ -7,34 +7,14 @@
 #include <set>
 
 #include "models/scenario/fault_syntax.h"
-#include "sim/base/assert.h"
 
 namespace slotlab::scenario {
 namespace {
 
-Feature find_fault_feature(const FaultSpec& fault) {
-  switch (fault.kind) {
-    case sim::FaultKind::crash:
-      return fault.power_loss ? Feature::power_loss : Feature::crash;
-    case sim::FaultKind::pause:
-      return Feature::pause;
-    case sim::FaultKind::partition:
-      return Feature::partition;
-    case sim::FaultKind::delay:
-      return Feature::delay;
-    case sim::FaultKind::drop_reply:
-      return Feature::drop_reply;
-    case sim::FaultKind::abort:
-      return Feature::abort;
-    case sim::FaultKind::reset:
-      return Feature::reset;
-  }
-  SIM_ASSERT(false, std::string("invalid fault kind"));
-}
-
 class RequestFilter {
  public:
-  explicit RequestFilter(std::span<const Feature> honoured) : honoured_(honoured) {}
+  RequestFilter(std::span<const Feature> honoured, std::span<const sim::FaultKind> faults)
+      : honoured_(honoured), faults_(faults) {}
 
   // build() rejects a script, and search() reports the steps that the model lacks.
   void visit(const Scenario& scenario) {
@@ -62,7 +42,8 @@ class RequestFilter {
   void visit(const FaultSpec& fault) {
     [[maybe_unused]] const auto& [kind, at, any, actors, first_side_size, symmetric, recovers,
                                   power_loss, max_count, window, max_delay, restart_binary] = fault;
-    request(find_fault_feature(fault), format_fault_name(fault));
+    if (std::ranges::count(faults_, kind) == 0) unhonoured_.insert(format_fault_name(fault));
+    if (power_loss) request(Feature::power_loss, format_fault_name(fault));
     visit_binary(restart_binary.value);
   }
 
@@ -95,6 +76,7 @@ class RequestFilter {
   }
 
   std::span<const Feature> honoured_;
+  std::span<const sim::FaultKind> faults_;
   bool has_callers_ = false;
   std::set<std::string> unhonoured_;
 };
@@ -102,10 +84,20 @@ class RequestFilter {
 }  // namespace
 
 std::vector<std::string> list_unhonoured(const Scenario& scenario,
-                                         std::span<const Feature> honoured) {
-  RequestFilter filter(honoured);
+                                         std::span<const Feature> honoured,
+                                         std::span<const sim::FaultKind> faults) {
+  RequestFilter filter(honoured, faults);
   filter.visit(scenario);
   return filter.unhonoured();
+}
+
+std::vector<std::string> list_unmodelled(const Scenario& scenario) {
+  const Feature honoured[] = {Feature::clients, Feature::power_loss, Feature::full_sync};
+  std::vector<sim::FaultKind> faults;
+  for (const FaultSyntax& syntax : fault_syntax_table()) {
+    if (sim::is_modelled(syntax.kind)) faults.push_back(syntax.kind);
+  }
+  return list_unhonoured(scenario, honoured, faults);
 }
 
 }  // namespace slotlab::scenario

@@ -19,24 +19,16 @@ enum class Feature : std::uint8_t {
   client_access,   // 'password' and 'prefer-hostnames'
   full_sync,       // 'partial-resync: false'
   clients,
-  crash,
   power_loss,
-  pause,
-  partition,
-  delay,
-  reset,
-  drop_reply,
-  abort,
 };
 
-// What the system of build() honours in a search.
-inline constexpr Feature kModelFeatures[] = {
-    Feature::clients,   Feature::crash,      Feature::power_loss, Feature::pause,
-    Feature::partition, Feature::drop_reply, Feature::abort,      Feature::full_sync};
-
-// Names everything in `scenario` that needs a feature outside `honoured`, such as "option hz".
-// The result is sorted and has no duplicates.
+// Names everything in `scenario` that needs a feature outside `honoured` or a kind of fault outside
+// `faults`, such as "option hz". The result is sorted and has no duplicates.
 std::vector<std::string> list_unhonoured(const Scenario& scenario,
-                                         std::span<const Feature> honoured);
+                                         std::span<const Feature> honoured,
+                                         std::span<const sim::FaultKind> faults);
+
+// Names what the system of build() does not honour in a search.
+std::vector<std::string> list_unmodelled(const Scenario& scenario);
 
 }  // namespace slotlab::scenario

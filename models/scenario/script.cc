@@ -41,7 +41,7 @@ struct StepWriter {
     std::vector<std::string> nodes = {fault.actor};
     if (!fault.peer.empty()) nodes.push_back(fault.peer);
     add_list(action.key(), nodes);
-    if (fault.kind == sim::FaultKind::delay) add("by", sim::to_text(fault.delay));
+    if (fault_syntax(fault.kind).has_delay()) add("by", sim::to_text(fault.delay));
     if (fault.one_way) add("symmetric", "false");
     if (fault.power_loss) add("power-loss", "true");
     if (!fault.binary.empty()) add("binary", fault.binary);

@@ -308,8 +308,7 @@ std::string format_clients(const ClientsSpec& clients) {
 std::string format_targets(const FaultSpec& fault) {
   if (fault.any) return "any";
   const std::span<const Sourced<std::string>> actors = fault.actors;
-  const bool has_groups =
-      fault_syntax(fault.kind).target_kind == FaultSyntax::TargetKind::pairs && actors.size() > 2;
+  const bool has_groups = fault_syntax(fault.kind).targets_pairs() && actors.size() > 2;
   if (!has_groups) return format_name_list(actors);
   return fmt::format("[{}, {}]", format_name_list(actors.first(fault.first_side_size)),
                      format_name_list(actors.subspan(fault.first_side_size)));
@@ -322,7 +321,7 @@ std::string format_fault_entry(const FaultSpec& fault) {
   if (!fault.symmetric) pairs.emplace_back("symmetric: false");
   if (!fault.recovers) pairs.push_back(fmt::format("{}: never", syntax.recovery_key));
   if (fault.power_loss) pairs.emplace_back("power-loss: true");
-  if (fault.kind == sim::FaultKind::delay)
+  if (syntax.has_delay())
     pairs.push_back(fmt::format("max-delay-ms: {}", (fault.max_delay.us + 999) / 1000));
   if (!fault.restart_binary.value.empty())
     pairs.push_back("restart-binary: " + format_scalar(fault.restart_binary.value));

@@ -14,8 +14,7 @@ EventKind find_event_kind(Action action) {
   if (action.kind() == ActionKind::deliver) return EventKind::deliver;
   if (action.kind() == ActionKind::step) return EventKind::step;
   if (action.kind() == ActionKind::drop_reply) return EventKind::drop_reply;
-  const FaultHandler& handler = find_fault_handler(action.fault_kind());
-  return action.kind() == ActionKind::fault ? handler.event : *handler.recovery_event;
+  return to_event_kind(action.fault_kind(), action.kind() == ActionKind::recovery);
 }
 
 // Compares the kind and the actors only. This avoids computing most identities, which would
@@ -64,10 +63,10 @@ std::optional<Action> find_action(const World& world, const EventId& id) {
 }
 
 std::optional<Action> find_action(const World& world, const Fault& fault) {
+  if (!is_modelled(fault.kind)) return std::nullopt;
   const FaultHandler& handler = find_fault_handler(fault.kind);
-  const std::optional<EventKind> kind = fault.recovery ? handler.recovery_event : handler.event;
   for (const Action action : world.enabled_actions()) {
-    if (find_event_kind(action) != kind) continue;
+    if (find_event_kind(action) != to_event_kind(fault.kind, fault.recovery)) continue;
     const EventId id = world.identify(action);
     if (id.actor == fault.actor && (!handler.targets_links || id.peer == fault.peer)) return action;
     const bool symmetric =

@@ -22,7 +22,7 @@ struct Action {
   //   deliver           the link, stored in b and also returned by a()
   //   step, drop_reply  a = actor, b = step code
   //   fault             a = FaultKind << 16 | rule, b = index of the target in the rule
-  //   recovery          like fault for a partition; otherwise rule = 0 and b = actor
+  //   recovery          like fault; but for a restart or resume, rule = 0 and b = actor
   std::uint64_t bits = 0;
 
   static constexpr Action make(ActionKind kind, std::uint32_t a, std::uint32_t b = 0) {

@@ -10,18 +10,8 @@
 namespace slotlab::sim {
 
 enum class EventKind : std::uint8_t {
-  deliver,     // `peer` receives a message from `actor`; args: Process::identify_message()
-  step,        // an internal step of `actor`, which calls `peer` if that is set
-  drop_reply,  // like `step`, but the reply is dropped
-  // Faults and recoveries of `actor`. A crash may have the args "power-loss" and "permanent".
-  crash,
-  restart,
-  pause,
-  resume,
-  abort,
-  // `actor` and `peer` are the two sides, such as "A" or "A+A1". Args: "one-way", "permanent".
-  partition,
-  heal,
+  deliver,  // `peer` receives a message from `actor`; args: Process::identify_message()
+  step,     // an internal step of `actor`, which calls `peer` if that is set
   // Sessions with external clients. `actor` is the connection number and `peer` the server.
   connect,
   disconnect,  // the client closes the connection
@@ -29,6 +19,18 @@ enum class EventKind : std::uint8_t {
   command,
   reply,
   control,  // a command to the simulator itself; has only args
+  // Faults come last, with two values per FaultKind: the fault and its recovery. to_event_kind()
+  // computes them, so a new fault needs no name here. `actor` is the target; for a fault of links,
+  // `actor` and `peer` are the two sides, such as "A" or "A+A1". The args are "one-way",
+  // "power-loss" and "permanent", if they apply.
+  crash,
+  restart,
+  partition,
+  heal,
+  pause,
+  resume,
+  abort,
+  drop_reply = abort + 2,  // like `step`, but the reply is dropped
 };
 
 // The actions enabled in one state have distinct identities. An identity contains names instead of

@@ -12,11 +12,13 @@
 #include <vector>
 
 #include "sim/system/actor.h"
+#include "sim/system/event.h"
 #include "sim/time/instant.h"
 
 namespace slotlab::sim {
 
-// The kinds up to drop_reply can be used in a FaultRule, and have a handler in fault_kinds.cc.
+// The kinds before `delay` can be used in a FaultRule, and have a row in fault_kinds.cc.
+// CONTRIBUTING.md lists the tables that describe a kind.
 enum class FaultKind : std::uint8_t {
   crash,       // the process terminates; messages to and from it are lost
   partition,   // disconnects two actors in one or both directions; in-flight messages are lost
@@ -29,6 +31,18 @@ enum class FaultKind : std::uint8_t {
 };
 inline constexpr std::size_t kRuleFaultKindCount = static_cast<std::size_t>(FaultKind::delay);
 inline constexpr std::size_t kFaultKindCount = static_cast<std::size_t>(FaultKind::reset) + 1;
+
+// Returns false for the kinds that can be injected only into real programs.
+constexpr bool is_modelled(FaultKind kind) {
+  return static_cast<std::size_t>(kind) < kRuleFaultKindCount;
+}
+
+constexpr EventKind to_event_kind(FaultKind kind, bool recovery) {
+  const int offset = 2 * static_cast<int>(kind) + (recovery ? 1 : 0);
+  return static_cast<EventKind>(static_cast<int>(EventKind::crash) + offset);
+}
+static_assert(to_event_kind(FaultKind::drop_reply, false) == EventKind::drop_reply,
+              "add new kinds after drop_reply");
 
 // One fault to inject, or the recovery from it. Actors are identified by name, so the same value
 // applies to a simulated system and to real servers.
@@ -54,11 +68,11 @@ struct Window {
 
 struct FaultRule {
   FaultKind kind = FaultKind::crash;
-  std::string name;             // shown in the list of bounds: "crash of B"
-  std::vector<ActorId> actors;  // targets of crash, pause and abort; callers for drop_reply
-  std::vector<std::pair<ActorId, ActorId>> pairs;  // targets of partition
-  bool single_target = false;                      // one injection partitions all pairs
-  bool symmetric = true;                           // partition both directions
+  std::string name;                                // shown in the list of bounds: "crash of B"
+  std::vector<ActorId> actors;                     // the targets, unless they are links
+  std::vector<std::pair<ActorId, ActorId>> pairs;  // the targets, if they are links
+  bool single_target = false;                      // one injection affects all pairs
+  bool symmetric = true;                           // it affects both directions
   bool recovers = true;                            // the target may restart, heal or resume
   CrashKind crash = CrashKind::process_kill;
   std::uint8_t max_count = 1;  // total injections over all targets, 0..254

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <array>
 
+#include "sim/base/assert.h"
+
 namespace slotlab::sim {
 namespace {
 
 using CanAbort = std::function<bool(ActorId)>;
 using FaultEffect = System::FaultEffect;
+using Links = std::vector<std::pair<ActorId, ActorId>>;
 
 const char* permanent_suffix(const FaultRule& rule) { return rule.recovers ? "" : " permanently"; }
 
@@ -30,25 +33,40 @@ void inject_crash(const FaultTarget& target, Environment& environment, FaultEffe
   }
 }
 
-void set_link_status(const FaultTarget& target, Environment& environment, LinkStatus status,
-                     FaultEffect& effect) {
-  const System& system = target.system;
-  const auto set_direction = [&](ActorId x, ActorId y) {
+// Returns the directed links of a partition.
+Links list_partitioned_links(const FaultTarget& target) {
+  Links links;
+  for (const auto& [x, y] : target.pairs()) {
+    links.emplace_back(x, y);
+    if (target.rule.symmetric) links.emplace_back(y, x);
+  }
+  return links;
+}
+
+void set_link_status(const System& system, const Links& links, LinkStatus status,
+                     Environment& environment, FaultEffect& effect) {
+  for (const auto& [x, y] : links) {
     LinkStatus& current = environment.link_status[index(x) * system.actor_count() + index(y)];
-    if (current == LinkStatus::permanently_partitioned || current == status) return;
+    if (current == LinkStatus::permanently_partitioned || current == status) continue;
     current = status;
     for (LinkId id = 0; id < system.link_count(); ++id) {
       const LinkSpec& link = system.spec().links[id];
-      if (link.from != x || link.to != y ||
-          (link.survives_partition && status != LinkStatus::permanently_partitioned))
-        continue;
-      effect.cleared_links.push_back(id);
+      const bool survives =
+          link.survives_partition && status != LinkStatus::permanently_partitioned;
+      if (link.from == x && link.to == y && !survives) effect.cleared_links.push_back(id);
     }
-  };
-  for (const auto& [x, y] : target.pairs()) {
-    set_direction(x, y);
-    if (target.rule.symmetric) set_direction(y, x);
   }
+}
+
+// Whether some link of a partition has this status. Allocates nothing, for the timed driver.
+bool has_link_status(const FaultTarget& target, const Environment& environment, LinkStatus status) {
+  const auto has_status = [&](ActorId x, ActorId y) {
+    return environment.link_status[index(x) * target.system.actor_count() + index(y)] == status;
+  };
+  return std::ranges::any_of(target.pairs(), [&](const auto& pair) {
+    return has_status(pair.first, pair.second) ||
+           (target.rule.symmetric && has_status(pair.second, pair.first));
+  });
 }
 
 // Formats the actors on one side of a partition: "A", "A+A1". Also used in event identities.
@@ -74,8 +92,8 @@ std::string format_partition_event(const FaultTarget& target, const char* symmet
 
 constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
     {.kind = FaultKind::crash,
-     .event = EventKind::crash,
-     .recovery_event = EventKind::restart,
+     .name = "crash",
+     .recovery_name = "restart",
      .can_inject =
          [](const FaultTarget& target, const Environment& environment, const CanAbort&) {
            return target.system.is_alive(environment, target.actor());
@@ -87,44 +105,51 @@ constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
            return target.name() + (power ? " loses power" : " crashes") +
                   permanent_suffix(target.rule);
          },
-     .resulting_status = Status::down,
-     .recovery_text = "restarts"},
+     .resulting_status = Status::down},
     {.kind = FaultKind::partition,
-     .event = EventKind::partition,
-     .recovery_event = EventKind::heal,
+     .name = "partition",
+     .recovery_name = "heal",
+     .targets_links = true,
      .can_inject =
          [](const FaultTarget& target, const Environment& environment, const CanAbort&) {
-           return std::ranges::any_of(target.pairs(), [&](const auto& pair) {
-             const auto& [x, y] = pair;
-             return target.system.is_open(environment, x, y) ||
-                    (target.rule.symmetric && target.system.is_open(environment, y, x));
-           });
+           return has_link_status(target, environment, LinkStatus::open);
          },
      .inject =
          [](const FaultTarget& target, Environment& environment, FaultEffect& effect) {
-           set_link_status(
-               target, environment,
-               target.rule.recovers ? LinkStatus::partitioned : LinkStatus::permanently_partitioned,
-               effect);
+           const LinkStatus status =
+               target.rule.recovers ? LinkStatus::partitioned : LinkStatus::permanently_partitioned;
+           set_link_status(target.system, list_partitioned_links(target), status, environment,
+                           effect);
          },
      .describe =
          [](const FaultTarget& target) {
            return format_partition_event(target, " are partitioned", " is partitioned") +
                   permanent_suffix(target.rule);
          },
-     .targets_links = true},
+     .can_recover =
+         [](const FaultTarget& target, const Environment& environment) {
+           return has_link_status(target, environment, LinkStatus::partitioned);
+         },
+     .recover =
+         [](const FaultTarget& target, Environment& environment, FaultEffect& effect) {
+           set_link_status(target.system, list_partitioned_links(target), LinkStatus::open,
+                           environment, effect);
+         },
+     .describe_recovery =
+         [](const FaultTarget& target) {
+           return format_partition_event(target, " heal", " heals");
+         }},
     {.kind = FaultKind::pause,
-     .event = EventKind::pause,
-     .recovery_event = EventKind::resume,
+     .name = "pause",
+     .recovery_name = "resume",
      .can_inject = [](const FaultTarget& target, const Environment& environment,
                       const CanAbort&) { return target.system.is_up(environment, target.actor()); },
      .inject = [](const FaultTarget& target, Environment& environment,
                   FaultEffect&) { target_status(target, environment) = Status::paused; },
      .describe = [](const FaultTarget& target) { return target.name() + " pauses"; },
-     .resulting_status = Status::paused,
-     .recovery_text = "resumes"},
+     .resulting_status = Status::paused},
     {.kind = FaultKind::abort,
-     .event = EventKind::abort,
+     .name = "abort",
      .can_inject =
          [](const FaultTarget& target, const Environment& environment, const CanAbort& can_abort) {
            return target.system.is_up(environment, target.actor()) && can_abort(target.actor());
@@ -134,7 +159,7 @@ constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
      .describe = [](const FaultTarget& target) { return target.name() + " aborts"; }},
     // A variant of the caller's step (ActionKind::drop_reply), never a separate event.
     {.kind = FaultKind::drop_reply,
-     .event = EventKind::drop_reply,
+     .name = "drop-reply",
      .can_inject = [](const FaultTarget&, const Environment&, const CanAbort&) { return false; },
      .inject = [](const FaultTarget&, Environment&, FaultEffect&) {},
      .describe = [](const FaultTarget&) { return std::string(); }},
@@ -142,9 +167,7 @@ constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
 
 constexpr bool are_fault_handlers_ordered() {
   for (std::size_t i = 0; i < kRuleFaultKindCount; ++i) {
-    if (static_cast<std::size_t>(kFaultHandlers[i].kind) != i ||
-        kFaultHandlers[i].inject == nullptr)
-      return false;
+    if (static_cast<std::size_t>(kFaultHandlers[i].kind) != i) return false;
   }
   return true;
 }
@@ -153,13 +176,14 @@ static_assert(are_fault_handlers_ordered(), "expected one handler per FaultKind,
 }  // namespace
 
 const FaultHandler& find_fault_handler(FaultKind kind) {
+  SIM_ASSERT(is_modelled(kind));
   return kFaultHandlers[static_cast<std::size_t>(kind)];
 }
 
 EventId identify_fault_target(const FaultTarget& target, bool recovery) {
   const FaultRule& rule = target.rule;
   const FaultHandler& handler = find_fault_handler(rule.kind);
-  EventId id{.kind = recovery ? *handler.recovery_event : handler.event};
+  EventId id{.kind = to_event_kind(rule.kind, recovery)};
   if (handler.targets_links) {
     id.actor = format_partition_side(target, &std::pair<ActorId, ActorId>::first);
     id.peer = format_partition_side(target, &std::pair<ActorId, ActorId>::second);
@@ -170,29 +194,8 @@ EventId identify_fault_target(const FaultTarget& target, bool recovery) {
   if (rule.kind == FaultKind::crash && rule.crash == CrashKind::power_loss) {
     id.args.emplace_back("power-loss");
   }
-  if (handler.recovery_event && !rule.recovers) id.args.emplace_back("permanent");
+  if (!handler.recovery_name.empty() && !rule.recovers) id.args.emplace_back("permanent");
   return id;
-}
-
-bool can_heal_partition(const FaultTarget& target, const Environment& environment) {
-  if (target.rule.pairs.empty() || !target.rule.recovers) return false;
-  const std::size_t actors = target.system.actor_count();
-  return std::ranges::any_of(target.pairs(), [&](const auto& pair) {
-    const auto& [x, y] = pair;
-    const bool forward =
-        environment.link_status[index(x) * actors + index(y)] == LinkStatus::partitioned;
-    const bool backward =
-        environment.link_status[index(y) * actors + index(x)] == LinkStatus::partitioned;
-    return forward || (target.rule.symmetric && backward);
-  });
-}
-
-void heal_partition(const FaultTarget& target, Environment& environment, FaultEffect& effect) {
-  set_link_status(target, environment, LinkStatus::open, effect);
-}
-
-std::string format_partition_healed(const FaultTarget& target) {
-  return format_partition_event(target, " heal", " heals");
 }
 
 }  // namespace slotlab::sim

@@ -1,10 +1,11 @@
-// One handler per fault kind, used by System. A dropped reply is not a separate event and is
-// implemented in dispatch_outputs.h.
+// The semantics of the faults, as one table with a row per kind. System applies the rows, and so
+// every search and driver does. A dropped reply is not a separate event and is implemented in
+// dispatch_outputs.h.
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
+#include <string_view>
 
 #include "sim/system/system.h"
 
@@ -22,28 +23,33 @@ struct FaultTarget {
 };
 
 struct FaultHandler {
+  using Apply = void (*)(const FaultTarget&, Environment&, System::FaultEffect&);
+  using Describe = std::string (*)(const FaultTarget&);
+
   FaultKind kind;
-  EventKind event;
-  std::optional<EventKind> recovery_event = {};
+  std::string_view name;                // "crash"; both names are part of the trace format
+  std::string_view recovery_name = {};  // "restart"; empty if there is no recovery
+  bool targets_links = false;           // the targets are pairs of actors
   bool (*can_inject)(const FaultTarget&, const Environment&,
                      const std::function<bool(ActorId)>& can_abort);
-  void (*inject)(const FaultTarget&, Environment&, System::FaultEffect&);
-  std::string (*describe)(const FaultTarget&);  // "A crashes"
-  bool targets_links = false;                   // the targets are pairs of actors
-  // Status of the target actor until it recovers; `up` if the fault does not change the status.
+  Apply inject;
+  Describe describe;  // "A crashes"
+
+  // A fault that changes the status of its target gives that status here. Any actor with this
+  // status can recover, even one that started with it.
   Status resulting_status = Status::up;
-  const char* recovery_text = "";  // follows the actor's name in the recovery label: "restarts"
+  // Any other fault with a recovery defines these, for each target of a rule that `recovers`.
+  bool (*can_recover)(const FaultTarget&, const Environment&) = nullptr;
+  Apply recover = nullptr;
+  Describe describe_recovery = nullptr;
+
+  bool changes_status() const { return resulting_status != Status::up; }
 };
 
+// REQUIRES: is_modelled(kind).
 const FaultHandler& find_fault_handler(FaultKind kind);
 
-// Returns the identity of a fault, with variant 0. `recovery` is valid only for a partition.
+// Returns the identity of a fault, with variant 0. `recovery` needs FaultHandler::recover.
 EventId identify_fault_target(const FaultTarget& target, bool recovery);
-
-// Recovery from a partition, which is identified by its rule and target.
-bool can_heal_partition(const FaultTarget& target, const Environment& environment);
-void heal_partition(const FaultTarget& target, Environment& environment,
-                    System::FaultEffect& effect);
-std::string format_partition_healed(const FaultTarget& target);
 
 }  // namespace slotlab::sim

@@ -57,6 +57,7 @@ System::System(SystemSpec spec) : spec_(std::move(spec)) {
   require_in_spec(spec_.faults.size() < 200 && spec_.step_budgets.size() < 200,
                   "expected fewer than 200 fault rules and fewer than 200 step budgets");
   for (const FaultRule& rule : spec_.faults) {
+    require_in_spec(is_modelled(rule.kind), "this kind of fault applies only to real programs");
     require_in_spec(rule.max_count < 255, "max_count of a fault rule must be at most 254");
     require_in_spec(
         find_fault_handler(rule.kind).targets_links ? !rule.pairs.empty() : !rule.actors.empty(),
@@ -157,17 +158,20 @@ void System::append_enabled_faults(const Environment& env,
     if (is_rule_active(env, rule, phase)) append_faults(env, rule, can_abort, out);
   }
   for (std::uint32_t a = 0; a < actor_count(); ++a) {
+    if (env.status[a] == Status::up) continue;
     for (std::size_t k = 0; k < kRuleFaultKindCount; ++k) {
       const FaultHandler& handler = find_fault_handler(static_cast<FaultKind>(k));
-      if (env.status[a] != Status::up && env.status[a] == handler.resulting_status) {
+      if (env.status[a] == handler.resulting_status) {
         out.push_back(Action::recovery(handler.kind, 0, a));
       }
     }
   }
   for (std::uint32_t rule = 0; rule < spec_.faults.size(); ++rule) {
     const FaultRule& r = spec_.faults[rule];
-    for (std::uint32_t t = 0; !r.pairs.empty() && t < r.target_count(); ++t) {
-      if (can_heal_partition({*this, r, t}, env)) out.push_back(Action::recovery(r.kind, rule, t));
+    const auto can_recover = find_fault_handler(r.kind).can_recover;
+    if (can_recover == nullptr || !r.recovers) continue;
+    for (std::uint32_t t = 0; t < r.target_count(); ++t) {
+      if (can_recover({*this, r, t}, env)) out.push_back(Action::recovery(r.kind, rule, t));
     }
   }
 }
@@ -192,8 +196,8 @@ System::FaultEffect System::apply_fault(Environment& env, Action action) const {
   if (action.kind() == ActionKind::fault) {
     ++env.faults_used[action.rule()];
     handler.inject({*this, spec_.faults[action.rule()], action.b()}, env, effect);
-  } else if (handler.targets_links) {
-    heal_partition({*this, spec_.faults[action.rule()], action.b()}, env, effect);
+  } else if (!handler.changes_status()) {
+    handler.recover({*this, spec_.faults[action.rule()], action.b()}, env, effect);
   } else {
     if (env.status[action.b()] == Status::down)
       effect.restarted = find_affected_actors(action).front();
@@ -203,12 +207,12 @@ System::FaultEffect System::apply_fault(Environment& env, Action action) const {
 }
 
 std::vector<ActorId> System::find_affected_actors(Action action) const {
-  const bool targets_links = find_fault_handler(action.fault_kind()).targets_links;
-  if (action.kind() == ActionKind::recovery && !targets_links) {
+  const FaultHandler& handler = find_fault_handler(action.fault_kind());
+  if (action.kind() == ActionKind::recovery && handler.changes_status()) {
     return {ActorId{static_cast<std::uint8_t>(action.b())}};
   }
   const FaultRule& rule = spec_.faults[action.rule()];
-  if (!targets_links) return {rule.actors[action.b()]};
+  if (!handler.targets_links) return {rule.actors[action.b()]};
   std::vector<ActorId> ends;
   for (const auto& [x, y] : rule.target_pairs(action.b())) {
     for (const ActorId end : {x, y}) {
@@ -221,15 +225,15 @@ std::vector<ActorId> System::find_affected_actors(Action action) const {
 EventLabel System::describe_fault(Action action) const {
   const FaultHandler& handler = find_fault_handler(action.fault_kind());
   const bool recovery = action.kind() == ActionKind::recovery;
-  if (recovery && !handler.targets_links) {
+  if (recovery && handler.changes_status()) {
     const std::string& actor = spec_.names[action.b()];
-    return {.description = actor + " " + handler.recovery_text,
-            .id = {.kind = *handler.recovery_event, .actor = actor}};
+    return {.description = actor + " " + std::string(handler.recovery_name) + "s",  // "A restarts"
+            .id = {.kind = to_event_kind(handler.kind, true), .actor = actor}};
   }
   const FaultTarget target{*this, spec_.faults[action.rule()], action.b()};
   const EventId id = identify_fault_target(target, recovery);
   EventLabel label{
-      .description = recovery ? format_partition_healed(target) : handler.describe(target),
+      .description = recovery ? handler.describe_recovery(target) : handler.describe(target),
       .id = id};
   // Several rules may allow the same fault, for example in different windows. They have separate
   // budgets and are distinct actions.

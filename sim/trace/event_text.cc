@@ -4,16 +4,31 @@
 #include <iterator>
 
 #include "sim/base/text.h"
+#include "sim/system/fault_kinds.h"
 #include "sim/trace/escape.h"
 
 namespace slotlab::sim {
 namespace {
 
-// Indexed by EventKind. These names are part of the trace format.
-constexpr std::string_view kEventKindNames[] = {
-    "deliver",   "step", "drop-reply", "crash",      "restart", "pause",   "resume", "abort",
-    "partition", "heal", "connect",    "disconnect", "close",   "command", "reply",  "control"};
-static_assert(std::size(kEventKindNames) == static_cast<std::size_t>(EventKind::control) + 1);
+// Indexed by EventKind, up to the faults. These names are part of the trace format.
+constexpr std::string_view kEventKindNames[] = {"deliver", "step",    "connect", "disconnect",
+                                                "close",   "command", "reply",   "control"};
+constexpr std::size_t kFirstFault = std::size(kEventKindNames);
+static_assert(kFirstFault == static_cast<std::size_t>(EventKind::crash));
+
+// Returns "" for the recovery from a fault that has none.
+std::string_view get_event_name(std::size_t kind) {
+  if (kind < kFirstFault) return kEventKindNames[kind];
+  const FaultHandler& fault = find_fault_handler(static_cast<FaultKind>((kind - kFirstFault) / 2));
+  return (kind - kFirstFault) % 2 == 0 ? fault.name : fault.recovery_name;
+}
+
+std::optional<EventKind> find_kind_by_name(std::string_view name) {
+  for (std::size_t kind = 0; kind < kFirstFault + 2 * kRuleFaultKindCount; ++kind) {
+    if (!name.empty() && get_event_name(kind) == name) return static_cast<EventKind>(kind);
+  }
+  return std::nullopt;
+}
 
 bool needs_quotes(std::string_view token) {
   const auto is_special = [](char c) {
@@ -65,7 +80,7 @@ std::string consume_token(std::string_view& rest) {
 }  // namespace
 
 void append_event_id(std::string& out, const EventId& id) {
-  out += kEventKindNames[static_cast<std::size_t>(id.kind)];
+  out += get_event_name(static_cast<std::size_t>(id.kind));
   if (id.variant != 0) append_number(out += '/', id.variant);
   if (!id.actor.empty()) append_token(out, id.actor);
   if (!id.peer.empty()) append_token(out += " ->", id.peer);
@@ -81,9 +96,9 @@ std::string format_event_id(const EventId& id) {
 
 std::optional<EventId> parse_event_id(std::string_view text) {
   std::string_view rest = text;
-  const auto* name = std::ranges::find(kEventKindNames, consume_until(rest, "/ :"));
-  if (name == std::end(kEventKindNames)) return std::nullopt;
-  EventId id{.kind = static_cast<EventKind>(name - kEventKindNames)};
+  const std::optional<EventKind> kind = find_kind_by_name(consume_until(rest, "/ :"));
+  if (!kind) return std::nullopt;
+  EventId id{.kind = *kind};
   if (consume_prefix(rest, "/")) {
     id.variant = read_number<std::uint32_t>(consume_until(rest, " :")).value_or(0);
   }

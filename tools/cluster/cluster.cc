@@ -39,6 +39,12 @@ void reject_fault_options(const sim::Fault& fault) {
   if (!fault.binary.empty()) throw FaultError("this backend cannot change a node's binary");
 }
 
+void check_partition(const sim::Fault& fault, bool is_open) {
+  if (fault.actor == fault.peer) throw FaultError("expected two different nodes");
+  if (is_open != fault.recovery) return;
+  throw FaultError(is_open ? "the nodes are not partitioned" : "the nodes are already partitioned");
+}
+
 void check_process_fault(const sim::Fault& fault, sim::Status status) {
   bool applies = false;
   if (fault.kind == sim::FaultKind::crash) {

@@ -185,6 +185,15 @@ std::string format_status(sim::Status status);
 // ERRORS: throws FaultError for a power loss, a one-way fault or a change of binary.
 void reject_fault_options(const sim::Fault& fault);
 
+// Whether faults of this kind change the status of a node.
+inline bool is_process_fault(sim::FaultKind kind) {
+  return kind == sim::FaultKind::crash || kind == sim::FaultKind::pause;
+}
+
+// Checks that a partition separates two nodes whose link `is_open`, or that it heals two others.
+// ERRORS: throws FaultError otherwise.
+void check_partition(const sim::Fault& fault, bool is_open);
+
 // Checks that a crash, a pause or a recovery from one applies to a node with this status.
 // ERRORS: throws FaultError otherwise, and for any other kind of fault.
 void check_process_fault(const sim::Fault& fault, sim::Status status);

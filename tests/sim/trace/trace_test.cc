@@ -149,9 +149,10 @@ Trace random_trace() {
   Instant at;
   for (const std::string& line : *rc::gen::container<std::vector<std::string>>(any_line())) {
     at = at + Duration{*rc::gen::inRange<std::uint64_t>(0, 5'000'000)};
+    const auto kind =
+        static_cast<EventKind>(*rc::gen::inRange(0, static_cast<int>(EventKind::drop_reply)));
     const EventId id{
-        .kind =
-            static_cast<EventKind>(*rc::gen::inRange(0, static_cast<int>(EventKind::control) + 1)),
+        .kind = kind > EventKind::abort ? EventKind::drop_reply : kind,
         .actor = *any_token,
         .peer = *any_token,
         .args = *rc::gen::resize(4, rc::gen::container<std::vector<std::string>>(any_token)),

@@ -62,7 +62,7 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
 
 std::string describe_unhonoured(const CheckTarget& target) {
   if (!target.system || !target.scenario) return {};
-  const auto ignored = scenario::list_unhonoured(*target.scenario, scenario::kModelFeatures);
+  const auto ignored = scenario::list_unmodelled(*target.scenario);
   if (ignored.empty()) return describe_unmodelled_step(target);
   return fmt::format("the model ignores the scenario's {}; remove {}, or use fuzz --server",
                      fmt::join(ignored, ", "), ignored.size() == 1 ? "it" : "them");

@@ -305,8 +305,10 @@ std::vector<std::string> list_unchecked(const scenario::Scenario& original,
   using enum scenario::Feature;
   std::vector<std::string> unchecked;
   // search() reports what the model lacks in the remaining scenario.
-  const scenario::Feature honoured[] = {crash, abort, server_options, client_access, full_sync};
-  if (const auto ignored = scenario::list_unhonoured(original, honoured); !ignored.empty()) {
+  const scenario::Feature honoured[] = {server_options, client_access, full_sync};
+  const sim::FaultKind faults[] = {sim::FaultKind::crash, sim::FaultKind::abort};
+  if (const auto ignored = scenario::list_unhonoured(original, honoured, faults);
+      !ignored.empty()) {
     unchecked.push_back(
         fmt::format("crash-points ignores the scenario's {}; use check for those, or remove them",
                     fmt::join(ignored, ", ")));

@@ -224,17 +224,13 @@ void Driver::run(const Line&, const TakeEvent& request) {
 void Driver::run(const Line& line, const sim::Fault& fault) {
   const sim::ActorId actor = find_actor(fault.actor);
   const sim::Status status = world_.environment().status[index(actor)];
-  if (fault.kind != sim::FaultKind::partition) {
-    if (fault.recovery && status == sim::Status::permanently_down) {
-      throw InputError(fault.actor + " is permanently down");
-    }
+  if (fault.kind == sim::FaultKind::partition) {
+    const sim::ActorId peer = find_actor(fault.peer);
+    cluster::check_partition(fault, world_.system().is_open(world_.environment(), actor, peer));
+  } else if (fault.recovery && status == sim::Status::permanently_down) {
+    throw InputError(fault.actor + " is permanently down");
+  } else {
     cluster::check_process_fault(fault, status);
-  } else if (fault.actor == fault.peer) {
-    throw InputError("expected two different nodes");
-  } else if (world_.system().is_open(world_.environment(), actor, find_actor(fault.peer)) ==
-             fault.recovery) {
-    throw InputError(fault.recovery ? "the nodes are not partitioned"
-                                    : "the nodes are already partitioned");
   }
   const std::optional<sim::Action> action = sim::find_action(world_, fault);
   if (!action) throw FaultNotAllowed(fmt::format("'{}' is not allowed here", line.text));

@@ -12,6 +12,7 @@
 #include "models/protocol/rules.h"
 #include "models/protocol/server_text.h"
 #include "sim/os/clock.h"
+#include "sim/system/fault_kinds.h"
 #include "tools/analysis/replay/client_proxy.h"
 #include "tools/analysis/replay/observer.h"
 #include "tools/analysis/replay/timer_driver.h"
@@ -289,7 +290,7 @@ class Replayer {
   // Whether the action brings a node closer to a state in which it can be compared.
   bool enables_comparison(sim::Action action) const {
     if (action.kind() == sim::ActionKind::recovery) {
-      return action.fault_kind() != sim::FaultKind::partition;
+      return sim::find_fault_handler(action.fault_kind()).changes_status();
     }
     if (action.kind() == sim::ActionKind::deliver) {
       const sim::LinkSpec& link = model_.world().system().spec().links[action.a()];

@@ -41,10 +41,12 @@ std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& option
 // A scenario's faults are honoured if the fault plan has their kind.
 std::vector<std::string> list_untested(const ToolTestOptions& options) {
   using enum scenario::Feature;
-  std::vector honoured = {client_access, clients, crash, pause, drop_reply, abort};
+  using enum sim::FaultKind;
+  const sim::FaultKind faults[] = {crash, pause, drop_reply, abort};
+  std::vector honoured = {client_access, clients};
   if (!options.binaries.empty()) honoured.insert(honoured.end(), {server_options, binaries});
   if (options.binaries.empty()) honoured.push_back(full_sync);
-  std::vector<std::string> untested = scenario::list_unhonoured(options.scenario, honoured);
+  std::vector<std::string> untested = scenario::list_unhonoured(options.scenario, honoured, faults);
   for (const scenario::CheckSpec& check : list_named_checks(options.scenario)) {
     if (!is_testable(check)) untested.push_back("property " + check.name());
   }

@@ -61,10 +61,13 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
 // A scenario's faults are honoured if a control command can inject them.
 std::vector<std::string> list_unserved(const scenario::Scenario& scenario, bool has_binaries) {
   using enum scenario::Feature;
-  std::vector honoured = {client_access, crash, power_loss, pause, partition, drop_reply, abort};
-  if (has_binaries) honoured.insert(honoured.end(), {server_options, binaries, delay});
+  using enum sim::FaultKind;
+  std::vector honoured = {client_access, power_loss};
+  std::vector faults = {crash, pause, partition, drop_reply, abort};
+  if (has_binaries) honoured.insert(honoured.end(), {server_options, binaries});
+  if (has_binaries) faults.push_back(delay);
   if (!has_binaries) honoured.push_back(full_sync);
-  return scenario::list_unhonoured(scenario, honoured);
+  return scenario::list_unhonoured(scenario, honoured, faults);
 }
 
 serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args,

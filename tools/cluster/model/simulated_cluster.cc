@@ -246,25 +246,16 @@ bool SimulatedCluster::wait_until_stable(sim::Duration limit) {
   return stable;
 }
 
-void SimulatedCluster::check_partition(const sim::Fault& fault) const {
-  const sim::ActorId a = nodes_[find_fault_target(fault.actor)];
-  const sim::ActorId b = nodes_[find_fault_target(fault.peer)];
-  if (a == b) throw FaultError("expected two different nodes");
-  if (world_->system().is_open(world_->environment(), a, b) == fault.recovery) {
-    throw FaultError(fault.recovery ? "the nodes are not partitioned"
-                                    : "the nodes are already partitioned");
-  }
-}
-
 void SimulatedCluster::inject(const sim::Fault& fault) {
-  if (!scenario::is_modelled(fault.kind)) {
+  if (!sim::is_modelled(fault.kind)) {
     throw FaultError(scenario::fault_keyword(fault) + " needs server binaries; add --server");
   }
   reject_fault_options(fault);
+  const sim::ActorId target = nodes_[find_fault_target(fault.actor)];
   if (fault.kind == sim::FaultKind::partition) {
-    check_partition(fault);
+    const sim::ActorId peer = nodes_[find_fault_target(fault.peer)];
+    check_partition(fault, world_->system().is_open(world_->environment(), target, peer));
   } else {
-    const sim::ActorId target = nodes_[find_fault_target(fault.actor)];
     check_process_fault(fault, world_->environment().status[index(target)]);
   }
   const std::optional<Action> action = sim::find_action(*world_, fault);

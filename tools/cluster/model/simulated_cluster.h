@@ -104,7 +104,6 @@ class SimulatedCluster final : public Cluster {
   ConnectionKey resolve_connection(const std::string& node, std::uint32_t connection) const;
   void collect_replies();
   void report_role_changes();
-  void check_partition(const sim::Fault& fault) const;
 
   std::vector<Endpoint> endpoints_;
   sim::StepObserver observer_;

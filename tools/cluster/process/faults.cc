@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <csignal>
+#include <utility>
 
+#include "models/scenario/fault_syntax.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/cluster/process/cluster_state.h"
@@ -12,6 +14,7 @@ namespace slotlab::cluster {
 namespace {
 
 using sim::process::HostId;
+using sim::process::Link;
 using sim::process::Termination;
 
 constexpr std::size_t kMaxQuotedLogBytes = 200;
@@ -64,18 +67,27 @@ std::pair<ServerFailure::Kind, std::string> classify_termination(const Terminati
                            (end.stack.empty() ? "" : " in " + end.stack.front())};
 }
 
-// Applies a partition or a delay, or the recovery from one. Returns false if nothing changed.
-bool update_link(sim::process::Simulation& simulation, const sim::Fault& fault, HostId from,
-                 HostId to) {
-  const sim::process::Link before = simulation.link(from, to);
-  sim::process::Link link = before;
-  if (fault.kind == sim::FaultKind::partition) {
-    link.blocked = !fault.recovery;
-  } else {
-    link.delay = fault.recovery ? sim::Duration{} : fault.delay;
-  }
-  simulation.set_link(from, to, link);
-  return link.blocked != before.blocked || link.delay != before.delay;
+// Returns the hosts at the two ends of a network fault.
+std::pair<HostId, HostId> find_ends(const ProcessCluster& cluster, const sim::Fault& fault) {
+  const HostId from = cluster.host(fault.actor);
+  const HostId to = fault.peer.empty() ? sim::process::kExternalHost : cluster.host(fault.peer);
+  if (from == to) throw FaultError("expected two different nodes");
+  return {from, to};
+}
+
+// Sets one attribute of the links that a fault affects. Returns false if nothing changed.
+template <class T>
+bool set_links(ProcessCluster& cluster, const sim::Fault& fault, T Link::* attribute, T value) {
+  bool changed = false;
+  const auto set = [&](HostId from, HostId to) {
+    Link link = cluster.simulation().link(from, to);
+    changed |= std::exchange(link.*attribute, value) != value;
+    cluster.simulation().set_link(from, to, link);
+  };
+  const auto [actor, peer] = find_ends(cluster, fault);
+  set(actor, peer);
+  if (!fault.one_way) set(peer, actor);
+  return changed;
 }
 
 }  // namespace
@@ -98,14 +110,67 @@ const std::vector<ServerFailure>& ProcessCluster::failures() {
   return state_->failures;
 }
 
+// Applies one kind of fault, or the recovery from it. A kind without a row is refused.
+struct ProcessCluster::Injector {
+  sim::FaultKind kind;
+  void (*apply)(ProcessCluster&, const sim::Fault&);
+
+  static const std::vector<Injector> kTable;
+};
+
+const std::vector<ProcessCluster::Injector> ProcessCluster::Injector::kTable = {
+    {sim::FaultKind::crash,
+     [](ProcessCluster& cluster, const sim::Fault& fault) { cluster.inject_crash(fault); }},
+    {sim::FaultKind::pause,
+     [](ProcessCluster& cluster, const sim::Fault& fault) {
+       cluster.simulation().set_paused(cluster.host(fault.actor), !fault.recovery);
+     }},
+    {sim::FaultKind::partition,
+     [](ProcessCluster& cluster, const sim::Fault& fault) {
+       if (set_links(cluster, fault, &Link::blocked, !fault.recovery)) return;
+       throw FaultError(fault.recovery ? "the nodes are not partitioned"
+                                       : "the nodes are already partitioned");
+     }},
+    {sim::FaultKind::delay,
+     [](ProcessCluster& cluster, const sim::Fault& fault) {
+       set_links(cluster, fault, &Link::delay, fault.recovery ? sim::Duration{} : fault.delay);
+     }},
+    {sim::FaultKind::drop_reply,
+     [](ProcessCluster& cluster, const sim::Fault& fault) {
+       const HostId caller = find_ends(cluster, fault).second;
+       cluster.simulation().drop_next_reply(cluster.find_setup(fault.actor).endpoint.port, caller,
+                                            cluster.find_member(fault.actor).ip);
+     }},
+    {sim::FaultKind::reset,
+     [](ProcessCluster& cluster, const sim::Fault& fault) {
+       const auto [from, to] = find_ends(cluster, fault);
+       std::vector<sim::process::StreamId> ids;
+       for (const auto* stream : cluster.simulation().streams(from, to)) ids.push_back(stream->id);
+       for (const sim::process::StreamId id : ids) cluster.simulation().reset(id);
+     }},
+};
+
+std::vector<sim::FaultKind> ProcessCluster::list_fault_kinds() {
+  std::vector<sim::FaultKind> kinds;
+  for (const Injector& injector : Injector::kTable) kinds.push_back(injector.kind);
+  return kinds;
+}
+
 void ProcessCluster::inject(const sim::Fault& fault) {
-  using enum sim::FaultKind;
-  const bool affects_process = fault.kind == crash || fault.kind == pause || fault.kind == abort;
-  if (affects_process) check_process_fault(fault, status(fault.actor));
+  const auto injector = std::ranges::find(Injector::kTable, fault.kind, &Injector::kind);
+  if (injector == Injector::kTable.end()) {
+    throw FaultError("this backend does not support this kind of fault");
+  }
+  if (fault.recovery && !scenario::fault_syntax(fault.kind).has_recovery()) {
+    throw FaultError("this kind of fault has no recovery");
+  }
+  if (is_process_fault(fault.kind)) check_process_fault(fault, status(fault.actor));
   report_log_events();
   if (listener_ != nullptr) listener_->on_fault(fault);
-  if (!affects_process) return inject_network_fault(fault);
-  if (fault.kind == pause) return simulation_.set_paused(host(fault.actor), !fault.recovery);
+  injector->apply(*this, fault);
+}
+
+void ProcessCluster::inject_crash(const sim::Fault& fault) {
   if (!fault.recovery) {
     const auto kind = fault.power_loss ? sim::CrashKind::power_loss : sim::CrashKind::process_kill;
     return simulation_.crash(host(fault.actor), kind);
@@ -127,27 +192,6 @@ void ProcessCluster::inject(const sim::Fault& fault) {
 void ProcessCluster::terminate(const std::string& node) {
   check_process_fault({.kind = sim::FaultKind::crash, .actor = node}, status(node));
   simulation_.send_signal(host(node), SIGTERM);
-}
-
-void ProcessCluster::inject_network_fault(const sim::Fault& fault) {
-  const HostId from = host(fault.actor);
-  const HostId to = fault.peer.empty() ? sim::process::kExternalHost : host(fault.peer);
-  if (from == to) throw FaultError("expected two different nodes");
-  if (fault.kind == sim::FaultKind::partition || fault.kind == sim::FaultKind::delay) {
-    bool changed = update_link(simulation_, fault, from, to);
-    if (!fault.one_way) changed |= update_link(simulation_, fault, to, from);
-    if (changed || fault.kind == sim::FaultKind::delay) return;
-    throw FaultError(fault.recovery ? "the nodes are not partitioned"
-                                    : "the nodes are already partitioned");
-  }
-  if (fault.recovery) throw FaultError("this kind of fault has no recovery");
-  if (fault.kind == sim::FaultKind::drop_reply) {
-    return simulation_.drop_next_reply(find_setup(fault.actor).endpoint.port, to,
-                                       find_member(fault.actor).ip);
-  }
-  std::vector<sim::process::StreamId> streams;
-  for (const auto* stream : simulation_.streams(from, to)) streams.push_back(stream->id);
-  for (const sim::process::StreamId stream : streams) simulation_.reset(stream);
 }
 
 }  // namespace slotlab::cluster

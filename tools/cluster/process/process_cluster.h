@@ -62,11 +62,12 @@ class ProcessCluster final : public Cluster {
   // The view of a server that is paused or blocked, as in MIGRATE, is unknown.
   properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
-  // Supports every kind but `abort`, and takes no virtual time. Targets may also be tools, which
+  // Supports list_fault_kinds(), and takes no virtual time. Targets may also be tools, which
   // cannot restart. An empty `peer` denotes the caller's connections. A partition keeps segments in
   // flight until it heals. `drop_reply` discards the next reply of the node `actor` to `peer`, and
   // resets that connection.
   void inject(const sim::Fault& fault) override;
+  static std::vector<sim::FaultKind> list_fault_kinds();
   // There are about 15 events per node and second, so `until` should be cheap, as poll() is.
   bool advance(sim::Duration time, const std::function<bool()>& until = {}) override;
   bool wait_until_stable(sim::Duration limit) override;
@@ -117,6 +118,7 @@ class ProcessCluster final : public Cluster {
 
  private:
   struct ClientConnection;
+  struct Injector;
   struct Member;
   struct State;
 
@@ -127,7 +129,7 @@ class ProcessCluster final : public Cluster {
   void start_node(const std::string& node);
   void start_new_node(const std::string& node);
   void finish_setup(bool holds_bus);
-  void inject_network_fault(const sim::Fault& fault);
+  void inject_crash(const sim::Fault& fault);
   void open_connection(const std::string& node, ClientConnection& connection, bool immediate);
   void write_command(ClientConnection& connection, const protocol::Args& args);
   std::optional<protocol::Reply> read_reply(const std::string& node, ClientConnection& connection);

@@ -97,8 +97,9 @@ ControlRequest parse_fault(ArgReader& args) {
   InjectFault action{scenario::parse_fault_keyword(args.previous()).value()};
   sim::Fault& fault = action.fault;
   fault.actor = args.read_node();
-  if (scenario::fault_syntax(fault.kind).targets_pairs()) fault.peer = args.read_node();
-  if (fault.kind == FaultKind::delay && !fault.recovery) fault.delay = args.read_duration();
+  const scenario::FaultSyntax& syntax = scenario::fault_syntax(fault.kind);
+  if (syntax.targets_pairs()) fault.peer = args.read_node();
+  if (syntax.has_delay() && !fault.recovery) fault.delay = args.read_duration();
   if (fault.kind != FaultKind::crash || fault.recovery || args.consume("refuse")) return action;
   if (args.consume("hang")) {
     action.port_state = PortState::open;
@@ -242,7 +243,7 @@ struct ActionFormatter {
   Args operator()(const InjectFault& action) {
     Args args = {scenario::fault_keyword(action.fault), action.fault.actor, action.fault.peer};
     std::erase(args, "");
-    if (action.fault.kind == FaultKind::delay && !action.fault.recovery) {
+    if (scenario::fault_syntax(action.fault.kind).has_delay() && !action.fault.recovery) {
       args.push_back(sim::to_text(action.fault.delay));
     }
     if (action.port_state != PortState::refusing) {

@@ -120,10 +120,11 @@ std::vector<sim::Fault> RandomFaults::choose_faults(Injection& injection) const 
                    .one_way = !rule.symmetric,
                    .power_loss = rule.power_loss,
                    .binary = rule.restart_binary.value};
-  if (scenario::fault_syntax(rule.kind).target_kind != scenario::FaultSyntax::TargetKind::pairs) {
-    return {fault};
+  const scenario::FaultSyntax& syntax = scenario::fault_syntax(rule.kind);
+  if (syntax.targets_pairs() || syntax.has_delay()) {
+    fault.delay = sample_duration(injection.random, sim::milliseconds(1), rule.max_delay);
   }
-  fault.delay = sample_duration(injection.random, sim::milliseconds(1), rule.max_delay);
+  if (!syntax.targets_pairs()) return {fault};
   if (rule.any) {
     std::erase(targets, fault.actor);
     if (targets.empty()) return {};
@@ -149,7 +150,7 @@ bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
     if (!steps.empty()) ++member.replies_to_drop;
     return !steps.empty();
   }
-  if (!member.actor->can_abort()) return false;
+  if (fault.kind != sim::FaultKind::abort || !member.actor->can_abort()) return false;
   member.actor->abort();
   context_.record({sim::EventKind::abort, fault.actor}, "abort " + fault.actor);
   actors_.update();

@@ -19,14 +19,14 @@ constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds that of 
 constexpr std::size_t kMaxSummaryBytes = 120;
 
 bool is_network_fault(const sim::Fault& fault) {
-  return fault.kind != sim::FaultKind::crash && fault.kind != sim::FaultKind::pause;
+  return scenario::fault_syntax(fault.kind).targets_pairs();
 }
 
 // Returns true if `fault` is the recovery from `active`, or a crash that ends a pause.
 bool ends_fault(const sim::Fault& fault, const sim::Fault& active) {
   const bool is_same = fault.actor == active.actor && fault.peer == active.peer;
   const bool is_reverse = fault.actor == active.peer && fault.peer == active.actor;
-  if (fault.kind == sim::FaultKind::crash) return is_same;
+  if (fault.kind == sim::FaultKind::crash) return is_same && cluster::is_process_fault(active.kind);
   return fault.recovery && fault.kind == active.kind && (is_same || (is_reverse && !fault.one_way));
 }
 
@@ -36,7 +36,7 @@ std::string describe_injection(const sim::Fault& fault) {
     text += (fault.one_way ? " -> " : " <-> ") + (fault.peer.empty() ? "all nodes" : fault.peer);
   }
   if (fault.recovery) return fault.binary.empty() ? text : text + " with binary " + fault.binary;
-  if (fault.kind == sim::FaultKind::delay) text += " by " + sim::to_text(fault.delay);
+  if (scenario::fault_syntax(fault.kind).has_delay()) text += " by " + sim::to_text(fault.delay);
   return fault.power_loss ? text + " (power loss)" : text;
 }
 
@@ -291,7 +291,8 @@ bool RunContext::apply(const sim::Fault& fault) {
     return false;
   }
   std::erase_if(active_faults_, [&](const sim::Fault& each) { return ends_fault(fault, each); });
-  if (!fault.recovery && fault.kind != sim::FaultKind::reset) active_faults_.push_back(fault);
+  const bool persists = !fault.recovery && scenario::fault_syntax(fault.kind).has_recovery();
+  if (persists) active_faults_.push_back(fault);
   return true;
 }
 
@@ -315,7 +316,7 @@ bool RunContext::inject(const sim::Fault& fault) {
 }
 
 void RunContext::recover(sim::Fault fault) {
-  if (fault.kind == sim::FaultKind::reset) return;
+  if (!scenario::fault_syntax(fault.kind).has_recovery()) return;
   fault.recovery = true;
   inject(fault);
 }

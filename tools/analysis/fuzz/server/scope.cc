@@ -9,6 +9,7 @@
 #include "models/properties/names.h"
 #include "models/scenario/requests.h"
 #include "models/scenario/server_options.h"
+#include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::fuzz::server {
 
@@ -35,10 +36,10 @@ std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is
 
 std::string describe_unhonoured(const scenario::Scenario& scenario) {
   using enum scenario::Feature;
-  const scenario::Feature honoured[] = {server_options, binaries,   clients,   crash,
-                                        power_loss,     pause,      partition, delay,
-                                        reset,          drop_reply, abort};
-  const std::vector<std::string> ignored = scenario::list_unhonoured(scenario, honoured);
+  const scenario::Feature honoured[] = {server_options, binaries, clients, power_loss};
+  std::vector<sim::FaultKind> faults = cluster::ProcessCluster::list_fault_kinds();
+  faults.push_back(sim::FaultKind::abort);  // RandomFaults applies it to an operator
+  const std::vector<std::string> ignored = scenario::list_unhonoured(scenario, honoured, faults);
   if (ignored.empty()) return "";
   return fmt::format("runs on binaries ignore the scenario's {}", fmt::join(ignored, ", "));
 }

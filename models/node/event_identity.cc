@@ -39,19 +39,35 @@ void append_reply_args(EventArgs& args, const Reply& reply) {
   }
 }
 
-}  // namespace
+// Identifies a step by its name, followed by whatever it refers to.
+struct StepIdentifier {
+  const NodeState& state;
+  const NodeSettings& settings;
+  sim::StepCode code;
+  std::uint8_t b = step_b(code);
 
-EventArgs identify_step(const NodeState& state, const NodeSettings& settings, sim::StepCode code) {
-  const std::uint8_t b = step_b(code);
-  const auto with_node = [&](const char* name) -> EventArgs {
+  EventArgs with_node(const char* name) const {
     return {name, identify_node(settings, step_node(code))};
-  };
-  const auto with_target = [&](const char* name) -> EventArgs {
-    return {name, state.memory.migration->address};
-  };
-  const auto with_job = [&](const char* name) -> EventArgs {
+  }
+  EventArgs with_reporter(const char* name) const {
+    return {name, identify_node(settings, step_node(code)), identify_node(settings, NodeId{b})};
+  }
+  EventArgs with_job(const char* name) const {
     return {name, identify_node(settings, step_node(code)), std::to_string(b)};
-  };
+  }
+  EventArgs with_key(const char* name) const {
+    const auto position = static_cast<std::ptrdiff_t>(step_node(code));
+    return {name, std::next(state.expires.begin(), position)->first};
+  }
+  EventArgs with_target(const char* name) const { return {name, state.memory.migration->address}; }
+  EventArgs with_target_and_keys(const char* name) const {
+    const Migration& migration = *state.memory.migration;
+    return {name, migration.address, std::to_string(migration.keys.size())};
+  }
+  EventArgs identify_step() const;
+};
+
+EventArgs StepIdentifier::identify_step() const {
   switch (step_kind(code)) {
     case StepKind::heartbeat:
       return with_node(b == protocol::kOutbound ? "heartbeat" : "heartbeat-reply");
@@ -72,14 +88,11 @@ EventArgs identify_step(const NodeState& state, const NodeSettings& settings, si
     case StepKind::detached:
       return with_node(b == kProcessEnded ? "replica-crashed" : "replica-timeout");
     case StepKind::key_expiry:
-      return {
-          b == kKeyExpires ? "expire" : "delete-expired",
-          std::next(state.expires.begin(), static_cast<std::ptrdiff_t>(step_node(code)))->first};
+      return with_key(b == kKeyExpires ? "expire" : "delete-expired");
     case StepKind::suspect:
       return with_node(b == kReachable ? "suspect-reachable" : "suspect");
     case StepKind::report_timeout:
-      return {"report-timeout", identify_node(settings, step_node(code)),
-              identify_node(settings, NodeId{b})};
+      return with_reporter("report-timeout");
     case StepKind::fail_undo_timeout:
       return with_node("fail-undo-timeout");
     case StepKind::vote_cooldown:
@@ -100,8 +113,7 @@ EventArgs identify_step(const NodeState& state, const NodeSettings& settings, si
     case StepKind::migrate_replica:
       return with_node("migrate-replica");
     case StepKind::migrate_connect:
-      return {"migrate-connect", state.memory.migration->address,
-              std::to_string(state.memory.migration->keys.size())};
+      return with_target_and_keys("migrate-connect");
     case StepKind::migrate_refused:
       return with_target("migrate-refused");
     case StepKind::migrate_connect_timeout:
@@ -124,6 +136,12 @@ EventArgs identify_step(const NodeState& state, const NodeSettings& settings, si
       return with_job("job-start");
   }
   SIM_ASSERT(false, std::string("invalid step kind"));
+}
+
+}  // namespace
+
+EventArgs identify_step(const NodeState& state, const NodeSettings& settings, sim::StepCode code) {
+  return StepIdentifier{state, settings, code}.identify_step();
 }
 
 // Hot path: a timed run identifies every packet to compute its fingerprint.

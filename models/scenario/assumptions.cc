@@ -121,13 +121,8 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout,
   return rules;
 }
 
-}  // namespace
-
-std::vector<Assumption> assumptions(const Scenario& scenario, const std::string& dialect) {
-  const SystemLayout layout =
-      make_layout(scenario, dialect.empty() ? scenario.dialects.front().value : dialect, nullptr);
-  node::NodeSettings settings = make_node_settings(layout);
-  std::vector<Assumption> list;
+void add_versions(const SystemLayout& layout, const node::NodeSettings& settings,
+                  std::vector<Assumption>& list) {
   if (!layout.version_note.empty()) list.push_back({"approximate-version", layout.version_note});
   if (!layout.version_note.starts_with(layout.dialect.name)) {
     list.push_back({"version", layout.dialect.name});
@@ -139,6 +134,38 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
       list.push_back({"initial-sync", "replicas start in sync, whatever their version"});
     }
   }
+}
+
+// Adds what the scenario's properties cannot see.
+void add_limits_of_checks(const Scenario& scenario, std::vector<Assumption>& list) {
+  const bool checks_keys = has_check(scenario, properties::kNoKeyLoss);
+  const bool checks_writes = has_check(scenario, properties::kNoLostWrites);
+  if ((checks_keys || checks_writes) && sends_data_commands(scenario)) {
+    list.push_back({"untracked-keys", "operator writes are not tracked"});
+  } else if (checks_keys && !checks_writes && !scenario.clients.sessions.empty()) {
+    list.push_back({"untracked-keys", "no-key-loss ignores client writes"});
+  }
+  if ((checks_keys || checks_writes || has_check(scenario, properties::kNoOrphanedKeys)) &&
+      !uses_keys(scenario)) {
+    list.push_back({"no-keys", "no keys exist"});
+  }
+  const bool checks_clients = has_check(scenario, properties::kLinearizable) ||
+                              has_check(scenario, properties::kBoundedRedirects) ||
+                              has_check(scenario, properties::kClientsTerminate) ||
+                              has_check(scenario, properties::kClientError);
+  if (checks_clients && scenario.clients.sessions.empty()) {
+    list.push_back({"no-clients", "no clients exist"});
+  }
+}
+
+}  // namespace
+
+std::vector<Assumption> assumptions(const Scenario& scenario, const std::string& dialect) {
+  const SystemLayout layout =
+      make_layout(scenario, dialect.empty() ? scenario.dialects.front().value : dialect, nullptr);
+  node::NodeSettings settings = make_node_settings(layout);
+  std::vector<Assumption> list;
+  add_versions(layout, settings, list);
   if (!settings.failure_detection) {
     list.push_back({"no-failure-detection", "failure detection off (no automatic failover)"});
   }
@@ -160,24 +187,7 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
       scenario.servers.max_migrate_timeouts == 0) {
     list.push_back({"no-migrate-timeout", "no MIGRATE timeout on a live link"});
   }
-  const bool checks_keys = has_check(scenario, properties::kNoKeyLoss);
-  const bool checks_writes = has_check(scenario, properties::kNoLostWrites);
-  if ((checks_keys || checks_writes) && sends_data_commands(scenario)) {
-    list.push_back({"untracked-keys", "operator writes are not tracked"});
-  } else if (checks_keys && !checks_writes && !scenario.clients.sessions.empty()) {
-    list.push_back({"untracked-keys", "no-key-loss ignores client writes"});
-  }
-  if ((checks_keys || checks_writes || has_check(scenario, properties::kNoOrphanedKeys)) &&
-      !uses_keys(scenario)) {
-    list.push_back({"no-keys", "no keys exist"});
-  }
-  const bool checks_clients = has_check(scenario, properties::kLinearizable) ||
-                              has_check(scenario, properties::kBoundedRedirects) ||
-                              has_check(scenario, properties::kClientsTerminate) ||
-                              has_check(scenario, properties::kClientError);
-  if (checks_clients && scenario.clients.sessions.empty()) {
-    list.push_back({"no-clients", "no clients exist"});
-  }
+  add_limits_of_checks(scenario, list);
   if (std::ranges::any_of(scenario.nodes, &NodeSpec::joined) &&
       !std::ranges::all_of(scenario.nodes, &NodeSpec::joined)) {
     list.push_back({"other-cluster", "the slots of a node are not checked until it joins"});

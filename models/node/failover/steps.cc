@@ -251,79 +251,99 @@ const std::string& name(SettingsRef settings, Code code) {
   return settings.directory[step_node(code)].name;
 }
 
+std::string format_suspicion_step(StateRef, SettingsRef settings, Code code) {
+  return fmt::format("suspects {}{}", name(settings, code),
+                     step_b(code) == kReachable ? ", although it is reachable" : "");
+}
+
+std::string format_report_timeout_step(StateRef, SettingsRef settings, Code code) {
+  return fmt::format("expires the failure report from {} about {}",
+                     settings.directory[NodeId{step_b(code)}].name, name(settings, code));
+}
+
+std::string format_fail_undo_step(StateRef, SettingsRef settings, Code code) {
+  return fmt::format("reaches the FAIL undo time for {}", name(settings, code));
+}
+
+std::string format_vote_cooldown_step(StateRef, SettingsRef settings, Code code) {
+  return fmt::format("ends its vote cooldown for replicas of {}", name(settings, code));
+}
+
+std::string format_election_step(StateRef state, SettingsRef, Code) {
+  return state.memory.election.scheduled ? "continues its election" : "schedules an election";
+}
+
+std::string format_election_timeout_step(StateRef, SettingsRef, Code code) {
+  return step_b(code) == kElectionTimeout ? "times out waiting for votes"
+                                          : "reaches the end of its election retry delay";
+}
+
+std::string format_state_update_step(StateRef, SettingsRef, Code code) {
+  return step_b(code) == kRejoinDelayElapsed ? "reaches the end of its rejoin delay"
+                                             : "evaluates the cluster state";
+}
+
+std::string format_election_due_step(StateRef, SettingsRef, Code) {
+  return "reaches the end of its election delay";
+}
+
+std::string format_manual_timeout_step(StateRef, SettingsRef, Code) {
+  return "times out during a manual failover";
+}
+
+std::string format_replica_migration_step(StateRef, SettingsRef settings, Code code) {
+  return fmt::format("migrates to orphaned master {}", name(settings, code));
+}
+
 }  // namespace
 
 std::span<const TimerHandler> failover_steps() {
   static constexpr TimerHandler kHandlers[] = {
       {StepKind::suspect, enable_suspicions,
        [](Context& context, Code code) { suspect(context, step_node(code)); },
-       [](StateRef, SettingsRef settings, Code code) {
-         return fmt::format("suspects {}{}", name(settings, code),
-                            step_b(code) == kReachable ? ", although it is reachable" : "");
-       }},
+       format_suspicion_step},
       {StepKind::report_timeout, enable_report_timeouts,
        [](Context& context, Code code) {
          update_peer_state(context, step_node(code), [&](PeerState& memory) {
            memory.fail_reports.erase(NodeId{step_b(code)});
          });
        },
-       [](StateRef, SettingsRef settings, Code code) {
-         return fmt::format("expires the failure report from {} about {}",
-                            settings.directory[NodeId{step_b(code)}].name, name(settings, code));
-       }},
+       format_report_timeout_step},
       {StepKind::fail_undo_timeout, enable_fail_undo_timeouts,
        [](Context& context, Code code) {
          update_peer_state(context, step_node(code),
                            [](PeerState& memory) { memory.fail_undo_elapsed = true; });
        },
-       [](StateRef, SettingsRef settings, Code code) {
-         return fmt::format("reaches the FAIL undo time for {}", name(settings, code));
-       }},
+       format_fail_undo_step},
       {StepKind::vote_cooldown, enable_vote_cooldowns,
        [](Context& context, Code code) {
          update_peer_state(context, step_node(code),
                            [](PeerState& memory) { memory.voted_recently = false; });
        },
-       [](StateRef, SettingsRef settings, Code code) {
-         return fmt::format("ends its vote cooldown for replicas of {}", name(settings, code));
-       }},
+       format_vote_cooldown_step},
       {StepKind::election_scheduled, enable_election,
        [](Context& context, Code) {
          manual_failover_step(context);
          election_step(context);
        },
-       [](StateRef state, SettingsRef, Code) -> std::string {
-         return state.memory.election.scheduled ? "continues its election"
-                                                : "schedules an election";
-       }},
+       format_election_step},
       {StepKind::election_due, enable_election_due,
-       [](Context& context, Code) { on_election_due(context); },
-       [](StateRef, SettingsRef, Code) -> std::string {
-         return "reaches the end of its election delay";
-       }},
+       [](Context& context, Code) { on_election_due(context); }, format_election_due_step},
       {StepKind::election_timeout, enable_election_timeout,
        [](Context& context, Code code) {
          step_b(code) == kElectionTimeout ? on_election_timeout(context)
                                           : on_election_retry(context);
        },
-       [](StateRef, SettingsRef, Code code) -> std::string {
-         return step_b(code) == kElectionTimeout ? "times out waiting for votes"
-                                                 : "reaches the end of its election retry delay";
-       }},
+       format_election_timeout_step},
       {StepKind::manual_failover_timeout, enable_manual_failover_timeout,
        [](Context& context, Code) { on_manual_failover_timeout(context); },
-       [](StateRef, SettingsRef, Code) -> std::string {
-         return "times out during a manual failover";
-       }},
+       format_manual_timeout_step},
       {StepKind::update_cluster_state, enable_state_update,
        [](Context& context, Code code) {
          if (step_b(code) == kRejoinDelayElapsed) context.memory().rejoin_delay = RejoinDelay::none;
          context.todo.update_state = true;
        },
-       [](StateRef, SettingsRef, Code code) -> std::string {
-         return step_b(code) == kRejoinDelayElapsed ? "reaches the end of its rejoin delay"
-                                                    : "evaluates the cluster state";
-       }},
+       format_state_update_step},
       {StepKind::membership_timeout, enable_membership_timeouts,
        [](Context& context, Code code) {
          if (step_b(code) == kHandshake) return expire_handshake(context, step_node(code));
@@ -339,9 +359,7 @@ std::span<const TimerHandler> failover_steps() {
        }},
       {StepKind::migrate_replica, enable_replica_migration,
        [](Context& context, Code code) { migrate_replica(context, step_node(code)); },
-       [](StateRef, SettingsRef settings, Code code) {
-         return fmt::format("migrates to orphaned master {}", name(settings, code));
-       }}};
+       format_replica_migration_step}};
   return kHandlers;
 }
 

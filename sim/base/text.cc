@@ -1,4 +1,5 @@
 #include "sim/base/text.h"
+#include "sim/base/assert.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -81,6 +82,7 @@ std::vector<std::string_view> split_whitespace(std::string_view text) {
 }
 
 void replace_all(std::string& text, std::string_view from, std::string_view to) {
+  SIM_ASSERT(!from.empty());
   for (std::size_t pos = text.find(from); pos != std::string::npos; pos = text.find(from, pos)) {
     text.replace(pos, from.size(), to);
     pos += to.size();

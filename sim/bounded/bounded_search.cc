@@ -6,6 +6,7 @@
 #include <cmath>
 #include <utility>
 
+#include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/bounded/delay_levels.h"
 #include "sim/bounded/guided_walks.h"
@@ -131,6 +132,7 @@ BoundedResult search_bounded(const BoundedModel& model, const BoundedOptions& op
 }
 
 std::string format_delay_bound(const BoundedSummary& summary) {
+  SIM_ASSERT(!summary.level_states.empty());
   const std::size_t delays = summary.level_states.size() - 1;
   return (delays == 0 ? "with " : "with up to ") + format_count(delays, "delay");
 }

@@ -1,4 +1,5 @@
 #include "sim/system/note.h"
+#include "sim/base/assert.h"
 
 namespace slotlab::sim {
 
@@ -6,6 +7,7 @@ Note make_note(std::string_view pattern, std::initializer_list<NoteArg> args, bo
   constexpr std::string_view kPlaceholder = "{}";
   Note note{.routine = routine};
   for (const NoteArg& arg : args) {
+    SIM_ASSERT(pattern.find(kPlaceholder) != pattern.npos);
     const std::string_view literal = pattern.substr(0, pattern.find(kPlaceholder));
     note.id.append(literal).append(kOmittedArg);
     note.text.append(literal).append(arg.text);

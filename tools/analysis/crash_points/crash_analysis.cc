@@ -12,6 +12,7 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/requests.h"
 #include "models/scenario/write.h"
+#include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/base/suggestion.h"
 #include "sim/parallel/batch.h"
@@ -359,6 +360,7 @@ std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& targ
 
 CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& options,
                               const AnalysisContext& context) {
+  SIM_ASSERT(target.scenario);
   CrashAnalysis analysis;
   CrashTarget procedure = make_crash_target(*target.scenario, target.dialect, options.repair);
   const std::vector<CrashSpec> crashes = list_crashes(procedure, options.process);

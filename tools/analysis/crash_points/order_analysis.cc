@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/base/suggestion.h"
 #include "sim/explain/outcome.h"
@@ -226,6 +227,7 @@ OrderSafety classify_order(const scenario::Scenario& scenario, const OrderResult
 // Records the constraint if it is necessary for safety.
 // REQUIRES: no order's safety is unknown.
 void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analysis) {
+  SIM_ASSERT(analysis.status == Status::passed);
   const auto has_order = [&](OrderSafety safety, bool satisfied) {
     return std::ranges::any_of(analysis.orders, [&](const OrderResult& order) {
       return order.safety == safety &&
@@ -245,6 +247,7 @@ void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analy
 OrderAnalysis analyze_orders(const CheckTarget& target,
                              const std::vector<OrderConstraint>& constraints,
                              const SearchOptions& options, const AnalysisContext& context) {
+  SIM_ASSERT(target.scenario);
   OrderTarget procedure = make_order_target(*target.scenario, target.dialect);
   if (options.max_delays) procedure.scenario.max_delays = options.max_delays;
   const std::vector<StepOrder> orders = enumerate_orders(procedure, constraints);

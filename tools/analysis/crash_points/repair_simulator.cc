@@ -5,6 +5,7 @@
 
 #include "models/operator/operator.h"
 #include "models/scenario/build.h"
+#include "sim/base/assert.h"
 #include "sim/base/encoder.h"
 #include "tools/analysis/crash_points/tools.h"
 
@@ -104,6 +105,7 @@ RepairSimulator::RepairSimulator(scenario::Scenario base, std::string dialect, R
       dialect_(std::move(dialect)),
       kind_(kind),
       name_(make_unique_operator_name(base_)) {
+  SIM_ASSERT(kind != RepairKind::none && base_.faults.empty() && base_.clients.sessions.empty());
   if (kind == RepairKind::manual) {
     const auto procedure = std::find_if(base_.operators.begin(), base_.operators.end(),
                                         [](const auto& op) { return !op.steps.empty(); });

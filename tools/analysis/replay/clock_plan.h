@@ -54,7 +54,7 @@ class ClockPlan {
   std::size_t size() const { return entries_.size(); }
   // REQUIRES: the activation has been appended.
   const Timing& operator[](const Activation& activation) const {
-    return entries_[activation.number].timing;
+    return entries_.at(activation.number).timing;
   }
 
  private:

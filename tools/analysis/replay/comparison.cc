@@ -10,6 +10,7 @@
 #include "models/node/persistence/nodes_format.h"
 #include "models/protocol/nodes_text.h"
 #include "models/protocol/server_text.h"
+#include "sim/base/assert.h"
 #include "sim/base/text.h"
 #include "tools/analysis/replay/bus_packet.h"
 
@@ -91,6 +92,7 @@ void trim_slots_entry(Reply& entry) {
 }  // namespace
 
 std::string format_command_name(const Args& command) {
+  SIM_ASSERT(!command.empty());
   std::string name = to_upper(command.front());
   for (std::size_t i = 1; i < command.size(); ++i) {
     if (name != "CLUSTER" && name != "CONFIG" && name != "CLUSTER MIGRATION") break;

@@ -1,4 +1,5 @@
 #include "tools/analysis/replay/model_run.h"
+#include "sim/base/assert.h"
 
 #include <utility>
 
@@ -98,6 +99,7 @@ ModelRun::ModelRun(const sim::System& system) {
     processes.push_back(std::move(process));
     actor = nullptr;
   }
+  SIM_ASSERT(!nodes_.empty());
   world_ = std::make_unique<sim::World>(std::make_shared<const sim::System>(std::move(spec)),
                                         std::move(processes));
 }

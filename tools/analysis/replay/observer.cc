@@ -7,6 +7,7 @@
 
 #include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"
+#include "sim/base/assert.h"
 #include "sim/base/text.h"
 
 namespace slotlab::replay {
@@ -260,6 +261,7 @@ std::vector<std::string> ReplayObserver::select_keys(ActorId node) {
 }
 
 void ReplayObserver::observe(std::size_t event, ActorId node) {
+  SIM_ASSERT(model_.is_alive(node) && !is_blocked(model_.state(node)));
   Inspection inspection{.query = std::bind_front(&ServerGroup::query_all, &servers_, node),
                         .name_of = std::bind_front(&ServerGroup::name_of, &servers_),
                         .keys = select_keys(node),

@@ -8,6 +8,7 @@
 #include "models/node/failover/cluster_state.h"
 #include "models/node/modules.h"
 #include "models/protocol/rules.h"
+#include "sim/base/assert.h"
 
 namespace slotlab::replay {
 namespace {
@@ -203,6 +204,7 @@ void TimerDriver::prepare_packet_timer(const Activation& activation) {
 }
 
 void TimerDriver::prepare(const Activation& activation) {
+  SIM_ASSERT(!is_blocked(activation.before));
   const ActorId node = activation.node;
   const Timing& timing = plan_[activation];
   Overrides& overrides = overrides_[node];
@@ -242,6 +244,7 @@ void TimerDriver::prepare(const Activation& activation) {
 }
 
 void TimerDriver::prepare_commands(const Activation& activation) {
+  SIM_ASSERT(!is_blocked(activation.after));
   servers_.set_wall_clock(activation.node, plan_[activation].start);
   apply_coverage(activation.node, activation.after);
 }
@@ -398,6 +401,7 @@ void TimerDriver::fail_migrate(const Activation& activation) {
 }
 
 void TimerDriver::run_freely(ActorId node, WallTime time) {
+  SIM_ASSERT(model_.is_alive(node) && !is_blocked(model_.state(node)));
   hold_election(node, model_.state(node), false);
   hold_replica_migration(node, false);
   servers_.advance(node);  // starts the timers

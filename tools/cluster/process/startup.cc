@@ -5,6 +5,7 @@
 #include <set>
 
 #include "models/protocol/server_text.h"
+#include "sim/base/assert.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/random/random.h"
@@ -79,6 +80,7 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
     : options_(std::move(options)),
       simulation_(options_.simulation),
       state_(std::make_unique<State>()) {
+  SIM_ASSERT(!options_.starts_without_files || starts_empty(scenario));
   if (!options_.password.empty()) {
     options_.config["requirepass"] = options_.config["masterauth"] =
         protocol::format_quoted({options_.password});

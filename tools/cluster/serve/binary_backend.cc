@@ -2,6 +2,7 @@
 // listens for it, so neither commands nor replies are rewritten.
 #include <utility>
 
+#include "sim/base/assert.h"
 #include "tools/cluster/serve/cluster_server.h"
 #include "tools/cluster/serve/operator_group.h"
 #include "tools/cluster/serve/reply_splitter.h"
@@ -122,6 +123,7 @@ class BinaryBackend final : public NodeBackend {
   }
 
   NodeOutput take_output() override {
+    SIM_ASSERT(!session_.output.empty());
     NodeOutput oldest = std::move(session_.output.front());
     session_.output.pop_front();
     return oldest;

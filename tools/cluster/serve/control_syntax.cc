@@ -26,7 +26,7 @@ class ArgReader {
     return args_[pos_++];
   }
   // REQUIRES: next() has been called.
-  const std::string& previous() const { return args_[pos_ - 1]; }
+  const std::string& previous() const { return args_.at(pos_ - 1); }
   bool consume(std::string_view arg) {
     if (!has_next() || !equals_ignore_case(args_[pos_], arg)) return false;
     ++pos_;

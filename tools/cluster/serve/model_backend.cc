@@ -1,5 +1,6 @@
 // Serves model nodes.
 #include "models/operator/operator.h"
+#include "sim/base/assert.h"
 #include "sim/base/text.h"
 #include "tools/cluster/serve/cluster_server.h"
 
@@ -71,6 +72,7 @@ class ModelBackend final : public NodeBackend {
   NodeOutput take_output() override {
     for (const cluster::ClientEvent& event : cluster_->take_events())
       output_.push_back(serialize(event));
+    SIM_ASSERT(!output_.empty());
     NodeOutput oldest = std::move(output_.front());
     output_.pop_front();
     return oldest;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/base/text.h"
 
 namespace slotlab::serve {
@@ -25,6 +26,7 @@ std::string Redactor::redact_password(const std::string& password) {
 }
 
 protocol::Args Redactor::redact_command(protocol::Args args) {
+  SIM_ASSERT(!args.empty());
   const auto is = [&](std::size_t i, std::string_view word) { return has_word(args, i, word); };
   const auto redact = [&](std::size_t i) {
     if (i < args.size()) args[i] = redact_password(args[i]);

@@ -7,6 +7,7 @@
 
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
+#include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
@@ -132,6 +133,7 @@ std::string format_session_event(const std::vector<sim::TraceEvent>& events, std
 
 sim::Trace make_session_trace(const ClusterServer& server, const std::string& text) {
   const ClusterServerOptions& options = server.options();
+  SIM_ASSERT(options.record);
   sim::Trace trace;
   trace.scenario_path = options.scenario.file;
   trace.driver = kSessionDriver;

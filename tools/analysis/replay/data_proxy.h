@@ -89,7 +89,7 @@ class DataProxy {
   void collect_replication(const Activation& activation, ActorId peer);
   void collect_migrate(const Activation& activation, ActorId peer);
 
-  // data_proxy_jobs.cc
+  // Atomic slot migration.
   std::vector<Connection*> find_job_connections(const protocol::JobMessage& message, ActorId sender,
                                                 ActorId receiver);
   void open_job(const protocol::JobMessage& message, ActorId initiator, ActorId peer);
@@ -103,9 +103,7 @@ class DataProxy {
   ServerGroup& servers_;
   std::deque<Connection> connections_;  // oldest first; never removed
   std::map<MessageKey, Transfer> in_flight_;
-  // The replicas that lost their link while the model loaded a snapshot. Their servers had loaded
-  // it, and must not resume from it.
-  // By receiver, sender and stream.
+  // The links for which awaits_remainder() holds, as receiver, sender and stream.
   std::set<std::tuple<ActorId, ActorId, std::uint8_t>> awaiting_remainder_;
   // By replica: whether its last request was refused for periodic PINGs, which the replay disables.
   std::map<ActorId, bool> is_ahead_;

@@ -1,24 +1,14 @@
-// The listening sockets of a SocketFrontend, and the limits of their connections.
+// The listening sockets of a SocketFrontend.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <vector>
 
-#include "models/protocol/resp.h"
 #include "models/scenario/scenario.h"
 #include "tools/cluster/serve/transport.h"
 
 namespace slotlab::serve {
-
-// In bytes per connection.
-struct BufferLimits {
-  std::size_t request = 0;
-  std::size_t soft_output = 0;  // above this, stop reading
-  std::size_t hard_output = 0;  // above this, disconnect
-};
-inline constexpr BufferLimits kModelLimits = {protocol::kMaxRequestBytes, 1U << 20, 32U << 20};
-inline constexpr BufferLimits kBinaryLimits = {1U << 30, 256U << 20, 1U << 30};
 
 struct Port {
   boost::asio::ip::tcp::acceptor acceptor;

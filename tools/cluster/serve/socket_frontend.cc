@@ -36,6 +36,15 @@ constexpr std::size_t kMaxControlLineBytes = std::size_t{1} << 20;
 constexpr std::uint64_t kNoTimer = UINT64_MAX;
 constexpr std::uint64_t kInputRequest = 0;  // request ID for FrontendOptions::input
 
+// In bytes per connection.
+struct BufferLimits {
+  std::size_t request = 0;
+  std::size_t soft_output = 0;  // above this, stop reading
+  std::size_t hard_output = 0;  // above this, disconnect
+};
+constexpr BufferLimits kModelLimits = {protocol::kMaxRequestBytes, 1U << 20, 32U << 20};
+constexpr BufferLimits kBinaryLimits = {1U << 30, 256U << 20, 1U << 30};
+
 // A client or control connection.
 struct Peer {
   explicit Peer(tcp::socket accepted) : socket(std::move(accepted)) {}

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/statespace/successor_builder.h"
 
 namespace slotlab::sim {
@@ -12,7 +13,9 @@ constexpr std::size_t kRecentTransitions = 2048;
 }  // namespace
 
 Stepper::Stepper(SystemTables& tables, WorkMeter& meter)
-    : tables_(tables), meter_(meter), actors_(tables.actors.size()), recent_(kRecentTransitions) {}
+    : tables_(tables), meter_(meter), actors_(tables.actors.size()), recent_(kRecentTransitions) {
+  SIM_ASSERT(!tables.options.drop_inert);
+}
 
 [[gnu::noinline]] void Stepper::compute(const CacheMiss& miss, const GlobalState& state) {
   constexpr std::uint64_t kCacheMissWork = 16;

@@ -27,12 +27,14 @@ function drawEntry(entry, frameCount) {
   const rows = isTaken ? [] : [drawLine(entry.line)];
   const sentences = narrateFrames(entry);
   entry.frames.slice(0, entry === app.current ? frameCount : Infinity).forEach((frame, i) => {
-    if (!isCommand && !findNode(frame.cluster, frame.from) && findNode(frame.cluster, frame.to)) {
+    const isOperator = !findNode(frame.cluster, frame.from) && findNode(frame.cluster, frame.to);
+    // A fault has rank 9, and its line already says it all, unless that is `take`.
+    const { rank } = sentences[i];
+    const isNotable = rank >= (entry.frames.length > 3 ? 3 : 1) && (isTaken || rank < 9);
+    if (!isCommand && isOperator) {
       rows.push(drawLine(`${frame.to}> ${frame.description}`));
       rows.push(frame.replies.map((reply) => drawReply(formatOperatorReply(reply).slice(0, 600))));
-    } else if (!isCommand && frame.answers.length === 0 &&
-               sentences[i].rank >= (entry.frames.length > 3 ? 3 : 1) &&
-               (isTaken || sentences[i].rank < 9)) {
+    } else if (!isCommand && frame.answers.length === 0 && isNotable) {
       rows.push(el("div", { class: "note" }, sentences[i].text.replace(/[*`]/g, "")));
     }
     for (const [line, reply] of frame.answers) {
@@ -142,8 +144,8 @@ function listCompletions() {
     candidates = [slots, ["IMPORTING", "MIGRATING", "NODE", "STABLE"], names][words.length - 2];
   } else if (candidates.length === 0) {
     const isControl = catalog.controls.some(([name]) => name === words[0]);
-    candidates = isControl || before === "MIGRATE " ? names
-      : shows("state") ? nodes.flatMap((node) => node.keys.map(([key]) => key)) : [];
+    const keys = shows("state") ? nodes.flatMap((node) => node.keys.map(([key]) => key)) : [];
+    candidates = isControl || before === "MIGRATE " ? names : keys;
   }
   return [...new Set(candidates)].filter((word) => word.toUpperCase().startsWith(prefix));
 }

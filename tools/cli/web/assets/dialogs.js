@@ -70,8 +70,11 @@ byId("open-editor").onclick = () => {
     (problem.textContent = line ? `Line ${line}: ${text}` : text);
   const editor = el("textarea", { id: "editor", "aria-label": "Scenario", spellcheck: "false" });
   editor.value = app.info.scenario;
-  const validate = () => callEngine({ op: "open", scenario: editor.value })
-    .then(() => !(problem.textContent = ""), (error) => !showError(error));
+  const validate = async () => {
+    await callEngine({ op: "open", scenario: editor.value })
+      .then(() => (problem.textContent = ""), showError);
+    return problem.textContent === "";
+  };
   let timer = 0;
   editor.oninput = () => {
     clearTimeout(timer);
@@ -84,7 +87,10 @@ byId("open-editor").onclick = () => {
   const run = async () => (await validate()) && open({ scenario: editor.value });
   const load = async ({ target }) => {
     const text = await target.files[0].text();
-    if (!text.startsWith("slotlab-trace ")) return void ((editor.value = text), validate());
+    if (!text.startsWith("slotlab-trace ")) {
+      editor.value = text;
+      return validate();
+    }
     callEngine({ op: "trace", text }).then(
       ({ scenario, dialect, lines }) => open({ scenario, dialect, do: lines.join("\n") }),
       showError);

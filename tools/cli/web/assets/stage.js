@@ -1,4 +1,6 @@
-// Draws the cluster: the slot bar, the nodes, the messages and what a client gets.
+// Draws the cluster: the slot bar, a card per node, the messages and what a client gets. The
+// `cluster` is the value of tools/cli/web/cluster_json.h. `was` is a node before the last event;
+// what differs from it is highlighted. A child that is false or null is omitted; see dom.js.
 
 import { byId, el, hues, isAnimated, keepFocus, nodeName, rich, setChildren, svg } from "./dom.js";
 import { shorten, shrinkToFit } from "./dom.js";
@@ -13,39 +15,54 @@ import { app, shows } from "./state.js";
 
 const MAX_CARD_KEYS = 4;
 const MIN_PIN_DISTANCE = 2400; // in slots; closer keys share a label
+const SLOTS_PER_PERCENT = 163.84;
 let drawn = null; // the cluster on the screen
 
 const tag = (kind, isNew, ...content) =>
   el("span", { class: `tag ${kind} ${isNew ? "changed" : ""}` }, content);
+const softText = (...content) => el("span", { class: "soft" }, content);
+const wideOnly = (text) => el("span", { class: "long" }, text); // hidden where space is short
+const capitalize = (text) => text[0].toUpperCase() + text.slice(1);
+const hasPair = (pairs, from, to) => pairs.some(([a, b]) => a === from && b === to);
 const findCard = (name) => document.querySelector(`.card[data-node="${CSS.escape(name)}"]`);
 const identifyMessage = ({ from, to, connection }) => `${from} ${to} ${connection}`;
 const findMessage = (id) => byId("shards").querySelector(`[data-message="${CSS.escape(id)}"]`);
 
+// For the levels that hide the state: who owned which slots at the start.
+function listInitialSegments() {
+  const merged = [];
+  for (const { first, last, owners } of listSegments(app.root.cluster, null)) {
+    const previous = merged.at(-1);
+    if (previous?.owners.join() === owners.join()) previous.last = last;
+    else merged.push({ first, last, owners, kind: "owned", text: `belongs to ${owners}` });
+  }
+  return merged;
+}
+
+const describeSegment = ({ first, last, text }) =>
+  `${formatRange(first, last)} ${text.replaceAll("*", "")}`;
+
+// `share` is the segment's part of the bar. A narrow segment has no room for a label.
+function drawSegment(segment, share) {
+  const { first, last, kind, owners } = segment;
+  const owner = owners.join(" + ") || "no owner";
+  const range =
+    el("span", { class: "range" }, wideOnly(" · slots"), ` ${formatRange(first, last)}`);
+  const label = first === last ? [wideOnly("slot "), `${first} · ${owner}`]
+    : [share > 0.03 && el("b", {}, owner), share > 0.2 && range];
+  return el("span", {
+    class: `${hues.get(owners[0]) ?? ""} ${kind} ${first === last ? "single" : ""}`,
+    style: `flex: ${share * 100} 1 0`,
+    title: describeSegment(segment),
+  }, label);
+}
+
 function drawSlots(cluster) {
-  const segments = shows("state") ? listSegments(cluster, cluster.slot)
-    : listSegments(app.root.cluster, null).reduce((merged, { first, last, owners }) => {
-      if (`${merged.at(-1)?.owners}` === `${owners}`) merged.at(-1).last = last;
-      else merged.push({ first, last, owners, kind: "owned", text: `belongs to ${owners}` });
-      return merged;
-    }, []);
-  const total = segments.reduce((sum, { first, last }) => sum + last - first + 1, 0);
-  const describe = ({ first, last, text }) =>
-    `${formatRange(first, last)} ${text.replaceAll("*", "")}`;
-  byId("slots").ariaLabel = `Slots: ${segments.map(describe).join("; ")}`;
-  setChildren(byId("slots"), segments.map((segment) => {
-    const { first, last, kind, owners } = segment;
-    const share = (last - first + 1) / total;
-    const owner = owners.join(" + ") || "no owner";
-    const long = (text) => el("span", { class: "long" }, text);
-    const range = el("span", { class: "range" }, long(" · slots"), ` ${formatRange(first, last)}`);
-    const label = first === last ? [long("slot "), `${first} · ${owner}`]
-      : [share > 0.03 && el("b", {}, owner), share > 0.2 && range];
-    return el("span", {
-      class: `${hues.get(owners[0]) ?? ""} ${kind} ${first === last ? "single" : ""}`,
-      style: `flex: ${share * 100} 1 0`,
-      title: describe(segment),
-    }, label);
-  }));
+  const segments = shows("state") ? listSegments(cluster, cluster.slot) : listInitialSegments();
+  const countSlots = ({ first, last }) => last - first + 1;
+  const total = segments.reduce((sum, segment) => sum + countSlots(segment), 0);
+  byId("slots").ariaLabel = `Slots: ${segments.map(describeSegment).join("; ")}`;
+  setChildren(byId("slots"), segments.map((each) => drawSegment(each, countSlots(each) / total)));
 }
 
 // Marks the slot of each key on the bar, which is to scale in the levels that hide the views.
@@ -56,16 +73,19 @@ function drawPins(cluster) {
     .sort((a, b) => a.slot - b.slot);
   const groups = [];
   for (const key of keys) {
-    if (key.slot - groups.at(-1)?.[0].slot < MIN_PIN_DISTANCE) groups.at(-1).push(key);
+    const group = groups.at(-1);
+    if (group && key.slot - group[0].slot < MIN_PIN_DISTANCE) group.push(key);
     else groups.push([key]);
   }
-  const place = ({ slot, node }) => ({ class: hues.get(node), style: `--at: ${slot / 163.84}%` });
-  setChildren(byId("pins"), keys.map((key) => el("i", place(key))), groups.map((group) => {
+  const place = ({ slot, node }) =>
+    ({ class: hues.get(node), style: `--at: ${slot / SLOTS_PER_PERCENT}%` });
+  const drawLabel = (group) => {
     const [first] = group;
     const names = group.slice(0, 2).map(({ name }) => shorten(name, 12)).join(", ");
     return el("span", place(first), names, group.length > 2 && ", …",
       first.slot === group.at(-1).slot && el("span", { class: "soft long" }, ` → ${first.slot}`));
-  }));
+  };
+  setChildren(byId("pins"), keys.map((key) => el("i", place(key))), groups.map(drawLabel));
 }
 
 function drawView(node, was, slot) {
@@ -81,18 +101,20 @@ function drawView(node, was, slot) {
     source.name && tag("warn", source.isNew, `importing from ${source.name}`));
 }
 
+// If there are too many keys, prefers those that have changed, then those in the shown slot.
 function drawKeys(node, was, cluster) {
-  const isNew = (key) => !was.keys.some((old) => `${old}` === `${key}`);
-  const weight = (key) => 2 * isNew(key) + (key[2] === cluster.slot);
+  const isNew = ([name, value]) => !hasPair(was.keys, name, value);
+  const weight = ([name, value, slot]) => 2 * isNew([name, value]) + (slot === cluster.slot);
   const keys = node.keys.length <= MAX_CARD_KEYS ? node.keys
     : node.keys.toSorted((a, b) => weight(b) - weight(a)).slice(0, MAX_CARD_KEYS - 1);
-  return el("p", { class: "row" },
-    keys.map((key) => tag("key", isNew(key), shorten(key[0], 16),
-      el("span", { class: "soft value" }, `=${shorten(key[1], 16)}`))),
+  const drawKey = ([name, value]) => tag("key", isNew([name, value]), shorten(name, 16),
+    el("span", { class: "soft value" }, `=${shorten(value, 16)}`));
+  return el("p", { class: "row" }, keys.map(drawKey),
     node.key_count > keys.length && `+${node.key_count - keys.length}`,
-    node.key_count === 0 && el("span", { class: "soft" }, "no keys"));
+    node.key_count === 0 && softText("no keys"));
 }
 
+// Returns [kind, text] for each warning on a node's card.
 function listFlags(node, cluster) {
   if (node.status === "down") return [];
   const cutOff = cluster.partitions.filter(([from]) => from === node.name).map(([, to]) => to);
@@ -108,18 +130,20 @@ function listFlags(node, cluster) {
 
 // Returns [label, line] for each fault or recovery of a node that the session allows now.
 export function listFaults(node, cluster) {
-  const isCut = (peer) => cluster.partitions.some((pair) => `${pair}` === `${node.name},${peer}`);
   const own = { up: ["crash", "pause"], paused: ["resume", "crash"], down: ["restart"] };
-  const capitalize = (word) => word[0].toUpperCase() + word.slice(1);
   const faults = own[node.status].map((fault) => [capitalize(fault), `${fault} ${node.name}`]);
   if (!app.info.all_faults) {
     return faults.filter(([, line]) => app.current.faults.some((id) => id.split(":")[0] === line));
   }
-  return faults.concat(cluster.nodes.filter((peer) => peer !== node).map(({ name }) =>
-    isCut(name) ? [`Reconnect to ${name}`, `heal ${node.name} ${name}`]
-      : [`Disconnect from ${name}`, `partition ${node.name} ${name}`]));
+  for (const { name } of cluster.nodes.filter((peer) => peer !== node)) {
+    faults.push(hasPair(cluster.partitions, node.name, name)
+      ? [`Reconnect to ${name}`, `heal ${node.name} ${name}`]
+      : [`Disconnect from ${name}`, `partition ${node.name} ${name}`]);
+  }
+  return faults;
 }
 
+// The sandbox has a menu of faults. A level has a button for the one that it allows, if any.
 function drawMenu(node, cluster) {
   const attributes = { class: "menu push", "data-key": `menu ${node.name}` };
   if (app.info.all_faults) {
@@ -131,33 +155,45 @@ function drawMenu(node, cluster) {
   return label && el("button", { ...attributes, "data-line": line, onclick }, label);
 }
 
-function drawCard(node, was, cluster, slots) {
+function drawRole(node, was) {
+  if (node.status !== "up") return tag("bad", node.status !== was.status, node.status);
+  if (node.master) return softText("replica", wideOnly(` of ${node.master}`));
+  const isPromoted = findNode(app.root.cluster, node.name).master;
+  if (isPromoted) return tag("good", Boolean(was.master), "new master");
   const hasRoles = app.root.cluster.nodes.some((each) => each.master) || shows("epochs");
-  const epoch = node.epoch === was.epoch || was.master ? node.epoch
-    : `${was.epoch} → ${node.epoch}`;
+  return el("span", { class: "soft role" }, hasRoles ? "master" : "node");
+}
+
+function drawEpoch(node, was) {
+  if (!shows("epochs") || node.master) return null;
+  const isNew = node.epoch !== was.epoch;
+  return tag("", isNew, `epoch ${isNew && !was.master ? `${was.epoch} → ` : ""}${node.epoch}`);
+}
+
+function drawCardBody(node, was, cluster, slots) {
+  if (!shows("state")) {
+    return el("p", { class: "soft" }, "Its view and keys are hidden. Ask it in the console.");
+  }
   const flags = listFlags(node, cluster).map(([kind, text]) => tag(kind, false, text));
+  return [
+    shows("views") && slots.map((slot) => drawView(node, was, slot)),
+    drawKeys(node, was, cluster),
+    flags.length > 0 && el("p", { class: "row flags" }, flags),
+  ];
+}
+
+function drawCard(node, was, cluster, slots) {
   const classes = `card ${node.status} ${node.master ? "replica" : ""}`;
-  const isPromoted = !node.master && findNode(app.root.cluster, node.name).master;
   const onclick = ({ target }) => target.closest("button") || talkTo(node.name);
   return el("div", { class: classes, "data-node": node.name, onclick },
     el("div", { class: "row heading" },
-      el("h2", {}, node.name),
-      node.status !== "up" ? tag("bad", node.status !== was.status, node.status)
-        : isPromoted ? tag("good", Boolean(was.master), "new master")
-        : node.master ? el("span", { class: "soft" }, "replica",
-          el("span", { class: "long" }, ` of ${node.master}`))
-        : el("span", { class: "soft role" }, hasRoles ? "master" : "node"),
-      shows("epochs") && !node.master && tag("", node.epoch !== was.epoch, `epoch ${epoch}`),
-      drawMenu(node, cluster)),
-    shows("state")
-      ? [shows("views") && slots.map((slot) => drawView(node, was, slot)),
-        drawKeys(node, was, cluster), flags.length > 0 && el("p", { class: "row flags" }, flags)]
-      : el("p", { class: "soft" }, "Its view and keys are hidden. Ask it in the console."));
+      el("h2", {}, node.name), drawRole(node, was), drawEpoch(node, was), drawMenu(node, cluster)),
+    drawCardBody(node, was, cluster, slots));
 }
 
 export function drawMessage(message, cluster) {
   const { from, to, connection } = message;
-  const isHeld = cluster.held.some((pair) => `${pair}` === `${from},${to}`);
+  const isHeld = hasPair(cluster.held, from, to);
   const [label, details] = labelMessage(message);
   const id = identifyMessage(message);
   const button = (kind, line, title, ...content) => el("button", {
@@ -171,7 +207,7 @@ export function drawMessage(message, cluster) {
   return el("span", { class: classes, "data-message": id },
     button("deliver", `deliver ${from} ${to}${suffix}`,
       `Deliver to ${to}${shows("epochs") ? `: ${message.text}` : ""}`,
-      nodeName(from), `: ${label}`, el("span", { class: "long" }, details)),
+      nodeName(from), `: ${label}`, wideOnly(details)),
     hasEngine && button("hold", `${hold} ${from} ${to}`, `${effect} from ${from} to ${to}`, hold));
 }
 
@@ -192,7 +228,8 @@ function drawExchange(name, [line, reply] = [""]) {
     return el("div", { class: "exchange" }, el("p", { class: "next" }, "Your commands go here"));
   }
   const [, target] = reply.match(/^\(error\) (?:MOVED|ASK) \d+ (\S+)/) ?? [];
-  const kind = target ? "warn" : reply.startsWith("(error)") ? "bad" : "good";
+  let kind = reply.startsWith("(error)") ? "bad" : "good";
+  if (target) kind = "warn";
   const text = reply.replace(/^\(error\) /, "").replaceAll(/\s+/g, " ");
   return el("div", { class: "exchange" },
     el("p", { "data-target": target },
@@ -204,13 +241,13 @@ function drawExchange(name, [line, reply] = [""]) {
 function drawNodes(cluster, before, answer) {
   const initial = app.root.cluster.nodes;
   const masters = initial.filter((node) => !node.master);
-  const rows = masters.map(() => 0);
+  const rows = masters.map(() => 0); // the number of cards in each column
   const slots = listShownSlots(cluster);
   const replicas = initial.filter((node) => node.master);
-  setChildren(byId("shards"), [...masters, ...replicas].map((first) => {
-    const shard = masters.findIndex(({ name }) => name === (first.master ?? first.name));
+  setChildren(byId("shards"), [...masters, ...replicas].map((atStart) => {
+    const shard = masters.findIndex(({ name }) => name === (atStart.master ?? atStart.name));
     const column = Math.max(0, shard);
-    const node = findNode(cluster, first.name);
+    const node = findNode(cluster, atStart.name);
     const style = `grid-area: ${++rows[column]} / ${column + 1}`;
     return el("div", { class: `place ${hues.get(node.name)}`, style },
       drawInbox(node, cluster), drawCard(node, findNode(before, node.name), cluster, slots),
@@ -219,77 +256,93 @@ function drawNodes(cluster, before, answer) {
   markSelectedNode();
 }
 
+// Returns the centre `x`, `top`, `bottom` and `width` of an element, relative to the routes.
+function measure(element) {
+  const origin = byId("routes").getBoundingClientRect();
+  const { left, width, height, y } = element.getBoundingClientRect();
+  const top = y - origin.top;
+  return { x: left - origin.left + width / 2, top, bottom: top + height, width };
+}
+
+// A vertical line between a replica and its master, if their cards are in one column.
+function drawReplicationRoute(node) {
+  if (!node.master || !findCard(node.master)) return null;
+  const [upper, lower] = [findCard(node.master), findCard(node.name)].map(measure)
+    .sort((a, b) => a.top - b.top);
+  if (Math.abs(upper.x - lower.x) > 20) return null;
+  const d = `M${lower.x - lower.width / 2 + 22} ${upper.bottom} V${lower.top}`;
+  return svg("path", { d, class: `replication ${hues.get(node.name)}` });
+}
+
+// A curve from the sender's card to the nearer side of the message, if that is shown.
+function drawMessageRoute(message) {
+  const element = findMessage(identifyMessage(message));
+  if (!element) return null;
+  const [from, to] = [findCard(message.from), element].map(measure);
+  const side = Math.abs(to.x - from.x) > 40 ? Math.sign(to.x - from.x) : 0;
+  const x = from.x + side * from.width * 0.42;
+  const y = to.top > from.top ? from.bottom : from.top;
+  const middle = (to.top + to.bottom) / 2;
+  const d = `M${x} ${y} Q${x} ${middle} ${to.x - (side * to.width) / 2} ${middle}`;
+  return svg("path", { d, class: element.className.replace("message", "") });
+}
+
+// An arrow from a MOVED or ASK reply to the card of the node that it names.
+function drawRedirectionRoute() {
+  const reply = byId("shards").querySelector("[data-target]");
+  if (!reply?.offsetParent || !findCard(reply.dataset.target)) return null;
+  const [from, to] = [reply, findCard(reply.dataset.target)].map(measure);
+  const side = Math.sign(to.x - from.x);
+  const [x, y] = [to.x - side * to.width * 0.4, to.bottom + 3]; // of the arrowhead
+  const level = from.bottom - 15;
+  const d = `M${from.x + (side * from.width) / 2} ${level} Q${x} ${level} ${x} ${y}`;
+  return [svg("path", { d, class: "redirect" }),
+    svg("polygon", { points: `${x},${y - 2} ${x - 6},${y + 9} ${x + 6},${y + 9}` })];
+}
+
 // Scales the cards to the stage, and connects them.
 export function layOutStage() {
   if (!drawn) return;
   shrinkToFit(byId("cluster"), byId("shards"));
-  const origin = byId("routes").getBoundingClientRect();
-  const measure = (element) => {
-    const { left, width, height, y } = element.getBoundingClientRect();
-    const top = y - origin.top;
-    return { x: left - origin.left + width / 2, top, bottom: top + height, width };
-  };
-  const paths = [];
-  for (const node of drawn.nodes.filter((each) => each.master && findCard(each.master))) {
-    const [a, b] = [node.master, node.name].map((name) => measure(findCard(name)))
-      .sort((p, q) => p.top - q.top);
-    const x = b.x - b.width / 2 + 22;
-    if (Math.abs(a.x - b.x) > 20) continue;
-    const d = `M${x} ${a.bottom} V${b.top}`;
-    paths.push(svg("path", { d, class: `replication ${hues.get(node.name)}` }));
-  }
-  for (const message of drawn.messages) {
-    const element = findMessage(identifyMessage(message));
-    if (!element) continue;
-    const [from, to] = [measure(findCard(message.from)), measure(element)];
-    const side = Math.sign(to.x - from.x) * (Math.abs(to.x - from.x) > 40);
-    const [x, y] = [from.x + side * from.width * 0.42, to.top > from.top ? from.bottom : from.top];
-    const middle = (to.top + to.bottom) / 2;
-    const d = `M${x} ${y} Q${x} ${middle} ${to.x - (side * to.width) / 2} ${middle}`;
-    paths.push(svg("path", { d, class: element.className.replace("message", "") }));
-  }
-  const redirection = byId("shards").querySelector("[data-target]");
-  if (redirection?.offsetParent && findCard(redirection.dataset.target)) {
-    const [from, to] = [redirection, findCard(redirection.dataset.target)].map(measure);
-    const side = Math.sign(to.x - from.x);
-    const [x, y] = [to.x - side * to.width * 0.4, to.bottom + 3];
-    const start = `M${from.x + (side * from.width) / 2} ${from.bottom - 15}`;
-    const d = `${start} Q${x} ${from.bottom - 15} ${x} ${y}`;
-    paths.push(svg("path", { d, class: "redirect" }),
-      svg("polygon", { points: `${x},${y - 2} ${x - 6},${y + 9} ${x + 6},${y + 9}` }));
-  }
-  setChildren(byId("routes"), paths);
+  setChildren(byId("routes"), drawn.nodes.map(drawReplicationRoute),
+    drawn.messages.map(drawMessageRoute), drawRedirectionRoute());
 }
 
-function drawProbe({ key, hops, loops }) {
-  return el("p", { class: "row" },
-    el("code", {}, `GET ${key}`),
-    hops.slice(0, 4).map(([name, reply], i) => {
-      const error = reply.match(/^\(error\) (\S+)/)?.[1];
-      const kind = ["MOVED", "ASK"].includes(error) ? "warn" : reply[0] === '"' ? "good" : "bad";
-      return [i === 0 ? "at" : "→", nodeName(name), tag(kind, false, error ?? reply.slice(0, 20))];
-    }),
-    loops && ["→", tag("bad", false, "loop")]);
+function drawHop([name, reply], i) {
+  const error = reply.match(/^\(error\) (\S+)/)?.[1];
+  let kind = reply.startsWith('"') ? "good" : "bad";
+  if (error === "MOVED" || error === "ASK") kind = "warn";
+  return [i === 0 ? "at" : "→", nodeName(name), tag(kind, false, error ?? reply.slice(0, 20))];
 }
 
+// Shows the redirections that a client would follow to read a key.
+const drawProbe = ({ key, hops, loops }) => el("p", { class: "row" }, el("code", {}, `GET ${key}`),
+  hops.slice(0, 4).map(drawHop), loops && ["→", tag("bad", false, "loop")]);
+
+// Returns the summary of the shown slot that is in the worst state, if any slot is shown.
+function findWorstSlot(cluster) {
+  const slots = listShownSlots(cluster).map((slot) => ({ slot, ...summarizeSlot(cluster, slot) }));
+  return slots.find(({ kind }) => kind === "unowned") ??
+    slots.find(({ kind }) => kind !== "owned") ?? slots[0];
+}
+
+// Below the cards: a violated property of a scenario, or else the state of the slot.
 function drawOutcome(cluster) {
   const isShown = shows("state") && shows("views") && cluster.slot != null;
-  const summaries = (isShown ? listShownSlots(cluster) : [])
-    .map((slot) => ({ slot, ...summarizeSlot(cluster, slot) }));
-  const summary = summaries.find(({ kind }) => kind === "unowned") ??
-    summaries.find(({ kind }) => kind !== "owned") ?? summaries[0];
-  const [, violation] = (app.level ? null : cluster.violations[0]) ?? [];
-  const text = violation ? violation[0].toUpperCase() + violation.slice(1)
+  const summary = isShown ? findWorstSlot(cluster) : null;
+  const violation = app.level ? null : cluster.violations[0]?.[1];
+  const text = violation ? capitalize(violation)
     : summary && `Slot ${summary.slot} ${summary.text.replaceAll("*", "")}`;
   const kinds = { owned: "good", unowned: "bad", unserved: "bad" };
   byId("slot-status").className = violation ? "bad" : (kinds[summary?.kind] ?? "warn");
   byId("slot-status").textContent = text ?? "";
   setChildren(byId("probes"), isShown && cluster.probes.length > 0 && [
-    el("span", { class: "soft" }, "A client gets now"),
+    softText("A client gets now"),
     el("div", {}, cluster.probes.map(drawProbe))]);
   byId("outcome").hidden = !isShown && !violation;
 }
 
+// Returns the CSS translation that moves the centre of the box `to` onto that of `from`.
 function offsetBetween(from, to) {
   const centre = (box) => [box.left + box.width / 2, box.top + box.height / 2];
   const [[x, y], [toX, toY]] = [centre(from), centre(to)];
@@ -317,6 +370,15 @@ export async function animateArrival(frame, duration) {
   moving.remove();
 }
 
+// Moves a new message from its sender to its place above the receiver.
+function animateDeparture(message) {
+  const element = findMessage(identifyMessage(message));
+  if (!element) return;
+  const boxes = [findCard(message.from), element].map((each) => each.getBoundingClientRect());
+  element.animate({ translate: [offsetBetween(...boxes), "0 0"], opacity: [0.2, 1] },
+    { duration: 450, easing: "ease-out" });
+}
+
 // Highlights what differs from `before`. `answer` is the last [line, reply], if there is one.
 export function drawStage(cluster, before, sentence, answer) {
   const known = new Set(drawn?.messages.map(identifyMessage));
@@ -328,11 +390,6 @@ export function drawStage(cluster, before, sentence, answer) {
   keepFocus(() => drawNodes(cluster, before, answer));
   drawOutcome(cluster);
   layOutStage();
-  for (const message of isAnimated() ? cluster.messages : []) {
-    const element = findMessage(identifyMessage(message));
-    if (!element || known.has(identifyMessage(message))) continue;
-    const boxes = [findCard(message.from), element].map((each) => each.getBoundingClientRect());
-    element.animate({ translate: [offsetBetween(...boxes), "0 0"], opacity: [0.2, 1] },
-      { duration: 450, easing: "ease-out" });
-  }
+  if (!isAnimated()) return;
+  cluster.messages.filter((each) => !known.has(identifyMessage(each))).forEach(animateDeparture);
 }

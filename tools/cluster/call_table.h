@@ -23,7 +23,6 @@ class CallTable {
   void fail_node(const std::string& node);
 
   // REQUIRES: the call has not been forgotten.
-  const ConnectionKey& connection(CallId call) const { return calls_.at(call).connection; }
   CallResult poll(CallId call);
 
  private:

@@ -95,8 +95,8 @@ bool is_settled(const Cluster& cluster, const properties::ClusterSnapshot& state
       if (line.myself) continue;
       const bool failing = line.fail || line.pfail;
       if (is_unavailable(cluster, state, line)) {
-        if (!failing || fail_flags.emplace(line.id, line.fail).first->second != line.fail)
-          return false;
+        fail_flags.try_emplace(line.id, line.fail);
+        if (!failing || fail_flags.at(line.id) != line.fail) return false;
       } else if (failing || !line.connected || line.handshake || line.no_addr) {
         return false;
       } else if (line.id == observer.view->myself().master_id && observer.in_sync != true) {
@@ -129,31 +129,6 @@ std::optional<std::string> encode_views(const Cluster& cluster,
 }
 
 }  // namespace
-
-ServerVersion parse_server_version(const std::string& text, const std::string& binary) {
-  // "Redis server v=7.0.15 sha=..."; the patch number may have a suffix such as "-rc1".
-  const auto tokens = split_whitespace(text);
-  for (std::size_t i = 1; i < tokens.size(); ++i) {
-    if (!equals_ignore_case(tokens[i - 1], "server") || !tokens[i].starts_with("v=")) continue;
-    const auto parts =
-        split(tokens[i].substr(0, tokens[i].find_first_not_of("0123456789.", 2)).substr(2), '.');
-    if (parts.size() < 3) continue;
-    const auto major = read_digits<int>(parts[0]), minor = read_digits<int>(parts[1]),
-               patch = read_digits<int>(parts[2]);
-    if (!major || !minor || !patch) continue;
-    // Valkey 7.2 prints no product name.
-    const std::string name = i == 1 ? "valkey" : to_lower(tokens[i - 2]);
-    return {.text = fmt::format("{} {}.{}.{}", protocol::format_quoted(protocol::Args{name}),
-                                *major, *minor, *patch),
-            .valkey = name == "valkey",
-            .major = *major,
-            .minor = *minor,
-            .patch = *patch};
-  }
-  throw InputError(fmt::format("{}: not a Redis or Valkey server (--version printed {})", binary,
-                               protocol::format_quoted(protocol::Args{
-                                   text.substr(0, std::min<std::size_t>(60, text.find('\n')))})));
-}
 
 properties::LocalView parse_server_view(const std::string& nodes, const std::string& info) {
   properties::LocalView view = parse_local_view(nodes, "CLUSTER NODES");
@@ -196,10 +171,9 @@ bool poll_until_stable(Cluster& cluster, sim::Duration limit, sim::Duration inte
     const sim::Instant now = cluster.now();
     if (views != previous) last_change = now;
     previous = views;
-    if (views &&
-        now - last_change >= (is_settled(cluster, state) ? kStablePeriod : kFallbackStablePeriod)) {
-      return true;
-    }
+    const bool has_settled = views && is_settled(cluster, state);
+    const sim::Duration period = has_settled ? kStablePeriod : kFallbackStablePeriod;
+    if (views && now - last_change >= period) return true;
     if (now >= deadline) return false;
     cluster.advance(std::min(interval, deadline - now));
   }

@@ -1,5 +1,4 @@
-// Snapshots and stability of real servers, obtained through their commands. Shared by the backends
-// that run server binaries.
+// Snapshots and stability of real servers, obtained through their commands.
 #pragma once
 
 #include <functional>
@@ -10,15 +9,6 @@
 #include "tools/cluster/cluster.h"
 
 namespace slotlab::cluster {
-
-// The version that a server binary reports for --version.
-struct ServerVersion {
-  std::string text;  // "redis 7.0.15"
-  bool valkey = false;
-  int major = 0, minor = 0, patch = 0;
-};
-// ERRORS: throws InputError, which names `binary`, if `text` is not a server's version.
-ServerVersion parse_server_version(const std::string& text, const std::string& binary);
 
 // Executes a command on a node. Returns nullopt if there is no reply.
 using ServerQuery =

@@ -21,6 +21,12 @@ enum class CrashKind : std::uint8_t {
   restart,    // A node crashes and restarts at any later time.
 };
 
+// Returns the word that follows the process in a row of the grid.
+constexpr const char* crash_kind_name(CrashKind kind) {
+  constexpr const char* kNames[] = {"stops", "crashes", "restarts"};
+  return kNames[static_cast<std::size_t>(kind)];
+}
+
 struct CrashSpec {
   std::string process;  // The name of the operator or node.
   CrashKind kind = CrashKind::abort;
@@ -37,6 +43,8 @@ enum class StepTiming : std::uint8_t {
 struct CrashPoint {
   std::size_t step = 0;
   StepTiming timing = StepTiming::before;
+  // The grid has one column per step, and one more for `after`.
+  std::size_t column() const { return timing == StepTiming::after ? step + 1 : step; }
   auto operator<=>(const CrashPoint&) const = default;
 };
 
@@ -109,8 +117,7 @@ CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& opt
 struct UnsafePoints {
   std::vector<CrashPoint> crash_loses_data;
   std::vector<CrashPoint> repair_loses_data;  // The crash loses no data, but the repair does.
-  std::vector<CrashPoint>
-      unrepaired;  // Other points at which a violation remains after the repair.
+  std::vector<CrashPoint> unrepaired;         // Otherwise, a violation remains after the repair.
 };
 UnsafePoints find_unsafe_points(const CrashResult& result);
 

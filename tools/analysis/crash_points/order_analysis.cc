@@ -234,8 +234,9 @@ void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analy
              precedes(order.steps, constraint.before, constraint.after) == satisfied;
     });
   };
-  if (!has_order(OrderSafety::safe, true) || has_order(OrderSafety::safe, false)) return;
-  if (!has_order(OrderSafety::unsafe, false)) return;
+  const bool all_safe_orders_satisfy_it =
+      has_order(OrderSafety::safe, true) && !has_order(OrderSafety::safe, false);
+  if (!all_safe_orders_satisfy_it || !has_order(OrderSafety::unsafe, false)) return;
   analysis.necessary.push_back(constraint);
   if (!analysis.max_delays && !has_order(OrderSafety::unsafe, true)) {
     analysis.sufficient.push_back(constraint);

@@ -25,6 +25,14 @@ std::vector<sim::Property> make_end_state_properties(const properties::ActorRole
   return out;
 }
 
+EndResult to_end_result(properties::Damage::Kind damage) {
+  using Kind = properties::Damage::Kind;
+  if (damage == Kind::unowned_slot) return EndResult::lost_slot;
+  if (damage == Kind::data) return EndResult::lost_keys;
+  if (damage == Kind::views) return EndResult::split;
+  return damage == Kind::undone_failover ? EndResult::undone_failover : EndResult::documented_loss;
+}
+
 }  // namespace
 
 sim::ExploreOptions make_worker_options(const SearchOptions& options) {
@@ -70,6 +78,11 @@ bool QuiescenceSearch::run(const CheckTarget& target, const sim::ExploreOptions&
       parent_[graph_.target[e]] = state;
     }
   }
+  mark_end_states();
+  return true;
+}
+
+void QuiescenceSearch::mark_end_states() {
   is_end_state_.assign(graph_.state_count(), 0);
   std::vector<std::uint32_t> drained;
   for (const std::uint32_t state : find_quiescent_states(graph_, sim::allow_all(graph_))) {
@@ -85,7 +98,6 @@ bool QuiescenceSearch::run(const CheckTarget& target, const sim::ExploreOptions&
     is_end_state_[state] = 0;
     has_blocked_states_ = true;
   }
-  return true;
 }
 
 bool QuiescenceSearch::has_empty_channels(std::uint32_t state) const {
@@ -136,12 +148,7 @@ void QuiescenceSearch::classify(const properties::DamageMonitor& monitor,
       std::erase(unexplained, properties::kViewsAgree);
     }
     if (damage.kind == Kind::undone_failover) out.undone_failover = damage.violation;
-    out.result =
-        std::max(out.result, damage.kind == Kind::unowned_slot      ? EndResult::lost_slot
-                             : damage.kind == Kind::data            ? EndResult::lost_keys
-                             : damage.kind == Kind::views           ? EndResult::split
-                             : damage.kind == Kind::undone_failover ? EndResult::undone_failover
-                                                                    : EndResult::documented_loss);
+    out.result = std::max(out.result, to_end_result(damage.kind));
   }
   for (const std::string& property : unexplained) {
     const sim::Severity severity = monitor.rate_lasting_violation(property, end).severity;
@@ -213,6 +220,7 @@ std::vector<std::uint32_t> QuiescenceSearch::find_path(const std::vector<std::ui
     last_edge[graph_.target[edge]] = edge;
     queue.push_back(graph_.target[edge]);
   };
+  // Search breadth-first from the ends of `via`.
   for (const std::uint32_t edge : via) reach(edge);
   for (std::size_t i = 0; i < queue.size() && last_edge[to] == kUnreached; ++i) {
     for (std::uint32_t e = graph_.first_edge[queue[i]]; e < graph_.first_edge[queue[i] + 1]; ++e) {
@@ -220,6 +228,7 @@ std::vector<std::uint32_t> QuiescenceSearch::find_path(const std::vector<std::ui
     }
   }
   SIM_ASSERT(last_edge[to] != kUnreached);
+  // Walk back from `to` until one of `via`, and from there to the initial state.
   std::vector<std::uint32_t> path;
   std::uint32_t state = to;
   do {

@@ -31,6 +31,13 @@ enum class EndResult : std::uint8_t {
   lost_slot,
 };
 
+// Returns the word for a cell of the grid. It is in upper case if `check` fails on the result.
+constexpr const char* end_result_name(EndResult result) {
+  constexpr const char* kNames[] = {"ok",    "open",   "damaged", "OPEN",
+                                    "SPLIT", "WRITES", "KEYS",    "LOST"};
+  return kNames[static_cast<std::size_t>(result)];
+}
+
 // A quiescent state, with enough data to start another search from it.
 struct QuiescentState {
   std::vector<std::shared_ptr<const sim::Actor>> actors;
@@ -79,6 +86,7 @@ class QuiescenceSearch {
  private:
   std::vector<std::uint32_t> find_path(const std::vector<std::uint32_t>& via,
                                        std::uint32_t to) const;
+  void mark_end_states();
   bool is_blocked_by_bound(std::uint32_t state) const;
   void classify(std::uint32_t state, QuiescentState& out) const;
   void classify(const properties::DamageMonitor& monitor, const sim::SystemView& end,

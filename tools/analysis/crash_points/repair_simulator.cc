@@ -127,11 +127,6 @@ std::vector<scenario::OperatorSpec> RepairSimulator::make_operators(
   return repairs;
 }
 
-// Finished operators do not affect a repair, so the key omits them.
-std::string RepairSimulator::make_cache_key(const QuiescentState& end) const {
-  return encode_quiescent_state(end, base_.nodes.size());
-}
-
 std::vector<QuiescentState> RepairSimulator::run_operator(
     const QuiescentState& end, const scenario::OperatorSpec& repair,
     const sim::ExploreOptions& options) const {
@@ -164,7 +159,9 @@ std::vector<QuiescentState> RepairSimulator::run_operator(
 
 const std::set<RepairedState>& RepairSimulator::simulate(const QuiescentState& end,
                                                          const sim::ExploreOptions& options) {
-  const auto [entry, inserted] = cache_.try_emplace(make_cache_key(end));
+  // Finished operators do not affect a repair, so the key omits them.
+  const auto [entry, inserted] =
+      cache_.try_emplace(encode_quiescent_state(end, base_.nodes.size()));
   if (!inserted) return entry->second;
   std::vector<QuiescentState> end_states = {end};
   for (const scenario::OperatorSpec& repair : make_operators(end)) {

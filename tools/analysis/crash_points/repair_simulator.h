@@ -52,7 +52,6 @@ class RepairSimulator {
 
  private:
   std::vector<scenario::OperatorSpec> make_operators(const QuiescentState& end) const;
-  std::string make_cache_key(const QuiescentState& end) const;
   std::vector<QuiescentState> run_operator(const QuiescentState& end,
                                            const scenario::OperatorSpec& repair,
                                            const sim::ExploreOptions& options) const;

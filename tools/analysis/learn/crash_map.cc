@@ -24,8 +24,7 @@ std::vector<CrashMapRow> map_crashes(const Level& level, const std::string& proc
     row.scenario = result.scenario_text;
     row.cells.resize(analysis.steps.size() + 1);
     for (const auto& [point, run] : result.worst_runs) {
-      std::optional<CrashMapCell>& cell =
-          row.cells[point.step + (point.timing == crash_points::StepTiming::after ? 1 : 0)];
+      std::optional<CrashMapCell>& cell = row.cells[point.column()];
       if (cell && cell->result >= run.result) continue;
       cell = CrashMapCell{run.result};
       for (const sim::EventId& event : run.events) {

@@ -100,6 +100,7 @@ bool is_migrate_stream(std::uint8_t stream) {
   return stream == protocol::kData || stream == protocol::kDataReplies;
 }
 
+// Whether a node's step from `a` to `b` is worth showing; see EventRecord::is_visible.
 bool differs_visibly(const node::NodeState& a, const node::NodeState& b) {
   const auto facts = [](const node::NodeState& s) {
     return std::tie(s.config.owner, s.config.migrating_to, s.config.importing_from, s.keys,
@@ -114,11 +115,10 @@ bool differs_visibly(const node::NodeState& a, const node::NodeState& b) {
     const auto found = b.config.nodes.find(id);
     if (found == b.config.nodes.end()) return true;
     const node::NodeRecord& after = found->second;
-    if (before.fail != after.fail || (can_report && before.pfail != after.pfail) ||
-        before.replica != after.replica || (id == a.config.me && before.master != after.master) ||
-        (!after.replica && before.config_epoch != after.config_epoch)) {
-      return true;
-    }
+    if (before.fail != after.fail || before.replica != after.replica) return true;
+    if (can_report && before.pfail != after.pfail) return true;
+    if (id == a.config.me && before.master != after.master) return true;
+    if (!after.replica && before.config_epoch != after.config_epoch) return true;
   }
   return false;
 }
@@ -454,11 +454,12 @@ void Driver::run(const Line&, const NextChange&) {
 }
 
 void Driver::run(const Line&, const serve::Settle&) {
-  // The timers that follow the last change only move the clock.
   const sim::Instant end = now_ + kSettleTime;
   const std::size_t limit = event_count_ + kMaxEventsPerNode * model_->roles->nodes.size();
-  for (sim::Instant changed = now_; now_ <= end && event_count_ < limit; changed = now_) {
+  while (now_ <= end && event_count_ < limit) {
+    const sim::Instant changed = now_;
     if (pass_time(end - now_, true)) continue;
+    // The timers after the last change only moved the clock, so the user's clock stops at it.
     const sim::Duration idle = now_ - changed;
     for (auto& [action, at] : deadlines_) at.us -= std::min(at.us, idle.us);
     now_ = changed;

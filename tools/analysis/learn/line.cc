@@ -41,7 +41,7 @@ Line parse_redis_command(const std::string& target, std::string_view text,
     throw InputError(fmt::format("unknown command {}{}", quote_input(name),
                                  hint.empty() ? "; 'help' lists the commands" : hint));
   }
-  if (spec->has('?')) {
+  if (spec->has('?')) {  // a command that the model only knows by name
     throw InputError(fmt::format("the model does not have {}; its only data type is the string",
                                  to_upper(name)));
   }
@@ -58,12 +58,10 @@ Line parse_redis_command(const std::string& target, std::string_view text,
   }
 }
 
-LinkCommand parse_link_command(const protocol::Args& args, const std::vector<std::string>& nodes) {
-  using Kind = LinkCommand::Kind;
-  const Kind kind = args[0] == "deliver" ? Kind::deliver
-                    : args[0] == "hold"  ? Kind::hold
-                                         : Kind::release;
-  if (args.size() < 3 || args.size() > (kind == Kind::deliver ? 4 : 3) || args[1] == args[2]) {
+LinkCommand parse_link_command(LinkCommand::Kind kind, const protocol::Args& args,
+                               const std::vector<std::string>& nodes) {
+  const std::size_t max_args = kind == LinkCommand::Kind::deliver ? 4 : 3;
+  if (args.size() < 3 || args.size() > max_args || args[1] == args[2]) {
     throw InputError(fmt::format("expected '{} FROM TO' with two different nodes", args[0]));
   }
   require_node(args[1], nodes);
@@ -72,9 +70,9 @@ LinkCommand parse_link_command(const protocol::Args& args, const std::vector<std
 }
 
 Request parse_control(const protocol::Args& args, const std::vector<std::string>& nodes) {
-  if (args[0] == "deliver" || args[0] == "hold" || args[0] == "release") {
-    return parse_link_command(args, nodes);
-  }
+  if (args[0] == "deliver") return parse_link_command(LinkCommand::Kind::deliver, args, nodes);
+  if (args[0] == "hold") return parse_link_command(LinkCommand::Kind::hold, args, nodes);
+  if (args[0] == "release") return parse_link_command(LinkCommand::Kind::release, args, nodes);
   if (args[0] == "next") {
     if (args.size() > 1) throw InputError("'next' takes no argument");
     return NextChange{};

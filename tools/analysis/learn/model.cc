@@ -67,16 +67,16 @@ void append_console_step(scenario::OperatorSpec& console, const RedisCommand& co
 
 std::shared_ptr<const Model> build_model(scenario::Scenario scenario, const std::string& dialect,
                                          const Extensions& extensions) {
-  std::size_t added_rules = 0;
-  for (const auto kind :
-       {sim::FaultKind::crash, sim::FaultKind::pause, sim::FaultKind::partition}) {
-    if (!extensions.has_all_faults) break;
-    if (kind == sim::FaultKind::partition && scenario.nodes.size() < 2) continue;
+  std::vector<sim::FaultKind> added_faults;
+  if (extensions.has_all_faults) {
+    added_faults = {sim::FaultKind::crash, sim::FaultKind::pause};
+    if (scenario.nodes.size() > 1) added_faults.push_back(sim::FaultKind::partition);
+  }
+  for (const sim::FaultKind kind : added_faults) {
     scenario::FaultSpec& fault = scenario.faults.emplace_back();
     fault.kind = kind;
     fault.any = true;
     fault.max_count = 254;
-    ++added_rules;
   }
   // The settings of the nodes follow from this operator's steps. A Console then replaces it.
   const std::vector<std::string> names = choose_console_names(scenario);
@@ -97,7 +97,7 @@ std::shared_ptr<const Model> build_model(scenario::Scenario scenario, const std:
     spec.names.push_back(names[i]);
     spec.actors.push_back(std::make_shared<Console>());
   }
-  model->scenario_fault_rules = spec.faults.size() - added_rules;
+  model->scenario_fault_rules = spec.faults.size() - added_faults.size();
   model->system = std::make_shared<const sim::System>(std::move(spec));
   model->roles = roles;
   model->dialect = compiled.dialect;

@@ -162,7 +162,7 @@ std::vector<ProcedureEdit> list_procedure_edits(const std::vector<std::string>& 
   const auto is_same = [&](std::size_t i, std::size_t j) {
     return normalize_line(rows[i]) == normalize_line(solution[j]);
   };
-  // Of the rows from i and the solution from j.
+  // common[i][j] is the length for the rows from i and the solution from j.
   std::vector common(rows.size() + 1, std::vector<std::size_t>(solution.size() + 1));
   for (std::size_t i = rows.size(); i-- > 0;) {
     for (std::size_t j = solution.size(); j-- > 0;) {
@@ -178,8 +178,9 @@ std::vector<ProcedureEdit> list_procedure_edits(const std::vector<std::string>& 
       ++j;
     } else if (j < solution.size() && common[i][j + 1] == common[i][j]) {
       missing.emplace_back(i, j++);
-    } else if (!is_comment_or_blank(rows[i++])) {
-      surplus.push_back(i - 1);
+    } else {
+      if (!is_comment_or_blank(rows[i])) surplus.push_back(i);
+      ++i;
     }
   }
   std::vector<ProcedureEdit> edits;
@@ -259,7 +260,8 @@ ProcedureHint find_procedure_hint(const Level& level, const std::string& text,
   std::vector<std::string> rows;
   for (const std::string_view row : split(text, '\n')) rows.emplace_back(row);
   if (rows.size() > kMaxProcedureRows) throw InputError("expected at most 100 lines");
-  // Returns the result and a score. An invalid procedure has the lowest.
+  // Returns the result and a score: 0 for an invalid procedure, and 2 more for being valid and for
+  // each stage that passes. That leaves room for one point if an edit changes the reason.
   const auto evaluate = [&](const std::string& procedure, std::size_t stages) {
     try {
       auto [result, passed] = run_procedure_stages(level, procedure, stages, context);

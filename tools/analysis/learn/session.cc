@@ -101,7 +101,8 @@ void Session::prepare(const std::vector<std::string>& lines) {
 std::vector<Answer> Session::execute(const Line& line, const Driver::Observer& observer) {
   Extensions extended = extensions_;
   const auto* command = std::get_if<RedisCommand>(&line.request);
-  Driver next = command != nullptr && extended.add(*command) ? replay(extended) : driver_;
+  const bool needs_new_model = command != nullptr && extended.add(*command);
+  Driver next = needs_new_model ? replay(extended) : driver_;
   std::vector<Answer> answers;
   try {
     answers = next.execute(line, observer);

@@ -166,9 +166,10 @@ void ClockPlan::expire(Clock& clock, sim::StepCode code) {
   const Timer timer = clock.timers.extract(code).mapped();
   check_duration(static_cast<std::uint64_t>(timer.duration));
   Entry& entry = entries_[timer.started_in];
-  if (!std::exchange(entry.is_fixed, true) && timer.has_deadline) {
+  if (!entry.is_fixed && timer.has_deadline) {
     entry.timing.start = std::max(entry.earliest_start, clock.now + kMargin - timer.duration);
   }
+  entry.is_fixed = true;
   // The blacklist, and Valkey's failure reports, have a resolution of one second.
   const bool is_coarse = !timer.has_deadline || is_membership_timer(code, node::kBlacklist);
   clock.now = std::max(clock.now, entry.timing.start + timer.duration) +
@@ -190,6 +191,8 @@ void ClockPlan::keep_running(const Timer& timer, WallTime until) {
   entry.timing.start = std::max(entry.timing.start, earliest);
 }
 
+// Starts the timers that the activation has enabled or rearmed, and drops those that it has
+// disabled.
 void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
   node::EnabledSteps enabled;
   if (activation.kind != Activation::Kind::crash) {
@@ -268,8 +271,9 @@ void ClockPlan::append(const Activation& activation) {
   entry.timing.end = clock.now;
   if (activation.is_step(StepKind::election_timeout)) clock.has_expired_election = true;
   if (activation.kind == Activation::Kind::crash) clock.has_expired_election = false;
-  entry.timing.retries_election =
-      schedules_election(activation) && std::exchange(clock.has_expired_election, false);
+  if (schedules_election(activation)) {
+    entry.timing.retries_election = std::exchange(clock.has_expired_election, false);
+  }
   // An election counts no votes before its start, so a failure report must not postpone that.
   entry.is_fixed = schedules_election(activation) && activation.kind == Activation::Kind::receive &&
                    message_as<protocol::Packet>(activation.message) != nullptr;
@@ -281,6 +285,7 @@ void ClockPlan::append(const Activation& activation) {
   }
   entries_.push_back(entry);
 
+  // The timers that the model has not fired must outlast this activation.
   for (const auto& [code, timer] : clock.timers) {
     if (timer.has_deadline) {
       keep_running(timer, clock.now);

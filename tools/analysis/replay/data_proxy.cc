@@ -30,7 +30,8 @@ std::vector<std::string> split_effects(std::string_view bytes, bool is_replicate
   bool has_effect = false, in_transaction = false;
   for (const Frame& frame : split_frames(bytes)) {
     const bool begins_effect = !in_transaction && !is_bookkeeping(frame.args, is_replicated);
-    if (begins_effect && std::exchange(has_effect, true)) parts.emplace_back();
+    if (begins_effect && has_effect) parts.emplace_back();
+    has_effect = has_effect || begins_effect;
     in_transaction = frame.args[0] == "MULTI" || (in_transaction && frame.args[0] != "EXEC");
     parts.back() += frame.bytes;
   }
@@ -333,8 +334,10 @@ void DataProxy::request_snapshot(ActorId replica, ActorId master) {
   const auto requests_sync = [&] {
     return servers_.receive(link->initiator).find("PSYNC") != std::string::npos;
   };
-  while (!requests_sync() && forward(link->initiator, link->acceptor))
+  while (!requests_sync()) {  // the handshake
+    if (!forward(link->initiator, link->acceptor)) break;
     forward(link->acceptor, link->initiator);
+  }
   if (is_ahead_[replica] || !model_.settings().partial_resync) {
     link->initiator.input.clear();
     protocol::append_request(link->initiator.input, {"PSYNC", "?", "-1"});
@@ -483,7 +486,8 @@ void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId p
     acknowledge_handshake(*connection);
     return true;
   };
-  if (servers_.tick_until(initiator, adopt_oldest) && !is_source_driven(model_)) adopt_oldest();
+  const bool has_connected = servers_.tick_until(initiator, adopt_oldest);
+  if (has_connected && !is_source_driven(model_)) adopt_oldest();  // Redis's second connection
 }
 
 // Runs the server until it has written the counterpart of the message.

@@ -28,7 +28,9 @@ void describe_slots_reply(const Reply& reply, const Inspection& inspection, Fiel
   for (const Reply& entry : reply.items) {
     if (entry.items.size() < 3) continue;
     std::vector<std::string> nodes;
-    for (std::size_t i = 2; i < (inspection.histories != nullptr ? 3 : entry.items.size()); ++i) {
+    // Which replicas are listed depends on their offsets, which a replay does not report.
+    const std::size_t end = inspection.histories != nullptr ? 3 : entry.items.size();
+    for (std::size_t i = 2; i < end; ++i) {
       const std::vector<Reply>& node = entry.items[i].items;
       if (node.size() < 3) continue;
       nodes.push_back(fmt::format("{} at {}:{}", inspection.name_of(node[2].text), node[0].text,

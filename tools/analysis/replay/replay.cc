@@ -188,6 +188,7 @@ class Replayer {
     }
   }
 
+  // Executes one event on the model, and then on the servers.
   void take(sim::Action action) {
     start_event(model_.world().describe(action));
     std::set<ActorId> affected;
@@ -204,6 +205,8 @@ class Replayer {
     observe(affected);
   }
 
+  // Makes a server do what its model node has done: sets its clock, gives it the input, and then
+  // compares its replies, its state and its messages.
   void execute(const Activation& activation) {
     const ActorId node = activation.node;
     chooses_orphan_ = activation.is_step(node::StepKind::migrate_replica);
@@ -240,6 +243,7 @@ class Replayer {
     data_.collect(activation);
   }
 
+  // Passes the message to the proxy that carries its kind.
   void deliver(const Activation& activation) {
     const sim::MessagePtr& message = activation.message;
     const node::VolatileState& after = activation.after.memory;

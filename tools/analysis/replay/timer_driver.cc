@@ -37,6 +37,10 @@ bool awaits_election(const node::NodeState& state) {
   return has_failed_master(state) && (!election.sent || election.votes >= node::quorum(state));
 }
 
+bool starts_manual_failover(const Activation& activation) {
+  return std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0;
+}
+
 bool sends_packet(const Activation& activation) {
   return std::ranges::any_of(activation.outputs, [](const sim::Output& output) {
     return message_as<protocol::Packet>(output.message) != nullptr;
@@ -62,7 +66,8 @@ void TimerDriver::set_packet_timeout(ActorId node, WallTime timeout) {
 }
 
 void TimerDriver::hold_election(ActorId node, const node::NodeState& state, bool hold) {
-  if (!std::exchange(overrides_[node].holds_election, hold) && !hold) return;
+  const bool was_held = std::exchange(overrides_[node].holds_election, hold);
+  if (!was_held && !hold) return;
   const bool disabled = hold || find_own_record(state).no_failover;
   servers_.configure(node, "cluster-replica-no-failover", disabled ? "yes" : "no");
 }
@@ -152,11 +157,12 @@ void TimerDriver::prepare_election(const Activation& activation) {
   if (timing.retries_election) overrides.awaits_retry = true;
   if (!before.manual.can_start || !find_own_record(activation.before).replica) {
     overrides.suspends_manual_failover = false;
-  } else if (std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0) {
+  } else if (starts_manual_failover(activation)) {
     overrides.suspends_manual_failover = false;  // the input is another CLUSTER FAILOVER
   } else if (continues) {
     if (timing.retries_election) overrides.manual_failover_start = timing.start;
-    if (std::exchange(overrides.suspends_manual_failover, false) || timing.retries_election) {
+    const bool was_suspended = std::exchange(overrides.suspends_manual_failover, false);
+    if (was_suspended || timing.retries_election) {
       force_failover(activation, overrides.manual_failover_start);
     }
   } else if (!overrides.suspends_manual_failover &&
@@ -164,7 +170,7 @@ void TimerDriver::prepare_election(const Activation& activation) {
     overrides.suspends_manual_failover = true;
     end_manual_failover(activation);
   }
-  if (std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0) {
+  if (starts_manual_failover(activation)) {
     overrides.manual_failover_start = timing.start;
   }
 }
@@ -211,8 +217,7 @@ void TimerDriver::prepare(const Activation& activation) {
   prepare_election(activation);
   const bool starts_by_force = timing.retries_election && activation.before.memory.manual.can_start;
   servers_.set_wall_clock(node, starts_by_force ? timing.now : timing.start);
-  if (std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0 &&
-      find_own_record(activation.after).replica) {
+  if (starts_manual_failover(activation) && find_own_record(activation.after).replica) {
     date_manual_failover(activation, timing.start);
   }
   if (timing.now - overrides.last_keepalives > kDefaultTimeout / 4) {
@@ -229,15 +234,16 @@ void TimerDriver::prepare(const Activation& activation) {
   }
   close_link_to_suspected_master(activation);
   prepare_packet_timer(activation);
-  if (activation.kind == Activation::Kind::receive && activation.after.memory.election.sent &&
-      std::exchange(overrides.awaits_retry, false) &&
-      comparator_.compare_view(node, activation.after)) {
-    set_packet_timeout(node, kRetryTimeout);
+  const bool has_requested_votes = activation.after.memory.election.sent;
+  if (activation.kind == Activation::Kind::receive && has_requested_votes &&
+      overrides.awaits_retry) {
+    // The packet must make the server retry its election, unless it has already done so.
+    overrides.awaits_retry = false;
+    if (comparator_.compare_view(node, activation.after)) set_packet_timeout(node, kRetryTimeout);
   }
-  if (awaits_election(activation.after) || activation.after.memory.election.sent) {
+  if (awaits_election(activation.after) || has_requested_votes) {
     // Late votes can make a majority before the request, which must still be sent.
-    const bool requests_votes =
-        activation.after.memory.election.sent && !activation.before.memory.election.sent;
+    const bool requests_votes = has_requested_votes && !activation.before.memory.election.sent;
     hold_election(node, activation.after, awaits_election(activation.after) && !requests_votes);
   }
   apply_coverage(node, activation.after);
@@ -298,7 +304,8 @@ void TimerDriver::schedule_election(const Activation& activation) {
   if (activation.after.memory.election.sent && !comparator_.compare_view(node, activation.after)) {
     return;  // force_failover() has started it
   }
-  is_retry ? tick_with_timeout(node, activation.before, kRetryTimeout) : servers_.advance(node);
+  if (is_retry) return tick_with_timeout(node, activation.before, kRetryTimeout);
+  servers_.advance(node);
 }
 
 void TimerDriver::end_election_delay(const Activation& activation) {
@@ -396,8 +403,8 @@ void TimerDriver::fail_migrate(const Activation& activation) {
     servers_.advance(activation.node, sim::milliseconds(migration.timeout_ms));
   }
   data_.reset_migrate(activation.node, migration.target);
-  if (is_refused)
-    data_.reset_migrate(activation.node, migration.target);  // the server retries once
+  // The server retries a refused connection once.
+  if (is_refused) data_.reset_migrate(activation.node, migration.target);
 }
 
 void TimerDriver::run_freely(ActorId node, WallTime time) {

@@ -92,6 +92,23 @@ std::string format_node_table(const learn::Driver& driver) {
   return format_table(rows, 2);
 }
 
+// The lines from `position` on have been undone.
+std::string format_history(const std::vector<std::string>& lines, std::size_t position) {
+  std::string text;
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    text += fmt::format("{:4}  {}{}\n", i + 1, lines[i], i < position ? "" : "  (undone)");
+  }
+  return text;
+}
+
+std::string format_enabled_events(const sim::World& world) {
+  std::string text;
+  for (const sim::Action action : world.enabled_actions()) {
+    text += fmt::format("  {}\n", learn::format_event(world.describe(action)));
+  }
+  return text;
+}
+
 }  // namespace
 
 Repl::Repl(learn::Setup setup, std::vector<std::string> future)
@@ -113,13 +130,11 @@ std::string Repl::format_state() {
   std::string text = format_node_table(driver);
   for (const learn::PendingMessage& pending : driver.list_messages()) {
     const sim::LinkSpec& link = world.system().spec().links[pending.link];
-    text += fmt::format("  {}: {}\n",
-                        driver.held().contains({link.from, link.to}) ? "held"
-                        : pending.heartbeat                          ? "due"
-                                                                     : "in flight",
-                        world.system()
-                            .describe_delivery(pending.link, world.actor(link.to), *pending.message)
-                            .text());
+    const char* status = pending.heartbeat ? "due" : "in flight";
+    if (driver.held().contains({link.from, link.to})) status = "held";
+    const sim::EventLabel delivery =
+        world.system().describe_delivery(pending.link, world.actor(link.to), *pending.message);
+    text += fmt::format("  {}: {}\n", status, delivery.text());
   }
   for (const sim::Action action : world.enabled_actions()) {
     if (action.kind() != sim::ActionKind::step) continue;
@@ -149,9 +164,8 @@ std::string Repl::format_properties() const {
     const bool holds = property.holds(world);
     const bool explains =
         !holds && property.explain && property.modality != sim::Modality::sometimes;
-    rows.push_back({property.name, holds      ? "true"
-                                   : explains ? "false: " + property.explain(world)
-                                              : "false"});
+    rows.push_back({property.name, holds ? "true" : "false"});
+    if (explains) rows.back().back() += ": " + property.explain(world);
   }
   const bool can_restart = std::ranges::count(world.environment().status, sim::Status::down) > 0;
   return format_table(rows, 2) +
@@ -159,6 +173,7 @@ std::string Repl::format_properties() const {
                       : "");
 }
 
+// Returns the reply to the line, its events, and the invariants whose values it has changed.
 std::string Repl::run_session_line(const std::string& text) {
   const learn::Line line = session_.parse(text, node_);
   const bool is_command = std::holds_alternative<learn::RedisCommand>(line.request);
@@ -247,9 +262,10 @@ std::string Repl::execute(const std::string& line) {
   const std::optional<std::size_t> count =
       argument.empty() ? 1 : read_number<std::size_t>(argument);
   const std::string_view usage = command->arguments;
-  if (words.size() > (usage.empty() ? 1 : 2) ||
-      (argument.empty() && !usage.empty() && !usage.starts_with('[')) ||
-      ((usage == "N" || usage == "[N]") && !count)) {
+  const bool has_surplus = words.size() > (usage.empty() ? 1 : 2);
+  const bool lacks_argument = argument.empty() && !usage.empty() && !usage.starts_with('[');
+  const bool lacks_number = (usage == "N" || usage == "[N]") && !count;
+  if (has_surplus || lacks_argument || lacks_number) {
     throw InputError(fmt::format("expected '{}{}{}'", name, usage.empty() ? "" : " ", usage));
   }
   const std::size_t position = session_.lines().size();
@@ -258,24 +274,17 @@ std::string Repl::execute(const std::string& line) {
   }
   if (name == "undo") return go_to(position - *count);
   if (name == "redo") return go_to(position + std::min(*count, history_.size() + 1));
-  if (name == "goto" || name == "reset") return go_to(name == "goto" ? *count : 0);
+  if (name == "goto") return go_to(*count);
+  if (name == "reset") return go_to(0);
   if (name == "state") return format_state();
   if (name == "view") return format_views(argument);
   if (name == "check") return format_properties();
   if (name == "save") return save(argument);
   if (name == "help") return format_repl_help();
-  std::string text;
-  for (std::size_t i = 0; name == "log" && i < history_.size(); ++i) {
-    text += fmt::format("{:4}  {}{}\n", i + 1, history_[i], i < position ? "" : "  (undone)");
-  }
-  if (name == "events") {
-    const sim::World& world = session_.driver().world();
-    for (const sim::Action action : world.enabled_actions()) {
-      text += fmt::format("  {}\n", learn::format_event(world.describe(action)));
-    }
-  }
-  has_quit_ = name == "quit";
-  return text;
+  if (name == "log") return format_history(history_, position);
+  if (name == "events") return format_enabled_events(session_.driver().world());
+  has_quit_ = true;
+  return "";
 }
 
 std::vector<std::string> Repl::complete(const std::string& before,

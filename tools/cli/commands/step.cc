@@ -103,10 +103,10 @@ Repl open_repl(const StepOptions& options) {
     throw InputError(
         fmt::format("step: '{}' is a textbook model, expected a scenario file", target.name));
   }
-  if (trace)
-    resolve_trace_actions(*target.space, *trace, options.file);  // throws unless it replays
-  return {{target.name, target.scenario_text, target.dialect},
-          trace ? learn::list_trace_lines(*trace) : std::vector<std::string>()};
+  const learn::Setup setup{target.name, target.scenario_text, target.dialect};
+  if (!trace) return {setup, {}};
+  resolve_trace_actions(*target.space, *trace, options.file);  // throws unless it replays
+  return {setup, learn::list_trace_lines(*trace)};
 }
 
 ExitStatus run_step(const StepOptions& options) {

@@ -20,20 +20,15 @@ namespace {
 
 using crash_points::EndResult;
 
-struct CellText {
-  const char* word;
-  const char* meaning;
-};
 // Indexed by EndResult.
-constexpr CellText kCellTexts[] = {
-    {"ok", ""},
-    {"open", "the procedure is stuck and the slot stays open"},
-    {"damaged", "a documented loss, such as a key that no replica had yet"},
-    {"OPEN", "the procedure finishes, but the slot stays open"},
-    {"SPLIT", "the nodes never agree on the owner"},
-    {"WRITES", "a failover is undone, which loses acknowledged writes"},
-    {"KEYS", "keys are lost or unreadable"},
-    {"LOST", "a slot is left without an owner"}};
+constexpr const char* kCellMeanings[] = {"",
+                                         "the procedure is stuck and the slot stays open",
+                                         "a documented loss, such as a key that no replica had yet",
+                                         "the procedure finishes, but the slot stays open",
+                                         "the nodes never agree on the owner",
+                                         "a failover is undone, which loses acknowledged writes",
+                                         "keys are lost or unreadable",
+                                         "a slot is left without an owner"};
 
 // By step; the last is after the procedure. nullopt: the failure cannot occur there.
 using GridCells = std::vector<std::optional<EndResult>>;
@@ -50,7 +45,7 @@ std::vector<GridRow> make_grid_rows(const crash_points::CrashAnalysis& analysis)
   for (const crash_points::CrashResult& result : analysis.crashes) {
     GridCells cells(analysis.steps.size() + 1);
     for (const auto& [point, outcomes] : result.rows) {
-      auto& cell = cells[point.step + (point.timing == crash_points::StepTiming::after ? 1 : 0)];
+      auto& cell = cells[point.column()];
       for (const auto& outcome : outcomes) cell = std::max(cell, std::optional(outcome.result));
     }
     const auto is_uninvolved = [](const crash_points::CrashResult& each) {
@@ -74,22 +69,22 @@ std::string format_grid_cell(const GridRow& row, std::size_t column) {
   if (!row.first->complete) return yellow("?");
   const std::optional<EndResult> cell = row.cells[column];
   if (!cell) return "-";
-  const char* const word = kCellTexts[static_cast<std::size_t>(*cell)].word;
-  return cell == EndResult::ok ? word : cell < EndResult::left_open ? yellow(word) : red(word);
+  const char* const word = end_result_name(*cell);
+  if (cell == EndResult::ok) return word;
+  return cell < EndResult::left_open ? yellow(word) : red(word);
 }
 
 // Continues in another block where the steps would exceed 100 columns.
 std::string format_grid_rows(const crash_points::CrashAnalysis& analysis,
                              const std::vector<GridRow>& rows) {
-  static constexpr const char* kFailures[] = {"stops", "crashes", "restarts"};  // by CrashKind
   std::vector<TableRow> start = {{"failure before or during step"}};
   std::size_t first_width = start[0][0].size();
   for (const GridRow& row : rows) {
     const crash_points::CrashSpec& crash = row.first->crash;
     const bool names_role = crash.role == "source" || crash.role == "destination";
-    start.push_back({fmt::format("{}{} {}", fmt::join(row.processes, " or "),
-                                 names_role ? " (" + crash.role + ")" : "",
-                                 kFailures[static_cast<std::size_t>(crash.kind)])});
+    start.push_back(
+        {fmt::format("{}{} {}", fmt::join(row.processes, " or "),
+                     names_role ? " (" + crash.role + ")" : "", crash_kind_name(crash.kind))});
     first_width = std::max(first_width, start.back()[0].size());
   }
   std::string text;
@@ -160,8 +155,8 @@ std::string format_crash_grid(const CheckTarget& target,
                                     format_dialect(target.dialect)));
   text += format_grid_rows(analysis, rows) + "\n";
   for (const auto& [result, ignored] : options) {
-    const CellText& cell = kCellTexts[static_cast<std::size_t>(result)];
-    text += fmt::format("  {:<8}{}\n", cell.word, cell.meaning);
+    text += fmt::format("  {:<8}{}\n", end_result_name(result),
+                        kCellMeanings[static_cast<std::size_t>(result)]);
   }
   if (!options.empty()) text += "\n";
   for (const std::string& warning : analysis.warnings) text += wrap_text("Warning:  ", warning);

@@ -24,6 +24,12 @@ constexpr std::size_t kMaxFrames = 100;
 
 using PageLines = std::vector<std::string>;
 
+PageLines read_page_lines(const Json& request) { return request.value("lines", PageLines()); }
+
+learn::Level read_page_level(const Json& request) {
+  return learn::parse_level(request.value("level", ""), "level");
+}
+
 // The members of a request that determine a session's initial state.
 std::string identify_page_session(const Json& request) {
   Json key = Json::array();
@@ -64,39 +70,15 @@ const char* page_status_name(Status status) {
   return kStatuses[static_cast<std::size_t>(status)];
 }
 
-const char* page_end_result_name(crash_points::EndResult result) {
-  using enum crash_points::EndResult;
-  switch (result) {
-    case ok:
-      return "ok";
-    case open:
-      return "open";
-    case documented_loss:
-      return "damaged";
-    case left_open:
-      return "OPEN";
-    case split:
-      return "SPLIT";
-    case undone_failover:
-      return "WRITES";
-    case lost_keys:
-      return "KEYS";
-    case lost_slot:
-      return "LOST";
-  }
-  return "";
-}
-
 Json crash_map_row_to_json(const learn::CrashMapRow& row) {
-  constexpr const char* kFailures[] = {"stops", "crashes", "restarts"};  // by CrashKind
   Json json;
-  json["kind"] = kFailures[static_cast<std::size_t>(row.kind)];
+  json["kind"] = crash_kind_name(row.kind);
   json["complete"] = row.is_complete;
   json["scenario"] = row.scenario;
   for (const std::optional<learn::CrashMapCell>& cell : row.cells) {
     Json& entry = json["cells"].emplace_back();
     if (!cell) continue;
-    entry["result"] = page_end_result_name(cell->result);
+    entry["result"] = end_result_name(cell->result);
     entry["lines"] = cell->lines;
   }
   return json;
@@ -121,6 +103,55 @@ show::SelectedRun select_page_run(const CheckTarget& target, const AnalysisConte
   return show::select_run(target, std::nullopt, {}, context);
 }
 
+// The operations that need no session; page_api.h describes them.
+
+Json answer_search(const Json& request, const AnalysisContext& context) {
+  const std::string dialect = request.value("dialect", "");
+  const CheckTarget target =
+      parse_target(request.value("name", "scenario"), request.value("scenario", ""),
+                   dialect.empty() ? std::nullopt : std::optional(dialect), SearchKind::exact);
+  return selected_run_to_page_json(select_page_run(target, context));
+}
+
+Json answer_trace(const Json& request) {
+  const sim::Trace trace = sim::parse_trace(request.value("text", ""), "trace");
+  if (is_textbook(trace.scenario_path)) throw InputError("expected the trace of a scenario");
+  const std::string dialect = load_trace_target(trace, SearchKind::full).dialect;
+  return {{"dialect", dialect},
+          {"name", trace.scenario_path},
+          {"scenario", trace.scenario_text},
+          {"lines", learn::list_trace_lines(trace)}};
+}
+
+Json answer_procedure(const Json& request, const AnalysisContext& context) {
+  const learn::ProcedureResult result =
+      learn::check_procedure(read_page_level(request), request.value("text", ""), context);
+  return {{"status", page_status_name(result.status)},
+          {"reason", result.reason},
+          {"states", result.states},
+          {"scenario", result.trace.scenario_text},
+          {"lines", learn::list_trace_lines(result.trace)}};
+}
+
+Json answer_procedure_hint(const Json& request, const AnalysisContext& context) {
+  const learn::ProcedureHint hint =
+      learn::find_procedure_hint(read_page_level(request), request.value("text", ""), context);
+  return {{"status", page_status_name(hint.status)},
+          {"reason", hint.reason},
+          {"advice", hint.advice},
+          {"text", hint.procedure}};
+}
+
+Json answer_crashes(const Json& request) {
+  Json response;
+  for (const learn::CrashMapRow& row :
+       learn::map_crashes(read_page_level(request), request.value("text", ""),
+                          request.value("dialect", ""), request.value("process", ""))) {
+    response["rows"].push_back(crash_map_row_to_json(row));
+  }
+  return response;
+}
+
 Json make_page_error(const std::string& text, Position position = {}) {
   return {{"error", {{"text", text}, {"line", position.line}, {"column", position.column}}}};
 }
@@ -132,14 +163,15 @@ class PageApi::Attempt {
  public:
   explicit Attempt(const Json& request)
       : key_(identify_page_session(request)),
-        level_(read_level(request)),
-        session_(make_setup(request)) {
-    if (level_) slot_ = level_->slot;
-    if (!level_) slot_ = find_first_single_slot(scenario::named_slots(session_.scenario()));
-    PageLines all = request.value("lines", PageLines());
-    if (level_) all.insert(all.end(), level_->setup.begin(), level_->setup.end());
+        level_(request.contains("level") ? std::optional(read_page_level(request)) : std::nullopt),
+        session_(make_setup(request)),
+        slot_(level_ ? level_->slot
+                     : find_first_single_slot(scenario::named_slots(session_.scenario()))) {
+    const PageLines setup = level_ ? level_->setup : PageLines();
+    PageLines all = read_page_lines(request);
+    all.insert(all.end(), setup.begin(), setup.end());
     session_.prepare(all);
-    for (const std::string& text : level_ ? level_->setup : PageLines()) {
+    for (const std::string& text : setup) {
       const std::vector<learn::Answer> answers = session_.execute(session_.parse(text));
       make_referee().update_steps(session_.driver(), answers, progress_);
       for (const learn::Answer& each : answers) {
@@ -149,31 +181,22 @@ class PageApi::Attempt {
   }
 
   bool matches(const Json& request) const {
-    return key_ == identify_page_session(request) && lines_ == request.value("lines", PageLines());
+    return key_ == identify_page_session(request) && lines_ == read_page_lines(request);
   }
 
-  // Returns the line's entry, or null without `wants_entry`.
-  Json run(const std::string& text, const std::string& default_node, bool wants_entry) {
+  // Executes a line that the page has already shown.
+  void replay(const std::string& text) { execute(session_.parse(text), {}); }
+
+  // Executes a line and returns its entry, with one frame per visible event.
+  Json run(const std::string& text, const std::string& default_node) {
     const learn::Line line = session_.parse(text, default_node);
-    if (level_) make_referee().require_allowed(line, progress_);
-    std::optional<protocol::Slot> slot = slot_;
-    const auto* command = std::get_if<learn::RedisCommand>(&line.request);
-    if (command != nullptr && (!level_ || level_->goals.empty())) {
-      if (const auto named = find_first_single_slot(command->command.slots)) slot = named;
-    }
     Json frames = Json::array();
     const auto add_frame = [&](learn::Driver& driver, const learn::EventRecord& record) {
       if (!record.is_visible || (frames.size() >= kMaxFrames && record.answers.empty())) return;
       Json& frame = frames.emplace_back(session_event_to_json(record));
-      frame["cluster"] = cluster_to_json(driver, slot);
+      frame["cluster"] = cluster_to_json(driver, choose_slot(line));
     };
-    const std::vector<learn::Answer> answers =
-        wants_entry ? session_.execute(line, {sim::TraceLevel::notes, add_frame})
-                    : session_.execute(line);
-    slot_ = slot;
-    lines_.push_back(line.text);
-    if (level_) make_referee().update(session_.driver(), answers, progress_);
-    if (!wants_entry) return {};
+    execute(line, {sim::TraceLevel::notes, add_frame});
     // Most events of a trace change nothing that the page shows.
     const bool is_silent = frames.empty() && std::holds_alternative<learn::TakeEvent>(line.request);
     Json entry = is_silent ? Json::object() : describe_state();
@@ -182,6 +205,7 @@ class PageApi::Attempt {
     return entry;
   }
 
+  // Returns the part of an entry that describes the state after its line.
   Json describe_state() {
     learn::Driver& driver = session_.driver();
     const sim::World& world = driver.world();
@@ -212,6 +236,7 @@ class PageApi::Attempt {
     return json;
   }
 
+  // Returns the "info" of the operation `open`.
   Json describe_setup() const {
     Json json;
     json["title"] = session_.scenario().title;
@@ -232,18 +257,35 @@ class PageApi::Attempt {
     return {{"result", kResults[static_cast<std::size_t>(hint.result)]}, {"lines", hint.lines}};
   }
 
-  sim::Trace export_trace() const { return session_.export_trace(); }
+  Json export_trace() const {
+    const sim::Trace trace = session_.export_trace();
+    return {{"trace", sim::format_trace(trace)}, {"scenario", trace.scenario_text}};
+  }
 
  private:
-  static std::optional<learn::Level> read_level(const Json& request) {
-    if (!request.contains("level")) return std::nullopt;
-    return learn::parse_level(request.value("level", ""), "level");
+  void execute(const learn::Line& line, const learn::Driver::Observer& observer) {
+    if (level_) make_referee().require_allowed(line, progress_);
+    const std::vector<learn::Answer> answers = session_.execute(line, observer);
+    slot_ = choose_slot(line);
+    lines_.push_back(line.text);
+    if (level_) make_referee().update(session_.driver(), answers, progress_);
   }
+
+  // The cards follow the slot that a command names, except in a level with goals.
+  std::optional<protocol::Slot> choose_slot(const learn::Line& line) const {
+    const auto* command = std::get_if<learn::RedisCommand>(&line.request);
+    if (command == nullptr || (level_ && !level_->goals.empty())) return slot_;
+    const std::optional<protocol::Slot> named = find_first_single_slot(command->command.slots);
+    return named ? named : slot_;
+  }
+
   learn::Setup make_setup(const Json& request) const {
     const std::string dialect = request.value("dialect", "");
-    if (level_) return {"level", level_->scenario, dialect, level_->goals.empty()};
-    return {request.value("name", "scenario"), request.value("scenario", ""), dialect};
+    if (!level_) return {request.value("name", "scenario"), request.value("scenario", ""), dialect};
+    const bool is_sandbox = level_->goals.empty();
+    return {"level", level_->scenario, dialect, /*allows_all_faults=*/is_sandbox};
   }
+
   learn::Referee make_referee() const { return {*level_, session_.driver().model()}; }
 
   std::string key_;
@@ -258,12 +300,29 @@ class PageApi::Attempt {
 PageApi::PageApi(AnalysisContext context) : context_(std::move(context)) {}
 PageApi::~PageApi() = default;
 
+// Returns the session that a request describes. Only the last one need not be replayed.
 PageApi::Attempt& PageApi::restore(const Json& request) {
   if (attempt_ && attempt_->matches(request)) return *attempt_;
   attempt_ = std::make_unique<Attempt>(request);
-  for (const std::string& line : request.value("lines", PageLines()))
-    attempt_->run(line, "", false);
+  for (const std::string& line : read_page_lines(request)) attempt_->replay(line);
   return *attempt_;
+}
+
+Json PageApi::open(const Json& request) {
+  attempt_ = std::make_unique<Attempt>(request);
+  Json response;
+  response["info"] = attempt_->describe_setup();
+  response["entries"].push_back(attempt_->describe_state());
+  for (const std::string& line : read_page_lines(request)) {
+    try {
+      Json entry = attempt_->run(line, "");
+      response["entries"].push_back(std::move(entry));
+    } catch (const InputError& error) {
+      response["stopped"] = fmt::format("{}: {}", line, error.message());
+      break;
+    }
+  }
+  return response;
 }
 
 Json PageApi::dispatch(const Json& request) {
@@ -271,67 +330,17 @@ Json PageApi::dispatch(const Json& request) {
     throw InputError("the engine and the page were built from different sources; run ./dev wasm");
   }
   const std::string op = request.value("op", "");
-  const auto read_level = [&] { return learn::parse_level(request.value("level", ""), "level"); };
-  Json response;
-  if (op == "open") {
-    attempt_ = std::make_unique<Attempt>(request);
-    response["info"] = attempt_->describe_setup();
-    response["entries"].push_back(attempt_->describe_state());
-    for (const std::string& line : request.value("lines", PageLines())) {
-      try {
-        Json entry = attempt_->run(line, "", true);
-        response["entries"].push_back(std::move(entry));
-      } catch (const InputError& error) {
-        response["stopped"] = fmt::format("{}: {}", line, error.message());
-        break;
-      }
-    }
-  } else if (op == "run") {
-    response = restore(request).run(request.value("input", ""), request.value("node", ""), true);
-  } else if (op == "hint" && request.contains("text")) {
-    const learn::ProcedureHint hint =
-        learn::find_procedure_hint(read_level(), request.value("text", ""), context_);
-    response["status"] = page_status_name(hint.status);
-    response["reason"] = hint.reason;
-    response["advice"] = hint.advice;
-    response["text"] = hint.procedure;
-  } else if (op == "hint") {
-    response = restore(request).find_hint(request.value("quick", false));
-  } else if (op == "export") {
-    const sim::Trace trace = restore(request).export_trace();
-    response["trace"] = sim::format_trace(trace);
-    response["scenario"] = trace.scenario_text;
-  } else if (op == "search") {
-    const std::string dialect = request.value("dialect", "");
-    const CheckTarget target =
-        parse_target(request.value("name", "scenario"), request.value("scenario", ""),
-                     dialect.empty() ? std::nullopt : std::optional(dialect), SearchKind::exact);
-    response = selected_run_to_page_json(select_page_run(target, context_));
-  } else if (op == "trace") {
-    const sim::Trace trace = sim::parse_trace(request.value("text", ""), "trace");
-    if (is_textbook(trace.scenario_path)) throw InputError("expected the trace of a scenario");
-    response["dialect"] = load_trace_target(trace, SearchKind::full).dialect;
-    response["name"] = trace.scenario_path;
-    response["scenario"] = trace.scenario_text;
-    response["lines"] = learn::list_trace_lines(trace);
-  } else if (op == "procedure") {
-    const learn::ProcedureResult result =
-        learn::check_procedure(read_level(), request.value("text", ""), context_);
-    response["status"] = page_status_name(result.status);
-    response["reason"] = result.reason;
-    response["states"] = result.states;
-    response["scenario"] = result.trace.scenario_text;
-    response["lines"] = learn::list_trace_lines(result.trace);
-  } else if (op == "crashes") {
-    for (const learn::CrashMapRow& row :
-         learn::map_crashes(read_level(), request.value("text", ""), request.value("dialect", ""),
-                            request.value("process", ""))) {
-      response["rows"].push_back(crash_map_row_to_json(row));
-    }
-  } else {
-    throw InputError("unknown operation " + quote_input(op));
-  }
-  return response;
+  if (op == "open") return open(request);
+  if (op == "run")
+    return restore(request).run(request.value("input", ""), request.value("node", ""));
+  if (op == "hint" && request.contains("text")) return answer_procedure_hint(request, context_);
+  if (op == "hint") return restore(request).find_hint(request.value("quick", false));
+  if (op == "export") return restore(request).export_trace();
+  if (op == "search") return answer_search(request, context_);
+  if (op == "trace") return answer_trace(request);
+  if (op == "procedure") return answer_procedure(request, context_);
+  if (op == "crashes") return answer_crashes(request);
+  throw InputError("unknown operation " + quote_input(op));
 }
 
 std::string PageApi::handle(const std::string& request) {

@@ -42,6 +42,7 @@ class PageApi {
 
  private:
   class Attempt;
+  Json open(const Json& request);
   Attempt& restore(const Json& request);
 
   AnalysisContext context_;

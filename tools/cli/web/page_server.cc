@@ -28,7 +28,9 @@ constexpr std::size_t kMaxPageConnections = 64;  // a further one replaces the o
 class PageServer {
  public:
   explicit PageServer(std::optional<std::uint16_t> port) : page_(render_learn_page(true)) {
-    if (!listen(port.value_or(kDefaultPagePort)) && (port || !listen(0))) {
+    bool is_listening = listen(port.value_or(kDefaultPagePort));
+    if (!is_listening && !port) is_listening = listen(0);  // any free port
+    if (!is_listening) {
       throw InputError(fmt::format("--port: cannot listen on port {}", port.value_or(0)));
     }
     unsigned char secret[16];
@@ -109,9 +111,11 @@ class PageServer {
     // Another host name means DNS rebinding.
     const std::string host(request[http::field::host]);
     const std::string origin(request[http::field::origin]);
-    if ((host != fmt::format("127.0.0.1:{}", port_) &&
-         host != fmt::format("localhost:{}", port_)) ||
-        (request.count(http::field::origin) > 0 && origin != "http://" + host)) {
+    const bool is_own_host =
+        host == fmt::format("127.0.0.1:{}", port_) || host == fmt::format("localhost:{}", port_);
+    const bool is_own_origin =
+        request.count(http::field::origin) == 0 || origin == "http://" + host;
+    if (!is_own_host || !is_own_origin) {
       return format_response("403 Forbidden", "Requests from other origins are refused.\n");
     }
     const std::string path(request.target());

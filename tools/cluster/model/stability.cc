@@ -18,7 +18,7 @@ bool is_live(const sim::World& world, sim::ActorId actor) {
   return world.system().is_up(world.environment(), actor);
 }
 
-// Returns the node's configuration, and its encoded cluster state and migration jobs. Encoding the
+// The node's configuration, and its encoded cluster state and migration jobs. Encoding the
 // configuration would take time proportional to the number of slots.
 using ViewSignature = std::pair<node::DurableState, std::string>;
 ViewSignature make_signature(const Node& node) {
@@ -61,26 +61,6 @@ bool is_current_id(const sim::World& world, const Node& observer, NodeId id) {
   return get_node(world, actor).me() == id;
 }
 
-}  // namespace
-
-const Node& get_node(const sim::World& world, sim::ActorId actor) {
-  const auto* node = dynamic_cast<const Node*>(&world.actor(actor));
-  SIM_ASSERT(node != nullptr);
-  return *node;
-}
-
-bool is_in_sync(const sim::World& world, const Node& replica) {
-  const NodeRecord& record = replica.state().config.nodes.at(replica.me());
-  if (!record.replica || record.master == protocol::kNoNode) return false;
-  const Node& master = get_node(world, replica.settings().directory[record.master].actor);
-  return master.me() == record.master && !master.state().config.nodes.at(master.me()).replica &&
-         replica.state().memory.replicating_from == record.master &&
-         master.state().memory.attached.contains(replica.me()) &&
-         replica.state().memory.offset >= master.state().memory.offset;
-}
-
-namespace {
-
 // Returns true if no failure detection, handshake or synchronization is visibly in progress.
 bool is_quiescent(const sim::World& world, const NodeActors& nodes) {
   // Per unavailable node: the values of its FAIL flag across observers, which must agree.
@@ -112,6 +92,22 @@ bool is_quiescent(const sim::World& world, const NodeActors& nodes) {
 }
 
 }  // namespace
+
+const Node& get_node(const sim::World& world, sim::ActorId actor) {
+  const auto* node = dynamic_cast<const Node*>(&world.actor(actor));
+  SIM_ASSERT(node != nullptr);
+  return *node;
+}
+
+bool is_in_sync(const sim::World& world, const Node& replica) {
+  const NodeRecord& record = replica.state().config.nodes.at(replica.me());
+  if (!record.replica || record.master == protocol::kNoNode) return false;
+  const Node& master = get_node(world, replica.settings().directory[record.master].actor);
+  return master.me() == record.master && !master.state().config.nodes.at(master.me()).replica &&
+         replica.state().memory.replicating_from == record.master &&
+         master.state().memory.attached.contains(replica.me()) &&
+         replica.state().memory.offset >= master.state().memory.offset;
+}
 
 bool wait_until_stable(const sim::World& world, sim::TimedDriver& driver, const NodeActors& nodes,
                        sim::Duration limit, const sim::StepObserver& observer) {

@@ -6,13 +6,13 @@
 #include <filesystem>
 #include <tuple>
 
+#include "models/protocol/resp.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/os/child_process.h"
 #include "sim/os/pinned_workers.h"
 #include "tools/cluster/process/process_cluster.h"
 #include "tools/cluster/process/reference_run.h"
-#include "tools/cluster/server_inspection.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -24,6 +24,26 @@ std::string simulate_version_command(const std::string& path) {
   simulation.start(host, {.path = path, .args = {"redis-server", "--version"}});
   simulation.advance(sim::seconds(1));
   return simulation.output(host);
+}
+
+// Sets the product and the version from "Redis server v=7.0.15 sha=...". The patch number may have
+// a suffix such as "-rc1". Returns false for any other text.
+bool parse_server_version(const std::string& text, ServerBinary& binary) {
+  const std::vector<std::string_view> words = split_whitespace(text);
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    if (!equals_ignore_case(words[i - 1], "server") || !words[i].starts_with("v=")) continue;
+    const std::string_view version = words[i].substr(2);
+    const auto parts = split(version.substr(0, version.find_first_not_of("0123456789.")), '.');
+    if (parts.size() < 3) continue;
+    const auto major = read_digits<int>(parts[0]), minor = read_digits<int>(parts[1]),
+               patch = read_digits<int>(parts[2]);
+    if (!major || !minor || !patch) continue;
+    // Valkey 7.2 prints no product name.
+    binary.product = i == 1 || equals_ignore_case(words[i - 2], "valkey") ? "valkey" : "redis";
+    std::tie(binary.major, binary.minor, binary.patch) = std::tie(*major, *minor, *patch);
+    return true;
+  }
+  return false;
 }
 
 // Returns the documentation of all commands, or an error reply before Redis 7.0.
@@ -94,12 +114,12 @@ ServerBinary identify_server(const std::string& program) {
     throw InputError(printable(program) +
                      ": its sanitizer cannot run in the simulation; rebuild it without SANITIZER");
   }
-  const ServerVersion version = parse_server_version(output, program);
-  ServerBinary binary{.path = path,
-                      .product = version.valkey ? "valkey" : "redis",
-                      .major = version.major,
-                      .minor = version.minor,
-                      .patch = version.patch};
+  ServerBinary binary{.path = path};
+  if (!parse_server_version(output, binary)) {
+    const std::string line = output.substr(0, std::min<std::size_t>(60, output.find('\n')));
+    throw InputError(fmt::format("{}: not a Redis or Valkey server (--version printed {})", program,
+                                 protocol::format_quoted(protocol::Args{line})));
+  }
   for (const std::string_view token : split_whitespace(output)) {
     if (token.starts_with("build=")) binary.build = printable(token.substr(6));
   }
@@ -122,8 +142,8 @@ ServerBinary validate_server(const std::string& program, const std::atomic<bool>
     if (first == second) return;
     throw InputError(fmt::format(
         "{}: two runs with the same seed differ, so results would not be repeatable; the binary "
-        "may "
-        "read the CPU's clock or random generator directly (build it without USE_PROCESSOR_CLOCK)",
+        "may read the CPU's clock or random generator directly (build it without "
+        "USE_PROCESSOR_CLOCK)",
         printable(program)));
   });
   return binary;

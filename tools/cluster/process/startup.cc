@@ -25,8 +25,11 @@ bool is_changed_by_gossip(const scenario::Scenario& scenario) {
   std::set<protocol::Epoch> epochs;
   for (const scenario::NodeSpec& node : scenario.nodes) {
     if (node.replica_of) continue;
-    if (!epochs.insert(node.epoch ? node.epoch->value : epochs.size() + 1).second) return true;
+    const protocol::Epoch epoch = node.epoch ? node.epoch->value : epochs.size() + 1;
+    if (epochs.contains(epoch)) return true;
+    epochs.insert(epoch);
   }
+  // Gossip leaves open slots alone, but corrects any other difference.
   return std::ranges::any_of(scenario.views, [](const scenario::ViewSpec& view) {
     scenario::ViewSpec open_slots;
     open_slots.node = view.node;
@@ -122,8 +125,8 @@ void ProcessCluster::finish_setup(bool holds_bus) {
     }
   }
   advance(kWritableDelay);
-  // Differing views can make a sync impossible.
-  if (!await_initial_sync(*this, holds_bus ? kWritableDelay : kInitialSyncTimeout) && !holds_bus) {
+  const bool in_sync = await_initial_sync(*this, holds_bus ? kWritableDelay : kInitialSyncTimeout);
+  if (!in_sync && !holds_bus) {  // differing views can make a sync impossible
     throw InputError(
         "the replicas did not synchronize within 30 s; check the server options, and that no "
         "replica is too old to load its master's snapshot");

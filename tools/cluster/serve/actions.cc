@@ -65,8 +65,8 @@ struct ActionExecutor {
       return std::any_of(steps.begin(), steps.begin() + oper.state().finished,
                          [&](const oper::Step& step) { return step.label.value == action.until; });
     };
-    std::uint32_t remaining = action.count;
-    while (oper.is_running() && (action.until.empty() ? remaining-- > 0 : !is_finished())) {
+    for (std::uint32_t taken = 0; oper.is_running(); ++taken) {
+      if (action.until.empty() ? taken == action.count : is_finished()) break;
       step_once(server, position);
     }
     if (!action.until.empty() && !is_finished() && !oper.is_refused()) {

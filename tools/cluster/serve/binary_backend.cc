@@ -50,7 +50,8 @@ class BinaryBackend final : public NodeBackend {
   // they run idle until then.
   void reset(std::optional<std::uint64_t> unix_time_ms) override {
     const bool follows_clock = unix_time_ms && !options_.manual_clock;
-    if (cluster_ && !(follows_clock && *unix_time_ms > snapshot_ms_ + kMaxCatchUpMs)) {
+    const bool is_snapshot_old = follows_clock && *unix_time_ms > snapshot_ms_ + kMaxCatchUpMs;
+    if (cluster_ && !is_snapshot_old) {
       cluster_->restore(*snapshot_);
     } else {
       start(unix_time_ms, follows_clock ? kLongSetupTime : kUsualSetupTime);

@@ -55,18 +55,15 @@ scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
     if (!node.replica_of && (node.anchor || !node.slots.empty())) masters.push_back(&node);
     node.anchor = false;
   }
-  for (std::size_t slot = 0; slot < referenced.size() && !masters.empty(); ++slot) {
-    if (referenced[slot]) continue;
-    std::size_t last = slot;
-    const std::size_t master = slot * masters.size() / referenced.size();
-    while (last + 1 < referenced.size() && !referenced[last + 1] &&
-           (last + 1) * masters.size() / referenced.size() == master) {
-      ++last;
+  const scenario::NodeSpec* previous = nullptr;  // the master that was given the previous slot
+  for (protocol::Slot slot = 0; slot < protocol::kSlots && !masters.empty(); ++slot) {
+    scenario::NodeSpec* const master =
+        referenced[slot] ? nullptr : masters[slot * masters.size() / protocol::kSlots];
+    if (master != nullptr) {
+      if (master != previous) master->slots.push_back({.value = {slot, slot}, .at = {}});
+      master->slots.back().value.last = slot;
     }
-    const protocol::SlotRange range{static_cast<protocol::Slot>(slot),
-                                    static_cast<protocol::Slot>(last)};
-    masters[master]->slots.push_back({.value = range, .at = {}});
-    slot = last;
+    previous = master;
   }
   scenario.clients = {};
   scenario.faults.clear();
@@ -198,11 +195,7 @@ std::optional<CommandFault> ClusterServer::take_fault(std::size_t node,
   return fault;
 }
 
-void ClusterServer::submit(ConnectionId id, Args args) {
-  SIM_ASSERT(!clients_.at(id).busy && !args.empty());
-  const std::size_t node = clients_.at(id).node;
-  if (options_.admit_command && !options_.admit_command(node, args))
-    return close_connection(id, false);
+void ClusterServer::log_command(ConnectionId id, std::size_t node, const Args& args) {
   const Args redacted = redactor_.redact_command(args);
   if (options_.record)
     record_event({sim::EventKind::command, std::to_string(id), name(node), redacted});
@@ -213,12 +206,23 @@ void ClusterServer::submit(ConnectionId id, Args args) {
                   .args = truncate_for_log(redacted),
                   .reply = {}});
   if (log_.size() > kMaxLogEntries) log_.pop_front();
+}
+
+void ClusterServer::submit(ConnectionId id, Args args) {
+  SIM_ASSERT(!clients_.at(id).busy && !args.empty());
+  const std::size_t node = clients_.at(id).node;
+  if (options_.admit_command && !options_.admit_command(node, args))
+    return close_connection(id, false);
+  log_command(id, node, args);
   if (!clients_.contains(id)) return;  // closed during admit_command()
   Client& client = clients_.at(id);
   client.busy = true;
   client.command_number = command_count_;
   client.command_name.assign(args.begin(), args.begin() + (args.size() > 1 ? 2 : 1));
-  if (!triggers_.empty() && !fire_triggers(id, client)) return;
+  if (!triggers_.empty()) {
+    fire_triggers(id, command_count_);
+    if (!clients_.contains(id) || status(node) != sim::Status::up) return;
+  }
   if (manual_clock_ && pace_.us > 0) apply_pace(client, args);
   if (!clients_.contains(id)) return;  // the node has closed the connection meanwhile
   if (options_.prepare_command) options_.prepare_command(args);
@@ -484,16 +488,13 @@ void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
   }
 }
 
-// Fires the triggers for the client's current command. Returns false if it can no longer execute.
-bool ClusterServer::fire_triggers(ConnectionId id, Client& client) {
-  // A crash destroys `client`. Later triggers, such as a restart, still fire.
-  const std::uint64_t number = client.command_number;
+// A crash removes the client. Later triggers of its command, such as a restart, still fire.
+void ClusterServer::fire_triggers(ConnectionId id, std::uint64_t number) {
   for (ScheduledTrigger& entry : triggers_) {
     if (entry.trigger.command == number && entry.trigger.timing != FaultTrigger::Timing::midway) {
       fire(entry, id);
     }
   }
-  return clients_.contains(id) && status(client.node) == sim::Status::up;
 }
 
 std::vector<UnfiredFault> ClusterServer::unfired_faults() const {
@@ -501,10 +502,9 @@ std::vector<UnfiredFault> ClusterServer::unfired_faults() const {
   for (const auto& [trigger, attempted, error] : triggers_) {
     if (attempted && error.empty()) continue;
     const bool reached = trigger.command <= command_count_;
-    const std::string reason = attempted
-                                   ? error
-                                   : fmt::format("command {} {}", trigger.command,
-                                                 reached ? "copied no key" : "was never sent");
+    const char* const miss = reached ? "copied no key" : "was never sent";
+    const std::string reason =
+        attempted ? error : fmt::format("command {} {}", trigger.command, miss);
     out.push_back({fmt::format("at {}: {}", format_trigger(trigger), reason), reached});
   }
   for (const CommandFault& fault : faults_) {

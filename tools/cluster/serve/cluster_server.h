@@ -158,7 +158,7 @@ class ClusterServer {
   void shut_down(ConnectionId id, Client& client);
   void remove_client(ConnectionId id);
   void resume_clients(std::size_t node);
-  bool fire_triggers(ConnectionId id, Client& client);
+  void fire_triggers(ConnectionId id, std::uint64_t number);
   std::optional<CommandFault> take_fault(std::size_t node, const std::string& command);
   void execute(ConnectionId id, Client& client, Args args);
   void run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway, std::size_t keys);
@@ -169,6 +169,7 @@ class ClusterServer {
   void finish_command(ConnectionId id, std::string_view bytes);
   void close_connection(ConnectionId id, bool abruptly);
   void close_connections(std::size_t node);
+  void log_command(ConnectionId id, std::size_t node, const Args& args);
   void log_reply(ConnectionId id, const Client& client, std::string reply, bool injected);
   void record_reply(ConnectionId id, const Client& client, const std::string& reply);
   const std::string& name(std::size_t node) const { return scenario().nodes[node].name.value; }

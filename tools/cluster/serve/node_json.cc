@@ -42,18 +42,20 @@ Json view_to_json(const properties::LocalView& view, const NamesById& names) {
       {"importing", open_slots_to_json(myself.importing, names)}};
 }
 
+const char* format_progress(oper::Progress progress) {
+  if (progress == oper::Progress::running) return "running";
+  if (progress == oper::Progress::done) return "done";
+  return progress == oper::Progress::refused ? "refused" : "aborted";
+}
+
 }  // namespace
 
 Json operator_to_json(const oper::Operator& oper) {
-  using Progress = oper::Progress;
   const oper::OperatorState& state = oper.state();
   Json out = {{"finished", state.finished}};
   const bool has_next = state.finished < oper.plan().size();
   out["next"] = has_next ? Json(oper.plan()[state.finished].label.value) : Json();
-  out["progress"] = state.progress == Progress::running   ? "running"
-                    : state.progress == Progress::done    ? "done"
-                    : state.progress == Progress::refused ? "refused"
-                                                          : "aborted";
+  out["progress"] = format_progress(state.progress);
   if (oper.is_refused()) out["error"] = oper.format_error();
   return out;
 }

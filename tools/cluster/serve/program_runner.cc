@@ -55,6 +55,7 @@ void ProgramRunner::handle_sleeps() {
   });
 }
 
+// From now on, all sleeps take real time.
 void ProgramRunner::release_sleeps() {
   skips_sleeps_ = false;
   sleep_cpu_time_.reset();
@@ -64,6 +65,7 @@ void ProgramRunner::release_sleeps() {
 // Completes the pending sleep if the rest of the program is idle. A shell, for example, may still
 // be about to wait for it.
 void ProgramRunner::skip_sleep() {
+  // Each io_.poll() handles input of the program, which may end the sleep or the program.
   if (!sleep_cpu_time_) io_.poll();
   const os::ChildProcess::Activity activity = process_.read_activity();
   if (!sleep_ || killed_ || exited_) return;
@@ -110,6 +112,11 @@ sim::Duration ProgramRunner::poll() {
   if (io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0) {
     return std::min(sim::microseconds(os::monotonic_us() - start), remaining);
   }
+  return sample_activity(remaining);
+}
+
+// Decides whether the program waits. Returns `waited` if it is idle, and else the CPU time it used.
+sim::Duration ProgramRunner::sample_activity(sim::Duration waited) {
   const os::ChildProcess::Activity activity = process_.read_activity();
   const sim::Duration previous = std::exchange(cpu_time_, activity.cpu_time);
   // A program that has just sent a command waits for Slotlab, not for a timer.
@@ -122,7 +129,7 @@ sim::Duration ProgramRunner::poll() {
   }
   sampled_us_ = os::monotonic_us();
   if (is_waiting_ && is_idle) busy_time_ = {};
-  if (is_idle) return remaining;
+  if (is_idle) return waited;
   const sim::Duration used = std::min(
       sim::Duration{cpu_time_.us - std::min(previous, cpu_time_).us}, kWaitingSampleInterval);
   busy_time_ = busy_time_ + used;

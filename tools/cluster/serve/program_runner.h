@@ -39,6 +39,7 @@ class ProgramRunner {
   void skip_sleep();
   void release_sleeps();
   sim::Duration poll();
+  sim::Duration sample_activity(sim::Duration waited);
   void report_real_wait();
   ProgramResult finish();
 

@@ -127,7 +127,7 @@ class SocketFrontend::Impl final : public Transport {
     const PeerPtr peer = it->second;
     peers_.erase(it);
     if (abruptly) {
-      close_socket(peer);
+      close_socket(peer, true);
     } else {
       peer->closing = true;
       enqueue(peer);
@@ -139,11 +139,11 @@ class SocketFrontend::Impl final : public Transport {
   }
   void set_port_state(std::size_t node, PortState port_state) override {
     Port& port = ports_[node];
-    const bool refused = std::exchange(port.port_state, port_state) == PortState::refusing;
-    if (refused == (port_state == PortState::refusing)) return;
+    const bool was_refusing = std::exchange(port.port_state, port_state) == PortState::refusing;
+    if (was_refusing == (port_state == PortState::refusing)) return;
     // Keep a refusing port bound, so that no other process can take it.
-    port.acceptor.set_option(tcp::acceptor::reuse_address(refused));
-    if (refused) {
+    port.acceptor.set_option(tcp::acceptor::reuse_address(was_refusing));
+    if (was_refusing) {
       port.acceptor.listen(tcp::acceptor::max_listen_connections);
       return accept(node);
     }
@@ -181,7 +181,7 @@ class SocketFrontend::Impl final : public Transport {
         return;
       }
       if (ports_[port_index].port_state == PortState::resetting) {
-        close_socket(std::make_shared<Peer>(std::move(socket)));
+        close_socket(std::make_shared<Peer>(std::move(socket)), true);
       } else {
         dispatch([&] { add_peer(port_index, std::make_shared<Peer>(std::move(socket))); });
       }
@@ -331,7 +331,7 @@ class SocketFrontend::Impl final : public Transport {
   }
 
   // If `abruptly`, the peer sees a connection reset.
-  void close_socket(const PeerPtr& peer, bool abruptly = true) {
+  void close_socket(const PeerPtr& peer, bool abruptly) {
     Error ignored;
     if (abruptly) peer->socket.set_option(asio::socket_base::linger(true, 0), ignored);
     peer->socket.close(ignored);

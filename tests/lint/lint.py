@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the layering, restricted interfaces, vocabulary and file format of the source tree.
+"""Checks the layering, restricted interfaces, vocabulary, function lengths and file format.
 
 Usage: lint.py [ROOT]
 Prints one `file:line: error: message` per violation and exits with status 1 if there is any.
@@ -18,6 +18,7 @@ PRODUCT = ("sim/", "models/", "tools/")
 ARCHITECTURE = "docs/internals/architecture.md"
 MAX_COLUMNS = 100
 MAX_PAGES = 35
+MAX_FUNCTION_LINES = 70
 
 MARKER = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 MACHINE_PATH = re.compile(r"(?<![\w.:~$}/])/(?:work|tmp|home|root|Users)/\w")
@@ -26,6 +27,11 @@ ANY_TERM = re.compile(r"\b(?:" + "|".join(rules.VOCABULARY) + r")\b")  # much fa
 # The first group is kept: include directives, and numbers, which may contain digit separators.
 LEXEME = re.compile(r'''(\#\s*include\s+\S+|\b\d[\w']*)|//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\2"'''
                     r'''|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])+\'''', re.S)
+ACCESS = re.compile(r"(?:\s|(?:public|protected|private):)*")
+# The text before the brace of a namespace or a type, and before that of `A() : b{1}`.
+SCOPE = re.compile(ACCESS.pattern + r"(?:template\s*<[^{(]*>\s*)?(?:inline\s+)?"
+                   r"(?:(?:namespace|struct|class|union|enum)\b[^(]*|extern\s*)$")
+MEMBER_INITIALIZER = re.compile(r"(?:\)[\w\s]*:(?!:)|[)}]\s*,)\s*[\w:]+(?:<[^{]*>)?\s*$")
 
 
 def list_files(root):
@@ -145,6 +151,42 @@ def check_one_definition_rule(name, code, defining_files):
             yield number, f"{type_name} is already defined in {first}"
 
 
+def find_functions(code):
+    """Yields (first line, length) for each function and method, including its signature.
+
+    Lambdas and local classes count towards the function that contains them.
+    """
+    text = re.sub(r"(?m)^\s*?#(?:.*\\\n)*.*", lambda match: "\n" * match[0].count("\n"),
+                  "\n".join(code))
+    start = 0  # of the present declaration
+    depth = 0  # of the brackets that are open within it
+    has_parameters = is_body = False
+    for token in re.finditer(r"[{}();]", text):
+        symbol, position = token[0], token.start()
+        if symbol == "{" and depth == 0:
+            head = text[start:position]
+            if SCOPE.match(head):
+                start, has_parameters = token.end(), False
+                continue
+            is_body = has_parameters and not MEMBER_INITIALIZER.search(head)
+        depth += (symbol in "({") - (symbol in ")}")
+        has_parameters |= symbol == ")" and depth == 0
+        ends_body = symbol == "}" and depth == 0 and is_body
+        if ends_body:
+            signature = ACCESS.match(text, start).end()
+            yield text.count("\n", 0, signature) + 1, text.count("\n", signature, position) + 1
+        if ends_body or depth < 0 or (symbol == ";" and depth == 0):
+            start, depth, has_parameters, is_body = token.end(), 0, False, False
+
+
+def check_function_lengths(code):
+    if len(code) <= MAX_FUNCTION_LINES:
+        return
+    for number, length in find_functions(code):
+        if length > MAX_FUNCTION_LINES:
+            yield number, f"a function of {length} lines; the limit is {MAX_FUNCTION_LINES}"
+
+
 def check_text(root, name, lines):
     for number, line in enumerate_prose(lines):
         # Tables, links and generated files cannot be wrapped.
@@ -251,6 +293,7 @@ def check_file(root, name, files, defining_files):
         yield from check_source(root, name, lines, code)
         if name.startswith(PRODUCT):
             yield from check_one_definition_rule(name, code, defining_files)
+            yield from check_function_lengths(code)
     if name.endswith(".md"):
         yield from check_document(root / name, lines)
     if name.startswith("scenarios/") and name.endswith((".yaml", ".yml")):

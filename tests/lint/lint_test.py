@@ -159,6 +159,31 @@ def test_one_definition_rule(check, second, is_duplicate):
     assert errors == (["4: a::T is already defined in sim/time/a.h"] if is_duplicate else [])
 
 
+@pytest.mark.parametrize("before, head, tail", [
+    ("", "int f(int a) {", "}"),
+    ("namespace a {\nint b = g(1);\n", "template <class T>\nauto f(T a)\n    -> int {", "}"),
+    ("class A : public B {\n  int g() { return 1; }\n private:\n", "  int f() const {", "  }"),
+    ("", "A::A(int b) : b_{b},\n    c_(g({1})), d_{} {", "}"),
+    ("void g(A a = {});\n", "void f(A a = {},\n       B b = {.c = 1}) {", "}"),
+    ("", "struct stat f() {", "}"),
+    ("", "void f() {\n  struct L {\n    void g() {}\n  };\n  h([] {", "  });\n}"),
+    ("#define A(b) \\\n  {\n", 'bool operator()(A a) {\n  g("}");  // }', "}")])
+def test_limits_length_of_function(check, before, head, tail):
+    def check_length(length):
+        body = "  g();\n" * (length - 2 - (head + tail).count("\n"))
+        return check({"sim/base/a.h": make_header(f"{before}{head}\n{body}{tail}")})
+
+    assert check_length(70) == []
+    first_line = 3 + before.count("\n")
+    assert check_length(71) == [f"{first_line}: a function of 71 lines; the limit is 70"]
+
+
+@pytest.mark.parametrize("head, row", [
+    ("struct A {", "  int f() { return 1; }"), ("const A kTable[] = {", "    {1, [] { g(); }},")])
+def test_accepts_long_type_or_table(check, head, row):
+    assert check({"sim/base/a.h": make_header("\n".join([head, *[row] * 80, "};"]))}) == []
+
+
 def test_prints_errors_and_fails(tmp_path, capsys):
     (tmp_path / "a.md").write_text("no title\n")
     assert lint.main([tmp_path]) == 1

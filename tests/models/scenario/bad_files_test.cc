@@ -191,7 +191,7 @@ const BadFile kBadFiles[] = {
      "; did you mean 'redis-7.0'?"},
     {"unknown-fault",
      {15, 5},
-     "a fault: expected one of 'crash', 'partition', 'pause', 'abort', 'drop-reply', 'delay' or",
+     "a fault: expected one of 'crash', 'partition', 'pause', 'abort', 'drop-reply', ",
      "; did you mean 'crash'?"},
     {"unknown-modality",
      {17, 3},

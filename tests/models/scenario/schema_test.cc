@@ -7,6 +7,7 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "models/scenario/fault_syntax.h"
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
 #include "sim/base/text.h"
@@ -53,6 +54,21 @@ void merge(SchemaNode& to, const SchemaNode& from) {
     if (from.*part == nullptr) continue;
     if (to.*part == nullptr) to.*part = std::make_unique<SchemaNode>();
     merge(*(to.*part), *(from.*part));
+  }
+}
+
+// Adds each form of target for each kind of fault, so that a new kind needs no example file.
+void add_fault_targets(SchemaNode& schema_node) {
+  const std::string start =
+      "cluster: {A: {}, B: {}}\noperator: {steps: [{to: A, send: PING}]}\nfaults:\n  - ";
+  for (const FaultSyntax& syntax : fault_syntax_table()) {
+    const char* const list = syntax.targets_operators() ? "[operator]" : "[A, B]";
+    for (const char* target : {"any", list, syntax.targets_pairs() ? "[[A], B]" : list}) {
+      SchemaNode of_file;
+      load_text(start + std::string(syntax.key) + ": " + target + "\n", "fault", &of_file);
+      const std::string key(syntax.key);
+      merge(schema_node.keys["faults"].item->keys[key], of_file.keys["faults"].item->keys[key]);
+    }
   }
 }
 
@@ -119,6 +135,7 @@ TEST(ScenarioSchema, MatchesLoader) {
       merge(schema_node, of_file);
     }
   }
+  add_fault_targets(schema_node);
   // 'operator' and the entries of 'operators' share one schema.
   merge(schema_node.keys["operator"], *schema_node.keys["operators"].additional);
   schema_node.keys["operators"] = SchemaNode();

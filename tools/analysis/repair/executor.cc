@@ -199,8 +199,10 @@ class Executor {
   }
 
   bool may_change_by_itself() const {
-    if (are_slots_healthy()) return false;
-    if (result_.commands > 0 && backoff_.elapsed() < kGracePeriod) return true;
+    const bool in_grace_period = result_.commands > 0 && backoff_.elapsed() < kGracePeriod;
+    // An unreachable replica may yet reply or be flagged, which settles the result.
+    if (are_slots_healthy()) return in_grace_period && !last_.diagnosis.list_unknown().empty();
+    if (in_grace_period) return true;
     const RepairPlans& plans = last_.plans;
     if (!plans.unmet.empty()) return std::ranges::all_of(plans.unmet, &UnmetCondition::temporary);
     // Without a finding, a replica still reports cluster_state:fail.

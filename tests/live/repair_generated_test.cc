@@ -97,6 +97,11 @@ class PlanRecorder final : public RepairObserver {
   std::vector<std::string> summaries;
 };
 
+bool follows(ProcessCluster& cluster, const std::string& node, const Member& master) {
+  const auto role = cluster.query(node, {"ROLE"});  // "slave", host, port, ...
+  return role && role->items.size() > 3 && role->items[2].number == master.peer_address.port;
+}
+
 // TAKEOVER needs no majority, and does not wait for the replica to catch up.
 void fail_over(ProcessCluster& cluster, const Topology& topology, const Names& changed) {
   for (const std::string& name : changed) {
@@ -105,6 +110,8 @@ void fail_over(ProcessCluster& cluster, const Topology& topology, const Names& c
       if (!replica->replied) continue;
       const auto& nodes = cluster.endpoints();
       const auto node = std::ranges::find(nodes, replica->name, &cluster::Endpoint::address);
+      // A replica can migrate to another shard meanwhile, which its promotion would then empty.
+      if (!follows(cluster, node->name, topology.at(name))) continue;
       cluster.query(node->name, {"CLUSTER", "FAILOVER", "TAKEOVER"});
       cluster.advance(sim::seconds(2));
       break;

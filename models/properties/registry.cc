@@ -39,12 +39,12 @@ std::vector<PropertyInfo> list_run_checks() {
       make_run_check(kNoServerHang, kRunningCluster, "No server computes endlessly.",
                      "{node}: {0}"),
       make_skippable(make_run_check(
-          kTopologyRepliesAgree, kServerFuzz,
+          kTopologyRepliesAgree, kRunningCluster,
           "In the end, CLUSTER SLOTS and CLUSTER SHARDS of each node match its CLUSTER NODES.")),
       make_skippable(
-          make_run_check(kFailuresDetected, kServerFuzz,
+          make_run_check(kFailuresDetected, kRunningCluster,
                          "In the end, exactly the nodes that are down are flagged as failing.")),
-      make_skippable(make_run_check(kValidRedirections, kServerFuzz,
+      make_skippable(make_run_check(kValidRedirections, kRunningCluster,
                                     "MOVED and ASK name the slot of the keys and another node.")),
       make_skippable(make_run_check(
           kReplicasAgree, kRunningCluster,

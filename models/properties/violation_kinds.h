@@ -49,7 +49,7 @@
   X(lost_deletion, "the deletion of the key {key} is lost: {copies}") \
   X(stale_reply, "client {0}'s {1} {key} returns {2}, not the latest value {3}") \
   X(revived_key, "client {0}'s {1} {key} returns {2}, although the key should be gone") \
-  X(wrong_value, "{key}: expected {0}, read {1}") \
+  X(nil_read, "GET {key} returned nil, expected {1}") \
   X(wrong_read, "GET {key} returned {0}, expected {1}") \
   X(lost_element, "{key}: write {0}, acknowledged by {node}, is lost") \
   X(surplus_element, "{key} contains {0} more often than it was written") \
@@ -66,7 +66,6 @@
   X(failed_assertion, "{0} asserts '{1}', but {2}") \
   /* Processes */ \
   X(server_crash, "{node}: {0}") \
-  X(server_failure, "the server {node} failed: {0}") \
   X(idle_operator, "{0} is still at step {1}, where it may idle ('fair: true' forbids it)") \
   X(no_command, "the program sent no command") \
   X(endless_wait, "the program keeps waiting without progress") \

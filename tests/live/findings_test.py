@@ -155,7 +155,8 @@ def test_workaround_needs_the_final_poll(slotlab, write_file):
     servers = ["--server", install_server(CURRENT[0])]
     report = run_to_verdict(slotlab, "fuzz", write_file(text), *servers, "--runs", 1)
     (finding,) = report["findings"]
-    assert "c: expected new" in finding["outcome"] and finding["entry"].endswith("finding 7")
+    assert "GET c returned" in finding["outcome"] and "expected 'new'" in finding["outcome"]
+    assert finding["entry"].endswith("finding 7")
     poll = "- {to: B1, send: CLUSTER NODES, assert: healthy B, within: 30s}"
     assert_harmless(slotlab, write_file(text.replace("# poll", poll)), servers, 1)
 
@@ -199,7 +200,7 @@ CAMPAIGN = {
     "late-votes": ("with (0 votes|1 vote)", ", since: 5", ""),
     "masters-swap-addresses": ("flags it as noaddr", "address: [AB]", "delete: none"),
     "new-id-blocks-failover": (catalog.LOST_SLOT, "for: 200ms", "for: 10s"),
-    "removed-node-returns": ("expected new, read v0", "for: 100ms", "for: 100ms, delete: all"),
+    "removed-node-returns": ("'v0', expected 'new'", "for: 100ms", "for: 100ms, delete: all"),
     "replica-reset": ("but D replied D .*myself,slave", "of: D}", "of: D, epoch: 0}"),
     "cancel-after-grant": (catalog.LOST_WRITE, "to: B, send", "to: A, send"),
     "crash-after-failback": ("A1 sees A1", "crash: A, after: 2s", "crash: A, after: 60s"),

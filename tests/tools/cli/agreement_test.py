@@ -214,6 +214,15 @@ def test_built_in_checks_can_fail(on_server, write_file, steps, name):
     assert worst(on_server(write_file(make_script(steps)), runs=4), name) == "permanent"
 
 
+def test_name_of_a_key_does_not_change_the_cause(on_server, write_file):
+    steal = [f"{{{STEPS[0]}}}", f"{{{STEPS[3]}}}"]
+    results = set()
+    for key in "{b}1", "{b} slot 9":
+        (finding,) = on_server(write_file(make_script(steal).replace("[b]", f'["{key}"]')))
+        results.add((finding["severity"], finding["detail"], finding["cause"].replace(key, "KEY")))
+    assert len(results) == 1 and "KEY" in results.pop()[2]
+
+
 def test_election_without_votes(on_server):
     violations = on_server(DATA / "election-without-votes.yaml", runs=16)
     assert worst(violations, "valid-elections") == "permanent"

@@ -124,7 +124,12 @@ def test_tool_opens_a_slot_on_its_error_path(expect_tool):
 def test_ignored_properties_are_named(slotlab, expect_tool, write_file):
     text = CLUSTER + "check: {always: [one-owner%s], sometimes: [demoted]}\n"
     expect_tool(0, "whether a run reaches demoted", MOVE, "--faults", 0, text=text % "")
-    expect_tool(3, "property unique-epochs", MOVE, "--faults", 0, text=text % ", unique-epochs")
+    for status, message, name in [
+        (3, "property failover-possible", "failover-possible"),
+        (0, "PASSED", "unique-epochs"),
+        (0, "TRANSIENT slot 3300 is still open", "no-open-slots"),
+    ]:
+        expect_tool(status, message, MOVE, "--faults", 0, text=text % f", {name}")
 
 
 @pytest.mark.parametrize(

@@ -405,7 +405,8 @@ def test_write_after_the_copy_is_lost(run, commands, status):
 @pytest.mark.parametrize(
     "commands",
     [
-        ["PEXPIRE b 90000"],
+        ["SET f x", "PEXPIRE f 90000"],
+        ["PEXPIRE b 90000", "PERSIST b"],
         ["MULTI", "SET b x", "APPEND b y", "EXEC"],
         ["SET f x", "DEL f"],
         ["SET f x", "SADD {f}2 m", "SUNIONSTORE f {f}2"],
@@ -414,6 +415,11 @@ def test_write_after_the_copy_is_lost(run, commands, status):
 )
 def test_other_writes_of_the_script_raise_no_alarm(run, commands):
     assert run(*(f"{{to: A, send: '{each}'}}" for each in commands))["tolerated"] == []
+
+
+def test_initial_key_must_not_get_a_ttl(run):
+    (finding,) = run("{to: A, send: PEXPIRE b 90000}", status=1)["findings"]
+    assert finding["property"] == "no-key-loss" and "given a TTL" in finding["outcome"]
 
 
 def test_saved_key_is_not_volatile(run):

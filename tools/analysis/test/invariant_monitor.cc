@@ -14,17 +14,13 @@ bool is_testable(const scenario::CheckSpec& check) {
          (properties::find_property(check.name())->backends & properties::kToolTest) != 0;
 }
 
-InvariantMonitor::InvariantMonitor(const scenario::Scenario& scenario) {
-  const std::vector<scenario::CheckSpec> named = list_named_checks(scenario);
-  for (const properties::PropertyInfo& row : properties::registry()) {
-    const auto check = std::ranges::find(named, row.name, &scenario::CheckSpec::name);
-    const bool is_named = check != named.end() && is_testable(*check);
-    const bool is_default = (row.defaults & properties::kToolTest) != 0 && !row.needs_all_owners;
-    if (!is_snapshot_property(row) || !(is_named || is_default)) continue;
-    properties_.emplace_back(row.name);
-    if (row.modality == sim::Modality::always ||
-        (is_named && check->modality == sim::Modality::always)) {
-      invariants_.emplace(row.name);
+InvariantMonitor::InvariantMonitor(const std::vector<scenario::CheckSpec>& checks) {
+  for (const scenario::CheckSpec& check : checks) {
+    const properties::PropertyInfo& row = *properties::find_property(check.name());
+    if (!is_snapshot_property(row)) continue;
+    properties_.push_back(check.name());
+    if (row.modality == sim::Modality::always || check.modality == sim::Modality::always) {
+      invariants_.insert(check.name());
     }
   }
 }
@@ -33,7 +29,6 @@ void InvariantMonitor::observe(const ClusterSnapshot& members, RunPosition posit
   const bool has_all_slots =
       slots_.size() == 1 && slots_.front() == protocol::SlotRange{0, protocol::kSlots - 1};
   if (!has_all_slots) slots_ = add_assigned_slots(std::move(slots_), members);
-  undecided_.clear();
   if (slots_.empty()) return;
   const auto results = properties::evaluate_properties(properties_, members, slots_);
   for (std::size_t i = 0; i < properties_.size(); ++i) {
@@ -41,8 +36,6 @@ void InvariantMonitor::observe(const ClusterSnapshot& members, RunPosition posit
       record(properties_[i], results[i].violation, position);
     } else if (results[i].verdict == sim::Verdict::holds) {
       record(properties_[i], std::nullopt, position);
-    } else {
-      undecided_ = results[i].unknown;
     }
   }
 }

@@ -31,7 +31,7 @@ bool is_testable(const scenario::CheckSpec& check);
 
 class InvariantMonitor {
  public:
-  explicit InvariantMonitor(const scenario::Scenario& scenario);
+  explicit InvariantMonitor(const std::vector<scenario::CheckSpec>& checks);
 
   // Whether a property of the views must hold in every state, and not only in the end.
   bool is_invariant(const std::string& property) const { return invariants_.contains(property); }
@@ -45,8 +45,6 @@ class InvariantMonitor {
   const std::vector<protocol::SlotRange>& slots() const { return slots_; }        // assigned so far
   const std::map<std::string, TestViolation>& active() const { return active_; }  // by property
   const std::vector<TestViolation>& resolved() const { return resolved_; }
-  // The reason why the last snapshot left a property undecided, or "".
-  const std::string& undecided() const { return undecided_; }
 
  private:
   std::vector<std::string> properties_;
@@ -54,7 +52,6 @@ class InvariantMonitor {
   std::vector<protocol::SlotRange> slots_;
   std::map<std::string, TestViolation> active_;
   std::vector<TestViolation> resolved_;
-  std::string undecided_;
 };
 
 }  // namespace slotlab::test

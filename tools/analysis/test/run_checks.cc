@@ -21,6 +21,12 @@ constexpr unsigned kSamplesPerMutation = 12;
 // With more slots, keys are listed only at the end. That affects the causes, not the verdict.
 constexpr std::size_t kMaxMonitoredKeySlots = 16;
 
+std::vector<scenario::CheckSpec> list_testable_checks(const scenario::Scenario& scenario) {
+  std::vector<scenario::CheckSpec> checks = list_named_checks(scenario);
+  std::erase_if(checks, [](const scenario::CheckSpec& check) { return !is_testable(check); });
+  return checks;
+}
+
 }  // namespace
 
 RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& server, CommandLog& log,
@@ -30,12 +36,14 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
       log_(log),
       run_(run),
       baseline_(baseline),
-      monitor_(server.cluster(), server.scenario()),
-      invariants_(options.scenario),
-      traffic_(options, server.cluster(), monitor_.history(), position_),
+      monitor_(server.cluster(), server.scenario(), properties::kToolTest,
+               list_testable_checks(options.scenario)),
+      invariants_(monitor_.checks()),
+      traffic_(options, server.cluster(), monitor_, position_, run.outcome),
       initial_(take_snapshot(/*with_keys=*/true)),
       initial_topology_(encode_topology(initial_)),
       starts_without_slots_(add_assigned_slots({}, initial_).empty()) {
+  monitor_.set_participants(*this);
   if (options.goal) evaluate_goal(initial_);  // report an invalid goal before the program starts
   observe(/*with_keys=*/true);
   position_.origin = Origin::none;
@@ -51,7 +59,7 @@ ClusterSnapshot RunChecks::observe(bool with_keys) {
   invariants_.observe(members, position_);
   if (with_keys && are_all_running(members)) {
     const properties::SnapshotResult orphan =
-        monitor_.evaluate(properties::kNoOrphanedKeys, members, {});
+        monitor_.evaluate(properties::kNoOrphanedKeys, members);
     invariants_.record(
         properties::kNoOrphanedKeys,
         orphan.verdict == Verdict::violated ? std::optional(orphan.violation) : std::nullopt,
@@ -164,55 +172,42 @@ void RunChecks::check_owners() {
   if (violation.origin != Origin::initial_state) run_.outcome.add(violation);
 }
 
-properties::Rating RunChecks::rate(const TestViolation& violation, const ClusterSnapshot& members,
-                                   bool must_be_complete) const {
-  // Damage from the start is part of the task, and so are all slots of a new cluster.
-  return monitor_.rate(
-      violation.property, members, invariants_.slots(),
-      {.is_unfinished = violation.origin == Origin::initial_state || starts_without_slots_,
-       .was_interrupted = !must_be_complete});
+// Damage from the start is part of the task, and so are all slots of a new cluster.
+properties::LossFacts RunChecks::describe_task(const std::string& property) const {
+  const auto known = invariants_.active().find(property);
+  const bool is_initial =
+      known != invariants_.active().end() && known->second.origin == Origin::initial_state;
+  return {.is_unfinished = is_initial || starts_without_slots_,
+          .was_interrupted = !must_be_complete_};
 }
 
-void RunChecks::check_values(const ClusterSnapshot& members, bool must_be_complete) {
-  for (WrongRead& read : traffic_.take_wrong_reads()) run_.outcome.add(std::move(read.violation));
-  const std::optional<std::string> unserved = traffic_.read_all_keys(members);
-  for (const WrongRead& read : traffic_.take_wrong_reads()) {
-    const std::string& key = read.violation.key;
-    TestViolation violation = read.violation;
-    violation.origin = Origin::none;
-    properties::Rating rating{violation.severity, violation.excuse};
-    if (position_.command == 0) rating = {};  // the program has left the damage as it was
-    const bool is_lost = cluster::has_copy(key, members) != true;
-    if (read.is_missing) {
-      const char* property = is_lost ? properties::kNoKeyLoss : properties::kNoOrphanedKeys;
-      violation = is_violated(property) ? invariants_.active().at(property) : TestViolation{};
-      static_cast<Violation&>(violation) = {
-          .property = property,
-          .kind = is_lost ? Violation::Kind::general : Violation::Kind::unserved_copy,
-          .key = key};
-    }
-    // Finishing the migration of an open slot makes its keys readable.
-    const protocol::Slot slot = protocol::key_slot(key);
-    if (rating.excuse.empty() && !is_lost && violation.property != properties::kNoKeyLoss) {
-      const auto open = monitor_.evaluate(properties::kNoOpenSlots, members, {{slot, slot}});
-      rating = properties::classify({.is_unfinished = open.verdict == Verdict::violated,
-                                     .was_interrupted = !must_be_complete});
-    }
-    run_.outcome.add(violation.rated(rating));
-  }
-  if (unserved && run_.outcome.severity() <= sim::Severity::transient) {
-    run_.outcome.add_inconclusive("no node serves the key " + printable(*unserved));
-  }
+// Adds the position at which the property was last seen to become false, and the names of nodes.
+TestViolation RunChecks::attribute(Violation violation) const {
+  violation.rename_nodes([&](const std::string& text) { return log_.substitute_names(text); });
+  if (violation.kind == Violation::Kind::expiring_key) return position_.locate(violation);
+  const auto known = invariants_.active().find(violation.property);
+  if (known == invariants_.active().end()) return {violation};
+  return {violation, known->second.origin, known->second.since};
 }
 
-void RunChecks::check_cluster(const ClusterSnapshot& members) {
-  for (const cluster::CheckResults& results :
-       {monitor_.check_failovers(), monitor_.check_state(members, invariants_.slots())}) {
-    for (const Violation& each : results.violations) run_.outcome.add({each});
-    for (const auto& [check, reason] : results.incomplete) {
-      run_.outcome.add_inconclusive(fmt::format("cannot check {}: {}", check, reason));
-    }
+// A key that a final read misses is either lost, or stored on a node that does not serve it.
+Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& members) const {
+  const bool is_stored = cluster::has_copy(read.key, members) == true;
+  if (read.kind != Violation::Kind::wrong_read) {
+    read = {.property = is_stored ? properties::kNoOrphanedKeys : properties::kNoKeyLoss,
+            .kind = is_stored ? Violation::Kind::unserved_copy : Violation::Kind::general,
+            .key = read.key,
+            .severity = read.severity,
+            .excuse = read.excuse};
   }
+  if (!is_stored || !read.excuse.empty()) return read;
+  // Finishing the migration of an open slot makes its keys readable.
+  const protocol::Slot slot = protocol::key_slot(read.key);
+  const auto open =
+      properties::evaluate_property(properties::kNoOpenSlots, members, {{slot, slot}});
+  read.rate(properties::classify(
+      {.is_unfinished = open.verdict == Verdict::violated, .was_interrupted = !must_be_complete_}));
+  return read;
 }
 
 // Traffic shows nothing about a program that moves only slots without keys.
@@ -240,26 +235,6 @@ void RunChecks::check_traffic_coverage(const ClusterSnapshot& snapshot) {
   }
 }
 
-TestViolation RunChecks::name_nodes(TestViolation violation) const {
-  violation.rename_nodes([&](const std::string& text) { return log_.substitute_names(text); });
-  return violation;
-}
-
-void RunChecks::check_views(const ClusterSnapshot& members, bool must_be_complete) {
-  for (const auto& [property, violation] : invariants_.active()) {
-    // check_values() decides whether a key is lost or unreachable.
-    if (violation.property == properties::kNoKeyLoss) continue;
-    run_.outcome.add(name_nodes(violation).rated(rate(violation, members, must_be_complete)));
-  }
-  for (const Violation& slot : find_unserved_slots(members)) run_.outcome.add({slot});
-  for (const TestViolation& violation : invariants_.resolved()) {
-    const bool is_invariant = invariants_.is_invariant(violation.property);
-    if (is_invariant && violation.origin != Origin::initial_state) run_.outcome.add(violation);
-  }
-  if (!invariants_.undecided().empty())
-    run_.outcome.add_inconclusive(printable(invariants_.undecided()));
-}
-
 std::optional<TestViolation> RunChecks::find_unmet_goal() {
   const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
   if (options_.goal) {
@@ -282,16 +257,34 @@ std::optional<TestViolation> RunChecks::find_unmet_goal() {
 std::optional<TestViolation> RunChecks::find_open_slot() {
   observe(/*with_keys=*/false);
   if (!is_violated(properties::kNoOpenSlots)) return std::nullopt;
-  return name_nodes(invariants_.active().at(properties::kNoOpenSlots));
+  return attribute(invariants_.active().at(properties::kNoOpenSlots));
 }
 
 void RunChecks::check_end_state(bool must_be_complete) {
-  const ClusterSnapshot members = observe(/*with_keys=*/true);
+  must_be_complete_ = must_be_complete;
+  observe(/*with_keys=*/true);
   const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
-  check_views(members, must_be_complete);
-  if (auto unmet = must_be_complete ? find_unmet_goal() : std::nullopt) run_.outcome.add(*unmet);
-  check_cluster(members);
-  check_values(members, must_be_complete);
+  const auto unmet = must_be_complete ? find_unmet_goal() : std::nullopt;
+  const cluster::FinalJudgement result = monitor_.finish();
+  TestOutcome& outcome = run_.outcome;
+  for (const Violation& each : result.violations) {
+    const bool is_read = each.property == properties::kNoLostWrites;
+    outcome.add(attribute(is_read ? interpret_read(each, result.members) : each));
+  }
+  for (const Violation& defect : result.defects) outcome.add(attribute(defect));
+  for (const Violation& slot : find_unserved_slots(result.members)) outcome.add({slot});
+  for (const TestViolation& each : invariants_.resolved()) {
+    if (invariants_.is_invariant(each.property) && each.origin != Origin::initial_state)
+      outcome.add(each);
+  }
+  if (unmet) outcome.add(*unmet);
+  if (are_all_running(result.members)) traffic_.check_writable();
+  for (const auto& [check, reason] : result.unchecked) {
+    // A lost slot or master explains why a key cannot be read.
+    if (check == properties::kNoLostWrites && outcome.severity() > sim::Severity::transient)
+      continue;
+    outcome.add_inconclusive(printable(fmt::format("cannot check {}: {}", check, reason)));
+  }
   if (options_.traffic && baseline_ == nullptr) check_traffic_coverage(snapshot);
   run_.resolved = invariants_.resolved();
   run_.final_masters = list_masters(snapshot);

@@ -1,5 +1,5 @@
-// Checks the goal and the clients' data during one test run, and attributes violations to commands.
-// cluster::Monitor rates them.
+// Connects one test run to its judge, cluster::Monitor. Adds the goal of the program, and
+// attributes violations to its commands.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@
 
 namespace slotlab::test {
 
-class RunChecks {
+class RunChecks final : private cluster::Participants {
  public:
   // Adds its results to `run`. `baseline` is the fault-free run, or null if this is one.
   // REQUIRES: the cluster is in its initial state. ERRORS: throws InputError for an invalid goal.
@@ -47,16 +47,24 @@ class RunChecks {
   void check_end_state(bool must_be_complete);
 
  private:
+  cluster::SlotRanges list_slots(const ClusterSnapshot&) const override {
+    return invariants_.slots();
+  }
+  properties::LossFacts describe_task(const std::string& property) const override;
+  cluster::RoutingClient& prepare_reads() override { return traffic_.finish(); }
+  // The only actor is the traffic, whose reads are checked as they arrive.
+  properties::SnapshotResult evaluate(const properties::PropertyInfo&,
+                                      const ClusterSnapshot&) const override {
+    return {sim::Verdict::holds};
+  }
+
   ClusterSnapshot take_snapshot(bool with_keys);
   ClusterSnapshot observe(bool with_keys);
   void exchange_failed_over_names(ClusterSnapshot& snapshot) const;
   properties::SnapshotResult evaluate_goal(ClusterSnapshot snapshot) const;
-  properties::Rating rate(const TestViolation& violation, const ClusterSnapshot& members,
-                          bool must_be_complete) const;
-  TestViolation name_nodes(TestViolation violation) const;
-  void check_views(const ClusterSnapshot& members, bool must_be_complete);
-  void check_values(const ClusterSnapshot& members, bool must_be_complete);
-  void check_cluster(const ClusterSnapshot& members);
+  TestViolation attribute(properties::Violation violation) const;
+  properties::Violation interpret_read(properties::Violation read,
+                                       const ClusterSnapshot& members) const;
   void check_traffic_coverage(const ClusterSnapshot& snapshot);
 
   const ToolTestOptions& options_;
@@ -70,7 +78,7 @@ class RunChecks {
   Traffic traffic_;
   ClusterSnapshot initial_;
   std::string initial_topology_;
-  bool starts_without_slots_ = false;
+  bool starts_without_slots_ = false, must_be_complete_ = true;
   std::optional<protocol::Slot> last_slot_;  // of the last mutating command
   unsigned remaining_samples_ = 1;
 };

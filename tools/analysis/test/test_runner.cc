@@ -156,9 +156,7 @@ void TestRunner::run_controller() {
 
 void TestRunner::check_servers() {
   for (const cluster::ServerFailure& failure : server().cluster().failures()) {
-    TestViolation violation{describe_server_failure(failure)};
-    violation.kind = TestViolation::Kind::server_failure;
-    run_.outcome.add(violation);
+    run_.outcome.add({describe_server_failure(failure)});
   }
 }
 

@@ -27,6 +27,11 @@ bool hides_notices(std::string_view option, std::string_view value) {
          (equals_ignore_case(value, "warning") || equals_ignore_case(value, "nothing"));
 }
 
+// Redis 6 has no CLUSTER SHARDS.
+bool is_unknown_subcommand(const protocol::Reply& error) {
+  return to_lower(error.text).starts_with("err unknown subcommand");
+}
+
 bool is_member(const std::string& name, const ClusterSnapshot& members) {
   return std::ranges::count(members.nodes, name, &NodeSnapshot::name) > 0;
 }
@@ -109,20 +114,21 @@ SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed) {
   return rest;
 }
 
-std::optional<bool> has_copy(const std::string& key, const ClusterSnapshot& members) {
-  bool is_known = true;
-  for (const NodeSnapshot& node : members.nodes) {
-    // A replica that has caught up keeps only what its master has deleted without informing it.
-    if (node.status == sim::Status::permanently_down || node.in_sync == true) continue;
-    const auto keys = node.keys.find(protocol::key_slot(key));
-    if (keys != node.keys.end() && std::ranges::binary_search(keys->second, key)) return true;
-    if (keys == node.keys.end() || !node.error.empty()) is_known = false;
+Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, properties::Backends backend,
+                 std::vector<scenario::CheckSpec> named)
+    : cluster_(cluster),
+      scenario_(scenario),
+      backend_(backend),
+      checks_(std::move(named)),
+      history_(cluster, scenario),
+      values_(scenario, history_) {
+  for (const properties::PropertyInfo& row : properties::registry()) {
+    const std::string name(row.name);
+    const bool is_default =
+        (row.defaults & backend) != 0 && row.has_predicate() && !row.needs_all_owners;
+    if (is_default && !is_checked(name))
+      checks_.push_back({.property = {name}, .then = {}, .modality = row.modality});
   }
-  return is_known ? std::optional(false) : std::nullopt;
-}
-
-Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario)
-    : cluster_(cluster), scenario_(scenario), history_(cluster, scenario) {
   for (const scenario::NodeSpec& node : scenario.nodes) {
     if (!node.joined) unjoined_.insert(node.name.value);
     for (const auto* options : {&scenario.servers.options, &node.options}) {
@@ -133,6 +139,15 @@ Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario)
     }
   }
   if (unjoined_.size() == scenario.nodes.size()) unjoined_.clear();
+}
+
+bool Monitor::is_checked(const std::string& name) const {
+  return std::ranges::count(checks_, name, &scenario::CheckSpec::name) > 0;
+}
+
+std::optional<Violation> Monitor::record_reply(const Exchange& exchange) {
+  history_.record_reply(exchange);
+  return check_redirection(cluster_, exchange);
 }
 
 void Monitor::record_command(const std::string& node, const protocol::Args& args) {
@@ -190,6 +205,18 @@ ClusterSnapshot Monitor::select_members(ClusterSnapshot snapshot) const {
   return cluster::select_members(std::move(snapshot), unjoined_, removed_);
 }
 
+ClusterSnapshot Monitor::take_members() {
+  return select_members(take_snapshot(values_.list_slots()));
+}
+
+ClusterSnapshot Monitor::take_final_members() {
+  ClusterSnapshot snapshot = take_snapshot(values_.list_slots());
+  for (NodeSnapshot& node : snapshot.nodes) {
+    if (is_final() && node.status == sim::Status::down) node.status = sim::Status::permanently_down;
+  }
+  return select_members(std::move(snapshot));
+}
+
 // A script can form clusters from nodes without files, or after no original member is left. The
 // largest that has slots is then checked.
 void Monitor::select_formed_cluster() {
@@ -231,8 +258,8 @@ Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
   return result;
 }
 
-Monitor::LostKey Monitor::find_lost_key(const ClusterSnapshot& members) const {
-  LostKey worst{{sim::Verdict::holds}};
+SnapshotResult Monitor::find_lost_key(const ClusterSnapshot& members) const {
+  SnapshotResult worst{sim::Verdict::holds};
   bool is_known = true;
   for (const scenario::NodeSpec& node : scenario_.nodes) {
     if (!node.joined && !is_member(node.name.value, members)) continue;
@@ -241,22 +268,21 @@ Monitor::LostKey Monitor::find_lost_key(const ClusterSnapshot& members) const {
         const std::optional<bool> exists = has_copy(key.value, members);
         is_known = is_known && exists.has_value();
         if (exists != false) continue;
-        const LostKey lost{{sim::Verdict::violated,
-                            {.property = properties::kNoKeyLoss,
-                             .kind = Violation::Kind::unlisted_key,
-                             .key = key.value}},
-                           history_.rate_loss(key.value, kKeyExists, /*is_final=*/true)};
-        if (lost.rating.excuse.empty()) return lost;
-        if (worst.result.verdict == sim::Verdict::holds) worst = lost;
+        Violation lost{.property = properties::kNoKeyLoss,
+                       .kind = Violation::Kind::unlisted_key,
+                       .key = key.value};
+        lost.rate(history_.rate_loss(key.value, kKeyExists, is_final()));
+        if (lost.excuse.empty()) return {sim::Verdict::violated, lost};
+        if (worst.verdict == sim::Verdict::holds) worst = {sim::Verdict::violated, lost};
       }
     }
   }
-  return is_known ? worst : LostKey{{.unknown = kUnknownKeys}};
+  return is_known ? worst : SnapshotResult{.unknown = kUnknownKeys};
 }
 
 SnapshotResult Monitor::evaluate(const std::string& property, const ClusterSnapshot& members,
                                  const SlotRanges& slots) const {
-  if (property == properties::kNoKeyLoss) return find_lost_key(members).result;
+  if (property == properties::kNoKeyLoss) return find_lost_key(members);
   if (property == properties::kNoOrphanedKeys) return find_orphaned_key(members);
   if (!is_snapshot_property(*properties::find_property(property))) {
     return {.unknown = "it cannot be evaluated on server binaries"};
@@ -274,13 +300,53 @@ SnapshotResult Monitor::evaluate(const std::string& property, const ClusterSnaps
   return properties::evaluate_property(property, members, checked);
 }
 
-properties::Rating Monitor::rate(const std::string& property, const ClusterSnapshot& members,
-                                 const SlotRanges& slots, properties::LossFacts task) const {
-  if (property == properties::kNoKeyLoss) return find_lost_key(members).rating;
+SnapshotResult Monitor::evaluate(const std::string& property,
+                                 const ClusterSnapshot& members) const {
+  const properties::PropertyInfo& row = *properties::find_property(property);
+  const bool is_goal = row.modality == sim::Modality::sometimes && (row.backends & backend_) != 0;
+  if (is_goal || row.input == properties::Input::actors)
+    return participants_->evaluate(row, members);
+  return evaluate(property, members, participants_->list_slots(members));
+}
+
+SnapshotResult Monitor::evaluate(const scenario::CheckSpec& check,
+                                 const ClusterSnapshot& members) const {
+  if (check.modality == sim::Modality::sometimes)
+    return {sim::Verdict::holds};  // no run violates it
+  if (check.modality != sim::Modality::leads_to) return evaluate(check.property.value, members);
+  const SnapshotResult consequent = evaluate(check.then, members);
+  if (consequent.verdict != sim::Verdict::violated || awaited_.contains(check.name()) ||
+      evaluate(check.property.value, members).verdict == sim::Verdict::holds) {
+    return consequent;
+  }
+  // Only steps and faults change the actors, so their premises are never missed.
+  if (properties::find_property(check.property.value)->input == properties::Input::actors) {
+    return {sim::Verdict::holds};
+  }
+  return {.unknown = "the premise may have held between two steps"};
+}
+
+void Monitor::sample_premises() {
+  for (const scenario::CheckSpec& check : checks_) {
+    // A finished procedure stays finished, so the final state suffices.
+    if (check.modality != sim::Modality::leads_to ||
+        check.property.value == properties::kProcedureDone)
+      continue;
+    const ClusterSnapshot members = take_members();
+    if (evaluate(check.property.value, members).verdict == sim::Verdict::holds)
+      awaited_.insert(check.name());
+    if (evaluate(check.then, members).verdict == sim::Verdict::holds) awaited_.erase(check.name());
+  }
+}
+
+properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapshot& members) {
+  const std::string& property = violation.row();
+  if (property == properties::kNoKeyLoss) return {violation.severity, violation.excuse};
+  if (const auto rating = participants_->rate(property)) return *rating;
   const auto holds_in = [&](const SlotRanges& part) {
     return evaluate(property, members, part).verdict == sim::Verdict::holds;
   };
-  SlotRanges rest = slots;
+  SlotRanges rest = participants_->list_slots(members);
   std::map<protocol::Slot, properties::Rating> excuses;  // by the first slot of each lost master
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !node.view) continue;
@@ -303,6 +369,7 @@ properties::Rating Monitor::rate(const std::string& property, const ClusterSnaps
     rest = subtract_ranges(std::move(rest), owned);
     if (property != properties::kStateOk && holds_in(rest)) return excuses.begin()->second;
   }
+  properties::LossFacts task = participants_->describe_task(property);
   task.is_partitioned =
       property != properties::kSlotHasOwner &&
       std::ranges::any_of(members.nodes, [&](const auto& node) {
@@ -318,20 +385,49 @@ properties::Rating Monitor::rate(const std::string& property, const ClusterSnaps
   return properties::classify(task);
 }
 
-void Monitor::add(CheckResults& results, const std::optional<Violation>& violation) const {
-  if (!violation || std::ranges::count(scenario::skipped_checks(scenario_), violation->property))
-    return;
-  results.violations.push_back(*violation);
+Judgement Monitor::judge(const scenario::CheckSpec& check, const ClusterSnapshot& members) {
+  Judgement result;
+  if (check.name() == properties::kNoLostWrites && check.modality != sim::Modality::sometimes) {
+    result = values_.read_all(participants_->prepare_reads(), members, is_final());
+  } else if (SnapshotResult found = evaluate(check, members);
+             found.verdict == sim::Verdict::violated) {
+    found.violation.rate(rate(found.violation, members));
+    result.violations.push_back(std::move(found.violation));
+  } else if (found.verdict == sim::Verdict::inconclusive) {
+    result.unchecked.emplace(check.name(), found.unknown);
+  }
+  return result;
 }
 
-void Monitor::add_incomplete(CheckResults& results, const char* check,
-                             const std::string& reason) const {
-  if (std::ranges::count(scenario::skipped_checks(scenario_), check)) return;
-  results.incomplete.emplace(check, reason);
+// As in the model, permanent damage that has no verdict of its own outweighs an excuse. Scripts and
+// initial views can cause such damage on purpose.
+void Monitor::prefer_unchecked_damage(Violation& violation, const ClusterSnapshot& members) {
+  if (violation.excuse.empty() || scenario_.script || !scenario_.views.empty()) return;
+  for (const char* name :
+       {properties::kNoLostWrites, properties::kSlotHasOwner, properties::kViewsAgree}) {
+    if (is_checked(name)) continue;
+    for (const Violation& damage : judge({.property = {name}, .then = {}}, members).violations) {
+      if (damage.severity > violation.severity) violation = damage;
+    }
+    if (violation.excuse.empty()) return;
+  }
+}
+
+bool Monitor::is_skipped(const std::string& check) const {
+  return std::ranges::count(scenario::skipped_checks(scenario_), check) > 0;
+}
+
+void Monitor::add(Judgement& result, const std::optional<Violation>& violation) const {
+  if (violation && !is_skipped(violation->property)) result.violations.push_back(*violation);
+}
+
+void Monitor::add_unchecked(Judgement& result, const char* check, const std::string& reason) const {
+  if (!is_skipped(check)) result.unchecked.emplace(check, reason);
 }
 
 // Whether all slots that the servers require have running owners that can reach each other.
-bool Monitor::should_serve(const ClusterSnapshot& members, const SlotRanges& slots) {
+bool Monitor::should_serve(const ClusterSnapshot& members) {
+  const SlotRanges slots = participants_->list_slots(members);
   ClusterSnapshot running = members;
   std::erase_if(running.nodes, [](const auto& node) { return node.status != sim::Status::up; });
   if (slots.empty() || running.nodes.empty()) return false;
@@ -352,11 +448,11 @@ bool Monitor::should_serve(const ClusterSnapshot& members, const SlotRanges& slo
 }
 
 void Monitor::check_replica(const std::string& replica, const std::string& master,
-                            CheckResults& results) {
+                            Judgement& result) {
   const auto copy = cluster_.query(replica, {"DEBUG", "DIGEST"});
   const auto original = cluster_.query(master, {"DEBUG", "DIGEST"});
   if (!copy || !original || copy->is_error() || original->is_error()) {
-    add_incomplete(results, properties::kReplicasAgree, "DEBUG DIGEST failed");
+    add_unchecked(result, properties::kReplicasAgree, "DEBUG DIGEST failed");
     return;
   }
   if (copy->text == original->text) return;
@@ -364,18 +460,19 @@ void Monitor::check_replica(const std::string& replica, const std::string& maste
     const auto reply = cluster_.query(node, {"DBSIZE"});
     return format_count(reply ? static_cast<std::uint64_t>(reply->number) : 0, "key");
   };
-  add(results, Violation{.property = properties::kReplicasAgree,
-                         .nodes = {replica, master},
-                         .values = {count_keys(replica), count_keys(master)}});
+  add(result, Violation{.property = properties::kReplicasAgree,
+                        .nodes = {replica, master},
+                        .values = {count_keys(replica), count_keys(master)}});
 }
 
-CheckResults Monitor::check_state(const ClusterSnapshot& members, const SlotRanges& slots) {
-  CheckResults results;
+void Monitor::check_service(const ClusterSnapshot& members, Judgement& result) {
   SnapshotResult state = evaluate(properties::kStateOk, members, {{0, protocol::kSlots - 1}});
-  if (state.verdict == sim::Verdict::violated && should_serve(members, slots)) {
-    state.violation.kind = Violation::Kind::needless_outage;
-    add(results, state.violation);
-  }
+  if (state.verdict != sim::Verdict::violated || !should_serve(members)) return;
+  state.violation.kind = Violation::Kind::needless_outage;
+  add(result, state.violation);
+}
+
+void Monitor::check_replicas(const ClusterSnapshot& members, Judgement& result) {
   for (const NodeSnapshot& replica : members.nodes) {
     if (replica.status != sim::Status::up || !replica.view) continue;
     for (const NodeSnapshot& master : members.nodes) {
@@ -385,33 +482,100 @@ CheckResults Monitor::check_state(const ClusterSnapshot& members, const SlotRang
         continue;
       }
       if (replica.in_sync == true) {
-        check_replica(replica.name, master.name, results);
+        check_replica(replica.name, master.name, result);
       } else {
-        add_incomplete(results, properties::kReplicasAgree,
-                       fmt::format("{} is not in sync with {}{}", replica.name, master.name,
-                                   master.view->myself().replica ? ", itself a replica" : ""));
+        add_unchecked(result, properties::kReplicasAgree,
+                      fmt::format("{} is not in sync with {}{}", replica.name, master.name,
+                                  master.view->myself().replica ? ", itself a replica" : ""));
       }
     }
   }
-  for (const std::string& name : unjoined_) {
-    const auto view = is_member(name, members) ? std::nullopt : cluster_.snapshot_node(name).view;
-    if (view && !view->myself().slots.empty()) results.foreign_nodes.insert(name);
-  }
-  return results;
 }
 
-CheckResults Monitor::check_failovers() {
-  CheckResults results;
-  add(results, history_.undone_failover());
+void Monitor::check_failovers(Judgement& result) {
+  add(result, history_.undone_failover());
   for (const Endpoint& node : cluster_.endpoints()) {
     if (!has_incomplete_log(node.name)) continue;
     for (const char* check : {properties::kValidElections, properties::kNoUndoneFailover}) {
-      add_incomplete(results, check, "the log level is too high");
+      add_unchecked(result, check, "the log level is too high");
     }
-    return results;
+    return;
   }
-  add(results, history_.elections().violation());
-  return results;
+  add(result, history_.elections().violation());
+}
+
+// These checks are for server binaries. A model node derives all its replies from one table.
+Judgement Monitor::check_topology(const ClusterSnapshot& members) {
+  Judgement result;
+  bool has_binaries = false, is_connected = !participants_->delays_messages();
+  for (const NodeSnapshot& node : members.nodes) {
+    if (node.status == sim::Status::paused) is_connected = false;
+    if (node.status != sim::Status::up || !node.view) continue;
+    if (cluster_.is_partitioned(node.name)) is_connected = false;
+    const auto slots = cluster_.query(node.name, {"CLUSTER", "SLOTS"});
+    if (!slots && !cluster_.query(node.name, {"PING"})) continue;
+    has_binaries = true;
+    add(result, check_own_address(cluster_, node));
+    const auto shards = cluster_.query(node.name, {"CLUSTER", "SHARDS"});
+    if (!slots || slots->is_error() || !shards ||
+        (shards->is_error() && !is_unknown_subcommand(*shards))) {
+      add_unchecked(result, properties::kTopologyRepliesAgree, "CLUSTER SLOTS or SHARDS failed");
+      continue;
+    }
+    add(result, check_slots_reply(node, *slots));
+    if (!shards->is_error()) add(result, check_shards_reply(node, *shards));
+  }
+  if (has_binaries && is_connected) add(result, check_failure_flags(members));
+  return result;
+}
+
+bool Monitor::is_healthy() {
+  const ClusterSnapshot members = take_final_members();
+  for (const scenario::CheckSpec& check : checks_) {
+    const SnapshotResult found = evaluate(check, members);
+    // Only lost keys are already rated. Their documented loss does not heal.
+    if (found.verdict == sim::Verdict::violated && found.violation.excuse.empty()) return false;
+  }
+  Judgement result = check_topology(members);
+  check_service(members, result);
+  check_replicas(members, result);
+  return std::ranges::count(result.violations, sim::Severity::permanent, &Violation::severity) == 0;
+}
+
+FinalJudgement Monitor::finish() {
+  FinalJudgement result;
+  const ClusterSnapshot& members = result.members = take_final_members();
+  // These come before any read, but are reported last, because their causes are less specific.
+  Judgement topology = check_topology(members), built_in;
+  check_failovers(built_in);
+  check_service(members, built_in);
+  check_replicas(members, built_in);
+  for (const scenario::CheckSpec& check : checks_) {
+    // The clients of `test` may delete keys, so only their reads can show that one is lost.
+    if (backend_ == properties::kToolTest && check.name() == properties::kNoKeyLoss) continue;
+    Judgement found = judge(check, members);
+    for (Violation& violation : found.violations) {
+      prefer_unchecked_damage(violation, members);
+      violation.report_as(check.name());
+      add(result, violation);
+    }
+    result.unchecked.merge(found.unchecked);
+  }
+  for (const std::string& key : values_.ttl_suspects) {
+    if (!is_checked(properties::kNoKeyLoss)) break;
+    add(result,
+        Values::check_ttl(key, participants_->prepare_reads().read_even_if_down({"PTTL", key})));
+  }
+  participants_->add_own_checks(members, result);
+  for (const Violation& violation : built_in.violations) add(result, violation);
+  result.unchecked.merge(built_in.unchecked);
+  result.unchecked.merge(topology.unchecked);
+  result.defects = std::move(topology.violations);
+  for (const std::string& name : unjoined_) {
+    const auto view = is_member(name, members) ? std::nullopt : cluster_.snapshot_node(name).view;
+    if (view && !view->myself().slots.empty()) result.foreign_nodes.insert(name);
+  }
+  return result;
 }
 
 }  // namespace slotlab::cluster

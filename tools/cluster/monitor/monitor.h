@@ -1,5 +1,5 @@
-// Judges a running cluster, on model nodes or on server binaries. `fuzz --server` and `test` use
-// it for the members of the cluster, quiescence, properties and severities, so that they agree.
+// The judge of a running cluster, on model nodes or on server binaries. It decides what to check,
+// when the cluster is quiescent, and how severe each violation is, for `fuzz --server` and `test`.
 #pragma once
 
 #include <set>
@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "tools/cluster/monitor/history.h"
 #include "tools/cluster/monitor/quiescence.h"
 #include "tools/cluster/monitor/server_checks.h"
+#include "tools/cluster/monitor/values.h"
 
 namespace slotlab::cluster {
 
@@ -22,20 +22,49 @@ SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed);
 // Returns the name of the identity that a node had before it got a new ID: "A.old".
 inline std::string name_old_identity(const std::string& node) { return node + ".old"; }
 
-// The result of the checks of a final state that need no entry in a scenario.
-struct CheckResults {
-  std::vector<Violation> violations;
-  // The checks that could not be completed, each with a reason. They must not count as done.
-  std::set<std::pair<std::string, std::string>> incomplete;
-  std::set<std::string> foreign_nodes;  // own slots in another cluster, and so are not checked
+// The part of a run that only the monitor's caller knows: its task and its actors.
+class Participants {
+ public:
+  // Returns the slots that should have an owner.
+  virtual SlotRanges list_slots(const properties::ClusterSnapshot& members) const = 0;
+  // Returns the facts about the task that may excuse a violation of `property`.
+  virtual properties::LossFacts describe_task(const std::string& property) const = 0;
+  // Completes Monitor::values(), and returns the client for the final reads.
+  virtual RoutingClient& prepare_reads() = 0;
+
+  // Evaluates a property of the actors, or a reachability goal.
+  virtual properties::SnapshotResult evaluate(const properties::PropertyInfo& property,
+                                              const properties::ClusterSnapshot& members) const = 0;
+  // Returns the rating of such a property, unless the state of the cluster decides it.
+  virtual std::optional<properties::Rating> rate(const std::string&) { return std::nullopt; }
+  virtual void add_own_checks(const properties::ClusterSnapshot&, Judgement&) {}
+  virtual bool delays_messages() const { return false; }  // by a fault that never ends
+
+ protected:
+  ~Participants() = default;
+};
+
+struct FinalJudgement : Judgement {
+  // Wrong replies of the servers. These are defects of their own, not consequences of the others.
+  std::vector<Violation> defects = {};
+  properties::ClusterSnapshot members = {};  // the state that was checked
+  std::set<std::string> foreign_nodes = {};  // own slots in another cluster, and so are not checked
 };
 
 class Monitor {
  public:
-  // Both arguments must outlive the monitor.
+  // Checks `named`, and the defaults of `backend` in the registry. `cluster` and `scenario` must
+  // outlive the monitor.
   // REQUIRES: the cluster is in the scenario's initial state, and has no other monitor.
-  Monitor(Cluster& cluster, const scenario::Scenario& scenario);
+  Monitor(Cluster& cluster, const scenario::Scenario& scenario, properties::Backends backend,
+          std::vector<scenario::CheckSpec> named);
+  // Call before anything is evaluated. The argument must outlive all evaluations.
+  void set_participants(Participants& participants) { participants_ = &participants; }
+  // Returns the checks that have a predicate.
+  const std::vector<scenario::CheckSpec>& checks() const { return checks_; }
 
+  // Call as soon as a client has received a reply. Returns the violation if it is an invalid one.
+  std::optional<Violation> record_reply(const Exchange& exchange);
   // Call before an operator's command is sent. Faults need not be recorded.
   void record_command(const std::string& node, const protocol::Args& args);
   void record_removal(const std::string& node);  // by --cluster del-node
@@ -49,53 +78,65 @@ class Monitor {
   bool has_incomplete_log(const std::string& node);
   History& history() { return history_; }
   const History& history() const { return history_; }
+  Values& values() { return values_; }
 
   // Returns all nodes with their keys in `key_slots`, including those that Redis 8 hides.
   properties::ClusterSnapshot take_snapshot(const std::vector<protocol::Slot>& key_slots = {});
   properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot) const;
+  // Returns the members with the keys in the slots of values().
+  properties::ClusterSnapshot take_members();
   // Sets all options but `advance`, `is_healthy` and `is_provisional`.
   Quiescence await_quiescence(QuiescenceOptions options);
 
-  // Evaluates a property of the views, no-orphaned-keys or no-key-loss. Any other is inconclusive.
-  // Of several lost keys, describes the one with the worst severity.
+  // Evaluates a predicate in one state. Of several lost keys, returns the worst.
+  properties::SnapshotResult evaluate(const std::string& property,
+                                      const properties::ClusterSnapshot& members) const;
+  // Call after each step and fault. Records which checks `P leads to Q` now await Q.
+  void sample_premises();
+  // Returns false if finish() would find a violation that more time may end. Reads no values.
+  bool is_healthy();
+  // Makes all checks. Reading the values advances time. REQUIRES: the cluster is quiescent.
+  FinalJudgement finish();
+
+ private:
+  void select_formed_cluster();
+  // Whether the nodes that are down in the end stay down. Those of `test` can restart.
+  bool is_final() const { return backend_ != properties::kToolTest; }
+  properties::ClusterSnapshot take_final_members();
+  bool is_checked(const std::string& name) const;
+
+  properties::SnapshotResult find_lost_key(const properties::ClusterSnapshot& members) const;
   properties::SnapshotResult evaluate(const std::string& property,
                                       const properties::ClusterSnapshot& members,
                                       const SlotRanges& slots) const;
-  // Rates a property that is violated in a quiescent cluster. `task` has the facts about the
-  // operator: LossFacts::was_interrupted and predates_task.
-  properties::Rating rate(const std::string& property, const properties::ClusterSnapshot& members,
-                          const SlotRanges& slots, properties::LossFacts task = {}) const;
+  properties::SnapshotResult evaluate(const scenario::CheckSpec& check,
+                                      const properties::ClusterSnapshot& members) const;
+  properties::Rating rate(const Violation& violation, const properties::ClusterSnapshot& members);
+  Judgement judge(const scenario::CheckSpec& check, const properties::ClusterSnapshot& members);
+  void prefer_unchecked_damage(Violation& violation, const properties::ClusterSnapshot& members);
 
-  // Checks that the cluster serves clients again, and that replicas have their master's data.
-  // REQUIRES: the cluster is quiescent.
-  CheckResults check_state(const properties::ClusterSnapshot& members, const SlotRanges& slots);
-  // Checks the elections and failovers so far.
-  CheckResults check_failovers();
-
- private:
-  struct LostKey {
-    properties::SnapshotResult result;
-    properties::Rating rating = {};
-  };
-
-  void select_formed_cluster();
-  LostKey find_lost_key(const properties::ClusterSnapshot& members) const;
-  bool should_serve(const properties::ClusterSnapshot& members, const SlotRanges& slots);
-  void check_replica(const std::string& replica, const std::string& master, CheckResults& results);
-  void add(CheckResults& results, const std::optional<Violation>& violation) const;
-  void add_incomplete(CheckResults& results, const char* check, const std::string& reason) const;
+  bool should_serve(const properties::ClusterSnapshot& members);
+  void check_service(const properties::ClusterSnapshot& members, Judgement& result);
+  void check_replica(const std::string& replica, const std::string& master, Judgement& result);
+  void check_replicas(const properties::ClusterSnapshot& members, Judgement& result);
+  void check_failovers(Judgement& result);
+  Judgement check_topology(const properties::ClusterSnapshot& members);
+  bool is_skipped(const std::string& check) const;
+  void add(Judgement& result, const std::optional<Violation>& violation) const;
+  void add_unchecked(Judgement& result, const char* check, const std::string& reason) const;
 
   Cluster& cluster_;
   const scenario::Scenario& scenario_;
+  const properties::Backends backend_;
+  std::vector<scenario::CheckSpec> checks_;
+  Participants* participants_ = nullptr;
   History history_;
+  Values values_;
+  std::set<std::string> awaited_;  // the checks whose P has held, but whose Q has not since
   std::set<std::string> unjoined_, removed_, incomplete_logs_;
   std::vector<std::vector<std::string>> links_;
   std::vector<properties::NodeSnapshot> old_identities_;
   bool has_forgotten_node_ = false;
 };
-
-// Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if it
-// has none on the nodes whose keys are known.
-std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members);
 
 }  // namespace slotlab::cluster

@@ -23,8 +23,7 @@ std::string remove_line_number(std::string text) {
 }
 
 // Returns true if the node serves some of the keys and redirects others with ASK.
-bool has_only_some_keys(ProcessCluster& cluster, const std::string& node,
-                        const std::vector<Reply>& keys) {
+bool has_only_some_keys(Cluster& cluster, const std::string& node, const std::vector<Reply>& keys) {
   bool has_key = false, lacks_key = false;
   for (const Reply& key : keys) {
     const auto reply = cluster.query(node, {"EXISTS", key.text});
@@ -163,7 +162,7 @@ Violation describe_server_failure(const ServerFailure& failure) {
           .values = {failure.summary, remove_line_number(failure.summary)}};
 }
 
-std::optional<Violation> check_redirection(ProcessCluster& cluster, const Exchange& exchange) {
+std::optional<Violation> check_redirection(Cluster& cluster, const Exchange& exchange) {
   const auto redirection = exchange.redirection();
   if (!redirection) return std::nullopt;
   using enum Violation::Kind;

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "models/properties/violation.h"
-#include "tools/cluster/process/process_cluster.h"
+#include "tools/cluster/cluster.h"
 #include "tools/cluster/workload/routing_client.h"
 
 namespace slotlab::cluster {
@@ -16,7 +16,7 @@ Violation describe_server_failure(const ServerFailure& failure);
 // Checks a MOVED or ASK reply: it names the slot of the keys and another node, and ASK is not used
 // if the source still has some of the keys. Call it as soon as the reply arrives.
 // SOURCE: Redis Cluster specification, "Redirection and resharding" and "Multi-keys operations".
-std::optional<Violation> check_redirection(ProcessCluster& cluster, const Exchange& exchange);
+std::optional<Violation> check_redirection(Cluster& cluster, const Exchange& exchange);
 
 // Compare a node's reply to CLUSTER SLOTS or CLUSTER SHARDS with its CLUSTER NODES of the same
 // moment. REQUIRES: node.view is set.

@@ -56,6 +56,17 @@ protocol::Args make_read_command(DataType type, const std::string& key) {
 
 }  // namespace
 
+void record_write(client::Register& history, const client::RegisterValue& value,
+                  const std::optional<protocol::Reply>& reply) {
+  if (reply && reply->is_error()) return;
+  const client::OpId id =
+      history.begin({value ? client::OpKind::write : client::OpKind::remove, value.value_or("")});
+  if (!reply) return;
+  // DEL contradicts the history if the key was lost, which is for a read to report.
+  const auto deleted = reply->number > 0 ? client::RegisterValue("") : std::nullopt;
+  if (!history.complete(id, deleted)) history = client::Register(value);
+}
+
 std::optional<ElementWrite> parse_element_write(const protocol::Args& args) {
   if (args.size() < 3) return std::nullopt;
   const std::string& last = args.back();
@@ -128,12 +139,10 @@ void Workload::write_element(const std::string& tag, DataType type) {
   const std::string key = make_key(tag, type) + (type == DataType::expiry ? ":" + element : "");
   keys_[key].type = type;
   const auto on_reply = [this, key, element](const Exchange& exchange) {
-    if (exchange.succeeded()) {
-      keys_[key].writes[element] = exchange.node;
-      ++acknowledged_writes_;
-    } else if (!exchange.reply) {
-      keys_[key].writes.try_emplace(element);
-    }
+    Element& written = keys_[key].elements[element];
+    record_write(written.presence, element, exchange.reply);
+    written.node = exchange.node;
+    if (exchange.succeeded()) ++acknowledged_writes_;
     schedule_next_command();
   };
   client_.execute(make_write_command(type, key, element), on_reply);
@@ -153,12 +162,16 @@ void Workload::check_key(const std::string& key, const KeyHistory& history, Valu
     violation.key = key;
     result.anomalies.push_back(std::move(violation));
   };
-  for (const auto& [element, node] : history.writes) {
-    if (node.empty() || elements.contains(element)) continue;
-    add({.kind = lost_element, .nodes = {node}, .values = {element}});
+  for (const auto& [element, written] : history.elements) {
+    if (elements.contains(element) || written.presence.possible_values().contains(std::nullopt))
+      continue;
+    add({.kind = lost_element, .nodes = {written.node}, .values = {element}});
   }
   for (const std::string& element : elements) {
-    if (elements.count(element) <= history.writes.count(element)) continue;
+    const auto written = history.elements.find(element);
+    const bool is_possible = written != history.elements.end() &&
+                             written->second.presence.possible_values().contains(element);
+    if (is_possible && elements.count(element) == 1) continue;
     add({.kind = surplus_element, .values = {quote_input(element)}});
   }
   const bool expires = ttl->number >= 0;

@@ -1,4 +1,4 @@
-// A client workload with a value oracle. Every write adds a unique element to a key, so a final
+// A client workload that can be checked. Every write adds a unique element to a key, so a final
 // read shows which writes survived: it must contain each acknowledged element once, and no element
 // that was rejected or never sent. This is the method of Jepsen's set checker.
 #pragma once
@@ -10,11 +10,17 @@
 #include <string>
 #include <vector>
 
+#include "models/client/history.h"
 #include "models/scenario/script.h"
 #include "sim/random/random.h"
 #include "tools/cluster/workload/routing_client.h"
 
 namespace slotlab::cluster {
+
+// Records a write of a client that sends one command at a time; `value` is nullopt for DEL. Without
+// a reply, the write may take effect at any time.
+void record_write(client::Register& history, const client::RegisterValue& value,
+                  const std::optional<protocol::Reply>& reply);
 
 struct ValueCheck {
   std::vector<properties::Violation> anomalies;
@@ -46,10 +52,13 @@ class Workload {
   ValueCheck check_values();
 
  private:
+  struct Element {
+    client::Register presence = client::Register();  // holds the element itself, or nothing
+    std::string node = {};                           // that acknowledged the write
+  };
   struct KeyHistory {
     scenario::DataType type = scenario::DataType::string;
-    // For each element that may have been written, the node that acknowledged it, or "".
-    std::map<std::string, std::string> writes;
+    std::map<std::string, Element> elements;
   };
 
   void send_next_command();

@@ -2,20 +2,17 @@
 
 #include <algorithm>
 
-#include "models/client/program.h"
 #include "models/scenario/script.h"
 #include "sim/base/text.h"
+#include "tools/cluster/workload/workload.h"
 
 namespace slotlab::fuzz::server {
 
-DirectWrites::DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& scenario)
-    : cluster_(cluster), client_keys_(scenario::list_client_keys(scenario)) {
-  for (const scenario::NodeSpec& node : scenario.nodes) {
-    for (const scenario::KeysInSlot& slot : node.keys) {
-      for (const auto& key : slot.names) {
-        if (!client_keys_.contains(key.value)) initial_keys_.insert(key.value);
-      }
-    }
+DirectWrites::DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& scenario,
+                           cluster::Values& values)
+    : cluster_(cluster), values_(values), client_keys_(scenario::list_client_keys(scenario)) {
+  for (const auto& entry : values.registers) {
+    if (!client_keys_.contains(entry.first)) initial_keys_.insert(entry.first);
   }
   known_keys_ = initial_keys_;
 }
@@ -65,14 +62,12 @@ void DirectWrites::record_values(const cluster::Exchange& exchange, bool needs_p
     if (client_keys_.contains(key)) continue;
     if (needs_proof && !has_value(exchange.node, key, value)) continue;
     changed.erase(key);
-    if (exchange.reply) {
-      known_keys_.insert(key);
-      contents_[key] = {value};
-      unknown_values_.erase(key);
-    } else if (known_keys_.contains(key)) {
-      if (!contents_.contains(key)) contents_[key] = {client::kInitialValue};
-      if (!contents_[key].empty()) contents_[key].insert(value);
-    }
+    if (!exchange.reply && !values_.registers.contains(key)) continue;
+    cluster::record_write(values_.registers[key], value, exchange.reply);
+    if (!exchange.reply) continue;
+    known_keys_.insert(key);
+    unknown_values_.erase(key);
+    written_.push_back(key);
   }
 }
 
@@ -80,14 +75,17 @@ void DirectWrites::record_change(const cluster::Exchange& exchange, const std::s
                                  bool exists) {
   if (exchange.reply && !exists) {
     if (initial_keys_.contains(key) || is_spare_copy(exchange.node, key)) return;
-    contents_[key] = {std::nullopt};
+    values_.registers[key] = client::Register();
     unknown_values_.erase(key);
     return;
   }
   cluster_.query(exchange.node, {"ASKING"});
   const std::optional<protocol::Reply> ttl = cluster_.query(exchange.node, {"PTTL", key});
-  contents_[key].clear();
-  if (exchange.reply && ttl && ttl->number == -1) contents_[key].insert(cluster::kKeyExists);
+  values_.registers.erase(key);
+  if (exchange.reply && ttl && ttl->number == -1)
+    values_.registers.try_emplace(key, cluster::kKeyExists);
+  if (exchange.reply && !unknown_values_.contains(key)) written_.push_back(key);
+  if (initial_keys_.contains(key)) values_.ttl_suspects.insert(key);
   unknown_values_[key] = to_upper(exchange.args[0]);
 }
 
@@ -101,7 +99,6 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
     session.queued.push_back(args);
     return {};
   }
-  const Contents old_contents = contents_;
   const std::vector<protocol::Args> queued = std::exchange(session.queued, {});
   // Without a reply, the command may yet be executed.
   Digests changed = read_digests(node, args);
@@ -117,12 +114,7 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
     }
   }
   for (const auto& [key, digest] : changed) record_change(exchange, key, !digest.empty());
-  std::vector<std::string> written;
-  for (const auto& [key, valid] : contents_) {
-    const bool is_unchanged = old_contents.contains(key) && old_contents.at(key) == valid;
-    if (reply && !is_unchanged && !valid.contains(std::nullopt)) written.push_back(key);
-  }
-  return written;
+  return std::exchange(written_, {});
 }
 
 }  // namespace slotlab::fuzz::server

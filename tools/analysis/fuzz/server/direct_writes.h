@@ -9,20 +9,20 @@
 #include <utility>
 #include <vector>
 
-#include "tools/cluster/monitor/history.h"
+#include "tools/cluster/monitor/values.h"
 
 namespace slotlab::fuzz::server {
 
 // SET and MSET without options determine the value of a key in database 0. If another command
 // changes a known key, the key must only exist, and not even that if it has a TTL. Deleting an
-// initial key is a loss, as for no-key-loss. The keys of clients are left to their histories.
+// initial key or giving it a TTL is a loss. The keys of clients are left to their histories.
 class DirectWrites {
  public:
   using Digests = std::map<std::string, std::string>;  // by key; empty if the key is absent
-  using Contents = std::map<std::string, std::set<cluster::KeyContent>>;
 
-  // Both arguments must outlive this object.
-  DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& scenario);
+  // Records the writes in `values`. All arguments must outlive this object.
+  DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& scenario,
+               cluster::Values& values);
 
   // Reads the known keys that the command may change. Call before it is sent.
   Digests read_digests(const std::string& node, const protocol::Args& args) const;
@@ -30,8 +30,6 @@ class DirectWrites {
   std::vector<std::string> record_reply(const cluster::Exchange& exchange, std::uint32_t connection,
                                         const Digests& before);
 
-  // The valid final contents of each key that was written. An empty set permits any.
-  const Contents& contents() const { return contents_; }
   // The keys whose value is not known, each with the name of the command that changed it.
   const std::map<std::string, std::string>& unknown_values() const { return unknown_values_; }
 
@@ -49,12 +47,13 @@ class DirectWrites {
   bool is_spare_copy(const std::string& node, const std::string& key) const;
 
   cluster::Cluster& cluster_;
+  cluster::Values& values_;
   std::set<std::string> client_keys_;
   std::set<std::string> initial_keys_;
   std::set<std::string> known_keys_;  // initial or written, but not those of clients
   std::map<std::pair<std::string, std::uint32_t>, Session> sessions_;  // by node and connection
-  Contents contents_;
   std::map<std::string, std::string> unknown_values_;
+  std::vector<std::string> written_;  // by the current command
 };
 
 }  // namespace slotlab::fuzz::server

@@ -50,9 +50,9 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
       cluster(servers),
       request(run_request),
       loop(servers),
-      monitor(servers, run_scenario),
+      monitor(servers, run_scenario, properties::kServerFuzz, run_scenario.checks),
       timeline(servers, run_scenario, monitor.history().keys()),
-      direct_writes(servers, run_scenario),
+      direct_writes(servers, run_scenario, monitor.values()),
       start_(servers.now()),
       node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   binding.nodes = compiled.roles->directory;
@@ -189,12 +189,11 @@ bool RunContext::is_member(const std::string& node) {
 }
 
 void RunContext::observe_reply(const cluster::Exchange& exchange) {
-  monitor.history().record_reply(exchange);
+  if (const auto violation = monitor.record_reply(exchange)) report({*violation});
   if (const auto write = cluster::parse_element_write(exchange.args);
       write && exchange.succeeded()) {
     timeline.record_write(exchange.node, exchange.args[1], write->element);
   }
-  if (const auto violation = check_redirection(cluster, exchange)) report({*violation});
 }
 
 void RunContext::observe_command(const std::string& node, const protocol::Args& args) {

@@ -1,0 +1,102 @@
+#include "tools/cluster/monitor/values.h"
+
+#include <algorithm>
+
+#include "models/client/program.h"
+#include "models/properties/violation_kinds.h"
+#include "models/protocol/key_slot.h"
+
+namespace slotlab::cluster {
+
+using properties::Violation;
+
+std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members) {
+  bool is_known = true;
+  for (const properties::NodeSnapshot& node : members.nodes) {
+    // A replica that has caught up keeps only what its master has deleted without informing it.
+    if (node.status == sim::Status::permanently_down || node.in_sync == true) continue;
+    const auto keys = node.keys.find(protocol::key_slot(key));
+    if (keys != node.keys.end() && std::ranges::binary_search(keys->second, key)) return true;
+    if (keys == node.keys.end() || !node.error.empty()) is_known = false;
+  }
+  return is_known ? std::optional(false) : std::nullopt;
+}
+
+Values::Values(const scenario::Scenario& scenario, History& history) : history_(history) {
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    for (const scenario::KeysInSlot& slot : node.keys) {
+      for (const auto& key : slot.names) registers.try_emplace(key.value, client::kInitialValue);
+    }
+  }
+}
+
+std::vector<protocol::Slot> Values::list_slots() const {
+  std::set<protocol::Slot> slots;
+  for (const auto& entry : registers) slots.insert(protocol::key_slot(entry.first));
+  for (const std::string& key : ttl_suspects) slots.insert(protocol::key_slot(key));
+  return {slots.begin(), slots.end()};
+}
+
+std::optional<Violation> Values::check_read(const std::string& key, const protocol::Reply& reply,
+                                            bool is_final) {
+  const bool is_nil = reply.type == protocol::Reply::Type::nil;
+  const std::set<client::RegisterValue> valid = registers.at(key).possible_values();
+  if (valid.contains(is_nil ? std::nullopt : client::RegisterValue(reply.text)))
+    return std::nullopt;
+  std::string expected;
+  for (const client::RegisterValue& value : valid) {
+    expected += (expected.empty() ? "" : " or ") + (value ? quote_input(*value) : "nil");
+  }
+  Violation violation{
+      .property = properties::kNoLostWrites,
+      .kind = is_nil ? Violation::Kind::nil_read : Violation::Kind::wrong_read,
+      .key = key,
+      .values = {quote_input(reply.text), valid.contains(kKeyExists) ? "a value" : expected}};
+  violation.rate(history_.rate_wrong_read(key, valid, is_final));
+  return violation;
+}
+
+std::optional<Violation> Values::check_ttl(const std::string& key,
+                                           const std::optional<protocol::Reply>& ttl) {
+  if (!ttl || ttl->is_error() || ttl->number < 0) return std::nullopt;
+  return Violation{
+      .property = properties::kNoKeyLoss, .kind = Violation::Kind::expiring_key, .key = key};
+}
+
+void Values::read_key(const std::string& key, RoutingClient& reader,
+                      const properties::ClusterSnapshot& members, bool is_final,
+                      Judgement& result) {
+  const std::set<client::RegisterValue> valid = registers.at(key).possible_values();
+  if (valid.contains(kKeyExists)) {
+    const auto count = reader.read_even_if_down({"EXISTS", key});
+    if (count && count->number == 1) return;
+  }
+  if (const auto reply = reader.read_even_if_down({"GET", key})) {
+    if (const auto violation = check_read(key, *reply, is_final))
+      result.violations.push_back(*violation);
+    return;
+  }
+  // The loss of its owner must not hide that the key was already gone.
+  const bool is_gone = !valid.contains(std::nullopt) && has_copy(key, members) == false;
+  if (is_gone && history_.rate_loss(key, kKeyExists, is_final).excuse.empty()) {
+    result.violations.push_back(
+        {.property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key});
+  } else {
+    result.unchecked.emplace(properties::kNoLostWrites, "no node serves a key");
+  }
+}
+
+Judgement Values::read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,
+                           bool is_final) {
+  Judgement result;
+  for (const auto& [key, history] : registers) {
+    if (wrong_reads.contains(key)) result.violations.push_back(wrong_reads.at(key));
+    if (!history.is_exact()) {
+      result.unchecked.emplace(properties::kNoLostWrites, "a key's history is too ambiguous");
+    }
+    read_key(key, reader, members, is_final, result);
+  }
+  return result;
+}
+
+}  // namespace slotlab::cluster

@@ -129,8 +129,7 @@ std::string explain_lasso(const Space& space, std::size_t property, const StateG
 
 class Exploration {
  public:
-  Exploration(Space& space, const ExploreOptions& options)
-      : space_(space), options_(options), checkpoints_(options) {}
+  Exploration(Space& space, const ExploreOptions& options) : space_(space), options_(options) {}
 
   ExploreResult run() {
     search_in_rounds();
@@ -141,7 +140,6 @@ class Exploration {
       if (!is_liveness_modality(property.modality)) decide_state_property(p, property);
       result_.properties.push_back(std::move(property));
     }
-    checkpoint_finished_search();
     // Free the search's memory before building the state graph.
     searches_.clear();
     // Liveness is checked on rank 0 only.
@@ -157,73 +155,36 @@ class Exploration {
   }
 
  private:
-  // Opens the checkpoint, validates its header and returns a reader positioned at the search data.
-  // Also restores the space's tables unless they are already `restored`.
-  std::unique_ptr<CheckpointReader> open_checkpoint(bool restored) {
-    const CheckpointOptions& checkpoint = options_.checkpoint;
-    auto in = std::make_unique<CheckpointReader>(checkpoint.resume);
-    const std::string model_id = in->read_string();
-    if (model_id != checkpoint.model_id) {
-      in->reject(fmt::format("it was written for {}, but this search is for {}", model_id,
-                             checkpoint.model_id));
-    }
-    const auto round = static_cast<std::uint32_t>(in->read_number_below(UINT32_MAX));
-    if (in->read_number() != space_.width())
-      in->reject("its states have a different number of components");
-    const std::string tables = in->read_string();
-    if (restored) return in;
-    saved_round_ = round;
-    (void)space_.initial();  // required before Space::restore()
-    if (!space_.restore(tables)) {
-      in->reject("it was written for a different version of Slotlab or of the model");
-    }
-    return in;
-  }
-
   // Runs one round with `threads` threads, or as one of several processes. Continues from `serial`
   // if it is not null. Each thread allocates its own Search to avoid false sharing.
   void run_round(unsigned threads, std::uint32_t round, const Search* serial) {
-    const bool resuming = saved_search_ != nullptr;
     searches_.clear();
     threads_ = std::make_unique<ThreadGroup>(threads);
     searches_.resize(threads);
     threads_->run([&](unsigned rank) {
       Communicator& communicator =
           options_.communicator != nullptr ? *options_.communicator : threads_->rank(rank);
-      searches_[rank] =
-          std::make_unique<Search>(space_, options_, communicator, checkpoints_, round);
+      searches_[rank] = std::make_unique<Search>(space_, options_, communicator, round);
       Search& search = *searches_[rank];
       if (serial != nullptr) {
         search.continue_from(*serial);
-      } else if (!resuming) {
-        search.begin();
-      } else if (rank == 0) {
-        search.restore(*saved_search_);
-        if (search.frontier_size() != 0) saved_search_.reset();
       } else {
-        search.restore(*open_checkpoint(true));
+        search.begin();
       }
       search.run();
     });
   }
   const Search& search() const { return *searches_[0]; }  // holds the totals of all ranks
-  // Runs a collective operation on every thread's Search.
-  template <class Operation>
-  void run_collective(const Operation& operation) {
-    threads_->run([&](unsigned rank) { operation(*searches_[rank]); });
-  }
 
   void search_in_rounds() {
-    if (!options_.checkpoint.resume.empty()) saved_search_ = open_checkpoint(false);
-    for (std::uint32_t round = saved_search_ ? saved_round_ : 1;; ++round) {
-      run_round(saved_search_ ? options_.threads : 1, round, nullptr);
+    for (std::uint32_t round = 1;; ++round) {
+      run_round(1, round, nullptr);
       if (search().needs_workers()) {
         const auto serial = std::move(searches_);
         run_round(options_.threads, round, serial[0].get());
       }
       result_.rounds = round;
       if (!search().complete() || space_.validate_reductions()) break;
-      saved_search_.reset();
     }
     result_.complete = search().complete();
     result_.stopped_by = search().stopped_by();
@@ -254,9 +215,9 @@ class Exploration {
       property.verdict = always ? Verdict::violated : Verdict::holds;
       property.depth = hits.depth;
       std::vector<Fingerprint> chain;
-      run_collective([&](const Search& search) {
-        auto found = search.trace_parents(hits.first);
-        if (&search == &this->search()) chain = std::move(found);
+      threads_->run([&](unsigned thread) {
+        auto found = searches_[thread]->trace_parents(hits.first);
+        if (thread == 0) chain = std::move(found);
       });
       property.run = rebuild_run(space_, chain);
       if (always) {
@@ -279,22 +240,6 @@ class Exploration {
     return false;
   }
 
-  // Checkpoints the finished search, so that it survives an interruption of the liveness check.
-  void checkpoint_finished_search() {
-    const bool enabled = checkpoints_.is_enabled() && result_.complete && !options_.skip_liveness &&
-                         options_.communicator == nullptr;
-    if (!enabled || saved_search_ || !has_liveness_property()) return;
-    bool saved = false;
-    run_collective([&](Search& search) {
-      const bool succeeded = search.save_checkpoint();
-      if (&search == &this->search()) saved = succeeded;
-    });
-    if (saved) {
-      saved_search_ = std::make_unique<CheckpointReader>(options_.checkpoint.file);
-      saved_search_->skip_to_end();
-    }
-  }
-
   void check_liveness() {
     if (!has_liveness_property()) return;
     StateGraph graph;
@@ -305,8 +250,7 @@ class Exploration {
       reason = "the search stopped " + describe_search_stop(*result_.stopped_by) +
                ", and this property needs the complete state graph";
     } else {
-      reason =
-          build_state_graph(space_, options_.budget, graph, {&checkpoints_, saved_search_.get()});
+      reason = build_state_graph(space_, options_.budget, graph);
     }
     for (std::size_t p = 0; p < result_.properties.size(); ++p) {
       PropertyResult& property = result_.properties[p];
@@ -392,13 +336,8 @@ class Exploration {
   Space& space_;
   const ExploreOptions& options_;
   const os::Stopwatch stopwatch_;
-  Checkpointer checkpoints_;
-  // The checkpoint to resume from. After the search it is set only if it holds the complete search,
-  // and is positioned at the end of the search data.
-  std::unique_ptr<CheckpointReader> saved_search_;
   std::unique_ptr<ThreadGroup> threads_;
   std::vector<std::unique_ptr<Search>> searches_;  // by thread
-  std::uint32_t saved_round_ = 1;
   ExploreResult result_;
 };
 

@@ -71,8 +71,7 @@ struct ExploreResult {
 };
 
 // Explores `space` and checks all its properties.
-// ERRORS: throws std::invalid_argument if an option is out of range, and InputError if a checkpoint
-// cannot be resumed.
+// ERRORS: throws std::invalid_argument if an option is out of range.
 ExploreResult explore(Space& space, const ExploreOptions& options);
 
 }  // namespace slotlab::sim

@@ -32,7 +32,6 @@ def pytest_addoption(parser):
     add("--tool", default="redis-cli", help="redis-cli or valkey-cli binary for live tests")
     add("--accept", action="store_true", help="update the output shown in the documentation")
     add("--exhaustive", action="store_true", help="use all faults or seeds, not a sample")
-    add("--kills", type=int, default=8, help="number of kills in endurance_test")
     add("--scenarios", type=int, help="sample size of the tests that generate scenarios")
     add("--max-threads", type=int, default=2, help="maximum thread count in same_bytes_test")
     add("--ranks", default="2,3", help="comma-separated MPI rank counts for mpi_test")

@@ -1,18 +1,9 @@
 # Running clusters, the analyses and the program. tests/lint/rules.py defines the layers within each
 # library.
-file(GLOB_RECURSE rules CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/sim/*.cc
-     ${PROJECT_SOURCE_DIR}/sim/*.h ${PROJECT_SOURCE_DIR}/models/*.cc
-     ${PROJECT_SOURCE_DIR}/models/*.h analysis/check/*.cc analysis/check/*.h)
-set(rules_digest ${CMAKE_CURRENT_BINARY_DIR}/rules_digest.cc)
-add_custom_command(OUTPUT ${rules_digest}
-  COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DOUTPUT=${rules_digest}
-          -P ${CMAKE_CURRENT_SOURCE_DIR}/analysis/check/rules_digest.cmake
-  DEPENDS analysis/check/rules_digest.cmake ${rules}
-  VERBATIM)
 # The analyses that need only the model. They also compile to WebAssembly.
 set(portable analysis/check/*.cc analysis/explain/*.cc analysis/show/*.cc)
 slotlab_library(slotlab_check OPTIMIZE -Og
-  SOURCES ${portable} SEPARATE ${rules_digest}
+  SOURCES ${portable}
   LINKS slotlab_scenario)
 
 if(SLOTLAB_WASM)

@@ -1,7 +1,6 @@
 // A breadth-first pass that numbers states in discovery order.
 #include "sim/liveness/state_graph.h"
 
-#include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
 
 #include "sim/base/assert.h"
@@ -23,32 +22,23 @@ struct FingerprintHash {
 
 class Builder {
  public:
-  Builder(const Space& space, const Budget& budget, StateGraph& graph,
-          const GraphCheckpoints& checkpoints)
+  Builder(const Space& space, const Budget& budget, StateGraph& graph)
       : space_(space),
         budget_(budget),
         graph_(graph),
-        checkpoints_(checkpoints.checkpointer),
-        saved_search_(checkpoints.saved_search),
-        saved_search_bytes_(saved_search_ == nullptr ? 0 : saved_search_->offset()),
         frontier_(space.width()),
         state_(space.width()) {
     successors_.budget = &budget;
   }
 
   std::string build() {
-    if (saved_search_ != nullptr && saved_search_->remaining() != 0) {
-      restore();
-    } else {
-      for (const auto& state : space_.initial()) intern_state(space_.fingerprint(state), state);
-      graph_.initial_count = graph_.state_count();
-      graph_.first_edge.push_back(0);
-    }
+    for (const auto& state : space_.initial()) intern_state(space_.fingerprint(state), state);
+    graph_.initial_count = graph_.state_count();
+    graph_.first_edge.push_back(0);
     while (expanded() < graph_.state_count()) {
       if (graph_.target.size() >= next_check_) {
         const std::string reason = check_limits();
         if (!reason.empty()) return reason;
-        if (saved_search_ != nullptr && checkpoints_->is_due()) save();
         next_check_ = graph_.target.size() + kBudgetCheckEdges;
       }
       frontier_.block(block_).load(row_, 1, state_.data());
@@ -65,53 +55,6 @@ class Builder {
  private:
   std::uint32_t expanded() const {
     return static_cast<std::uint32_t>(graph_.first_edge.size() - 1);
-  }
-
-  void save() {
-    checkpoints_->save([this](CheckpointWriter& out) {
-      out.copy(*saved_search_, saved_search_bytes_);
-      out.write_number(graph_.initial_count);
-      out.write_number(graph_.class_count);
-      out.write_vector(graph_.first_edge);
-      out.write_vector(graph_.target);
-      out.write_vector(graph_.fairness);
-      out.write_vector(graph_.bits);
-      out.write_vector(fingerprints_);
-      frontier_.save(out, block_, row_);
-    });
-  }
-  void restore() {
-    graph_.initial_count = static_cast<std::uint32_t>(saved_search_->read_number());
-    graph_.class_count = static_cast<std::uint32_t>(saved_search_->read_number());
-    saved_search_->read_vector(graph_.first_edge);
-    saved_search_->read_vector(graph_.target);
-    saved_search_->read_vector(graph_.fairness);
-    saved_search_->read_vector(graph_.bits);
-    saved_search_->read_vector(fingerprints_);
-    if (!is_consistent()) saved_search_->reject("its state graph is inconsistent");
-    std::uint32_t at = expanded();
-    frontier_.restore(*saved_search_, space_, [&] {
-      if (at == graph_.state_count()) saved_search_->reject("its frontier has too many states");
-      return fingerprints_[at++];
-    });
-    if (at != graph_.state_count()) saved_search_->reject("its frontier is incomplete");
-    for (const Fingerprint& known : fingerprints_) {
-      state_ids_.emplace(known, static_cast<std::uint32_t>(state_ids_.size()));
-    }
-  }
-
-  // Whether the array sizes match and all indices are in range.
-  bool is_consistent() const {
-    const std::vector<std::uint32_t>& first = graph_.first_edge;
-    return graph_.initial_count != 0 && graph_.initial_count <= graph_.state_count() &&
-           graph_.bits.size() == fingerprints_.size() && graph_.bits.size() <= kMaxGraphStates &&
-           !first.empty() && first.size() - 1 <= graph_.bits.size() && first.front() == 0 &&
-           first.back() == graph_.target.size() && std::ranges::is_sorted(first) &&
-           graph_.target.size() == graph_.fairness.size() && graph_.class_count <= kUnfair &&
-           std::ranges::all_of(graph_.target, [&](auto to) { return to < graph_.bits.size(); }) &&
-           std::ranges::all_of(graph_.fairness, [&](auto fairness) {
-             return fairness == kUnfair || fairness < graph_.class_count;
-           });
   }
 
   std::uint32_t intern_state(const Fingerprint& fingerprint,
@@ -169,9 +112,6 @@ class Builder {
   const Space& space_;
   const Budget& budget_;
   StateGraph& graph_;
-  Checkpointer* const checkpoints_;
-  CheckpointReader* const saved_search_;
-  const std::uint64_t saved_search_bytes_;
   std::size_t next_check_ = 0;
   std::size_t block_ = 0;  // block and row of the next frontier state
   std::size_t row_ = 0;
@@ -192,10 +132,9 @@ std::string describe_budget_exceeded(const BudgetExceeded& error) {
   return "the search was interrupted before this property was decided";
 }
 
-std::string build_state_graph(const Space& space, const Budget& budget, StateGraph& graph,
-                              const GraphCheckpoints& checkpoints) {
+std::string build_state_graph(const Space& space, const Budget& budget, StateGraph& graph) {
   try {
-    std::string reason = Builder(space, budget, graph, checkpoints).build();
+    std::string reason = Builder(space, budget, graph).build();
     if (reason.empty()) exclude_blocked_runs(space, budget, graph);
     return reason;
   } catch (const BudgetExceeded& error) {

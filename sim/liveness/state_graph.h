@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "sim/search/checkpoint_file.h"
 #include "sim/search/space.h"
 
 namespace slotlab::sim {
@@ -47,17 +46,8 @@ struct StateGraph {
 // Returns a clause that explains why graph construction was abandoned.
 std::string describe_budget_exceeded(const BudgetExceeded& error);
 
-// Checkpointing of graph construction. Each checkpoint starts with a copy of the finished search,
-// taken from `saved_search`. That reader is positioned at the end of the search data. Any remaining
-// bytes are a partial graph from which construction resumes.
-struct GraphCheckpoints {
-  Checkpointer* checkpointer = nullptr;
-  CheckpointReader* saved_search = nullptr;  // null disables checkpoints
-};
-
 // Builds the graph of all reachable states. Returns an empty string on success, otherwise a reason
 // such as "the state graph exceeds the memory budget".
-std::string build_state_graph(const Space& space, const Budget& budget, StateGraph& graph,
-                              const GraphCheckpoints& checkpoints = {});
+std::string build_state_graph(const Space& space, const Budget& budget, StateGraph& graph);
 
 }  // namespace slotlab::sim

@@ -1,22 +1,15 @@
 #include "sim/search/level_search.h"
 
-#include <algorithm>
-
 namespace slotlab::sim {
 
 namespace {
 
 constexpr double kProgressSeconds = 0.5;
 
-// Reserves part of the memory budget for growth between limit checks and for writing a checkpoint.
+// Reserves part of the memory budget for growth between limit checks.
 Budget make_search_budget(const ExploreOptions& options) {
   Budget budget = options.budget;
-  const std::uint64_t limit = budget.max_memory_bytes;
-  // Fixed overhead of saving the final checkpoint and reporting counterexamples.
-  constexpr std::uint64_t kFinalReserveBytes = 4 << 20;
-  const std::uint64_t reserved =
-      options.checkpoint.file.empty() ? 0 : std::min(kFinalReserveBytes, limit / 16);
-  budget.max_memory_bytes = limit / 64 * 63 - reserved;
+  budget.max_memory_bytes = budget.max_memory_bytes / 64 * 63;
   return budget;
 }
 
@@ -94,44 +87,6 @@ void LevelSearch::copy_counts(const LevelSearch& from, bool with_hits) {
   depth_ = from.depth_;
   level_sizes_ = from.level_sizes_;
   states_bytes_ = from.states_bytes_;
-}
-
-void LevelSearch::save_counts(CheckpointWriter& out, const Space& space) const {
-  out.write_string(options_.checkpoint.model_id);
-  out.write_number(round_);
-  out.write_number(space.width());
-  out.write_string(space.save());
-  for (const std::uint64_t n :
-       {transitions_, lookups_, level_expanded_, std::uint64_t{level_}, std::uint64_t{depth_}}) {
-    out.write_number(n);
-  }
-  out.write_vector(level_sizes_);
-}
-
-// The caller has already read the header: model ID, round, state width and the space's tables.
-void LevelSearch::restore_counts(CheckpointReader& in) {
-  for (std::uint64_t* const n : {&transitions_, &lookups_, &level_expanded_}) *n = in.read_number();
-  level_ = static_cast<std::uint32_t>(in.read_number_below(UINT32_MAX));
-  depth_ = static_cast<std::uint32_t>(in.read_number_below(UINT32_MAX));
-  in.read_vector(level_sizes_);
-}
-
-void LevelSearch::save_hit_counts(CheckpointWriter& out, const HitCounts& hit_counts) {
-  for (const HitCount& hit_count : hit_counts) {
-    out.write_number(hit_count.states);
-    out.write_number(hit_count.depth);
-    out.write_number(hit_count.first);
-  }
-}
-
-void LevelSearch::restore_hit_counts(CheckpointReader& in, std::uint64_t states) {
-  for (HitCount& hit_count : hit_counts_) {
-    hit_count.states = in.read_number();
-    hit_count.depth = static_cast<std::uint32_t>(in.read_number_below(UINT32_MAX));
-    hit_count.first = static_cast<StateId>(in.read_number());
-    if (hit_count.states != 0 && hit_count.first >= states)
-      in.reject("a property refers to an unknown state");
-  }
 }
 
 }  // namespace slotlab::sim

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "sim/os/stopwatch.h"
-#include "sim/search/checkpoint_file.h"
 #include "sim/search/options.h"
 #include "sim/search/parent_log.h"
 
@@ -49,11 +48,6 @@ class LevelSearch {
   // Copies another search's counters. Only one rank may set `with_hits`, because hit counts are
   // summed over all ranks.
   void copy_counts(const LevelSearch& from, bool with_hits);
-  // A checkpoint stores the counters before the parent log and the hit counts after it.
-  void save_counts(CheckpointWriter& out, const Space& space) const;
-  void restore_counts(CheckpointReader& in);
-  static void save_hit_counts(CheckpointWriter& out, const HitCounts& hit_counts);
-  void restore_hit_counts(CheckpointReader& in, std::uint64_t states);
 
   const ExploreOptions& options_;
   const os::Stopwatch& stopwatch_;

@@ -1,4 +1,4 @@
-// Search options: threads, budget, limits and checkpoints.
+// Search options: threads, budget and limits.
 //
 // Results are deterministic, except for the point at which a budget stops the search. Properties
 // that are undecided at that point are inconclusive.
@@ -6,22 +6,12 @@
 
 #include <cstdint>
 #include <functional>
-#include <string>
 
 #include "sim/parallel/budget.h"
 
 namespace slotlab::sim {
 
 class Communicator;  // sim/parallel/communicator.h
-
-struct CheckpointOptions {
-  std::string file = {};  // output file; empty disables checkpoints
-  // Interval between checkpoints. One more is written when a limit stops the search.
-  double seconds = 60;
-  std::string resume = {};  // file to resume from; empty starts a new search
-  // A human-readable line that identifies the model. A checkpoint with a different ID is rejected.
-  std::string model_id = {};
-};
 
 struct Progress {
   std::uint64_t states = 0;
@@ -48,13 +38,10 @@ struct ExploreOptions {
   // Leave eventually_always and leads_to properties inconclusive. Checking them takes a second pass
   // and about 10 bytes per transition.
   bool skip_liveness = false;
-  CheckpointOptions checkpoint = {};
   // Connects the single-threaded processes of a distributed search. Null for a single process.
   Communicator* communicator = nullptr;
   // Called about twice a second from the calling thread.
   std::function<void(const Progress&)> progress = nullptr;
-  // Called with a message for each non-fatal error.
-  std::function<void(const std::string&)> warn = nullptr;
 };
 
 }  // namespace slotlab::sim

@@ -149,33 +149,6 @@ void PackedQueue::clear() {
   bytes_ = 0;
 }
 
-void PackedQueue::save(CheckpointWriter& out, std::size_t block, std::size_t first) const {
-  std::uint64_t count = 0;
-  for (std::size_t b = block; b < blocks_.size(); ++b) count += blocks_[b]->size();
-  out.write_number(count - first);
-  std::vector<std::uint32_t> states;
-  for (std::size_t b = block; b < blocks_.size(); ++b) {
-    const std::size_t from = b == block ? first : 0;
-    const std::size_t rows = blocks_[b]->size() - from;
-    states.resize(rows * seen_.size());
-    blocks_[b]->load(from, rows, states.data());
-    out.write_bytes(states.data(), states.size() * sizeof(std::uint32_t));
-  }
-}
-
-void PackedQueue::restore(CheckpointReader& in, const Space& space,
-                          const std::function<Fingerprint()>& fingerprints) {
-  std::vector<std::uint32_t> state(seen_.size());
-  for (std::uint64_t left = in.read_count(state.size() * sizeof(std::uint32_t)); left != 0;
-       --left) {
-    in.read_bytes(state.data(), state.size() * sizeof(std::uint32_t));
-    if (!space.is_valid_state(state) || space.fingerprint(state) != fingerprints()) {
-      in.reject("a frontier state does not match its fingerprint");
-    }
-    append(state.data());
-  }
-}
-
 void PackedQueue::swap_states(PackedQueue& other) {
   blocks_.swap(other.blocks_);
   std::swap(size_, other.size_);

@@ -8,12 +8,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <vector>
-
-#include "sim/search/checkpoint_file.h"
-#include "sim/search/space.h"
 
 namespace slotlab::sim {
 
@@ -62,12 +58,6 @@ class PackedQueue {
   void release(std::size_t i);
   // Empties the queue but keeps the current component widths.
   void clear();
-  // save() writes all states starting at row `first` of block `block`. restore() appends them.
-  // ERRORS: restore() throws InputError if a state is not valid in `space` or does not match the
-  // next value returned by `fingerprints`.
-  void save(CheckpointWriter& out, std::size_t block, std::size_t first) const;
-  void restore(CheckpointReader& in, const Space& space,
-               const std::function<Fingerprint()>& fingerprints);
   // Swaps the contents of two queues. Each keeps its own component widths.
   void swap_states(PackedQueue& other);
 

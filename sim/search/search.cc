@@ -18,11 +18,10 @@
 namespace slotlab::sim {
 
 Search::Search(Space& space, const ExploreOptions& options, Communicator& communicator,
-               Checkpointer& checkpoints, std::uint32_t round)
+               std::uint32_t round)
     : LevelSearch(space, options, round),
       space_(space),
       communicator_(communicator),
-      checkpoints_(checkpoints),
       width_(space.width()),
       ranks_in_process_(communicator.is_single_process() ? communicator.size() : 1),
       current_(width_),
@@ -72,7 +71,6 @@ void Search::continue_from(const Search& serial) {
 }
 
 void Search::run() {
-  if (restored_) search_level();
   while (!stopped_by_) {
     needs_workers_ =
         options_.threads > communicator_.size() && next_.size() >= options_.parallel_threshold;
@@ -84,10 +82,7 @@ void Search::run() {
       search_level();
     }
   }
-  if (checkpoints_.is_enabled() && !complete() && stopped_by_ != StopCause::decided)
-    save_checkpoint();
   hit_counts_ = reduce_counts();
-  counts_reduced_ = true;
   SendBuffer outgoing;
   const std::uint64_t sent = ranks_in_process_ > 1 ? 0 : communicator_.sent_bytes();
   for (const std::uint64_t bytes : {visited_.bytes(), states_bytes_, sent}) {
@@ -106,7 +101,6 @@ void Search::run() {
 
 bool Search::begin_level() {
   ++level_;
-  level_first_ = first_;
   level_end_ = states_;
   level_expanded_ = 0;
   current_.clear();
@@ -151,7 +145,6 @@ Search::Cursor Search::load(const PackedQueue& queue, Cursor cursor, std::size_t
 }
 
 LevelSearch::HitCounts Search::reduce_counts() const {
-  if (counts_reduced_) return hit_counts_;
   SendBuffer outgoing;
   put(outgoing, hit_counts_);
   HitCounts all{};

@@ -30,23 +30,18 @@ class Search final : public LevelSearch {
  public:
   // All arguments must outlive the search.
   Search(Space& space, const ExploreOptions& options, Communicator& communicator,
-         Checkpointer& checkpoints, std::uint32_t round);
+         std::uint32_t round);
 
-  // Call exactly one of the next three methods before run().
+  // Call exactly one of the next two methods before run().
   void begin();  // REQUIRES: no other rank shares this Space
-  // Resumes a checkpoint from the same round and settings, saved with any number of ranks.
-  // ERRORS: throws InputError if the checkpoint is inconsistent.
-  void restore(CheckpointReader& in);
   // Continues a serial search that stopped with needs_workers().
   void continue_from(const Search& serial);
 
-  // run(), save_checkpoint() and trace_parents() are collective: all ranks must call them.
+  // run() and trace_parents() are collective: all ranks must call them.
 
   // Runs until the search is complete, hits a limit, or has enough work for more threads.
   void run();
   bool needs_workers() const { return needs_workers_; }
-  // Writes the configured checkpoint file. On failure, returns false on rank 0.
-  bool save_checkpoint();
   // Returns the fingerprints on the path from an initial state to `target`.
   std::vector<Fingerprint> trace_parents(StateId target) const;
 
@@ -137,7 +132,6 @@ class Search final : public LevelSearch {
   void store_rows(const std::vector<std::string_view>& rows);
 
   HitCounts reduce_counts() const;
-  void write_states(CheckpointWriter* out) const;
 
   static constexpr std::uint64_t kStripeSize = 1024;
   // Number of expansions within a level between checks of ExploreOptions::max_states.
@@ -145,7 +139,6 @@ class Search final : public LevelSearch {
 
   Space& space_;
   Communicator& communicator_;
-  Checkpointer& checkpoints_;
   const std::size_t width_;
   const unsigned ranks_in_process_;  // including this rank
 
@@ -155,19 +148,15 @@ class Search final : public LevelSearch {
   PackedQueue next_;
   Cursor cursor_;  // in current_
   std::uint64_t states_ = 0;
-  std::uint64_t level_first_ = 0;
   std::uint64_t first_ = 0;      // ID of the next state to expand
   std::uint64_t level_end_ = 0;  // one past the last ID of this level
   std::uint64_t visited_bytes_ = 0;
   std::uint64_t sent_bytes_ = 0;
-  bool restored_ = false;
-  bool counts_reduced_ = false;  // run() has summed the hit counts of all ranks
   bool needs_workers_ = false;
 
   // State of the current chunk.
   std::uint64_t chunk_end_ = 0;  // one past its last state
   unsigned growing_ranks_ = 1;   // threads whose visited sets grow at the same time
-  bool save_next_ = false;       // a checkpoint is due
   Cursor chunk_end_cursor_;      // position in current_ after the chunk
   std::vector<std::uint32_t> local_states_;
   std::vector<ExpansionCounts> expansion_counts_;

@@ -45,7 +45,6 @@ void Search::search_chunk() {
   chunk_end_ = std::min(level_end_, first_ + chunk - level_expanded_ % chunk);
   chunk_end_cursor_ =
       load(current_, cursor_, local_index(chunk_end_) - local_index(first_), local_states_);
-  save_next_ = communicator_.rank() == 0 && checkpoints_.is_due();
   const std::vector<BufferReader> queries = expand_chunk(stop_reason);
   if (stopped_by_) return;
   process_queries(queries);
@@ -59,7 +58,6 @@ void Search::search_chunk() {
   for (std::size_t block = cursor_.block; block < chunk_end_cursor_.block; ++block)
     current_.release(block);
   cursor_ = chunk_end_cursor_;
-  if (save_next_) save_checkpoint();
 }
 
 // Expands this rank's part of the chunk and returns the queries received from each rank. Truncates
@@ -83,7 +81,6 @@ std::vector<BufferReader> Search::expand_chunk(std::optional<StopCause> stop_rea
       const auto reason = in.take<std::optional<StopCause>>();
       if (!stopped_by_) stopped_by_ = reason;
       truncate = in.take<bool>() || truncate;
-      save_next_ = in.take<bool>() || save_next_;
       if (in.take<std::uint64_t>() <= visited_.bytes()) ++growing_ranks_;
       end = std::min(end, in.take<std::uint64_t>());
       for (auto left = in.take<std::uint64_t>(); left != 0; --left)
@@ -179,7 +176,6 @@ void Search::build_queries(std::optional<StopCause> stop_reason, bool truncate,
     query.clear();
     put(query, stop_reason);
     put(query, truncate);
-    put(query, save_next_);
     put(query, visited_.bytes());
     put(query, reached);
     put(query, std::uint64_t{missing_.size()});

@@ -117,15 +117,6 @@ class Space {
   // after a complete search. A false result means that an assumption was refuted. The space has
   // then corrected it, and the search must discard its results and restart.
   virtual bool validate_reductions() { return true; }
-  // Serializes the tables that give interned IDs their meaning, so that another process can resume
-  // the search. Returns an empty string if there are none.
-  virtual std::string save() const { return {}; }
-  // Loads the output of save(). Returns false if it does not match this space, which must then be
-  // discarded. REQUIRES: initial() has been called, and no other method.
-  virtual bool restore(std::string_view saved) { return saved.empty(); }
-  // Whether all components of a state read from a file are valid in this space.
-  // REQUIRES: `state` has width() components.
-  virtual bool is_valid_state(std::span<const std::uint32_t> /*state*/) const { return true; }
 
   // A space-specific counter for the report, such as ("local states", 19).
   struct Statistic {

@@ -79,6 +79,11 @@ void SystemSpace::expand(std::span<const std::uint32_t> state, const Fingerprint
   expand_state(*tables_, state, fingerprint, out);
 }
 
+void SystemSpace::compute_missing(std::string_view missing) {
+  const std::lock_guard lock(tables_->mutex);
+  tables_->compute_encoded_miss(missing);
+}
+
 PropertyBits SystemSpace::check(std::span<const std::uint32_t> state) const {
   SystemTables& tables = *tables_;
   for (;;) {
@@ -146,7 +151,7 @@ std::vector<Bound> SystemSpace::bounds() const {
 std::vector<std::string> SystemSpace::fairness_classes() const { return tables_->class_names; }
 
 // Every reached local state has an entry in the cache of enabled actions. The entries are the same
-// on all ranks and are restored from a checkpoint.
+// on all ranks.
 std::string SystemSpace::describe_approximation(std::size_t property) const {
   const auto& describe_actor = tables_->properties[property].describe_approximation;
   for (std::size_t a = 0; describe_actor && a < tables_->actors.size(); ++a) {
@@ -173,7 +178,7 @@ std::string SystemSpace::describe_omission() const {
 
 bool SystemSpace::validate_reductions() {
   if (tables_->inert.validate_drops()) return true;
-  tables_->compute({.kind = CacheMiss::Kind::begin_round}, {});
+  tables_->begin_round();
   return false;
 }
 

@@ -47,9 +47,6 @@ class SystemSpace : public Space {
   bool validate_reductions() override;
   std::vector<Statistic> statistics() const override;
   std::uint64_t memory_bytes() const override;
-  std::string save() const override;
-  bool restore(std::string_view saved) override;
-  bool is_valid_state(std::span<const std::uint32_t> state) const override;
 
   const System& system() const;
   // Coverage of the states expanded so far: whether SystemSpec::faults[rule] was injected in any,

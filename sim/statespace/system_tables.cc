@@ -2,6 +2,7 @@
 #include "sim/statespace/system_tables.h"
 
 #include <algorithm>
+#include <cstring>
 #include <optional>
 
 #define XXH_INLINE_ALL
@@ -373,11 +374,7 @@ bool SystemTables::is_blocked_on_link(ActorId actor, Id state, LinkId link) cons
 }
 
 void SystemTables::compute(const CacheMiss& miss, std::span<const std::uint32_t> state) {
-  record_in_journal(miss, state);
   switch (miss.kind) {
-    case CacheMiss::Kind::begin_round:
-      begin_round();
-      break;
     case CacheMiss::Kind::transition:
       compute_transition(miss.actor, miss.a, miss.b);
       break;
@@ -402,6 +399,29 @@ void SystemTables::compute(const CacheMiss& miss, std::span<const std::uint32_t>
     default:
       break;
   }
+}
+
+// The encoding is a sequence of 32-bit words: the five members of the miss, followed by the global
+// state for a `faults` miss, which depends on it.
+std::string SystemTables::encode_miss(const CacheMiss& miss,
+                                      std::span<const std::uint32_t> state) const {
+  std::vector<std::uint32_t> words = {static_cast<std::uint32_t>(miss.kind),
+                                      static_cast<std::uint32_t>(miss.actor), miss.a, miss.b,
+                                      miss.link};
+  if (miss.kind == CacheMiss::Kind::faults) words.insert(words.end(), state.begin(), state.end());
+  return {reinterpret_cast<const char*>(words.data()), words.size() * sizeof(std::uint32_t)};
+}
+
+void SystemTables::compute_encoded_miss(std::string_view encoded) {
+  constexpr std::size_t kMissWords = 5;
+  std::vector<std::uint32_t> words(kMissWords + width);
+  SIM_ASSERT(encoded.size() == kMissWords * sizeof(std::uint32_t) ||
+                 encoded.size() == words.size() * sizeof(std::uint32_t),
+             "received a malformed cache miss from another rank");
+  std::memcpy(words.data(), encoded.data(), encoded.size());
+  compute({static_cast<CacheMiss::Kind>(words[0]), static_cast<ActorId>(words[1]), words[2],
+           words[3], words[4]},
+          std::span(words).subspan(kMissWords));
 }
 
 // Property evaluation.

@@ -130,7 +130,6 @@ struct CacheMiss {
     push,
     filter,
     check,
-    begin_round,
   };
   Kind kind = Kind::none;
   ActorId actor = kNoActor;
@@ -193,19 +192,9 @@ struct SystemTables {
     const auto found = table.sparse_ids.find(pair_key(state, input));
     return found == table.sparse_ids.end() ? nullptr : &table.sparse[found->second];
   }
-  // Returns the components that determine the enabled faults.
-  std::vector<std::size_t> fault_components() const;
-  // Appends a miss to the journal before it is computed.
-  void record_in_journal(const CacheMiss& miss, std::span<const std::uint32_t> state);
-  // Returns true if `id` is a valid value of the component.
-  bool has_id(std::size_t component, Id id) const {
-    return id < component_hashes[component].size() && component_hashes[component][id] != 0;
-  }
-  bool can_compute(const CacheMiss& miss, std::span<const std::uint32_t> state) const;
   // Serializes a miss so that another MPI rank can compute the same entry (Successors::missing).
   std::string encode_miss(const CacheMiss& miss, std::span<const std::uint32_t> state) const;
   void compute_encoded_miss(std::string_view encoded);
-  std::uint64_t digest() const;  // hash of all component values, in Id order
   // Returns an index into ActorTable::action_sets, or kUnknown if it is not computed yet.
   Id find_enabled_actions(Id env, ActorId actor, Id state) const;
   // Returns the environment after the step's reply is dropped, or kUnknown if no rule applies.
@@ -242,10 +231,6 @@ struct SystemTables {
   mutable std::vector<std::atomic<bool>> bound_hit;
   InertMessages inert;
   std::uint64_t computed = 0;
-  // All computed misses that may have allocated Ids, in order. Replaying them reproduces the Ids
-  // that the states in a checkpoint refer to.
-  std::vector<CacheMiss> journal;
-  std::vector<std::uint32_t> journal_states;  // values of fault_components() per `faults` miss
 };
 
 }  // namespace slotlab::sim

@@ -84,7 +84,6 @@ class TransitionCache {
   const System& system() const { return *system_; }
   const std::shared_ptr<const System>& system_ptr() const { return system_; }
   std::size_t state_count(ActorId actor) const { return actors_[index(actor)].states.size(); }
-  std::size_t input_count(ActorId actor) const { return actors_[index(actor)].inputs.size(); }
   std::size_t message_count() const { return messages_.size(); }
   std::uint64_t memory_bytes() const;
   const LocalState& state(ActorId actor, Id id) const { return actors_[index(actor)].states[id]; }

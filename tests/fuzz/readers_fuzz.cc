@@ -2,14 +2,9 @@
 //   readers_fuzz READER [libFuzzer options] [DIRECTORY...]
 // For any input, a parser must either report an error with its location, or return a value that
 // survives a round trip through text. `./dev nightly fuzz` runs all targets.
-#include <unistd.h>
-
 #include <algorithm>
 #include <cstdint>
-#include <filesystem>
-#include <fstream>
 #include <iostream>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,11 +17,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
-#include "sim/explorer.h"
-#include "sim/search/checkpoint_file.h"
-#include "sim/statespace/system_space.h"
 #include "sim/trace/trace.h"
-#include "tests/sim/toy_actors.h"
 #include "tools/analysis/compare/transcript.h"
 #include "tools/analysis/diagnose/evidence/saved_views.h"
 #include "tools/analysis/diagnose/findings/diagnosis.h"
@@ -97,78 +88,6 @@ void fuzz_transcript(std::string_view text) {
   SIM_ASSERT(reparsed.json == read->json && reparsed.cluster == read->cluster);
 }
 
-// Holds valid checkpoints of two small searches, and a temporary directory for corrupted copies.
-class Checkpoints {
- public:
-  Checkpoints() {
-    search({.max_depth = 4, .checkpoint = {.file = path("searching")}});
-    search({.checkpoint = {.file = path("liveness"), .seconds = 0}});
-    for (const char* const name : {"searching", "liveness"}) {
-      std::ifstream file(path(name), std::ios::binary);
-      const std::string all{std::istreambuf_iterator<char>(file), {}};
-      const std::size_t first = all.find('\n') + 1;
-      originals_.push_back(all.substr(first, all.size() - first - kDigestBytes));
-    }
-  }
-  ~Checkpoints() { std::filesystem::remove_all(directory_); }
-
-  // Corrupts a valid checkpoint, recomputes its digest and resumes the search from it. Random bytes
-  // would never pass the digest check. Each three bytes of `changes` are a little-endian offset and
-  // a new value. A leftover byte gives the number of bytes to truncate.
-  void resume_corrupted(std::string_view changes) {
-    const std::string& original = originals_[changes.size() / 3 % originals_.size()];
-    std::string bytes = original;
-    for (; changes.size() >= 3; changes.remove_prefix(3)) {
-      const auto low = static_cast<std::uint8_t>(changes[0]);
-      const auto high = static_cast<std::uint8_t>(changes[1]);
-      bytes[(low + std::size_t{high} * 256) % bytes.size()] = changes[2];
-    }
-    if (!changes.empty()) bytes.resize(bytes.size() - static_cast<std::uint8_t>(changes[0]));
-    sim::CheckpointWriter out(path("changed"));
-    out.write_bytes(bytes.data(), bytes.size());
-    out.commit();
-    try {
-      search({.max_states = 1000, .checkpoint = {.resume = path("changed")}});
-    } catch (const InputError&) {
-      SIM_ASSERT(bytes != original);
-    } catch (const sim::InternalError&) {
-      // The checkpoint has a path to a nonexistent state. Only memory safety is required here.
-      SIM_ASSERT(bytes != original);
-    }
-  }
-
- private:
-  static constexpr std::size_t kDigestBytes = 16;
-
-  std::string path(const char* name) const { return directory_ / name; }
-  static void search(const sim::ExploreOptions& options) {
-    using namespace sim::toys;
-    static const auto system = make_system(ping_pong_spec({.serves = 3}));
-    const auto returned = [](const sim::SystemView& view) {
-      return as<Player>(view, 0).returned() == 3;
-    };
-    sim::SystemSpace space(system, {{.name = "all returned",
-                                     .modality = sim::Modality::eventually_always,
-                                     .holds = returned,
-                                     .then = nullptr,
-                                     .explain = nullptr}});
-    sim::explore(space, options);
-  }
-
-  const std::filesystem::path directory_ = [] {
-    const auto all = std::filesystem::temp_directory_path();
-    const auto directory = all / ("slotlab-fuzz-" + std::to_string(getpid()));
-    std::filesystem::create_directories(directory);
-    return directory;
-  }();
-  std::vector<std::string> originals_;
-};
-
-void fuzz_checkpoint(std::string_view text) {
-  static Checkpoints checkpoints;
-  checkpoints.resume_corrupted(text);
-}
-
 // RESP requests must parse to the same commands however the input is split into chunks.
 void fuzz_requests(std::string_view text) {
   const auto read = [&](std::size_t chunk_size) {
@@ -223,8 +142,8 @@ struct Reader {
 };
 constexpr Reader kReaders[] = {{"scenario", fuzz_scenario},     {"trace", fuzz_trace},
                                {"dumps", fuzz_dumps},           {"pasted", fuzz_pasted},
-                               {"transcript", fuzz_transcript}, {"checkpoint", fuzz_checkpoint},
-                               {"requests", fuzz_requests},     {"replies", fuzz_replies}};
+                               {"transcript", fuzz_transcript}, {"requests", fuzz_requests},
+                               {"replies", fuzz_replies}};
 const Reader* selected_reader = nullptr;
 
 }  // namespace

@@ -72,8 +72,7 @@ std::vector<std::string> load_seeds(const std::string& reader) {
   if (reader == "replies")
     return {"*3\r\n$2\r\nab\r\n*1\r\n:-7\r\n$-1\r\n", "+OK\r\n-ERR x\r\n*0\r\n"};
   if (reader == "transcript") return read_seed_files({"tests/data/transcripts"});
-  if (reader == "trace") return {make_seed_trace()};
-  return {std::string(30, '\0')};  // a list of edits to a checkpoint
+  return {make_seed_trace()};
 }
 
 // Returns a random seed input with some bytes changed, deleted or copied from another seed.
@@ -127,8 +126,8 @@ TEST_P(Readers, AcceptOrRejectMutatedInput) {
 }
 
 INSTANTIATE_TEST_SUITE_P(All, Readers,
-                         ::testing::Values("scenario", "trace", "dumps", "transcript", "checkpoint",
-                                           "pasted", "requests", "replies"),
+                         ::testing::Values("scenario", "trace", "dumps", "transcript", "pasted",
+                                           "requests", "replies"),
                          [](const auto& reader) { return reader.param; });
 
 }  // namespace readers_test

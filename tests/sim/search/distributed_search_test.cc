@@ -1,8 +1,6 @@
 // A distributed search must give the same counts, verdicts and runs with any number of ranks.
 #include <gtest/gtest.h>
 
-#include <cstdio>
-
 #include "models/textbook/two_phase_commit.h"
 #include "sim/explorer.h"
 #include "sim/parallel/thread_group.h"
@@ -94,37 +92,6 @@ TEST(DistributedSearch, StopsAtDecidingLevel) {
 
 TEST(DistributedSearch, MatchesSingleProcessOnTwoPhaseCommit) {
   expect_single_process_result([] { return textbook::make_two_phase_commit_space(5); }, {});
-}
-
-TEST(DistributedSearch, ResumesWithDifferentRankCount) {
-  const auto make = [] {
-    return SystemSpace(make_crashing_heartbeat_system(), make_mixed_properties());
-  };
-  SystemSpace uninterrupted = make();
-  const ExploreResult expected = explore(uninterrupted, {});
-  const std::string file = ::testing::TempDir() + "ranks.checkpoint";
-  const auto run_stage = [&](unsigned size, bool resume, std::uint64_t max_states) {
-    ExploreResult first;
-    run_on_ranks(size, [&](Communicator& communicator) {
-      ExploreOptions options{.max_states = max_states, .communicator = &communicator};
-      options.checkpoint = {
-          .file = file, .seconds = 1000, .resume = resume ? file : "", .model_id = "heartbeats"};
-      SystemSpace space = make();
-      const ExploreResult result = explore(space, options);
-      if (communicator.rank() == 0) first = result;
-    });
-    return first;
-  };
-  EXPECT_EQ(run_stage(3, false, 1000).stopped_by, sim::StopCause::states);
-  EXPECT_EQ(run_stage(2, true, 3000).stopped_by, sim::StopCause::states);
-  expect_same_result(run_stage(4, true, UINT64_MAX), expected);
-
-  run_stage(3, false, 2000);
-  SystemSpace resumed = make();
-  ExploreOptions options;
-  options.checkpoint = {.file = {}, .seconds = 1000, .resume = file, .model_id = "heartbeats"};
-  expect_same_result(explore(resumed, options), expected);
-  std::remove(file.c_str());
 }
 
 }  // namespace distributed_search_test

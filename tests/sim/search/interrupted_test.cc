@@ -1,14 +1,12 @@
-// Interrupts searches at arbitrary points, including during an expansion, and continues them in
-// place or from a checkpoint. The results must equal those of an uninterrupted search.
+// Interrupts searches at arbitrary points, including during an expansion, and continues them.
+// The results must equal those of an uninterrupted search.
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <filesystem>
 #include <stdexcept>
 #include <thread>
 
 #include "sim/explorer.h"
-#include "sim/search/checkpoint_file.h"
 #include "sim/statespace/system_space.h"
 #include "tests/sim/search/same_result.h"
 #include "tests/sim/toy_actors.h"
@@ -103,46 +101,6 @@ TEST(InterruptedSearch, ExceptionInOneThreadStopsAll) {
   }
 }
 
-TEST(InterruptedSearch, ResumesFromLastCheckpointInEveryPhase) {
-  int expansions = 0;
-  InterruptibleSpace uninterrupted([&] { ++expansions; });
-  const ExploreResult expected = explore(uninterrupted, {});
-  EXPECT_GT(expansions, 2 * static_cast<int>(expected.states) - 1)
-      << "liveness checking needs a second pass";
-  const std::string file = ::testing::TempDir() + "killed.checkpoint";
-  for (int part = 1; part < 10; ++part) {
-    SCOPED_TRACE(part);
-    std::remove(file.c_str());
-    const int kill_at = expansions * part / 10;
-    int count = 0;
-    ExploreOptions options;
-    options.checkpoint = {.file = file, .seconds = 0, .resume = {}, .model_id = "heartbeats"};
-    InterruptibleSpace killed([&] {
-      if (++count == kill_at) throw Killed();
-    });
-    EXPECT_THROW(explore(killed, options), Killed);
-    count = 0;
-    InterruptibleSpace resumed([&] { ++count; });
-    options.checkpoint.resume = file;
-    expect_same_result(explore(resumed, options), expected);
-    // At most 4096 expansions are repeated since the last checkpoint.
-    EXPECT_LE(count, expansions - kill_at + 4096);
-  }
-  std::remove(file.c_str());
-}
-
-TEST(Checkpoint, WriteFailureWarnsWithoutStoppingSearch) {
-  InterruptibleSpace uninterrupted, space;
-  std::vector<std::string> warnings;
-  ExploreOptions options;
-  options.checkpoint = {
-      .file = "/dev/full/no.checkpoint", .seconds = 0, .resume = {}, .model_id = ""};
-  options.warn = [&](const std::string& message) { warnings.push_back(message); };
-  expect_same_result(explore(space, options), explore(uninterrupted, {}));
-  ASSERT_EQ(warnings.size(), 1u);
-  EXPECT_NE(warnings[0].find("cannot write the checkpoint"), std::string::npos);
-}
-
 TEST(SearchProgress, IsReportedFromTheCallingThreadOnly) {
   std::atomic<int> expansions = 0, reports = 0;
   InterruptibleSpace space([&] {
@@ -157,14 +115,6 @@ TEST(SearchProgress, IsReportedFromTheCallingThreadOnly) {
   };
   EXPECT_TRUE(explore(space, options).complete);
   EXPECT_GT(reports, 0);
-}
-
-TEST(CheckpointWriter, RemovesTemporaryFileIfRenameFails) {
-  const std::string path = ::testing::TempDir() + "slotlab-checkpoint-is-a-directory";
-  std::filesystem::create_directory(path);
-  EXPECT_THROW(CheckpointWriter(path).commit(), InputError);
-  EXPECT_FALSE(std::filesystem::exists(path + ".part"));
-  std::filesystem::remove(path);
 }
 
 }  // namespace interrupted_test

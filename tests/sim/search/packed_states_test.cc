@@ -101,7 +101,7 @@ TEST(Fingerprint, UpdatesIncrementally) {
             tuple_fingerprint(after));
   EXPECT_NE(tuple_fingerprint(std::vector<std::uint32_t>{1, 2}),
             tuple_fingerprint(std::vector<std::uint32_t>{2, 1}));
-  // Pinned: fingerprints are the same in every build, so traces and checkpoints may hold them.
+  // Pinned: fingerprints are the same in every build, so traces may hold them.
   EXPECT_EQ(tuple_fingerprint(before), 0xd8a8f6d15bc79c7cu);
 }
 

@@ -396,6 +396,15 @@ def test_time_limit_below_one_second_is_reported(slotlab):
     assert report["bounds_hit"] == ["0.2 s"]
 
 
+@pytest.mark.no_sanitize
+def test_memory_limit(slotlab):
+    model = "textbook:migrate-core/3-right-1-1-all-equal-safety"
+    report = slotlab.json("check", model, "--max-memory", "60M", status=1)
+    assert report["stopped_by"] == "memory"
+    assert report["verdict"] == "violated"  # found before the limit was reached
+    assert report["peak_memory_bytes"] <= 60 << 20
+
+
 @pytest.mark.parametrize("flag", ("--junit", "--sarif"))
 def test_report_does_not_overwrite_a_scenario_in_a_directory(slotlab, tmp_path, flag):
     path = tmp_path / "input.yaml"

@@ -176,9 +176,7 @@ def test_liveness_without_any_election_is_inconclusive(slotlab, write_file):
     slotlab.expect(3, "some runs need more than 0 elections", "check", path, "--delays", 1)
 
 
-def test_rejects_invalid_bounds(slotlab, write_file, tmp_path):
+def test_rejects_invalid_bounds(slotlab, write_file):
     slotlab.expect_error("from 0 to 100", "check", RIGHT_ORDER, "--delays", 101)
     slotlab.expect_error(":11:13:", "check", write_file(FAILOVER + "max-delays: 101\n"))
     slotlab.expect_error("omit the delay bound", "check", SMALL_MODEL, "--delays", 1)
-    args = ["check", RIGHT_ORDER, "--delays", 1, "--checkpoint", tmp_path / "saved"]
-    slotlab.expect_error("cannot use checkpoints", *args)

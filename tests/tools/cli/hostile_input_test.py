@@ -59,7 +59,7 @@ def test_output_has_no_commands_from_files(slotlab, tmp_path, text):
     assert (report["title"], report["target"]) == (text, str(path))
 
 
-@pytest.mark.parametrize("option", ("--junit", "--sarif", "--trace", "--checkpoint"))
+@pytest.mark.parametrize("option", ("--junit", "--sarif", "--trace"))
 def test_nothing_is_written_through_a_link(slotlab, tmp_path, option):
     (tmp_path / "home").mkdir()
     victim = tmp_path / "home/victim"

@@ -305,7 +305,7 @@ def test_random_requests_get_an_answer(server):
         request["input"] = make_random_line(rng)
         if request["op"] != "hint":  # a procedure of one line keeps the searches small
             request["text"] = rng.choice(["A> PING", "B> GET k until x", "crash A", "A> ASKING"])
-        for key in rng.sample([*request, "scenario", "name", "digest"], rng.randrange(3)):
+        for key in rng.sample([*request, "scenario", "name"], rng.randrange(3)):
             request[key] = rng.choice(junk)
         body = json.dumps(request)
         if rng.random() < 0.1:

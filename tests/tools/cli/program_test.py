@@ -189,11 +189,10 @@ def test_output_cannot_overwrite_input_or_other_output(slotlab, tmp_path):
     for args in (
         ("check", user_path, "--trace", user_path),
         ("show", user_path, "-o", user_path),
-        ("check", user_path, "--checkpoint", tmp_path / "." / "mine.yaml"),
+        ("check", user_path, "--trace", tmp_path / "." / "mine.yaml"),
         ("fuzz", user_path, "--trace", user_path),
         ("test", user_path, "--record", user_path, "--", "true"),
         ("diagnose", user_path, "--scenario", user_path),
-        ("check", WRONG_ORDER, "--resume", user_path, "--trace", user_path),
     ):
         slotlab.expect_error("is also an input", *args)
     assert user_path.read_bytes() == before

@@ -1,7 +1,6 @@
 #include "tools/analysis/check/check.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <utility>
 
@@ -9,7 +8,6 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/statespace/system_space.h"
-#include "sim/trace/fingerprint.h"
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/check/stages.h"
 #include "tools/analysis/check/validation.h"
@@ -17,19 +15,6 @@
 
 namespace slotlab {
 namespace {
-
-// Returns the identity that a checkpoint must match. It covers the scenario text, dialect,
-// reductions and model sources.
-std::string make_checkpoint_identity(const CheckTarget& target) {
-  std::string text = fmt::format("'{}'", target.title);
-  if (!target.dialect.empty()) text += ", dialect " + target.dialect;
-  text += fmt::format(", search {}, rules {}", search_kind_name(target.search), kRulesDigest);
-  if (!target.pruned_nodes.empty()) {
-    text += fmt::format(", without {}", fmt::join(target.pruned_nodes, ", "));
-  }
-  if (target.scenario_text.empty()) return text;
-  return text + fmt::format(", text {:016x}", sim::xxhash64(target.scenario_text));
-}
 
 // Appends the limits in `options` to the scenario's bounds, since both restrict the search.
 void add_option_bounds(const SearchOptions& options, std::uint64_t default_max_states,
@@ -226,8 +211,6 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   const std::uint64_t default_max_states = choose_default_max_states(target, options);
   sim::ExploreOptions explore = make_explore_options(options, default_max_states);
   explore.progress = context.on_search_progress;
-  explore.warn = context.on_warning;
-  explore.checkpoint.model_id = make_checkpoint_identity(target);
   explore.communicator = context.communicator;
   if (explore.communicator != nullptr) explore.threads = 1;
   SearchRequest request = ExhaustiveSearch{explore};

@@ -71,9 +71,6 @@ struct CheckResult {
 // unexpected violations, then shorter counterexamples, then declaration order.
 std::optional<std::size_t> find_reported_property(const CheckResult& result);
 
-// Digest of the sources in sim/ and models/, used to reject incompatible checkpoints.
-extern const char* const kRulesDigest;
-
 // Explores the target and evaluates its properties. If `target.reduced` is set, explores that
 // instead and validates its traces on the full cluster. If validation fails, discards the reduction
 // and explores the full cluster. See stages.h for the searches that `options.allow_bounded` adds.

@@ -37,7 +37,6 @@ Status check_change(scenario::Scenario scenario, const sim::PropertyResult& viol
 
 SearchOptions limit_variant_search(SearchOptions options) {
   options.max_states = std::min(options.max_states.value_or(kMaxFixStates), kMaxFixStates);
-  options.checkpoint = options.resume = std::nullopt;
   return options;
 }
 

@@ -249,8 +249,8 @@ InitialOrdersResult check_initial_orders(const CheckTarget& target, const Search
         fmt::format("the textbook model '{}' has no epochs or node IDs to reorder", target.name));
   }
   // Each rank would record only its own comparisons of ids.
-  if (options.checkpoint || options.resume || context.communicator != nullptr) {
-    throw InputError("a check of all orders cannot use checkpoints or MPI; run it without them");
+  if (context.communicator != nullptr) {
+    throw InputError("a check of all orders cannot use MPI; run it as one process");
   }
   reject_literal_ids(target);
   return InitialOrderChecker(target, options, property, context).run();

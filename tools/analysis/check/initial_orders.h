@@ -44,7 +44,7 @@ struct InitialOrdersResult {
 // Permutes the masters' epochs and all node ids, without pruning nodes. One search covers all
 // orders that agree on the ids that it compared. The example prefers a run for `property`, if set.
 // ERRORS: throws InputError for a textbook model, a step that contains a literal node id, more than
-// kMaxInitialOrders orders, checkpoints, or MPI.
+// kMaxInitialOrders orders, or MPI.
 InitialOrdersResult check_initial_orders(const CheckTarget& target, const SearchOptions& options,
                                          std::optional<std::size_t> property = {},
                                          const AnalysisContext& context = {});

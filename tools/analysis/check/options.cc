@@ -9,9 +9,6 @@ sim::ExploreOptions make_explore_options(const SearchOptions& search,
   explore.budget = search.budget;
   explore.max_depth = search.max_depth.value_or(UINT32_MAX);
   explore.max_states = search.max_states.value_or(default_max_states);
-  explore.checkpoint.resume = search.resume.value_or("");
-  explore.checkpoint.file = search.checkpoint.value_or(explore.checkpoint.resume);
-  explore.checkpoint.seconds = search.checkpoint_seconds;
   return explore;
 }
 

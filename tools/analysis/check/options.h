@@ -5,7 +5,6 @@
 #include <array>
 #include <cstdint>
 #include <optional>
-#include <string>
 
 #include "sim/explorer.h"
 
@@ -26,10 +25,7 @@ struct SearchOptions {
   std::optional<SearchKind> kind;          // For the default, see load_target().
   std::optional<std::uint32_t> max_depth;  // In events from the initial state.
   std::optional<std::uint64_t> max_states;
-  sim::Budget budget;                     // Shared by all searches that use these options.
-  std::optional<std::string> checkpoint;  // Checkpoint file to write.
-  double checkpoint_seconds = 60;         // Interval between checkpoints.
-  std::optional<std::string> resume;      // Checkpoint file to resume from.
+  sim::Budget budget;  // Shared by all searches that use these options.
   // Lets check_target() use delay-bounded levels and guided walks, and return Verdict::bounded.
   bool allow_bounded = false;
   // Overrides the scenario's `max-delays`; 0 to sim::kMaxDelays. Requires `allow_bounded`.

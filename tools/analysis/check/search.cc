@@ -47,12 +47,6 @@ class StageRunner {
       : target_(target), limits_(limits), options_(options), context_(context) {}
 
   CheckResult run() {
-    // A checkpoint holds one exhaustive search, so the other stages wait until that is complete.
-    if (uses_checkpoint(limits_)) {
-      explore(options_.max_states);
-      if (search().complete) search_undecided();
-      return std::move(result_);
-    }
     const bool is_deep = has_deep_failover(target_);
     explore(
         std::min(options_.max_states, is_deep ? kFirstStageStatesWithFailover : kFirstStageStates));

@@ -53,8 +53,6 @@ bool has_deep_failover(const CheckTarget& target) {
          target.scenario->nodes.size() >= kMinNodes;
 }
 
-bool uses_checkpoint(const SearchOptions& options) { return options.checkpoint || options.resume; }
-
 sim::BoundedModel make_bounded_model(const CheckTarget& target) {
   const auto make_classifier = [&target]() -> sim::RunClassifier {
     return [classifier = std::make_shared<Classifier>(target)](const sim::Property& property,
@@ -77,11 +75,11 @@ bool uses_stages(const CheckTarget& target, const SearchOptions& options) {
 }
 
 std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options) {
-  if (uses_stages(target, options) && !uses_checkpoint(options) && has_deep_failover(target))
+  if (uses_stages(target, options) && has_deep_failover(target))
     return kLastStageStatesWithFailover;
   const sim::Budget& budget = options.budget;
-  const bool has_limit = options.max_states || options.max_depth || options.checkpoint ||
-                         options.resume || budget.max_memory_bytes != 0 || budget.max_seconds > 0;
+  const bool has_limit = options.max_states || options.max_depth || budget.max_memory_bytes != 0 ||
+                         budget.max_seconds > 0;
   return has_limit || target.system == nullptr ? UINT64_MAX : kDefaultMaxStates;
 }
 
@@ -94,12 +92,7 @@ std::optional<std::uint32_t> find_requested_delays(const CheckTarget& target,
         fmt::format("the textbook model '{}' is always searched exhaustively; omit the delay bound",
                     target.name));
   }
-  const auto delays = options.max_delays ? options.max_delays : target.scenario->max_delays;
-  if (delays && uses_checkpoint(options)) {
-    throw InputError(
-        "a delay-bounded search cannot use checkpoints; omit those options or the delay bound");
-  }
-  return delays;
+  return options.max_delays ? options.max_delays : target.scenario->max_delays;
 }
 
 }  // namespace slotlab

@@ -18,12 +18,12 @@ void limit_by_states(std::uint64_t max_states, sim::BoundedOptions& options);
 // select a single one. ERRORS: see find_requested_delays().
 bool uses_stages(const CheckTarget& target, const SearchOptions& options);
 
-// Returns the state limit that applies if `options` has none. Any other limit or a checkpoint
-// option lifts it, unless the exhaustive search has no prospect of finishing.
+// Returns the state limit that applies if `options` has none. Any other limit lifts it,
+// unless the exhaustive search has no prospect of finishing.
 std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options);
 
 // Returns the delay bound that `options` or the scenario asks for, if any.
-// ERRORS: throws InputError if it is combined with a textbook model or checkpoints.
+// ERRORS: throws InputError if it is combined with a textbook model.
 std::optional<std::uint32_t> find_requested_delays(const CheckTarget& target,
                                                    const SearchOptions& options);
 
@@ -36,7 +36,5 @@ std::optional<sim::Severity> choose_stop_severity(const CheckTarget& target);
 
 // With automatic failover on five or more nodes, the exhaustive search does not reach a promotion.
 bool has_deep_failover(const CheckTarget& target);
-
-bool uses_checkpoint(const SearchOptions& options);
 
 }  // namespace slotlab

@@ -248,9 +248,6 @@ ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarge
 
 ExitStatus check_one(const CheckOptions& options) {
   if (options.trace) require_writable("--trace", *options.trace);
-  if (options.search.checkpoint && options.search.checkpoint != options.search.resume) {
-    require_writable("--checkpoint", *options.search.checkpoint);
-  }
   std::optional<std::string> path;
   if (!options.paths.empty()) path = options.paths.front();
   const bool is_trace = path && is_trace_file(*path);
@@ -331,7 +328,6 @@ void validate_report_path(std::string_view flag, const std::string& path,
 }
 
 void validate_suite_options(const CheckOptions& options) {
-  const SearchOptions& search = options.search;
   if (options.paths.empty() || options.variation != Variation{} || options.out) {
     throw InputError(
         "check: a suite, --junit and --sarif check files as they are; save a variant with --out "
@@ -339,8 +335,7 @@ void validate_suite_options(const CheckOptions& options) {
   }
   for (const auto& [flag, given] :
        {std::pair("--trace", options.trace), std::pair("--property", options.property),
-        std::pair("--goal", options.goal), std::pair("--checkpoint", search.checkpoint),
-        std::pair("--resume", search.resume)}) {
+        std::pair("--goal", options.goal)}) {
     if (!given) continue;
     throw InputError(
         fmt::format("check: {} requires a single scenario file and cannot be combined with "
@@ -456,7 +451,6 @@ void declare(CLI::App& command, CheckOptions& options) {
                    "Do not prune masters uninvolved in the scenario");
   add_threads(command, options.search.threads);
   add_limits(command, options.search);
-  add_checkpoints(command, options.search);
   add_goal(command, options.goal);
   mark_as_expert(command, {"--explain", "--property", "--goal", "--junit", "--sarif",
                            "--all-orders", "--all-nodes", "--stop-at"});

@@ -127,30 +127,6 @@ void add_time(CLI::App& command, sim::Budget& budget) {
       ->group(kExpertGroup);
 }
 
-void add_checkpoints(CLI::App& command, SearchOptions& search) {
-  const auto require_file = [&command](const std::string&) -> std::string {
-    const bool has_file = command.count("--checkpoint") + command.count("--resume") > 0;
-    return has_file ? "" : "requires --checkpoint or --resume";
-  };
-  command
-      .add_option("--resume", search.resume,
-                  "Resume from a checkpoint, and update it unless --checkpoint is given")
-      ->type_name("FILE")
-      ->group(kExpertGroup);
-  command
-      .add_option("--checkpoint", search.checkpoint,
-                  "Save the search to FILE periodically, at a limit and on Ctrl-C")
-      ->type_name("FILE")
-      ->group(kExpertGroup);
-  command
-      .add_option("--checkpoint-every", search.checkpoint_seconds,
-                  "Checkpoint interval (default: 60s)")
-      ->type_name("TIME")
-      ->transform(duration_validator())
-      ->check(require_file)
-      ->group(kExpertGroup);
-}
-
 void add_dialect(CLI::App& command, std::optional<std::string>& dialect) {
   command.add_option("--dialect", dialect, "Server version to model (default: from the scenario)")
       ->type_name("NAME")
@@ -188,17 +164,12 @@ void mark_as_expert(CLI::App& command, const std::vector<std::string>& flags) {
 
 void require_distinct_files(const CLI::App& command) {
   // A FILE option is an output unless it is listed here, so that a new option is safe by default.
-  const std::set<std::string> input_flags = {"--cacert", "--cert", "--key", "--nodes", "--resume"};
+  const std::set<std::string> input_flags = {"--cacert", "--cert", "--key", "--nodes"};
   std::vector<std::pair<std::string, std::string>> used_paths;  // (usage, path)
   std::vector<const CLI::Option*> outputs;
   for (const CLI::Option* option : command.get_options()) {
     if (option->get_positional() || input_flags.contains(option->get_name())) {
       for (const std::string& path : option->results()) {
-        // A search may overwrite the checkpoint that it resumes.
-        if (option->get_name() == "--resume" && command.count("--checkpoint") > 0 &&
-            is_same_file(path, command.get_option("--checkpoint")->results().front())) {
-          continue;
-        }
         used_paths.emplace_back("is also an input", path);
       }
     } else if (option->count() > 0 && option->get_type_name().starts_with("FILE")) {

@@ -18,7 +18,6 @@ void add_search_kind(CLI::App& command, SearchOptions& search);
 void add_limits(CLI::App& command, SearchOptions& search);
 // Adds --max-time, and makes Ctrl-C exhaust the budget.
 void add_time(CLI::App& command, sim::Budget& budget);
-void add_checkpoints(CLI::App& command, SearchOptions& search);
 void add_dialect(CLI::App& command, std::optional<std::string>& dialect);
 void add_property(CLI::App& command, const std::string& flag, std::optional<std::string>& property,
                   const std::string& description);

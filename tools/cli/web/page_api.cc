@@ -326,9 +326,6 @@ Json PageApi::open(const Json& request) {
 }
 
 Json PageApi::dispatch(const Json& request) {
-  if (request.value("digest", kRulesDigest) != kRulesDigest) {
-    throw InputError("the engine and the page were built from different sources; run ./dev wasm");
-  }
   const std::string op = request.value("op", "");
   if (op == "open") return open(request);
   if (op == "run")

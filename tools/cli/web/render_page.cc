@@ -66,7 +66,6 @@ Json list_page_findings() {
 
 Json make_page_catalog(bool has_engine) {
   Json data;
-  data["digest"] = kRulesDigest;
   data["dialects"] = protocol::dialect_names();
   data["commands"] = learn::list_redis_commands();
   for (const learn::ControlHelp& control : learn::list_controls()) {

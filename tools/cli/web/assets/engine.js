@@ -43,7 +43,7 @@ async function postToWorker(request) {
 // Resolves to the response, or rejects with {text, line, column}.
 export async function callEngine(request) {
   const post = catalog.served ? postToServer : postToWorker;
-  const response = await post({ digest: catalog.digest, ...request });
+  const response = await post(request);
   if (response.error) throw response.error;
   return response;
 }

@@ -1,0 +1,17 @@
+"""Search results do not depend on the thread count. --scenarios sets the sample size."""
+
+from harness import ROOT, mask_json
+
+
+def test_result_is_independent_of_thread_count(slotlab, pytestconfig):
+    count = pytestconfig.getoption("scenarios") or 8
+    files = sorted(
+        path for path in (ROOT / "scenarios").rglob("*.yaml") if path.parent.name != "large"
+    )
+    for path in files[:: max(1, len(files) // count)][:count]:
+        name = path.relative_to(ROOT)
+        outputs = {
+            mask_json(slotlab.run("check", name, "--json", "--threads", threads).stdout)
+            for threads in (1, 2, 3, 4)
+        }
+        assert len(outputs) == 1, f"{name} depends on the number of threads"

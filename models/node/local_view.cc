@@ -40,10 +40,8 @@ void write_myself(FactWriter& out) {
   out.facts.push_back({.subject = "config epoch of " + out.name(config.me),
                        .value = epoch,
                        .text = "config epoch " + epoch,
-                       .gossiped = true,
                        .authoritative = true});
   out.phrase("current epoch", std::to_string(config.current_epoch));
-  out.facts.back().gossiped = true;
   if (config.last_vote_epoch != 0) {
     out.phrase("voted in epoch", std::to_string(config.last_vote_epoch));
   }
@@ -55,23 +53,17 @@ void write_slots(FactWriter& out) {
   for (std::size_t i = 0; i < config.owner.size(); ++i) {
     const std::string slot = out.slot(i);
     out.label("owner of " + slot, out.name(config.owner[i]));
-    out.facts.back().gossiped = true;
-    if (config.owner[i] == config.me) {
-      out.facts.back().gained_text = fmt::format("takes slot {}", slot);
-      out.facts.back().lost_text = fmt::format("releases slot {}", slot);
-    }
+    out.facts.back().significant = config.owner[i] == config.me;
     if (out.state.memory.not_claiming.has(static_cast<SlotClass>(i))) {
       out.plain(fmt::format("knows that the owner of {} no longer claims it", slot));
     }
     if (config.migrating_to[i] != kNoNode) {
       out.phrase("migrating " + slot, "to " + out.name(config.migrating_to[i]));
-      out.facts.back().gained_text = "begins " + out.facts.back().text;
-      out.facts.back().lost_text = "ends " + out.facts.back().text;
+      out.facts.back().significant = true;
     }
     if (config.importing_from[i] != kNoNode) {
       out.phrase("importing " + slot, "from " + out.name(config.importing_from[i]));
-      out.facts.back().gained_text = "begins " + out.facts.back().text;
-      out.facts.back().lost_text = "ends " + out.facts.back().text;
+      out.facts.back().significant = true;
     }
   }
 }
@@ -88,7 +80,6 @@ void write_peer(FactWriter& out, NodeId id, const NodeRecord& record) {
         {.subject = "role of " + name, .value = role, .text = "knows " + name + " as a " + role});
   }
   out.label("config epoch of " + name, std::to_string(record.config_epoch));
-  out.facts.back().gossiped = true;
   if (record.fail || record.pfail) out.phrase(name, record.fail ? "fail" : "fail?");
   if (record.no_addr) out.plain(name + " has no address");
   if (record.no_failover) out.plain(name + " has the nofailover flag");
@@ -137,7 +128,6 @@ void write_jobs(FactWriter& out) {
     out.label(fmt::format("{} of {}{}", job.is_import ? "import" : "export",
                           protocol::format_slots(out.settings.slots, job.slots), direction),
               std::string(state_name(out.settings.migrations, job)));
-    out.facts.back().gossiped = true;
   }
 }
 
@@ -159,7 +149,7 @@ void write_data(FactWriter& out) {
     const Migration& migration = *state.memory.migration;
     out.label("blocked in MIGRATE to " + migration.address,
               format_count(migration.keys.size(), "key") + " awaiting a reply");
-    out.facts.back().gained_text = "begins a MIGRATE to " + migration.address;
+    out.facts.back().significant = true;
   }
   for (const auto& [key, expiry] : state.expires) {
     out.phrase("key " + key, expiry.expired ? "has expired" : "will expire");

@@ -104,12 +104,6 @@ class Master final : public sim::Actor {
     std::vector<Fact> facts{sim::make_labelled_fact("owner of the slot", name(owner_)),
                             sim::make_phrase_fact("config epoch", std::to_string(epoch_[self_])),
                             sim::make_phrase_fact("current epoch", std::to_string(current_epoch_))};
-    facts[0].gossiped = facts[2].gossiped =
-        true;  // other nodes' config epochs are not reported as facts
-    if (claims()) {
-      facts[0].gained_text = "claims the slot";
-      facts[0].lost_text = "releases the slot";
-    }
     if (migrating_ != kNone)
       facts.push_back(sim::make_phrase_fact("migrating", "to " + name(migrating_)));
     if (importing_ != kNone)

@@ -29,9 +29,6 @@ struct BoundedModel {
   // Creates the classifier of one thread. The search for a property then continues until it has a
   // permanent violation. If null, any violation decides its property.
   std::function<RunClassifier()> make_classifier = nullptr;
-  // The search starts after these actions. If there are any, runs begin with them and are not
-  // shrunk.
-  std::vector<Action> prefix = {};
 };
 
 // Work is a deterministic estimate of CPU time. One unit is one transition. Limits on states and

@@ -205,7 +205,6 @@ std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
   if (max_delays == kFirstLevelWithFreeInterruptions) visited_.reset_values();
   std::vector<Stack> stacks(1);
   Branch& root = stacks[0].emplace_back();
-  root.prefix.path = model_.prefix;
   root.delays_left = max_delays;
   root.choices.emplace_back();
   const auto advance = [&](TaskWorker& worker, std::size_t i, TaskResult& result) {

@@ -105,7 +105,7 @@ class GuidedWalks::Walk {
     worker_.scheduler.set_free_interruptions(false);
     worker_.scheduler.shuffle(random_);
     const std::uint32_t undecided = monitor.undecided();
-    const RunPrefix start = is_fresh_ ? RunPrefix{model_.prefix} : choose_corpus_entry();
+    const RunPrefix start = is_fresh_ ? RunPrefix{} : choose_corpus_entry();
     state_ = worker_.replay(start);
     path_ = start.path;
     monitor.observe(state_, path_);
@@ -152,8 +152,7 @@ class GuidedWalks::Walk {
     if (unscheduled_sixteenths_ > 0 && random_.bernoulli(1, 4)) {
       events >>= random_.below(static_cast<std::uint64_t>(std::bit_width(events)));
     }
-    return std::min(
-        {path_.size() + events, model_.prefix.size() + limit, std::size_t{options_.max_depth}});
+    return std::min({path_.size() + events, limit, std::size_t{options_.max_depth}});
   }
 
   void take_random_events() {

@@ -150,8 +150,7 @@ void ResultCollector::examine(const CandidateRun& candidate, SearchStage stage) 
   work_ += kReplayWorkPerEvent * run.actions.size();
   if (replay.overflows) worst_overflow_[p] = std::max(worst_overflow_[p], candidate.severity);
   if (replay.overflows && !std::has_single_bit(++overflows_[p])) return;
-  if (model_.prefix.empty() &&
-      (replay.overflows || is_witness || options_.shrinks_counterexamples)) {
+  if (replay.overflows || is_witness || options_.shrinks_counterexamples) {
     Run shrunk = shrink_candidate(refuted, candidate);
     WorldReplay shrunk_replay = replay_on_world(model_, refuted, shrunk);
     if (!shrunk_replay.overflows) {

@@ -35,21 +35,6 @@ std::string escape_xml(std::string_view text) {
   return out;
 }
 
-std::string quote_dot(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '\n') {
-      out += "\\l";
-    } else if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else {
-      out += c;
-    }
-  }
-  return out + "\"";
-}
-
 std::string escape_mermaid(std::string_view text) {
   std::string out;
   for (const char c : text) {

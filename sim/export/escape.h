@@ -7,7 +7,6 @@
 namespace slotlab::sim {
 
 std::string escape_xml(std::string_view text);      // For element text and attribute values.
-std::string quote_dot(std::string_view text);       // Adds quotes; line feeds become \l.
 std::string escape_mermaid(std::string_view text);  // For the text of messages and notes.
 std::string quote_json(std::string_view text);      // Adds quotes.
 

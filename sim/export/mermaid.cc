@@ -1,41 +1,78 @@
-// Exports a run as a Mermaid sequence diagram.
+#include "sim/export/mermaid.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
+#include <set>
 
-#include "sim/export/annotated_run.h"
+#include "sim/base/assert.h"
+#include "sim/drive/replay.h"
 #include "sim/export/escape.h"
+#include "sim/system/world.h"
 
 namespace slotlab::sim {
 
-std::string to_mermaid(const AnnotatedRun& run, const std::string& title) {
-  std::string text = fmt::format("---\ntitle: {}\n---\nsequenceDiagram\n", quote_json(title));
-  std::vector<std::uint8_t> used(run.actors.size(), 0);
-  for (const AnnotatedEvent& event : run.events) {
-    used[event.actor] = 1;
-    if (event.from) used[*event.from] = 1;
+namespace {
+
+// Participants are numbered like actors. One more, the environment, has the faults that do not
+// have a single target.
+struct EventParticipants {
+  std::size_t actor = 0;
+  std::optional<std::size_t> sender = {};  // of a message or call
+};
+
+std::size_t find_participant(const System& system, const std::string& name) {
+  const std::vector<std::string>& names = system.spec().names;
+  return static_cast<std::size_t>(std::ranges::find(names, name) - names.begin());
+}
+
+EventParticipants find_participants(const System& system, Action action, const EventLabel& label) {
+  if (action.kind() == ActionKind::deliver) {
+    const LinkSpec& link = system.spec().links[action.a()];
+    return {.actor = index(link.to), .sender = index(link.from)};
   }
-  for (std::size_t i = 0; i < run.actors.size(); ++i) {
-    if (used[i] != 0) {
-      text += fmt::format("  participant p{} as {}\n", i, escape_mermaid(run.actors[i]));
-    }
+  if (action.kind() == ActionKind::fault || action.kind() == ActionKind::recovery) {
+    const std::vector<ActorId> targets = system.find_affected_actors(action);
+    return {.actor = targets.size() == 1 ? index(targets.front()) : system.actor_count()};
   }
-  for (std::size_t i = 0; i < run.events.size(); ++i) {
-    const AnnotatedEvent& event = run.events[i];
-    const std::string description = escape_mermaid(fmt::format("{}. {}", i + 1, event.description));
-    if (event.from) {
-      text += fmt::format("  p{}{}p{}: {}\n", *event.from, event.call ? "->>" : "-)", event.actor,
-                          description);
+  if (label.to.empty()) return {.actor = action.a()};
+  return {.actor = find_participant(system, label.to), .sender = action.a()};
+}
+
+}  // namespace
+
+std::string to_mermaid(const std::shared_ptr<const System>& system, const Trace& trace,
+                       const std::string& title) {
+  World world(system);
+  std::set<std::size_t> used;
+  std::string events;
+  for (std::size_t i = 0; i < trace.events.size(); ++i) {
+    const std::optional<Action> action = find_action(world, trace.events[i].id);
+    SIM_ASSERT(action.has_value(), "trace event is not enabled: " + trace.events[i].text());
+    const EventLabel label = world.describe(*action);
+    const std::string description = escape_mermaid(
+        fmt::format("{}. {}", i + 1, label.to.empty() ? label.text() : label.description));
+    const auto [actor, sender] = find_participants(*system, *action, label);
+    used.insert({actor, sender.value_or(actor)});
+    if (sender) {
+      const char* const arrow = action->kind() == ActionKind::deliver ? "-)" : "->>";
+      events += fmt::format("  p{}{}p{}: {}\n", *sender, arrow, actor, description);
     } else {
-      text += fmt::format("  Note over p{}: {}\n", event.actor, description);
+      events += fmt::format("  Note over p{}: {}\n", actor, description);
     }
+    const World::Event event = world.take(*action, TraceLevel::local_views);
     for (const Fact& fact : event.gained) {
-      const auto at = std::find(run.actors.begin(), run.actors.end(), fact.actor);
-      text += fmt::format("  Note right of p{}: {}\n", at - run.actors.begin(),
-                          escape_mermaid(fact.text));
+      events += fmt::format("  Note right of p{}: {}\n", find_participant(*system, fact.actor),
+                            escape_mermaid(fact.text));
     }
   }
-  return text;
+  std::string text = fmt::format("---\ntitle: {}\n---\nsequenceDiagram\n", quote_json(title));
+  for (const std::size_t i : used) {
+    const std::string name = i < system->actor_count() ? system->spec().names[i] : "environment";
+    text += fmt::format("  participant p{} as {}\n", i, escape_mermaid(name));
+  }
+  return text + events;
 }
 
 }  // namespace slotlab::sim

@@ -10,15 +10,13 @@
 namespace slotlab::sim {
 
 struct Fact {
-  std::string actor = {};    // the actor whose view this is; empty in Process::local_view()
-  std::string subject = {};  // stable key: "owner of 7"
-  std::string value = {};    // "A"
-  std::string text = {};     // display form: "owner of 7: A", "config epoch 4"
-  // Optional phrases for the fact entering or leaving the view, such as "takes slot 7".
-  std::string gained_text = {}, lost_text = {};
-  bool routine = false;   // changes are not worth reporting, such as operator progress
-  bool gossiped = false;  // propagated between actors, so a different value indicates a stale view
-  bool authoritative = false;  // a gossiped fact about the actor itself, such as its config epoch
+  std::string actor = {};      // the actor whose view this is; empty in Process::local_view()
+  std::string subject = {};    // stable key: "owner of 7"
+  std::string value = {};      // "A"
+  std::string text = {};       // display form: "owner of 7: A", "config epoch 4"
+  bool routine = false;        // changes are not worth reporting, such as operator progress
+  bool significant = false;    // changes are reported even amid routine events: an open slot
+  bool authoritative = false;  // about the actor itself, and copied by others: its config epoch
   auto operator<=>(const Fact&) const = default;
 };
 

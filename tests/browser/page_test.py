@@ -306,7 +306,10 @@ def test_the_log_and_the_task_do_not_run_ahead_of_the_picture(page):
 
 def test_show_writes_a_page_that_replays_without_an_engine(browser, slotlab, tmp_path):
     path = tmp_path / "page.html"
-    slotlab.output("show", WRONG_ORDER, "--format", "html", "--no-engine", "-o", path)
+    page = slotlab.output("show", WRONG_ORDER, "--format", "html")
+    # As from a program that was built without the engine.
+    head, marker, rest = page.partition('id="engine">')
+    path.write_text(head + marker + rest[rest.index("</script>") :], encoding="utf-8")
     browser.open(path.as_uri())
     assert browser.text("#slot-status") == "Slot 7 has no owner"
     browser.press(Keys.HOME, Keys.RIGHT)

@@ -20,7 +20,7 @@ LAYERS = {
     "tools/cluster": ["cluster actor_driver",
                       "call_table server_inspection connection", "model process workload",
                       "monitor", "serve"],
-    "tools/analysis": ["context", "check", "explain", "replay crash_points show",
+    "tools/analysis": ["context", "check", "replay crash_points show",
                        "fuzz learn test", "compare diagnose slotlab", "repair route"],
     "tools/analysis/diagnose": ["evidence", "findings", "plan"],
     "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
@@ -97,7 +97,7 @@ BANS = [
         "return a slotlab::Status", ("tools/cli/",)),
     Ban(r"<yaml-cpp/", "yaml-cpp", "use a scenario::Scenario", ("models/scenario/",)),
     Ban(r"<boost/graph/", "Boost.Graph", "use sim/liveness or sim/explain",
-        ("sim/liveness/", "sim/explain/", "sim/export/")),
+        ("sim/liveness/", "sim/explain/")),
 ]
 
 # Like BANS, for the string literals by which a second parser of a format would be recognized.

@@ -161,15 +161,16 @@ std::string mutate_scenario(const std::vector<std::string>& texts) {
 }
 
 using Argv = std::vector<std::string>;
-const std::vector<Argv> kCommandLines = {{"check", "--max-depth", "5"},
-                                         {"check", "--max-depth", "4", "--json"},
-                                         {"check", "--explain", "--max-depth", "5"},
-                                         {"fuzz", "--runs", "5", "--events", "60"},
-                                         {"show", "--seed", "3", "--events", "60"},
-                                         {"show", "--max-depth", "4", "--format", "html"},
-                                         {"crash-points", "--max-depth", "4"},
-                                         {"crash-points", "--max-depth", "4", "--orders"},
-                                         {"step", "--do", "state; events; view; check"}};
+const std::vector<Argv> kCommandLines = {
+    {"check", "--max-depth", "5"},
+    {"check", "--max-depth", "4", "--json"},
+    {"check", "--explain", "--max-depth", "5"},
+    {"fuzz", "--runs", "5", "--events", "60"},
+    {"show", "--seed", "3", "--events", "60"},
+    {"show", "--seed", "4", "--events", "20", "--format", "html"},
+    {"crash-points", "--max-depth", "4"},
+    {"crash-points", "--max-depth", "4", "--orders"},
+    {"step", "--do", "state; events; view; check"}};
 
 // Arms or disarms a timer that kills the process after 10 s of CPU time.
 void set_cpu_limit(bool on) {

@@ -20,7 +20,6 @@ set(portable_sources
   report/assumptions.cc
   report/colour.cc
   report/help_formatter.cc
-  report/itf.cc
   report/initial_orders_report.cc
   report/json_report.cc
   report/output.cc

@@ -6,15 +6,11 @@
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
-#include <array>
-#include <bit>
 #include <ostream>
 #include <set>
 
 #include "models/textbook/textbook.h"
-#include "sim/explain/reasons.h"
 #include "sim/explorer.h"
-#include "sim/export/view_graph.h"
 #include "tests/sim/search/graph_space.h"
 
 namespace slotlab::sim {
@@ -25,8 +21,6 @@ namespace explain_test {
 class LetterSpace : public GraphSpace {
  public:
   std::vector<std::uint8_t> letters;  // Indexed by edge.
-  static constexpr std::size_t kSubjects = 4;
-  std::vector<std::array<std::uint8_t, kSubjects>> views;  // [node][subject]; 0: no fact.
   static constexpr std::uint8_t kFirstFault = 4;
 
   void expand(std::span<const std::uint32_t> state, const Fingerprint& fingerprint,
@@ -43,15 +37,6 @@ class LetterSpace : public GraphSpace {
     const std::size_t edge = action.kind() == ActionKind::fault ? action.b() : action.bits;
     return {.description = std::string(1, static_cast<char>('a' + letters[edge])),
             .id = {.args = {std::to_string(letters[edge])}}};
-  }
-  std::vector<Fact> local_view(std::span<const std::uint32_t> state) const override {
-    std::vector<Fact> facts;
-    for (std::size_t subject = 0; subject < kSubjects && !views.empty(); ++subject) {
-      const std::uint8_t view_value = views[state[0]][subject];
-      if (view_value != 0)
-        facts.push_back(make_labelled_fact(std::to_string(subject), std::to_string(view_value)));
-    }
-    return facts;
   }
 };
 
@@ -241,69 +226,6 @@ RC_GTEST_PROP(Explain, MatchesBruteForce, (bool permanent)) {
   RC_ASSERT(find_contradiction(graph, *explanation, *runs) == std::string());
 }
 
-// Finds the smallest sets of variables that distinguish `from` from every state in which the same
-// event is safe.
-std::set<std::set<std::string>> brute_force_reasons(const LetterSpace& space,
-                                                    const EventGraph& graph, const Outcome& outcome,
-                                                    std::uint32_t from, std::uint32_t edge) {
-  std::vector<std::uint32_t> safe_states;
-  for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
-    if (outcome.reached[s] == 0 || outcome.must_violate[s] != 0) continue;
-    for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
-      if (graph.label[e] == graph.label[edge] && outcome.must_violate[graph.target[e]] == 0) {
-        safe_states.push_back(graph.state(s)[0]);
-      }
-    }
-  }
-  std::set<std::set<std::string>> found;
-  const auto& current_view = space.views[graph.state(from)[0]];
-  for (int size = 1; size <= 3 && found.empty() && !safe_states.empty(); ++size) {
-    for (unsigned set = 0; set < 1u << LetterSpace::kSubjects; ++set) {
-      std::set<std::string> subjects;
-      for (std::size_t i = 0; i < LetterSpace::kSubjects; ++i) {
-        if ((set >> i & 1) != 0) subjects.insert(std::to_string(i));
-      }
-      const bool agrees =
-          std::any_of(safe_states.begin(), safe_states.end(), [&](std::uint32_t node) {
-            return std::all_of(subjects.begin(), subjects.end(), [&](const std::string& subject) {
-              const auto i = static_cast<std::size_t>(subject[0] - '0');
-              return space.views[node][i] == current_view[i];
-            });
-          });
-      if (std::popcount(set) == size && !agrees) found.insert(subjects);
-    }
-  }
-  return found;
-}
-
-RC_GTEST_PROP(Reasons, AreSmallestDistinguishingSets, ()) {
-  LetterSpace space = random_space();
-  const auto view_value = rc::gen::inRange<std::uint8_t>(0, 3);
-  space.views.resize(10);
-  for (auto& node : space.views) {
-    for (std::uint8_t& each : node) each = *view_value;
-  }
-  const EventGraph graph = build_graph(space);
-  const auto explanation =
-      explain(graph, {.property = 0, .violation_kind = ViolationKind::any_state});
-  RC_PRE(explanation.has_value());  // RapidCheck overloads &&, so it does not short-circuit.
-  RC_PRE(explanation->point_of_no_return > 0 && explanation->is_final);
-  std::uint32_t from = 0;
-  for (std::size_t i = 0; i + 1 < explanation->point_of_no_return; ++i)
-    from = graph.target[explanation->run[i]];
-  const std::uint32_t edge = explanation->run[explanation->point_of_no_return - 1];
-  const Outcome outcome = compute_outcome(graph, 0, ViolationKind::any_state, allow_all(graph));
-  std::set<std::set<std::string>> found;
-  for (const auto& set : find_reasons(space, graph, outcome, outcome.must_violate, from, edge)) {
-    std::set<std::string> subjects;
-    for (const Reason& reason : set) subjects.insert(reason.subject);
-    found.insert(subjects);
-  }
-  const auto expected = brute_force_reasons(space, graph, outcome, from, edge);
-  RC_CLASSIFY(!expected.empty(), "with reasons");
-  RC_ASSERT(found == expected);
-}
-
 class OnTextbook : public ::testing::TestWithParam<std::string> {};
 
 TEST_P(OnTextbook, MatchesBruteForce) {
@@ -320,21 +242,6 @@ TEST_P(OnTextbook, MatchesBruteForce) {
 
 INSTANTIATE_TEST_SUITE_P(MigrateCore, OnTextbook,
                          ::testing::Values("migrate-core/3-wrong-0-1", "migrate-core/3-wrong-1-1"));
-
-TEST(ViewGraph, MergedNodeListsViolationsOfAllItsStates) {
-  struct SingleViewSpace : GraphSpace {
-    std::vector<Fact> local_view(std::span<const std::uint32_t>) const override {
-      return {make_flag_fact("same")};
-    }
-  } space;
-  space.edges = {{0, 1}, {1, 2}};
-  space.properties = {{"initial", Modality::always, {0}, {}}};
-  EventGraph graph;
-  ASSERT_EQ(build_event_graph(space, {.has_faults = false}, graph), "");
-  const ViewGraph views = build_view_graph(space, graph, {});
-  ASSERT_EQ(views.nodes.size(), 1u);
-  EXPECT_EQ(views.nodes[0].violated, std::vector<std::string>{"initial"});
-}
 
 }  // namespace explain_test
 }  // namespace slotlab::sim

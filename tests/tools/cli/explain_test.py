@@ -1,33 +1,6 @@
 """Tests `slotlab check --explain`."""
 
-import pytest
-
 from harness import EQUAL_EPOCHS, RIGHT_ORDER, ROOT, WRONG_ORDER, save_counterexample
-
-# The expected cause, by scenario.
-CAUSES = {
-    "crashes/power-loss-forgets-importing": "B takes slot 7 (step 4) after B loses power",
-    "findings/moves-both-ways": (
-        "B begins a MIGRATE to A after A begins a MIGRATE to B "
-        "and before it receives a message from A"
-    ),
-    "findings/reshard-after-fix": (
-        "D takes slot 12182 (step 4) before it has learned S's new config epoch 4"
-    ),
-    "findings/two-reshards-at-once": (
-        "O takes slot 12182 (two's step second 4) before it has learned D's new config epoch 4"
-    ),
-    "left-out/without-step-4": (
-        "A releases slot 7 (step 5), and no later event restores the property"
-    ),
-    "manual/wrong-order": (
-        "operator aborts or B crashes permanently after A releases slot 7 (step 5) "
-        "and before B takes slot 7 (step 4)"
-    ),
-    "order/steps-4-and-5-swapped-but-finished": (
-        "A releases slot 7 (step 5) before B takes slot 7 (step 4), in every run"
-    ),
-}
 
 
 def explain(slotlab, *args, status=0):
@@ -50,14 +23,6 @@ def test_critical_ordering_of_wrong_order(slotlab):
     ]
     assert report["nearest_safe_run"]["first_difference"] == 5
     assert report["nearest_safe_run"]["alternative"]["text"] == "step 4 reaches B"
-
-
-@pytest.mark.parametrize("file, cause", CAUSES.items())
-def test_cause(slotlab, write_file, file, cause):
-    text = (ROOT / f"scenarios/{file}.yaml").read_text()
-    if file == "findings/two-reshards-at-once":  # the full state graph takes seconds to analyse
-        text += "network: {suppress-heartbeats: [S, O]}\n"
-    assert explain(slotlab, write_file(text))["cause"] == cause
 
 
 def test_suggests_another_step_order(slotlab, write_file):
@@ -85,10 +50,9 @@ def test_trace_is_extended_until_the_violation_is_permanent(slotlab, tmp_path):
     assert "exactly when" in report
 
 
-def test_equal_epochs_name_the_winning_claim(slotlab):
+def test_textbook_model_has_an_exact_condition(slotlab):
     report = explain(slotlab, EQUAL_EPOCHS, status=1)
     assert report["exact"]
-    assert "A" in report["cause"]
 
 
 def test_no_violation_to_explain(slotlab):
@@ -133,7 +97,8 @@ def test_bystanders_are_pruned(slotlab, write_file):
     text = (ROOT / WRONG_ORDER).read_text().replace("\noperator:", extra + "operator:")
     report = slotlab.json("check", "--explain", write_file(text))
     assert report["pruned_nodes"]
-    assert report["explanation"]["cause"] == CAUSES["manual/wrong-order"]
+    expected = explain(slotlab, WRONG_ORDER)["deciding_orderings"]
+    assert report["explanation"]["deciding_orderings"] == expected
 
 
 def test_suite_explains_each_case(slotlab):

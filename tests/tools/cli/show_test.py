@@ -6,7 +6,6 @@ import re
 import pytest
 
 from harness import (
-    EQUAL_EPOCHS,
     RIGHT_ORDER,
     ROOT,
     UNREACHABLE_FAULT,
@@ -68,39 +67,44 @@ def test_corrupt_trace_is_rejected(slotlab, tmp_path):
         assert "run.trace" in result.stderr
 
 
-@pytest.mark.no_sanitize
-def test_truncated_search_falls_back_to_a_timed_run(slotlab):
-    report = slotlab.json("show", WRONG_ORDER, "--max-states", "1", status=1)
-    assert re.match("inconclusive: .*state.*; a run in virtual time", report["origin"])
-    report = slotlab.json("show", WRONG_ORDER, status=1)
-    assert "a counterexample for 'slot-has-owner'" in report["origin"]
+@pytest.mark.parametrize(
+    "args",
+    [
+        [WRONG_ORDER],
+        [WRONG_ORDER, "--property", "views-agree"],
+        [WRONG_ORDER, "--property", "crashed"],
+        ["demo/wrong-order"],
+        ["order/steps-4-and-5-swapped-but-finished"],
+        ["redirections/moved-ask-tryagain"],
+    ],
+    ids=" ".join,
+)
+def test_shows_the_run_that_check_reports(slotlab, tmp_path, args):
+    checked, shown = tmp_path / "check.trace", tmp_path / "show.trace"
+    slotlab.output("check", *args, "--quiet", "--trace", checked)
+    slotlab.run("show", *args, "--trace", shown)
+    assert list_events(shown) == list_events(checked)
+
+
+def list_events(trace):
+    """Returns the text of a trace, except for the property, which `show` adds to a witness."""
+    return re.sub(r"(?m)^property .*\n", "", trace.read_text())
 
 
 @pytest.mark.no_sanitize
-def test_dot_export(slotlab, tmp_path):
-    for args in ((save_counterexample(slotlab, tmp_path),), (WRONG_ORDER,), (EQUAL_EPOCHS,)):
-        dot = slotlab.output("show", *args, "--format", "dot")
-        assert dot.startswith("digraph slotlab {")
-        assert dot.endswith("}\n")
-    slotlab.output("show", WRONG_ORDER, "--format", "dot", "--max-states", "10", status=3)
+def test_mermaid_export(slotlab):
+    diagram = slotlab.output("show", WRONG_ORDER, "--format", "mermaid")
+    assert "sequenceDiagram\n  participant p0 as A\n  participant p1 as B\n" in diagram
+    assert "  p3->>p0: 4. CLUSTER SETSLOT 7 NODE B\n  Note right of p0: owner of 7: B\n" in diagram
+    assert "  Note over p1: 5. B crashes permanently\n" in diagram
 
 
-@pytest.mark.no_sanitize
-def test_itf_and_mermaid_export(slotlab, tmp_path):
-    trace = save_counterexample(slotlab, tmp_path)
-    itf = tmp_path / "run.itf.json"
-    slotlab.output("show", trace, "--format", "itf", "-o", itf)
-    again = slotlab.output("show", trace, "--format", "itf")
-    assert again == itf.read_text()
-    assert json.loads(again)["states"]
-    diagram = slotlab.output("show", trace, "--format", "mermaid")
-    assert "sequenceDiagram" in diagram
-
-
-def test_truncated_search_is_inconclusive(slotlab):
-    slotlab.expect(3, "inconclusive", "show", RIGHT_ORDER, "--max-states", 10)
-    slotlab.expect(3, "inconclusive", "show", RIGHT_ORDER, "--max-states", 10, "--format", "html")
-    slotlab.expect(3, "inconclusive", "show", "atomic/one-command", "--max-states", 300)
+def test_inconclusive_check_falls_back_to_a_timed_run(slotlab, write_file):
+    path = write_file(UNREACHABLE_FAULT)
+    report = slotlab.json("show", path, status=3)
+    assert report["verdict"] == "inconclusive"
+    assert re.match("inconclusive: no run reaches .*; a run in virtual time", report["origin"])
+    slotlab.expect(3, "inconclusive", "show", path, "--format", "html")
 
 
 def test_reports_only_the_requested_property(slotlab):
@@ -128,8 +132,6 @@ def test_show_liveness_violations(slotlab, tmp_path, write_file):
 def test_only_a_complete_search_reports_holds(slotlab):
     assert slotlab.json("show", RIGHT_ORDER)["verdict"] == "holds"
     assert slotlab.json("show", RIGHT_ORDER, "--seed", 1)["verdict"] == "inconclusive"
-    truncated = slotlab.json("show", RIGHT_ORDER, "--max-states", 10, status=3)
-    assert truncated["verdict"] == "inconclusive"
 
 
 def test_extracts_the_scenario_of_a_trace(slotlab, tmp_path):
@@ -137,17 +139,12 @@ def test_extracts_the_scenario_of_a_trace(slotlab, tmp_path):
     assert slotlab.output("show", trace, "--format", "scenario") == (ROOT / WRONG_ORDER).read_text()
 
 
-@pytest.mark.parametrize("options", [[], ["--no-engine"]])
-def test_html_embeds_the_counterexample_and_escapes_text(slotlab, write_file, options):
+def test_html_embeds_the_counterexample_and_escapes_text(slotlab, write_file):
     title = "</script> SLOTLAB_ENGINE"
     scenario = write_file(re.sub("title: .*", f"title: {title}", (ROOT / WRONG_ORDER).read_text()))
-    page = slotlab.output("show", scenario, "--format", "html", *options)
+    page = slotlab.output("show", scenario, "--format", "html")
     data = json.loads(re.search('id="data">(.*?)</script>', page)[1])
     assert data["opened"]["info"]["title"] == title
     assert len(data["run"]["lines"]) == len(data["opened"]["entries"]) - 1 == 5
     assert data["run"]["violation"] == "slot 7 has no owner"
     assert bool(data["levels"]) == ('id="engine"></script>' not in page)
-
-
-def test_no_engine_requires_html(slotlab):
-    slotlab.expect_error("requires --format html", "show", WRONG_ORDER, "--no-engine")

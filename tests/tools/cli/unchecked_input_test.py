@@ -27,7 +27,7 @@ SEARCHES = [
     ["check", "--goal", "procedure-done"],
     ["show"],
     ["show", "--seed", 1],
-    ["show", "--format", "dot"],
+    ["show", "--format", "mermaid"],
     ["crash-points", "--process", "operator"],
     ["crash-points", "--orders"],
 ]

@@ -265,6 +265,16 @@ std::optional<std::size_t> find_reported_property(const CheckResult& result) {
   return first;
 }
 
+std::optional<std::size_t> find_displayed_property(const CheckResult& result) {
+  const auto& properties = result.search.properties;
+  const auto is_goal = [](const auto& each) { return each.modality == sim::Modality::sometimes; };
+  if (result.selected_property || !std::ranges::all_of(properties, is_goal)) {
+    return find_reported_property(result);
+  }
+  if (properties.empty() || !properties.front().run) return std::nullopt;
+  return 0;
+}
+
 const char* verdict_name(sim::Verdict verdict) {
   switch (verdict) {
     case sim::Verdict::holds:

@@ -71,6 +71,10 @@ struct CheckResult {
 // unexpected violations, then shorter counterexamples, then declaration order.
 std::optional<std::size_t> find_reported_property(const CheckResult& result);
 
+// Like find_reported_property(), except that a scenario with only `sometimes` properties is
+// answered by the witness of its first one.
+std::optional<std::size_t> find_displayed_property(const CheckResult& result);
+
 // Explores the target and evaluates its properties. If `target.reduced` is set, explores that
 // instead and validates its traces on the full cluster. If validation fails, discards the reduction
 // and explores the full cluster. See stages.h for the searches that `options.allow_bounded` adds.

@@ -15,7 +15,7 @@ sim::Trace make_empty_trace(const CheckTarget& target, const std::string& driver
 sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
                       const Timeline& timeline);
 
-// Returns the trace of find_reported_property(result), if there is one.
+// Returns the trace of find_displayed_property(result), if there is one.
 std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResult& result);
 
 }  // namespace slotlab

@@ -220,7 +220,6 @@ struct SearchDispatcher {
 
   CheckResult operator()(const BoundedSearch& request) const {
     sim::BoundedModel model = make_bounded_model(target);
-    model.prefix = target.prefix;
     if (!request.properties.empty()) model.properties.clear();
     for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
     if (std::ranges::count(model.properties, kGoal, &sim::Property::name) > 0) {
@@ -255,13 +254,11 @@ struct SearchDispatcher {
 };
 
 // TCP does not drop messages, so a counterexample that overflows a link may be spurious.
-void reject_overflowing_runs(const CheckTarget& target, std::span<const sim::Action> prefix,
-                             sim::ExploreResult& result) {
+void reject_overflowing_runs(const CheckTarget& target, sim::ExploreResult& result) {
   if (!target.system) return;
   for (sim::PropertyResult& property : result.properties) {
     if (!property.run || property.verdict != sim::Verdict::violated) continue;
     sim::World world(target.system);
-    for (const sim::Action action : prefix) world.take(action, sim::TraceLevel::none);
     // A cycle may keep sending to a node that never reads; that loses nothing.
     const std::size_t stem = std::min(property.run->cycle_start, property.run->actions.size());
     for (const sim::Action action : std::span(property.run->actions).first(stem)) {
@@ -337,12 +334,11 @@ void require_coverage(const CheckTarget& target, CheckResult& result) {
   if (!result.unreached_step.empty()) result.unreached_step += scope;
 }
 
-bool needs_coverage(const CheckTarget& target, const SearchRequest& request) {
+bool needs_coverage(const SearchRequest& request) {
   if (const auto* exhaustive = std::get_if<ExhaustiveSearch>(&request)) {
     return exhaustive->requires_coverage;
   }
-  // The coverage of the levels omits the faults of a prefix.
-  return !std::holds_alternative<GraphSearch>(request) && target.prefix.empty();
+  return !std::holds_alternative<GraphSearch>(request);
 }
 
 }  // namespace
@@ -356,10 +352,8 @@ CheckResult search(const CheckTarget& target, const SearchRequest& request,
     property.verdict = sim::Verdict::inconclusive;
     property.explanation = result.unchecked();
   }
-  if (needs_coverage(target, request)) require_coverage(target, result);
-  std::span<const sim::Action> prefix = target.prefix;
-  if (std::holds_alternative<BoundedSearch>(request)) prefix = {};
-  reject_overflowing_runs(target, prefix, result.search);
+  if (needs_coverage(request)) require_coverage(target, result);
+  reject_overflowing_runs(target, result.search);
   return result;
 }
 

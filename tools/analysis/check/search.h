@@ -46,7 +46,7 @@ struct StagedSearch {
 using SearchRequest = std::variant<ExhaustiveSearch, GraphSearch, BoundedSearch, StagedSearch>;
 
 // Sets the members of CheckResult that precede `verdict`. All runs are paths of the unreduced
-// system; only those of a BoundedSearch begin with target.prefix.
+// system.
 CheckResult search(const CheckTarget& target, const SearchRequest& request,
                    const AnalysisContext& context = {});
 

@@ -24,7 +24,6 @@ struct CheckTarget {
   SearchKind search = SearchKind::exact;
   // Reduced or not, according to `search`. It caches transitions, and a search may replace it.
   mutable std::unique_ptr<sim::Space> space;
-  std::vector<sim::Action> prefix;  // Leads from the initial state of `system` to that of `space`.
   // Creates the unreduced state space.
   std::function<std::unique_ptr<sim::Space>()> full_space;
   std::shared_ptr<const sim::System> system;  // Null for textbook models.

@@ -283,7 +283,7 @@ void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& 
     }
   }
   const auto is_significant = [&](const sim::Fact& fact) {
-    return fact.authoritative || !fact.gained_text.empty() || subjects.contains(fact.subject);
+    return fact.authoritative || fact.significant || subjects.contains(fact.subject);
   };
   for (std::size_t i = 0; i < timeline.events.size(); ++i) {
     TimelineEvent& event = timeline.events[i];

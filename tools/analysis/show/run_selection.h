@@ -1,5 +1,6 @@
-// Selects the run that `slotlab show` displays: a counterexample, a witness or a timed simulation.
-// Each is converted to a trace, the common input of all output formats.
+// The three sources of the run that `slotlab show` and the page display: a check of the scenario,
+// a simulation in virtual time, and a saved trace. Each yields a trace, the common input of all
+// output formats.
 #pragma once
 
 #include <cstdint>
@@ -18,47 +19,30 @@ namespace slotlab::show {
 
 inline constexpr std::uint64_t kDefaultTimedEvents = 200;
 
-// The explanation of a violation. Position n is the state after n events of the trace.
-struct TraceExplanation {
-  std::string violation;                      // e.g. "slot 7 has no owner"
-  std::string cause;                          // may be empty
-  std::optional<std::size_t> no_return = {};  // from here on, the violation is inevitable
-  std::vector<std::size_t> deciding = {};     // positions after the events whose order decides it
-  RunSummary summary = {};
-  std::string severity_search = {};  // how far the search for a worse violation went; may be empty
-};
-
 struct SelectedRun {
-  sim::Trace trace = {};
-  std::string origin = {};  // e.g. "a run in virtual time, seed 32"
-  std::optional<TraceExplanation> explanation = {};
-  std::string property = {};                 // the violated or reached property, or empty
+  sim::Trace trace = {};                     // trace.property names the violated property, if any
+  std::string origin = {};                   // e.g. "a run in virtual time, seed 32"
+  std::string violation = {};                // e.g. "slot 7 has no owner"; may be empty
   std::optional<sim::Verdict> verdict = {};  // none: no search, and no liveness violation
-  std::string inconclusive_reason = {};      // set if the verdict is inconclusive or bounded
 };
 
-// Returns the worst counterexample that is found for `property` (default: any property). If
-// there is none or the search is incomplete, returns a witness or a timed run; `origin` and
-// `verdict` report which.
-SelectedRun select_run(const CheckTarget& target, const std::optional<std::string>& property,
-                       const SearchOptions& search, const AnalysisContext& context = {});
-// Like select_run(), but runs a single search: exhaustive, or delay-bounded without shrinking.
-SelectedRun select_continuation(const CheckTarget& target,
-                                const std::optional<std::string>& property,
-                                const SearchOptions& search, const AnalysisContext& context = {});
+// Checks the scenario as `slotlab check` does, and returns the run that it reports for `property`
+// (default: any). If it reports none, returns a witness of a `sometimes` property or else a timed
+// run; `origin` and `verdict` then have the result of the check.
+// REQUIRES: `target` is a scenario. ERRORS: throws InputError if it does not check `property`.
+SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::string>& property,
+                               SearchOptions search, const AnalysisContext& context = {});
 // Simulates at most `steps` events in virtual time. `seed` determines both delays and faults.
 SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, std::uint64_t steps);
-// Wraps a trace that was read from `path`, and determines which property it violates, if any.
-// ERRORS: throws InputError if the trace does not replay.
+// Wraps a trace that was read from `path`, and finds the liveness properties that it violates.
+// If the trace violates `property`, that replaces the property which it names.
+// ERRORS: throws InputError if the trace does not replay, or `property` is not checked.
 SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
-                             const std::string& path);
+                             const std::optional<std::string>& property, const std::string& path);
 
-// Explains how `trace` violates `property`. Returns nullopt if it does not.
-// REQUIRES: `trace` replays on `target`.
-std::optional<TraceExplanation> explain_trace(const CheckTarget& target, const sim::Trace& trace,
-                                              const std::string& property,
-                                              const SearchOptions& search,
-                                              const AnalysisContext& context = {});
+// Finds the severity and the cause of the run, if it is a counterexample for run.trace.property.
+// REQUIRES: `target` is a scenario, and `run` was selected for it.
+std::optional<RunSummary> summarize_selected_run(const CheckTarget& target, const SelectedRun& run);
 
 struct EvaluatedRun {
   Timeline timeline;

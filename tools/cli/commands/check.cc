@@ -66,8 +66,7 @@ std::string make_check_command(const CheckOptions& options) {
 
 // Formats the evidence and chooses the commands to suggest as next steps.
 ReportParts make_report_parts(const CheckOptions& options, const CheckTarget& target,
-                              const CheckResult& result,
-                              const explain::ExplanationReport& explanation) {
+                              const CheckResult& result, const ExplanationReport& explanation) {
   ReportParts parts;
   parts.evidence = format_evidence(target, result, explanation, options.explain);
   parts.verbose = options.verbose;
@@ -89,7 +88,7 @@ ReportParts make_report_parts(const CheckOptions& options, const CheckTarget& ta
   } else if (!options.explain) {
     parts.replay_command = command + " --trace run.trace; slotlab show run.trace";
   }
-  const bool is_large = search.states > explain::kDefaultMaxGraphStates;
+  const bool is_large = search.states > kDefaultMaxGraphStates;
   const bool is_unexplained =
       search.properties[*reported].verdict == sim::Verdict::violated && !explanation.explanation;
   if (is_unexplained && search.complete && (is_large || !options.explain)) {
@@ -98,11 +97,9 @@ ReportParts make_report_parts(const CheckOptions& options, const CheckTarget& ta
   return parts;
 }
 
-// Without --explain, a violation is explained only if that is cheap.
-explain::ExplainOptions make_explain_options(const CheckOptions& options, const sim::Trace* trace) {
-  const std::uint64_t limit = options.search.max_states.value_or(explain::kDefaultMaxGraphStates);
+ExplainOptions make_explain_options(const CheckOptions& options, const sim::Trace* trace) {
   return {.trace = trace,
-          .max_states = options.explain ? limit : explain::kMaxCheapGraphStates,
+          .max_states = options.search.max_states.value_or(kDefaultMaxGraphStates),
           .budget = options.search.budget};
 }
 
@@ -129,7 +126,7 @@ std::optional<std::size_t> select_checked_property(const CheckOptions& options,
     const sim::Run run = resolve_trace_actions(*full, *trace, path);
     if (!index) index = find_violated_property(*full, run, *trace, path);
   }
-  if (index && options.explain) explain::require_explainable(target, *index);
+  if (index && options.explain) require_explainable(target, *index);
   return index;
 }
 
@@ -163,8 +160,8 @@ std::string format_replays(const ServerReport& server, bool is_verbose) {
 }
 
 std::string format_text_report(const CheckOptions& options, const CheckTarget& target,
-                               const CheckResult& result,
-                               const explain::ExplanationReport& explanation, AnswerParts answer) {
+                               const CheckResult& result, const ExplanationReport& explanation,
+                               AnswerParts answer) {
   answer.trace = options.trace.value_or("");
   const std::string text = target.scenario ? format_answer(target, result, answer) : "";
   if (target.scenario && !options.verbose && !options.explain) return text;
@@ -177,7 +174,7 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
                             const sim::Trace* trace) {
   const std::optional<std::size_t> selected = select_checked_property(options, target, trace);
   CheckResult result;
-  explain::ExplanationReport explanation;
+  ExplanationReport explanation;
   AnswerParts answer;
   {
     const Interrupt interrupt;
@@ -194,9 +191,8 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
       answer.fixes = find_fixes(target, result, *reported, options.search);
     }
     answer.qualification = qualify_pass(target, options.search, result);
-    if (options.explain || (!options.quiet && !options.json && !target.scenario)) {
-      explanation =
-          explain::explain_result(target, result, make_explain_options(options, trace), context);
+    if (options.explain) {
+      explanation = explain_result(target, result, make_explain_options(options, trace), context);
     }
   }
   if (options.property && !options.explain && !find_reported_property(result)) {
@@ -284,15 +280,15 @@ CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options
   ProgressLine progress(!options.quiet);
   const AnalysisContext context = progress.make_context(test_case.file + ": ");
   CaseResult result = check_case(test_case, options.search, !options.all_nodes, context);
-  explain::ExplanationReport explanation;
+  ExplanationReport explanation;
   if (result.target) qualify_pass(*result.target, options.search, result.check);
   const bool has_failed = result.status != CaseStatus::passed;
   if (result.target && (options.explain || options.json || has_failed)) {
     explain_violations(*result.target, options.search.budget, result.check);
   }
-  if (result.target && (options.explain || (has_failed && !result.target->scenario))) {
-    explanation = explain::explain_result(*result.target, result.check,
-                                          make_explain_options(options, nullptr), context);
+  if (result.target && options.explain) {
+    explanation = explain_result(*result.target, result.check,
+                                 make_explain_options(options, nullptr), context);
   }
   CaseReport report = make_case_report(test_case, result, explanation, options.explain);
   if (options.server && result.target) {

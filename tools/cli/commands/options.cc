@@ -36,10 +36,6 @@ CLI::Validator make_number_validator(const CLI::Validator& parser, const std::st
   return CLI::Validator(parse, "");
 }
 
-unsigned default_thread_count() {
-  return static_cast<unsigned>(std::clamp(::sysconf(_SC_NPROCESSORS_ONLN), 1L, 64L));
-}
-
 bool is_same_file(const std::string& a, const std::string& b) {
   std::error_code ignored;
   return std::filesystem::path(a).lexically_normal() ==
@@ -73,6 +69,10 @@ CLI::Validator duration_validator() {
 CLI::Validator suggest_choices(const std::vector<std::string>& choices) {
   return CLI::Validator([](std::string&) { return std::string(); },
                         CLI::detail::generate_set(choices));
+}
+
+unsigned default_thread_count() {
+  return static_cast<unsigned>(std::clamp(::sysconf(_SC_NPROCESSORS_ONLN), 1L, 64L));
 }
 
 void add_threads(CLI::App& command, unsigned& threads) {

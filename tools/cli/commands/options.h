@@ -12,6 +12,7 @@
 
 namespace slotlab::cli {
 
+unsigned default_thread_count();  // One per CPU.
 void add_threads(CLI::App& command, unsigned& threads);
 void add_search_kind(CLI::App& command, SearchOptions& search);
 // Adds --max-depth, --max-states, --max-memory and --max-time.

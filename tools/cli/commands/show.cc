@@ -1,4 +1,4 @@
-// `slotlab show`: prints a trace as text, or exports it as HTML, a diagram or a state graph.
+// `slotlab show`: prints a run as text, or exports it as an HTML page or a Mermaid diagram.
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -6,18 +6,16 @@
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
-#include "sim/export/annotated_run.h"
+#include "sim/export/mermaid.h"
 #include "sim/time/time_text.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/show/run_selection.h"
-#include "tools/analysis/show/state_graph.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/report/assumptions.h"
-#include "tools/cli/report/itf.h"
 #include "tools/cli/report/json_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
@@ -40,9 +38,7 @@ struct ShowOptions {
   std::optional<std::string> out;    // default: standard output
   std::optional<std::string> trace;  // file to save the trace to
   std::vector<std::string> servers;
-  SearchOptions search;
   bool json = false;
-  bool no_engine = false;
   bool open = false;
 };
 
@@ -106,15 +102,7 @@ Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
   return json;
 }
 
-std::string export_run(const CheckTarget& target, const show::SelectedRun& run,
-                       const ShowOptions& options) {
-  if (options.format == "html") return render_page(target, run, !options.no_engine);
-  const sim::AnnotatedRun annotated = sim::annotate_run(target.system, run.trace);
-  return options.format == "itf" ? format_json(trace_to_itf(run.trace, annotated))
-                                 : sim::to_mermaid(annotated, target.title);
-}
-
-// A graph, a simulation and a saved run have no verdict that could report ignored input.
+// A simulation and a saved run have no verdict that could report ignored input.
 ExitStatus require_honoured(const CheckTarget& target) {
   const std::string unhonoured = describe_unhonoured(target);
   if (unhonoured.empty()) return ExitStatus::success;
@@ -122,39 +110,47 @@ ExitStatus require_honoured(const CheckTarget& target) {
   return ExitStatus::inconclusive;
 }
 
-ExitStatus show_graph(const CheckTarget& target, const sim::Trace* trace,
-                      const ShowOptions& options) {
-  // Throws if the trace does not replay.
-  if (trace != nullptr) resolve_trace_actions(*target.full_space(), *trace, options.file);
-  const Interrupt interrupt;
-  const show::StateGraph graph =
-      show::build_state_graph(target, trace, options.search, ProgressLine(true).make_context());
-  if (!graph.error.empty()) {
-    write_err(
-        fmt::format("slotlab: cannot build the graph: {}; raise --max-states\n", graph.error));
-    return ExitStatus::inconclusive;
-  }
-  write_result(options.out, graph.dot);
-  return require_honoured(target);
-}
-
-show::SelectedRun select_shown_run(const CheckTarget& target,
-                                   const std::optional<sim::Trace>& saved,
+show::SelectedRun select_shown_run(CheckTarget& target, const std::optional<sim::Trace>& saved,
                                    const ShowOptions& options) {
   if (options.seed) return show::simulate_timed_run(target, *options.seed, options.events);
+  if (saved) return show::select_saved_run(target, *saved, options.property, options.file);
   const Interrupt interrupt;
-  ProgressLine progress(true);
-  const AnalysisContext context = progress.make_context();
-  if (!saved) return show::select_run(target, options.property, options.search, context);
-  show::SelectedRun run = show::select_saved_run(target, *saved, options.file);
-  if (options.property) {
-    run.property = target.space->property_name(
-        find_property_index(*target.space, *options.property, "--property"));
+  SearchOptions search;
+  search.threads = default_thread_count();
+  search.budget.interrupt = &Interrupt::flag();
+  return show::select_checked_run(target, options.property, search,
+                                  ProgressLine(true).make_context());
+}
+
+// Names the first violated property and its violation, unless the run's source has done so.
+void name_violation(const show::EvaluatedRun& replayed, show::SelectedRun& run) {
+  for (const RunVerdict& verdict : replayed.properties) {
+    if (verdict.violated && run.trace.property.empty()) run.trace.property = verdict.name;
+    if (verdict.name == run.trace.property && run.violation.empty()) {
+      run.violation = verdict.explanation;
+    }
   }
-  if (options.format == "html" && !run.property.empty()) {
-    run.explanation = show::explain_trace(target, *saved, run.property, options.search, context);
+}
+
+// Shows a run of the model: `saved`, or one of the scenario.
+ExitStatus show_model_run(CheckTarget& target, const std::optional<sim::Trace>& saved,
+                          const ShowOptions& options) {
+  show::SelectedRun run = select_shown_run(target, saved, options);
+  const show::EvaluatedRun replayed = show::evaluate_selected_run(target, run);
+  name_violation(replayed, run);
+  if (options.trace) sim::write_trace(run.trace, *options.trace);
+  const ExitStatus status = run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive
+                                                                      : require_honoured(target);
+  if (options.format != "text") {
+    write_result(options.out, options.format == "html"
+                                  ? render_page(target, run)
+                                  : sim::to_mermaid(target.system, run.trace, target.title));
+    if (options.out) write_out(fmt::format("{}: {}", *options.out, describe_origin(target, run)));
+    return status;
   }
-  return run;
+  write_result(options.out, options.json ? format_json(shown_run_to_json(target, run, replayed))
+                                         : format_shown_run(target, run, replayed));
+  return replayed.verdict == sim::Verdict::violated ? ExitStatus::failure : status;
 }
 
 // Replays a session recorded by `slotlab serve` and prints its commands and replies.
@@ -200,9 +196,6 @@ ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) 
 }
 
 ExitStatus show_file(const ShowOptions& options) {
-  if (options.no_engine && options.format != "html") {
-    throw InputError("show: --no-engine requires --format html");
-  }
   if (options.dialect && options.format == "scenario") {
     throw InputError("show: --format scenario prints the scenario unchanged; omit --dialect");
   }
@@ -218,36 +211,19 @@ ExitStatus show_file(const ShowOptions& options) {
     throw InputError("show: --server applies only to a session of 'serve --server'; omit it");
   }
   if (saved && saved->driver == sim::kServerDriver) return show_server_run(*saved, options);
-  const CheckTarget target = saved ? slotlab::load_trace_target(*saved, SearchKind::exact)
-                                   : load_target(options.file, options.dialect, SearchKind::exact);
-  if (!target.system && options.format != "dot" && (!saved || options.format != "text")) {
+  CheckTarget target = saved ? slotlab::load_trace_target(*saved, SearchKind::exact)
+                             : load_target(options.file, options.dialect, SearchKind::exact);
+  if (!target.system && (!saved || options.format != "text")) {
     throw InputError(
         fmt::format("show: '{}' uses a textbook model, which has no nodes to show; "
-                    "expected a scenario, or --format dot",
+                    "expected a scenario",
                     options.file));
   }
   if (options.format == "scenario") {
     write_result(options.out, target.scenario_text);
     return ExitStatus::success;
   }
-  if (options.format == "dot") return show_graph(target, saved ? &*saved : nullptr, options);
-  show::SelectedRun run = select_shown_run(target, saved, options);
-  const show::EvaluatedRun replayed = show::evaluate_selected_run(target, run);
-  for (const RunVerdict& verdict : replayed.properties) {
-    if (verdict.violated && run.trace.property.empty()) run.trace.property = verdict.name;
-  }
-  if (run.property.empty()) run.property = run.trace.property;
-  if (options.trace) sim::write_trace(run.trace, *options.trace);
-  const ExitStatus status = run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive
-                                                                      : require_honoured(target);
-  if (options.format != "text") {
-    write_result(options.out, export_run(target, run, options));
-    if (options.out) write_out(fmt::format("{}: {}", *options.out, describe_origin(target, run)));
-    return status;
-  }
-  write_result(options.out, options.json ? format_json(shown_run_to_json(target, run, replayed))
-                                         : format_shown_run(target, run, replayed));
-  return replayed.verdict == sim::Verdict::violated ? ExitStatus::failure : status;
+  return show_model_run(target, saved, options);
 }
 
 ExitStatus run_show(const ShowOptions& options) {
@@ -268,17 +244,15 @@ ExitStatus run_show(const ShowOptions& options) {
 void declare(CLI::App& command, ShowOptions& options) {
   command
       .add_option("FILE", options.file,
-                  "Trace file, or scenario file to search for a counterexample")
+                  "Trace file, or a scenario to show the run that slotlab check reports for it")
       ->required();
   CLI::Option* const format_option =
       command.add_option("--format", options.format, "Output format (default: text)")
           ->type_name("FORMAT")
-          ->check(CLI::IsMember({"text", "html", "mermaid", "itf", "dot", "scenario"}));
+          ->check(CLI::IsMember({"text", "html", "mermaid", "scenario"}));
   add_out(command, options.out);
   CLI::Option* const open =
       command.add_flag("--open", options.open, "Open the HTML page in a browser");
-  command.add_flag("--no-engine", options.no_engine,
-                   "Omit the WebAssembly engine from the HTML page to make it smaller");
   CLI::Option* const seed =
       command.add_option("--seed", options.seed, "Simulate one run in virtual time with this seed")
           ->type_name("N")
@@ -288,15 +262,13 @@ void declare(CLI::App& command, ShowOptions& options) {
       ->transform(count_validator(1, 1'000'000'000))
       ->needs(seed);
   add_property(command, "--property", options.property,
-               "Property to show and explain (default: the first violated one)");
+               "Property to show and explain (default: as for slotlab check)");
   command.get_option("--property")->excludes(seed);
   add_dialect(command, options.dialect);
   add_server(command, options.servers, "Server binary on which to replay a serve session");
   add_trace(command, options.trace);
   add_json(command, options.json);
   command.get_option("--json")->excludes(format_option)->excludes(open);
-  add_threads(command, options.search.threads);
-  add_limits(command, options.search);
 }
 
 }  // namespace

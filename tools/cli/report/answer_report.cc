@@ -117,14 +117,7 @@ class AnswerWriter {
         properties_(result.search.properties),
         has_default_checks_(scenario::has_default_checks(*target.scenario)),
         modified_rules_(list_modified_rules(target.dialect, target.scenario->rules)),
-        reported_(find_reported_property(result)) {
-    // A scenario that only asks whether something can happen is answered by a run.
-    const auto is_goal = [](const auto& p) { return p.modality == sim::Modality::sometimes; };
-    if (!reported_ && !result.selected_property && std::ranges::all_of(properties_, is_goal) &&
-        properties_.front().run) {
-      reported_ = 0;
-    }
-  }
+        reported_(find_displayed_property(result)) {}
 
   std::string write() const {
     std::string text = format_undecided();

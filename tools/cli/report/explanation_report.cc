@@ -12,8 +12,6 @@
 
 namespace slotlab::cli {
 
-using explain::ExplanationReport;
-
 namespace {
 
 constexpr std::ptrdiff_t kMaxOrderings = 2;  // Longer conditions are too hard to read.
@@ -31,6 +29,14 @@ std::string format_graph_edge(const ExplanationReport& report, std::uint32_t edg
   const sim::LabelId label = report.graph.label[edge];
   return format_event_clause_with_command(report.graph.event_labels[label],
                                           report.graph.kind[label]);
+}
+
+// For example "step 5 reaches A before step 4 reaches B".
+std::string format_ordering(const ExplanationReport& report, const sim::Ordering& ordering) {
+  const std::string first = format_graph_event(report, ordering.before);
+  return ordering.after == sim::kNoLabel
+             ? first
+             : first + " before " + format_graph_event(report, ordering.after);
 }
 
 // Formats the faults and orderings of a case: "B crashes after step 5 reaches A and before step 4
@@ -244,17 +250,6 @@ std::string format_exact_condition(const ExplanationReport& report) {
   return text;
 }
 
-std::string format_cause_section(const CheckTarget& target, const ExplanationReport& report) {
-  // The cause of a scenario's counterexample is in the answer above.
-  std::string text =
-      format_labelled_paragraph(target.scenario ? "Decisive:" : "Cause:", report.cause.text);
-  std::vector<std::string> locations;
-  for (const auto& [step, line] : report.steps) {
-    locations.push_back(fmt::format("{}:{} step {}", target.name, line, step));
-  }
-  return locations.empty() ? text : text + wrap_list(fmt::format("{:<12}", "Location:"), locations);
-}
-
 std::string format_missing_explanation(const CheckTarget& target, const ExplanationReport& report) {
   if (!report.inconclusive_reason.empty()) {
     return wrap_text("",
@@ -291,17 +286,6 @@ std::string format_explained_run(const CheckTarget& target, const ExplanationRep
 
 }  // namespace
 
-std::string summarize_explanation(const ExplanationReport& report) {
-  return fmt::format("{}, because {}", format_violation_clause(report), report.cause.text);
-}
-
-std::string format_ordering(const ExplanationReport& report, const sim::Ordering& ordering) {
-  const std::string first = format_graph_event(report, ordering.before);
-  return ordering.after == sim::kNoLabel
-             ? first
-             : first + " before " + format_graph_event(report, ordering.after);
-}
-
 std::string format_outcome(sim::Severity severity, const ViolationSummary& violation) {
   const std::string delays = fmt::format("{}", fmt::join(violation.delays, ";\n"));
   return format_labelled_paragraph(
@@ -312,7 +296,7 @@ std::string format_outcome(sim::Severity severity, const ViolationSummary& viola
 std::string format_evidence(const CheckTarget& target, const CheckResult& result,
                             const ExplanationReport& report, bool in_full) {
   if (report.explanation && in_full) {
-    return format_cause_section(target, report) + "\n" + format_explained_run(target, report);
+    return format_explained_run(target, report);
   }
   std::string run = format_counterexample(result);
   std::string heading = in_full ? format_missing_explanation(target, report) : "";
@@ -320,8 +304,6 @@ std::string format_evidence(const CheckTarget& target, const CheckResult& result
   if (reported && result.violations[*reported]) {
     const ViolationSummary& violation = *result.violations[*reported];
     run += "\n" + format_outcome(*result.search.properties[*reported].severity, violation);
-  } else if (report.explanation) {
-    heading += format_cause_section(target, report);
   }
   return heading + (heading.empty() || run.empty() ? "" : "\n") + run;
 }
@@ -338,12 +320,6 @@ Json explanation_to_json(const CheckTarget& target, const ExplanationReport& rep
   const sim::Explanation& explanation = *report.explanation;
   json["violation_kind"] = violation_kind_name(explanation.violation_kind);
   json["violation"] = report.violation;
-  json["summary"] = summarize_explanation(report);
-  json["cause"] = report.cause.text;
-  json["steps"] = Json::array();
-  for (const auto& [step, line] : report.steps) {
-    json["steps"].push_back({{"step", step}, {"line", line}});
-  }
   json["exact"] = explanation.exact ? Json(*explanation.exact) : Json();
   json["all_fault_sets_tried"] = explanation.cases_complete;
   json["events"] = timeline_to_json(report.run);

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tools/analysis/explain/explanation.h"
+#include "tools/analysis/check/explanation.h"
 #include "tools/cli/report/json_report.h"
 
 namespace slotlab::cli {
@@ -12,16 +12,9 @@ namespace slotlab::cli {
 // counterexample and its outcome. With `in_full` it is the whole explanation, or the reason
 // why there is none.
 std::string format_evidence(const CheckTarget& target, const CheckResult& result,
-                            const explain::ExplanationReport& report, bool in_full);
+                            const ExplanationReport& report, bool in_full);
 // Returns the value of the key "explanation" in the output of `check --explain --json`.
-Json explanation_to_json(const CheckTarget& target, const explain::ExplanationReport& report);
-
-// Returns a one-line summary: "slot 7 has no owner (permanent), because ...".
-// REQUIRES: report.explanation is set.
-std::string summarize_explanation(const explain::ExplanationReport& report);
-// Formats an ordering of report.explanation: "step 5 reaches A before step 4 reaches B".
-std::string format_ordering(const explain::ExplanationReport& report,
-                            const sim::Ordering& ordering);
+Json explanation_to_json(const CheckTarget& target, const ExplanationReport& report);
 
 // Formats the "Outcome" and "Delays" lines that follow a counterexample.
 std::string format_outcome(sim::Severity severity, const ViolationSummary& violation);

@@ -122,7 +122,7 @@ void add_server_report(CaseReport& report, ServerReport server) {
 }
 
 CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result,
-                            const explain::ExplanationReport& explanation, bool explain_in_full) {
+                            const ExplanationReport& explanation, bool explain_in_full) {
   CaseReport report;
   report.test_case = test_case;
   report.status = result.status;
@@ -164,8 +164,6 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
     report.summary = make_sentence(violation->headline) + (violation->cause.empty() ? "" : " ") +
                      violation->cause;
     report.line = violation->line;
-  } else if (explanation.explanation) {
-    report.summary = summarize_explanation(explanation);
   }
   report.severity = property.severity;
   if (report.severity) {

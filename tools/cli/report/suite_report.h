@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "tools/analysis/check/explanation.h"
 #include "tools/analysis/check/suite.h"
-#include "tools/analysis/explain/explanation.h"
 #include "tools/cli/report/check_summary.h"
 
 namespace slotlab::cli {
@@ -28,7 +28,7 @@ struct CaseReport {
 
 // Includes all of `explanation` if `explain_in_full` is true, and otherwise only the cause.
 CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result,
-                            const explain::ExplanationReport& explanation, bool explain_in_full);
+                            const ExplanationReport& explanation, bool explain_in_full);
 
 // Adds the replays on a server binary. The case becomes inconclusive unless all are confirmed.
 void add_server_report(CaseReport& report, ServerReport server);

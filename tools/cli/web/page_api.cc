@@ -84,33 +84,15 @@ Json crash_map_row_to_json(const learn::CrashMapRow& row) {
   return json;
 }
 
-// Two delays suffice for most losses, and take a fraction of the time of an exhaustive search.
-show::SelectedRun select_page_run(const CheckTarget& target, const AnalysisContext& context) {
-  if (target.scenario && !needs_delay_bound(*target.scenario)) {
-    scenario::Scenario bounded = *target.scenario;
-    bounded.max_delays = 2;
-    show::SelectedRun run =
-        show::select_run(make_target(bounded, target.dialect), std::nullopt, {}, context);
-    // A run that merely gets stuck may hide a loss that needs more delays.
-    const bool breaks_invariant = std::ranges::any_of(target.properties, [&](const auto& each) {
-      return each.name == run.property && each.modality == sim::Modality::always;
-    });
-    if (breaks_invariant && run.explanation &&
-        run.explanation->summary.severity == sim::Severity::permanent) {
-      return run;
-    }
-  }
-  return show::select_run(target, std::nullopt, {}, context);
-}
-
 // The operations that need no session; page_api.h describes them.
 
 Json answer_search(const Json& request, const AnalysisContext& context) {
   const std::string dialect = request.value("dialect", "");
-  const CheckTarget target =
+  CheckTarget target =
       parse_target(request.value("name", "scenario"), request.value("scenario", ""),
                    dialect.empty() ? std::nullopt : std::optional(dialect), SearchKind::exact);
-  return selected_run_to_page_json(select_page_run(target, context));
+  const show::SelectedRun run = show::select_checked_run(target, std::nullopt, {}, context);
+  return selected_run_to_page_json(target, run);
 }
 
 Json answer_trace(const Json& request) {
@@ -360,17 +342,19 @@ std::string PageApi::handle(const std::string& request) {
   return response.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-Json selected_run_to_page_json(const show::SelectedRun& run) {
+Json selected_run_to_page_json(const CheckTarget& target, const show::SelectedRun& run) {
   Json json;
   json["lines"] = learn::list_trace_lines(run.trace);
   json["verdict"] = run.verdict ? verdict_name(*run.verdict) : "";
   json["origin"] = run.origin;
-  json["violation"] = run.explanation ? run.explanation->violation : "";
-  json["cause"] = run.explanation ? run.explanation->cause : "";
-  json["outcome"] = run.explanation ? run.explanation->summary.outcome : "";
-  json["severity"] = run.explanation && run.explanation->summary.is_violation
-                         ? severity_name(run.explanation->summary.severity)
-                         : "";
+  for (const char* key : {"violation", "cause", "outcome", "severity"}) json[key] = "";
+  const std::optional<RunSummary> summary = show::summarize_selected_run(target, run);
+  if (!summary) return json;
+  json["violation"] =
+      run.violation.empty() ? fmt::format("'{}' is violated", run.trace.property) : run.violation;
+  json["cause"] = summary->cause;
+  json["outcome"] = summary->outcome;
+  if (summary->is_violation) json["severity"] = severity_name(summary->severity);
   return json;
 }
 

@@ -10,7 +10,7 @@
 //   hint       {"result", "lines"}; "quick" selects a small budget. For the procedure "text":
 //              {"status", "reason", "advice", "text"}
 //   export     {"trace", "scenario"}
-//   search     model-checks the scenario; {"lines", "verdict", "origin", "violation", "cause"}
+//   search     the run of `slotlab check`; {"lines", "verdict", "origin", "violation", "cause"}
 //   trace      converts the trace file "text" to {"name", "scenario", "dialect", "lines"}
 //   procedure  model-checks "text" for the level; {"status", "reason", "states", "scenario",
 //              "lines"}
@@ -50,6 +50,6 @@ class PageApi {
 };
 
 // Returns the response of the operation `search` for a run.
-Json selected_run_to_page_json(const show::SelectedRun& run);
+Json selected_run_to_page_json(const CheckTarget& target, const show::SelectedRun& run);
 
 }  // namespace slotlab::cli

@@ -91,10 +91,10 @@ std::string render_learn_page(bool is_served) {
   return fill_template(data, is_served ? "" : page_engine());
 }
 
-std::string render_page(const CheckTarget& target, const show::SelectedRun& run, bool with_engine) {
-  const std::string_view engine = with_engine ? page_engine() : "";
+std::string render_page(const CheckTarget& target, const show::SelectedRun& run) {
+  const std::string_view engine = page_engine();
   Json data = make_page_catalog(!engine.empty());
-  data["run"] = selected_run_to_page_json(run);
+  data["run"] = selected_run_to_page_json(target, run);
   data["run"]["assumptions"] = format_assumptions(target.assumptions);
   Json request{{"op", "open"},
                {"name", target.name},

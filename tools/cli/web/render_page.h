@@ -12,9 +12,9 @@ namespace slotlab::cli {
 // ERRORS: throws InputError if that engine is needed and the program was built without it.
 std::string render_learn_page(bool is_served);
 
-// Returns a page that replays `run`. The user can continue the run only if `with_engine` is set and
-// the program has the WebAssembly engine.
+// Returns a page that replays `run`. The user can continue the run only if the program has
+// the WebAssembly engine.
 // REQUIRES: `target` is a scenario, and `run` replays on it.
-std::string render_page(const CheckTarget& target, const show::SelectedRun& run, bool with_engine);
+std::string render_page(const CheckTarget& target, const show::SelectedRun& run);
 
 }  // namespace slotlab::cli

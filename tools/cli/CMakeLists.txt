@@ -24,7 +24,7 @@ set(portable_sources
   report/json_report.cc
   report/output.cc
   report/progress.cc
-  report/check_report.cc
+  report/verbose_sections.cc
   report/check_summary.cc
   report/report.cc
   report/suite_report.cc

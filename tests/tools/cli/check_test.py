@@ -3,6 +3,7 @@
 import json
 import os
 import pty
+import re
 import select
 import shutil
 import signal
@@ -106,11 +107,24 @@ def test_unexpected_verdict_exits_1(slotlab, tmp_path):
 
 
 def test_textbook_model_that_holds_exits_0(slotlab):
-    assert slotlab.run("check", SMALL_MODEL).returncode == 0
+    assert slotlab.output("check", SMALL_MODEL).startswith("PASS")
 
 
 def test_violated_textbook_model_exits_1(slotlab):
-    assert slotlab.run("check", "textbook:migrate-core/3-wrong-0-0").returncode == 1
+    text = slotlab.output("check", "textbook:migrate-core/3-wrong-0-0", status=1)
+    assert text.startswith("FAIL  The slot has no owner.\n")
+    assert "Shortest counterexample for slot-has-owner (4 events)" in text
+
+
+@pytest.mark.parametrize("target", (WRONG_ORDER, RIGHT_ORDER, SMALL_MODEL))
+def test_verbose_and_explain_add_sections_to_one_report(slotlab, target):
+    plain = slotlab.output("check", target).splitlines()
+    full = slotlab.output("check", target, "--verbose", "--explain").splitlines()
+    remaining = iter(full)
+    assert all(line in remaining for line in plain)  # in the same order
+    labels = [line.split()[0] for line in full if re.match("[A-Z][a-z]+:", line)]
+    assert len(labels) == len(set(labels))
+    assert {"Checked:", "Explored:"} <= set(labels)
 
 
 @pytest.mark.parametrize("flags", (("--max-states", "50"), ("--max-depth", "3")))
@@ -135,7 +149,7 @@ def test_scenario_suite(slotlab, tmp_path):
     result = slotlab.run("check", directory)
     assert result.returncode == 1
     assert "FAIL" in result.stdout
-    assert "CLUSTER SETSLOT" in result.stdout  # the counterexample is printed
+    assert "A> SETSLOT 7 NODE B" in result.stdout  # the counterexample is printed
     (directory / "broken.yaml").write_text("title: [\n", encoding="utf-8")
     result = slotlab.run("check", directory, "--json")
     assert result.returncode == 2
@@ -339,7 +353,7 @@ def test_verdicts_are_colored_only_on_a_terminal(slotlab):
 def test_junit_report_has_no_color_codes(slotlab, tmp_path):
     report = tmp_path / "report.xml"
     run_on_terminal(slotlab, "check", write_inverted(tmp_path, WRONG_ORDER), "--junit", report)
-    assert "VIOLATED" in report.read_text()
+    assert "FAIL  Slot 7 is left without an owner" in report.read_text()
     assert "\x1b" not in report.read_text()
 
 
@@ -377,7 +391,7 @@ def test_failure_reports_cause_and_source_line(slotlab, tmp_path):
     path.write_text(text)
     result = slotlab.run("check", path, "--sarif", sarif)
     assert result.returncode == 1
-    assert "Cause:      In a migration from A to B, step 5 (SETSLOT NODE on A)" in result.stdout
+    assert "      In a migration from A to B, step 5 (SETSLOT NODE on A)" in result.stdout
     result = json.loads(sarif.read_text())["runs"][0]["results"][0]
     assert "permanent: Slot 7 is left without an owner. In a migration" in result["message"]["text"]
     line = result["locations"][0]["physicalLocation"]["region"]["startLine"]

@@ -45,7 +45,7 @@ def test_trace_is_extended_until_the_violation_is_permanent(slotlab, tmp_path):
     args = ("--search", "full", "--max-depth", 4, "--trace", path)
     slotlab.output("check", WRONG_ORDER, *args, status=3)
     report = slotlab.output("check", "--explain", path)
-    assert "permanent: slot 7 has no owner" in report
+    assert "Slot 7 is left without an owner (permanent" in report
     assert "Extended:" in report
     assert "exactly when" in report
 

@@ -18,14 +18,13 @@
 #include "tools/cli/commands/variation_options.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/answer_report.h"
-#include "tools/cli/report/check_report.h"
 #include "tools/cli/report/check_summary.h"
 #include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/initial_orders_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
-#include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/suite_report.h"
+#include "tools/cli/report/verdicts.h"
 #include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
@@ -50,52 +49,6 @@ struct CheckOptions {
   ServerCheckOptions server_options;
   std::shared_ptr<const ServerCheck> server;  // Made from `server_options`; may be null.
 };
-
-// Returns a shell command that checks the same file, to which options are then appended.
-std::string make_check_command(const CheckOptions& options) {
-  if (options.paths.empty() || options.variation != Variation{}) return "add";
-  std::string text = "slotlab check " + shell_quote(options.paths.front());
-  if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
-  if (options.property) text += " --property " + shell_quote(*options.property);
-  if (options.goal) text += " --goal " + shell_quote(*options.goal);
-  if (options.search.max_delays) text += fmt::format(" --delays {}", *options.search.max_delays);
-  if (options.all_orders) text += " --all-orders";
-  if (options.all_nodes) text += " --all-nodes";
-  return text;
-}
-
-// Formats the evidence and chooses the commands to suggest as next steps.
-ReportParts make_report_parts(const CheckOptions& options, const CheckTarget& target,
-                              const CheckResult& result, const ExplanationReport& explanation) {
-  ReportParts parts;
-  parts.evidence = format_evidence(target, result, explanation, options.explain);
-  parts.verbose = options.verbose;
-  const std::string command = make_check_command(options);
-  const sim::ExploreResult& search = result.search;
-  const std::string higher_limit = fmt::format(" --max-states {}", 10 * search.states);
-  const bool has_bounded_verdict = std::ranges::count(search.properties, sim::Verdict::bounded,
-                                                      &sim::PropertyResult::verdict) > 0;
-  if (has_bounded_verdict && !result.max_delays) {
-    parts.accept_command =
-        fmt::format("{} --delays {}", command, result.bounded->level_states.size() - 1);
-  } else if (search.stopped_by == sim::StopCause::states && target.system) {
-    parts.retry_command = command + (options.explain ? " --explain" : "") + higher_limit;
-  }
-  const auto reported = find_reported_property(result);
-  if (!reported) return parts;
-  if (options.trace) {
-    parts.replay_command = "slotlab show " + shell_quote(*options.trace);
-  } else if (!options.explain) {
-    parts.replay_command = command + " --trace run.trace; slotlab show run.trace";
-  }
-  const bool is_large = search.states > kDefaultMaxGraphStates;
-  const bool is_unexplained =
-      search.properties[*reported].verdict == sim::Verdict::violated && !explanation.explanation;
-  if (is_unexplained && search.complete && (is_large || !options.explain)) {
-    parts.explain_command = command + " --explain" + (is_large ? higher_limit : "");
-  }
-  return parts;
-}
 
 ExplainOptions make_explain_options(const CheckOptions& options, const sim::Trace* trace) {
   return {.trace = trace,
@@ -159,23 +112,12 @@ std::string format_replays(const ServerReport& server, bool is_verbose) {
           server.json["product"].get<std::string>(), server.json["version"].get<std::string>()));
 }
 
-std::string format_text_report(const CheckOptions& options, const CheckTarget& target,
-                               const CheckResult& result, const ExplanationReport& explanation,
-                               AnswerParts answer) {
-  answer.trace = options.trace.value_or("");
-  const std::string text = target.scenario ? format_answer(target, result, answer) : "";
-  if (target.scenario && !options.verbose && !options.explain) return text;
-  return text + format_check_report(target, result,
-                                    make_report_parts(options, target, result, explanation));
-}
-
 // `trace` is the run to explain, or null.
 ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
                             const sim::Trace* trace) {
   const std::optional<std::size_t> selected = select_checked_property(options, target, trace);
   CheckResult result;
-  ExplanationReport explanation;
-  AnswerParts answer;
+  AnswerParts answer{.trace = options.trace.value_or(""), .verbose = options.verbose};
   {
     const Interrupt interrupt;
     ProgressLine progress(!options.quiet);
@@ -192,7 +134,8 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
     }
     answer.qualification = qualify_pass(target, options.search, result);
     if (options.explain) {
-      explanation = explain_result(target, result, make_explain_options(options, trace), context);
+      answer.explanation =
+          explain_result(target, result, make_explain_options(options, trace), context);
     }
   }
   if (options.property && !options.explain && !find_reported_property(result)) {
@@ -203,14 +146,15 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
   if (options.json) {
     Report report = summarize_check(target, result);
     if (options.server) add_server_result(report, server);
-    if (options.explain) report.details["explanation"] = explanation_to_json(target, explanation);
+    if (options.explain)
+      report.details["explanation"] = explanation_to_json(target, *answer.explanation);
     write_out(format_json(report_to_json(report)));
   } else if (options.quiet) {
     write_out(format_verdicts(target, result) + server.verdicts);
   } else {
     answer.server = format_replays(server, options.verbose);
     answer.server_problem = server.problem;
-    write_out(format_text_report(options, target, result, explanation, answer));
+    write_out(format_answer(target, result, answer));
   }
   return server.problem.empty() ? to_exit_status(result.status) : ExitStatus::inconclusive;
 }
@@ -234,7 +178,8 @@ ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarge
     write_out((options.quiet ? "" : format_initial_orders_answer(orders)) +
               format_initial_orders(orders) + "\n" + format_verdicts(target, result));
   } else {
-    const std::string report = format_text_report(options, target, result, {}, {});
+    const std::string report = format_answer(
+        target, result, {.trace = options.trace.value_or(""), .verbose = options.verbose});
     // The example is the answer only if it has the status of the whole check.
     write_out(orders.status == result.status ? report + "\n" + format_initial_orders(orders)
                                              : format_initial_orders(orders) + "\n" + report);
@@ -280,17 +225,18 @@ CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options
   ProgressLine progress(!options.quiet);
   const AnalysisContext context = progress.make_context(test_case.file + ": ");
   CaseResult result = check_case(test_case, options.search, !options.all_nodes, context);
-  ExplanationReport explanation;
-  if (result.target) qualify_pass(*result.target, options.search, result.check);
+  AnswerParts answer{.suggests_trace = false, .verbose = options.verbose};
+  if (result.target)
+    answer.qualification = qualify_pass(*result.target, options.search, result.check);
   const bool has_failed = result.status != CaseStatus::passed;
   if (result.target && (options.explain || options.json || has_failed)) {
     explain_violations(*result.target, options.search.budget, result.check);
   }
   if (result.target && options.explain) {
-    explanation = explain_result(*result.target, result.check,
-                                 make_explain_options(options, nullptr), context);
+    answer.explanation = explain_result(*result.target, result.check,
+                                        make_explain_options(options, nullptr), context);
   }
-  CaseReport report = make_case_report(test_case, result, explanation, options.explain);
+  CaseReport report = make_case_report(test_case, result, answer);
   if (options.server && result.target) {
     add_server_report(report, options.server->replay_counterexamples(*result.target, result.check));
   }
@@ -306,7 +252,7 @@ CaseReport run_suite_case(const SuiteCase& test_case, const CheckOptions& option
     CaseResult result;
     result.status = CaseStatus::bad_input;
     result.error = error;
-    return make_case_report(test_case, result, {}, false);
+    return make_case_report(test_case, result, {});
   }
 }
 

@@ -16,8 +16,11 @@
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/analysis/check/violation.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/table.h"
+#include "tools/cli/report/verbose_sections.h"
+#include "tools/cli/report/verdicts.h"
 #include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
@@ -115,51 +118,81 @@ class AnswerWriter {
         result_(result),
         parts_(parts),
         properties_(result.search.properties),
-        has_default_checks_(scenario::has_default_checks(*target.scenario)),
-        modified_rules_(list_modified_rules(target.dialect, target.scenario->rules)),
+        has_default_checks_(target.scenario && scenario::has_default_checks(*target.scenario)),
+        modified_rules_(target.scenario
+                            ? list_modified_rules(target.dialect, target.scenario->rules)
+                            : std::vector<std::string>{}),
         reported_(find_displayed_property(result)) {}
 
+  // Returns the nonempty sections, separated by blank lines.
   std::string write() const {
-    std::string text = format_undecided();
-    const bool is_violation = reported_ && result_.violations[*reported_];
-    const bool explains_status =
-        is_violation && (!target_.has_expectations || result_.unexpected[*reported_]);
-    if (result_.status == Status::failed && !explains_status) {
-      text += format_banner("FAIL", red, list_mismatches());
+    std::vector<std::string> sections = {format_result(), format_context()};
+    // A textbook model has no other summary of its properties, and no table of its run.
+    if (parts_.verbose || !target_.scenario) {
+      sections.push_back(format_verdict_table(target_, result_));
+      sections.push_back(format_severity_search(result_));
+      sections.push_back(format_run_section(result_));
     }
-    if (is_violation) {
-      text += format_violation(*reported_);
-    } else if (reported_) {
-      text += format_witness(*reported_);
-    } else if (text.empty()) {
-      text = format_pass();
-    }
-    text += "\n";
-    text += parts_.server;
-    text += format_answer_line("Fix:", fmt::format("{}", fmt::join(parts_.fixes, "\n")));
-    // The user has not named a default property, and need not know which one found the damage.
-    if (is_violation && !has_default_checks_) {
-      text += format_answer_line("Violates:", properties_[*reported_].name);
-    }
-    text += format_other_results();
-    text += format_answer_line("Scenario:", target_.title);
-    text += format_answer_line("Modified:", fmt::format("{}", fmt::join(modified_rules_, "\n")));
-    if (!is_violation || result_.status == Status::inconclusive) text += format_bounds();
-    if (is_violation && target_.has_expectations) {
-      text += format_answer_line("Expected:", result_.status == Status::passed
-                                                  ? "this result, so the exit status is 0"
-                                              : explains_status ? list_mismatches()
-                                                                : "");
-    }
-    if (!reported_ || (parts_.trace.empty() && !parts_.suggests_trace)) return text;
-    if (parts_.trace.empty()) {
-      return text + "Watch:    add --trace run.trace, then: slotlab show run.trace --open\n";
-    }
-    return text + "Watch:    slotlab show " + shell_quote(parts_.trace) + " --open\n";
+    if (parts_.verbose) sections.push_back(format_search_section(target_, result_));
+    if (parts_.explanation) sections.push_back(format_explanation(target_, *parts_.explanation));
+    std::erase(sections, "");
+    return fmt::format("{}", fmt::join(sections, "\n"));
   }
 
  private:
+  bool shows_violation() const {
+    return reported_ && properties_[*reported_].verdict == sim::Verdict::violated;
+  }
+  // Whether the reported run is the reason for a failure. An expected violation is not.
+  bool shows_reason_for_failure() const {
+    return shows_violation() && (!target_.has_expectations || result_.unexpected[*reported_]);
+  }
+
+  // The banners and the table of the run.
+  std::string format_result() const {
+    std::string text = format_undecided();
+    if (result_.status == Status::failed && !shows_reason_for_failure()) {
+      text += format_banner("FAIL", red, list_mismatches());
+    }
+    if (shows_violation()) return text + format_violation(*reported_);
+    if (reported_) return text + format_witness(*reported_);
+    return text.empty() ? format_pass() : text;
+  }
+
+  // The labelled lines: what to do, and what was checked.
+  std::string format_context() const {
+    std::string text = parts_.server;
+    text += format_answer_line("Fix:", fmt::format("{}", fmt::join(parts_.fixes, "\n")));
+    // The user has not named a default property, and need not know which one found the damage.
+    if (shows_violation() && !has_default_checks_) {
+      text += format_answer_line("Violates:", properties_[*reported_].name);
+    }
+    text += format_other_results();
+    text += format_answer_line(target_.scenario ? "Scenario:" : "Model:", target_.title);
+    text += format_answer_line("Modified:", fmt::format("{}", fmt::join(modified_rules_, "\n")));
+    // A counterexample is valid whatever the bounds are.
+    const bool depends_on_bounds = !shows_violation() || result_.status == Status::inconclusive;
+    if (depends_on_bounds || parts_.verbose || parts_.explanation) text += format_bounds();
+    if (shows_violation() && target_.has_expectations) {
+      if (result_.status == Status::passed) {
+        text += format_answer_line("Expected:", "this result, so the exit status is 0");
+      } else if (shows_reason_for_failure()) {
+        text += format_answer_line("Expected:", list_mismatches());
+      }
+    }
+    return text + format_watch_line();
+  }
+
+  std::string format_watch_line() const {
+    if (!reported_ || (parts_.trace.empty() && !parts_.suggests_trace)) return {};
+    const std::string command = parts_.trace.empty()
+                                    ? "add --trace run.trace, then: slotlab show run.trace"
+                                    : "slotlab show " + shell_quote(parts_.trace);
+    return "Watch:    " + command + (target_.scenario ? " --open\n" : "\n");
+  }
+
   std::string format_origin(const std::string& detail = {}) const {
+    if (!target_.scenario) return {};
     return fmt::format(" ({}{}{}{})", detail, detail.empty() ? "" : ", ",
                        modified_rules_.empty() ? "" : "modified ",
                        format_dialect(find_release_name(target_.dialect)));
@@ -225,8 +258,13 @@ class AnswerWriter {
   }
 
   std::string format_violation(std::size_t index) const {
-    const ViolationSummary& violation = *result_.violations[index];
     const sim::PropertyResult& property = properties_[index];
+    if (!target_.scenario) {
+      const std::string& clause = property.explanation;
+      return format_banner(
+          "FAIL", red, make_sentence(clause.empty() ? "a run violates " + property.name : clause));
+    }
+    const ViolationSummary& violation = *result_.violations[index];
     std::string detail = severity_name(*property.severity);
     if (property.severity == sim::Severity::documented) detail += " risk";
     const std::string headline = make_sentence(violation.headline + format_origin(detail));
@@ -240,11 +278,11 @@ class AnswerWriter {
 
   std::string format_witness(std::size_t index) const {
     const sim::PropertyResult& property = properties_[index];
+    std::string text = make_sentence("a run reaches " + property.name + format_origin());
+    if (!target_.scenario) return format_banner("FOUND", green, text);
     const std::string& description = target_.scenario->description;
-    return format_banner(
-               "FOUND", green,
-               make_sentence("a run reaches " + property.name + format_origin()) +
-                   (description.empty() || result_.selected_property ? "" : "\n" + description)) +
+    if (!description.empty() && !result_.selected_property) text += "\n" + description;
+    return format_banner("FOUND", green, text) +
            format_run_table(tabulate_witness(target_, index, *property.run));
   }
 
@@ -269,7 +307,8 @@ class AnswerWriter {
     std::string text;
     for (const sim::PropertyResult& property : properties_) {
       if (property.modality == sim::Modality::sometimes) continue;
-      const properties::PropertyInfo* const info = properties::find_property(property.name);
+      const properties::PropertyInfo* const info =
+          target_.scenario ? properties::find_property(property.name) : nullptr;
       text += fmt::format("\n{}{}", property.name, info == nullptr ? "" : ": ");
       if (info == nullptr) continue;
       text += info->description;
@@ -316,8 +355,9 @@ class AnswerWriter {
           bound.name.find(" election") == std::string::npos)
         faults.push_back(bound.name);
     }
+    const char* const without_budgets = target_.scenario ? "without faults" : "of the model";
     const std::string limits =
-        faults.empty() ? "without faults" : "with at most " + join_with_and(faults);
+        faults.empty() ? without_budgets : "with at most " + join_with_and(faults);
     std::string text;
     if (result_.search.complete && result_.tolerated.empty()) {
       text = fmt::format("all runs {} ({})", limits, format_count(result_.search.states, "state"));

@@ -1,27 +1,31 @@
-// The default report of `slotlab check` on a scenario: the answer, its cause, the run as a table,
-// and what to do. check_report.h has the details that --verbose adds.
+// The text report of `slotlab check` on a scenario or a textbook model: the answer, its cause, the
+// run, and what to do. --verbose and --explain append sections to it.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "tools/analysis/check/check.h"
+#include "tools/analysis/check/explanation.h"
 
 namespace slotlab::cli {
 
 struct AnswerParts {
-  std::vector<std::string> fixes;  // From find_fixes().
-  std::string qualification;       // From qualify_pass().
-  std::string server;              // The replays on a server binary; may be empty.
-  std::string server_problem;      // Why a replay is not confirmed; may be empty.
-  std::string trace;               // The file to which the run was saved; may be empty.
-  bool suggests_trace = true;      // The command has --trace, which saves this run.
+  std::vector<std::string> fixes = {};  // From find_fixes().
+  std::string qualification = {};       // From qualify_pass().
+  std::string server = {};              // The replays on a server binary; may be empty.
+  std::string server_problem = {};      // Why a replay is not confirmed; may be empty.
+  std::string trace = {};               // The file to which the run was saved; may be empty.
+  bool suggests_trace = true;           // The command has --trace, which saves this run.
+  bool verbose = false;                 // Appends every verdict, event and bound.
+  std::optional<ExplanationReport> explanation = {};  // From explain_result(); appended last.
 };
 
 // Lines have at most 100 columns, unless a single word is longer.
-// REQUIRES: `target` is a scenario, and explain_violations() has completed `result`.
+// REQUIRES: explain_violations() has completed `result`.
 std::string format_answer(const CheckTarget& target, const CheckResult& result,
                           const AnswerParts& parts);
 

@@ -7,7 +7,6 @@
 
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/verdict_text.h"
 #include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
@@ -15,10 +14,6 @@ namespace slotlab::cli {
 namespace {
 
 constexpr std::ptrdiff_t kMaxOrderings = 2;  // Longer conditions are too hard to read.
-
-std::string format_labelled_paragraph(const std::string& label, const std::string& text) {
-  return wrap_text(fmt::format("{:<12}", label), text);
-}
 
 std::string format_graph_event(const ExplanationReport& report, sim::LabelId label) {
   return format_event_clause(report.graph.event_labels[label], report.graph.kind[label]);
@@ -266,7 +261,7 @@ std::string format_explained_run(const CheckTarget& target, const ExplanationRep
       "Counterexample for {} ({}):\n{}\n", target.space->property_name(*report.property),
       format_count(explanation.run.size(), "event"), format_timeline(report.run));
   const auto append = [&](const char* label, const std::string& paragraph) {
-    if (!paragraph.empty()) text += format_labelled_paragraph(label, paragraph);
+    text += format_labelled_paragraph(label, paragraph);
   };
   append("Violation:", format_violation_clause(report));
   if (explanation.given_length > 0 && explanation.given_length < explanation.run.size()) {
@@ -286,26 +281,9 @@ std::string format_explained_run(const CheckTarget& target, const ExplanationRep
 
 }  // namespace
 
-std::string format_outcome(sim::Severity severity, const ViolationSummary& violation) {
-  const std::string delays = fmt::format("{}", fmt::join(violation.delays, ";\n"));
-  return format_labelled_paragraph(
-             "Outcome:", fmt::format("{} ({})", violation.outcome, severity_name(severity))) +
-         format_labelled_paragraph("Delays:", delays.empty() ? "none needed" : delays);
-}
-
-std::string format_evidence(const CheckTarget& target, const CheckResult& result,
-                            const ExplanationReport& report, bool in_full) {
-  if (report.explanation && in_full) {
-    return format_explained_run(target, report);
-  }
-  std::string run = format_counterexample(result);
-  std::string heading = in_full ? format_missing_explanation(target, report) : "";
-  const auto reported = find_reported_property(result);
-  if (reported && result.violations[*reported]) {
-    const ViolationSummary& violation = *result.violations[*reported];
-    run += "\n" + format_outcome(*result.search.properties[*reported].severity, violation);
-  }
-  return heading + (heading.empty() || run.empty() ? "" : "\n") + run;
+std::string format_explanation(const CheckTarget& target, const ExplanationReport& report) {
+  return report.explanation ? format_explained_run(target, report)
+                            : format_missing_explanation(target, report);
 }
 
 Json explanation_to_json(const CheckTarget& target, const ExplanationReport& report) {

@@ -1,4 +1,4 @@
-// Text and JSON formats of the explanation of a violation.
+// The section that `check --explain` adds to its report, as text and as JSON.
 #pragma once
 
 #include <string>
@@ -8,15 +8,9 @@
 
 namespace slotlab::cli {
 
-// Formats the part of a check report that follows the verdicts. By default this is the
-// counterexample and its outcome. With `in_full` it is the whole explanation, or the reason
-// why there is none.
-std::string format_evidence(const CheckTarget& target, const CheckResult& result,
-                            const ExplanationReport& report, bool in_full);
+// Formats the explained run with its trigger and condition, or the reason why there is none.
+std::string format_explanation(const CheckTarget& target, const ExplanationReport& report);
 // Returns the value of the key "explanation" in the output of `check --explain --json`.
 Json explanation_to_json(const CheckTarget& target, const ExplanationReport& report);
-
-// Formats the "Outcome" and "Delays" lines that follow a counterexample.
-std::string format_outcome(sim::Severity severity, const ViolationSummary& violation);
 
 }  // namespace slotlab::cli

@@ -10,10 +10,9 @@
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/cli/report/assumptions.h"
-#include "tools/cli/report/check_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/explanation_report.h"
-#include "tools/cli/report/wrap.h"
+#include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
 namespace {
@@ -122,7 +121,7 @@ void add_server_report(CaseReport& report, ServerReport server) {
 }
 
 CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result,
-                            const ExplanationReport& explanation, bool explain_in_full) {
+                            const AnswerParts& parts) {
   CaseReport report;
   report.test_case = test_case;
   report.status = result.status;
@@ -137,8 +136,8 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   report.statistics =
       format_count(check.search.states, "state") + ", " + format_seconds(check.search.seconds);
   report.result = summarize_check(target, check);
-  if (explain_in_full) {
-    report.result->details["explanation"] = explanation_to_json(target, explanation);
+  if (parts.explanation) {
+    report.result->details["explanation"] = explanation_to_json(target, *parts.explanation);
   }
   const bool passed = result.status == CaseStatus::passed;
   if (depends_on_bounded_search(check)) {
@@ -148,13 +147,8 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   }
   const auto reported = find_reported_property(check);
   if (check.bounded || reported) report.note += strip_colours(format_verdicts(target, check));
-  const std::string cause =
-      reported && check.violations[*reported] ? check.violations[*reported]->cause : "";
-  report.details = passed && !explain_in_full
-                       ? format_assumptions(check.assumptions)
-                       : format_verdicts(target, check) +
-                             (cause.empty() ? "" : wrap_text("Cause:      ", cause) + "\n") +
-                             format_evidence(target, check, explanation, explain_in_full);
+  report.details = passed && !parts.explanation ? format_assumptions(check.assumptions)
+                                                : format_answer(target, check, parts);
   if (passed) return report;
   // The explained violation may be an expected one, and thus not the reason for the failure.
   report.summary = describe_unexpected_result(target, check);

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/check/explanation.h"
 #include "tools/analysis/check/suite.h"
+#include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/check_summary.h"
 
 namespace slotlab::cli {
@@ -18,7 +18,7 @@ struct CaseReport {
   std::string summary;           // One-line description of the failure, if any.
   std::string note;              // The extent of a delay-bounded search, and expected violations.
   std::string statistics;        // State count and time; empty if no search ran.
-  std::string details;           // Assumptions; on failure also verdicts and counterexample.
+  std::string details;           // The assumptions of a pass, or else the report of the check.
   std::uint32_t line = 0;        // Source line of the failure; 0 if unknown.
   std::optional<Report> result;  // Unset if no search ran.
   std::optional<sim::Severity> severity;  // Of the violation that fails the case, if any.
@@ -26,9 +26,9 @@ struct CaseReport {
   std::optional<ServerReport> server;  // Set by add_server_report().
 };
 
-// Includes all of `explanation` if `explain_in_full` is true, and otherwise only the cause.
+// A case that passes gets the report of format_answer() only if `parts` has an explanation.
 CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result,
-                            const ExplanationReport& explanation, bool explain_in_full);
+                            const AnswerParts& parts);
 
 // Adds the replays on a server binary. The case becomes inconclusive unless all are confirmed.
 void add_server_report(CaseReport& report, ServerReport server);

@@ -1,9 +1,14 @@
 #include "tools/cli/report/verdicts.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
+
+#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/table.h"
+#include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 namespace {
@@ -30,6 +35,39 @@ std::string format_run_verdict(const RunVerdict& verdict) {
 }
 
 }  // namespace
+
+std::string format_verdict_table(const CheckTarget& target, const CheckResult& result) {
+  std::vector<TableRow> rows;
+  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
+    const sim::PropertyResult& property = result.search.properties[i];
+    const char* const label = verdict_label(property.modality, property.verdict);
+    rows.push_back({property.name, colour_by_verdict(property.verdict, label),
+                    describe_verdict(target, result, i)});
+  }
+  return format_table(rows);
+}
+
+std::string format_severity_search(const CheckResult& result) {
+  std::vector<std::string> names;
+  for (const sim::PropertyResult& property : result.search.properties) {
+    if (property.severity && property.severity != sim::Severity::permanent) {
+      names.push_back(property.name);
+    }
+  }
+  if (names.empty()) return "";
+  return format_labelled_paragraph(
+      "Severity:", fmt::format("{}: {}", fmt::join(names, ", "), describe_severity_search(result)));
+}
+
+std::string format_verdicts(const CheckTarget& target, const CheckResult& result) {
+  std::string text = format_verdict_table(target, result);
+  const auto has_run = [](const sim::PropertyResult& property) { return property.run.has_value(); };
+  if (!result.unhonoured.empty() && std::ranges::all_of(result.search.properties, has_run)) {
+    text += "\n" + wrap_text("INCONCLUSIVE: ", result.unhonoured);
+  }
+  if (result.assumptions.empty()) return text;
+  return text + "\n" + format_severity_search(result) + format_assumptions(result.assumptions);
+}
 
 std::string colour_by_verdict(sim::Verdict verdict, std::string_view text) {
   switch (verdict) {

@@ -10,10 +10,17 @@
 
 namespace slotlab::cli {
 
+// Formats one line per property of a check.
+std::string format_verdict_table(const CheckTarget& target, const CheckResult& result);
+// Says how far the search for worse violations went. Empty if all violations are permanent.
+std::string format_severity_search(const CheckResult& result);
+// The report of `check --quiet`: the table, the line above and the assumptions.
+std::string format_verdicts(const CheckTarget& target, const CheckResult& result);
+
 // Colours `text` green (holds), red (violated) or yellow (inconclusive).
 std::string colour_by_verdict(sim::Verdict verdict, std::string_view text);
 
-// Formats one line per property.
+// Formats one line per property of a run.
 std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts);
 Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts);
 

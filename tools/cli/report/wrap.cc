@@ -1,5 +1,7 @@
 #include "tools/cli/report/wrap.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -43,6 +45,10 @@ std::string wrap_text(const std::string& prefix, const std::string& text, std::s
     begin = end + 1;
   }
   return lines.finish();
+}
+
+std::string format_labelled_paragraph(const std::string& label, const std::string& text) {
+  return text.empty() ? text : wrap_text(fmt::format("{:<12}", label), text);
 }
 
 std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts,

@@ -11,6 +11,8 @@ namespace slotlab::cli {
 // indented by the width of `prefix`. Newlines in `text` are kept, and the result ends with one.
 std::string wrap_text(const std::string& prefix, const std::string& text,
                       std::size_t columns = 100);
+// Returns `text` as a paragraph after a `label` of up to 11 characters, or "" if `text` is empty.
+std::string format_labelled_paragraph(const std::string& label, const std::string& text);
 // Like wrap_text(), but joins `parts` with commas and breaks lines only between them.
 std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts,
                       std::size_t columns = 100);

@@ -1,0 +1,99 @@
+#include "tools/cli/report/verbose_sections.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/stop_text.h"
+#include "tools/analysis/check/verdict_text.h"
+#include "tools/cli/report/wrap.h"
+
+namespace slotlab::cli {
+namespace {
+
+constexpr std::size_t kIndent = 12;
+
+std::string format_labelled_list(const std::string& label, const std::vector<std::string>& parts) {
+  return wrap_list(fmt::format("{:<{}}", label, kIndent), parts);
+}
+
+// Estimates the unexplored states, which is possible only once the BFS levels shrink.
+std::string format_remaining_states(const sim::ExploreResult& result) {
+  if (!result.estimated_states_left)
+    return "remaining states unknown (the frontier is still growing)";
+  return fmt::format("up to about {} left if the frontier keeps shrinking",
+                     format_count(*result.estimated_states_left, "state"));
+}
+
+std::string format_search_counts(const CheckResult& result) {
+  const sim::ExploreResult& search = result.search;
+  std::vector<std::string> parts = {format_count(search.states, "state"),
+                                    format_count(search.transitions, "transition"),
+                                    fmt::format("depth {}", search.depth)};
+  if (search.rounds > 1) parts.push_back(fmt::format("{} search passes", search.rounds));
+  if (search.stopped_by == sim::StopCause::decided) {
+    parts.push_back("stopped because all properties are decided");
+  } else if (search.stopped_by && search.stopped_by != sim::StopCause::delays) {
+    parts.push_back(fmt::format("INCOMPLETE ({})", format_stop_cause(*search.stopped_by)));
+    if (!result.max_delays) {
+      parts.push_back(format_count(search.frontier_size, "state") + " in the frontier");
+      parts.push_back(format_remaining_states(search));
+    }
+  }
+  return format_labelled_list("Explored:", parts);
+}
+
+std::string format_search_bounds(const sim::ExploreResult& result) {
+  if (result.bounds.empty()) return "";
+  std::vector<std::string> parts;
+  bool any_hit = false;
+  for (const sim::Bound& bound : result.bounds) {
+    parts.push_back(bound.name + (bound.hit ? "*" : ""));
+    any_hit = any_hit || bound.hit;
+  }
+  std::string text = format_labelled_list("Bounds:", parts);
+  if (any_hit)
+    text +=
+        fmt::format("{:{}}(* bound reached: behaviour beyond it was not explored)\n", "", kIndent);
+  return text;
+}
+
+std::string format_search_cost(const sim::ExploreResult& result) {
+  const double rate =
+      result.seconds > 0 ? static_cast<double>(result.transitions) / result.seconds : 0;
+  return fmt::format("{:<{}}{}, {} transitions/s, peak memory {}\n", "Resources:", kIndent,
+                     format_seconds(result.seconds),
+                     format_number(static_cast<std::uint64_t>(rate)),
+                     format_bytes(result.peak_memory_bytes));
+}
+
+std::string format_target_settings(const CheckTarget& target) {
+  std::vector<std::string> parts;
+  for (const auto& [name, value] : target.settings) {
+    if (name == "version") continue;  // Printed with the assumptions.
+    parts.push_back(value.empty() ? name : name + " " + value);
+  }
+  return parts.empty() ? "" : format_labelled_list("Settings:", parts);
+}
+
+}  // namespace
+
+std::string format_run_section(const CheckResult& result) {
+  const std::string events = format_counterexample(result);
+  const auto reported = find_reported_property(result);
+  if (!reported || !result.violations[*reported]) return events;
+  const ViolationSummary& violation = *result.violations[*reported];
+  const sim::Severity severity = *result.search.properties[*reported].severity;
+  const std::string delays = fmt::format("{}", fmt::join(violation.delays, ";\n"));
+  return events + "\n" +
+         format_labelled_paragraph(
+             "Outcome:", fmt::format("{} ({})", violation.outcome, severity_name(severity))) +
+         format_labelled_paragraph("Delays:", delays.empty() ? "none needed" : delays);
+}
+
+std::string format_search_section(const CheckTarget& target, const CheckResult& result) {
+  return format_search_counts(result) + format_search_bounds(result.search) +
+         format_target_settings(target) + format_search_cost(result.search);
+}
+
+}  // namespace slotlab::cli

@@ -168,8 +168,8 @@ const std::vector<Argv> kCommandLines = {
     {"fuzz", "--runs", "5", "--events", "60"},
     {"show", "--seed", "3", "--events", "60"},
     {"show", "--seed", "4", "--events", "20", "--format", "html"},
-    {"crash-points", "--max-depth", "4"},
-    {"crash-points", "--max-depth", "4", "--orders"},
+    {"crash-points", "--max-states", "50"},
+    {"crash-points", "--max-states", "50", "--permute-steps"},
     {"step", "--do", "state; events; view; check"}};
 
 // Arms or disarms a timer that kills the process after 10 s of CPU time.

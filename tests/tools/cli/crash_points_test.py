@@ -4,6 +4,7 @@ import pytest
 
 from harness import EQUAL_EPOCHS, ROOT, UNREACHABLE_FAULT, UNREACHABLE_STEP, WRONG_ORDER
 
+PERMUTE = "--permute-steps"
 WITH_KEYS = "scenarios/manual/right-order-with-keys.yaml"
 WITH_REPLICAS = "scenarios/crashes/with-keys-and-replicas.yaml"
 ABORTED_MIGRATION = """title: The operator aborts after step {step}
@@ -61,27 +62,27 @@ def test_abort_leaves_the_slot_open_until_step_5(slotlab, write_file, step, open
 
 @pytest.mark.no_sanitize
 def test_orders_identifies_critical_steps(slotlab):
-    report = slotlab.json("crash-points", WRONG_ORDER, "--orders", "--keep", "1<2<3<4<6")
+    report = slotlab.json("crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<6")
     assert report["sufficient"] == [{"before": "4", "after": "5"}]
     assert report["necessary"] == [{"before": step, "after": "5"} for step in "1234"]
     safe = [" ".join(item["steps"]) for item in report["orders"] if item["safety"] == "safe"]
     assert safe == ["1 2 3 4 5 6", "1 2 3 4 6 5"]
     slotlab.expect_error(
-        "unknown step '9'", "crash-points", WRONG_ORDER, "--orders", "--keep", "1<9"
+        "unknown step '9'", "crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<9"
     )
     many = "scenarios/reports/late-rumour-reverts-a-finished-move.yaml"  # eight steps
     line = (ROOT / many).read_text().split("- {")[0].count("\n") + 1  # the first step
-    slotlab.expect_error(f"{many}:{line}:", "crash-points", many, "--orders")
-    slotlab.expect_error("--orders", "crash-points", WRONG_ORDER, "--keep", "1<2")
+    slotlab.expect_error(f"{many}:{line}:", "crash-points", many, PERMUTE)
+    slotlab.expect_error(PERMUTE, "crash-points", WRONG_ORDER, "--keep", "1<2")
     slotlab.expect_error(
-        "--orders excludes --repair", "crash-points", WRONG_ORDER, "--orders", "--repair", "fix"
+        f"{PERMUTE} excludes --repair", "crash-points", WRONG_ORDER, PERMUTE, "--repair", "fix"
     )
     truncated = slotlab.json(
-        "crash-points", WRONG_ORDER, "--orders", "--keep", "1<2<3<4<6", "--max-depth", "1", status=3
+        "crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<6", "--max-states", "1", status=3
     )
     assert {item["safety"] for item in truncated["orders"]} == {"inconclusive", "unsafe"}
     slotlab.expect_error(
-        "cycle", "crash-points", WRONG_ORDER, "--orders", "--keep", "1<2", "--keep", "2<1"
+        "cycle", "crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2", "--keep", "2<1"
     )
 
 
@@ -224,19 +225,19 @@ def test_text_report_shows_every_outcome_and_the_approximated_fix(slotlab):
 
 
 def test_truncated_orders(slotlab):
-    args = ("crash-points", WRONG_ORDER, "--orders", "--keep", "1<2<3<4<6", "--max-states", "100")
+    args = ("crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<6", "--max-states", "100")
     report = slotlab.json(*args, status=3)
     assert (report["complete"], report["necessary"]) == (False, [])
 
 
 @pytest.mark.parametrize("constraint", ("1", "1<2<", "1<2,3", ""))
 def test_malformed_constraint(slotlab, constraint):
-    slotlab.expect_error("--keep", "crash-points", WRONG_ORDER, "--orders", "--keep", constraint)
+    slotlab.expect_error("--keep", "crash-points", WRONG_ORDER, PERMUTE, "--keep", constraint)
 
 
 @pytest.mark.no_sanitize
 def test_orders_of_a_tool(slotlab):
-    report = slotlab.json("crash-points", "reshard", "--orders", "--keep", "1<2<3<4<6,3<5<6")
+    report = slotlab.json("crash-points", "reshard", PERMUTE, "--keep", "1<2<3<4<6,3<5<6")
     assert report["sufficient"] == [{"before": "4", "after": "5"}]
 
 
@@ -248,25 +249,25 @@ def test_rebalance_migrates_the_key(slotlab):
 
 def test_orders_without_a_requirement(slotlab, write_file):
     text = UNREACHABLE_FAULT.replace("always", "sometimes").replace("holds", "reached")
-    slotlab.expect(2, "no property", "crash-points", write_file(text), "--orders")
+    slotlab.expect(2, "no property", "crash-points", write_file(text), PERMUTE)
 
 
 def test_orders_with_an_unreachable_fault(slotlab, write_file):
     path = write_file(UNREACHABLE_FAULT)
-    text = slotlab.expect(3, "never injected", "crash-points", path, "--orders", "--keep", "1<2<3")
+    text = slotlab.expect(3, "never injected", "crash-points", path, PERMUTE, "--keep", "1<2<3")
     assert "INCONCLUSIVE: no order reaches the fault '" in text
 
 
 def test_orders_are_inconclusive_if_none_completes(slotlab, write_file):
     path = write_file(UNREACHABLE_STEP)
-    text = slotlab.expect(3, "INCONCLUSIVE: no order completes", "crash-points", path, "--orders")
+    text = slotlab.expect(3, "INCONCLUSIVE: no order completes", "crash-points", path, PERMUTE)
     assert "no run completes step 1" in text and "SAFE" not in text
 
 
 def test_blocked_order_is_not_safe(slotlab, write_file):
     # B accepts step 1 only after step 2 has made it the owner.
     text = UNREACHABLE_STEP.replace("SETSLOT 7 STABLE", "SETSLOT 7 NODE B", 1)
-    report = slotlab.json("crash-points", write_file(text), "--orders", "--keep", "1<3,2<3")
+    report = slotlab.json("crash-points", write_file(text), PERMUTE, "--keep", "1<3,2<3")
     assert [(order["safety"], order["blocked_reason"]) for order in report["orders"]] == [
         ("blocked", "no run completes step 1"),
         ("safe", None),

@@ -145,7 +145,7 @@ def test_crash_points_does_not_pass_on_a_bound_of_its_own(slotlab, write_file):
 
 
 def test_step_orders_under_a_delay_bound_are_not_called_safe(slotlab):
-    args = ["--orders", "--keep", "1<2<3<4<6,3<5<6"]
+    args = ["--permute-steps", "--keep", "1<2<3<4<6,3<5<6"]
     report = slotlab.json("crash-points", DEMO / "right-order.yaml", *args)
     results = [(order["safety"], order["severity"]) for order in report["orders"]]
     assert results == [("bounded", None), ("unsafe", "permanent")]

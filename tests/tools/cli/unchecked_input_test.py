@@ -29,7 +29,7 @@ SEARCHES = [
     ["show", "--seed", 1],
     ["show", "--format", "mermaid"],
     ["crash-points", "--process", "operator"],
-    ["crash-points", "--orders"],
+    ["crash-points", "--permute-steps"],
 ]
 UNHONOURED = {
     "option appendonly": PLAIN + 'servers: {options: {appendonly: "no"}}\n',

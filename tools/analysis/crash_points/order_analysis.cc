@@ -118,7 +118,6 @@ void check_with_delay_bound(CheckTarget target, const sim::ExploreOptions& limit
   SearchOptions options;
   options.allow_bounded = true;
   options.max_states = limits.max_states;
-  options.max_depth = limits.max_depth;
   options.budget = limits.budget;
   const CheckResult check = check_target(target, options);
   for (const sim::PropertyResult& property : check.search.properties) {

@@ -392,10 +392,13 @@ void declare(CLI::App& command, CheckOptions& options) {
   command.add_flag("--all-nodes", options.all_nodes,
                    "Do not prune masters uninvolved in the scenario");
   add_threads(command, options.search.threads);
+  command.add_option("--max-depth", options.search.max_depth, "Limit the search depth to N events")
+      ->type_name("N")
+      ->transform(count_validator(0, UINT32_MAX - 1));
   add_limits(command, options.search);
   add_goal(command, options.goal);
   mark_as_expert(command, {"--explain", "--property", "--goal", "--junit", "--sarif",
-                           "--all-orders", "--all-nodes", "--stop-at"});
+                           "--all-orders", "--all-nodes", "--stop-at", "--max-depth"});
 }
 
 }  // namespace

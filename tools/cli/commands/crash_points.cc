@@ -1,5 +1,5 @@
 // `slotlab crash-points`: shows the cluster state after a crash at each step of a procedure or,
-// with --orders, which orders of its steps are safe.
+// with --permute-steps, which orders of its steps are safe.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -27,7 +27,7 @@ struct CrashPointsOptions : crash_points::CrashOptions {
   bool verbose = false;  // Lists the end states and repairs instead of the grid.
   std::optional<std::string> dialect;
   bool json = false;
-  bool orders = false;                   // Check step orders instead of crashes.
+  bool permutes_steps = false;           // Check step orders instead of crashes.
   std::vector<std::string> constraints;  // Ordering constraints, such as "1<2<4,3<5".
 };
 
@@ -95,7 +95,7 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
   save_scenario(options.out, target, options.search.max_delays);
   const Interrupt interrupt;
   // The progress lines are temporaries, so they are cleared before the report is written.
-  if (options.orders) {
+  if (options.permutes_steps) {
     const auto analysis =
         crash_points::analyze_orders(target, parse_order_constraints(options.constraints),
                                      options.search, ProgressLine(true).make_context());
@@ -119,13 +119,14 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
   command.add_option("FILE", options.file,
                      "Scenario with an operator, or a tool: reshard, fix, rebalance. Default: the "
                      "documented migration, as for check");
-  CLI::Option* const orders = command.add_flag("--orders", options.orders,
-                                               "Check every order of the steps instead of crashes");
+  CLI::Option* const permute =
+      command.add_flag("--permute-steps", options.permutes_steps,
+                       "Check every order of the steps instead of crashes");
   command
       .add_option("--keep", options.constraints,
-                  "Ordering constraints for --orders, such as '1<2<4,3<5'")
+                  "Ordering constraints for --permute-steps, such as '1<2<4,3<5'")
       ->type_name("STEPS")
-      ->needs(orders);
+      ->needs(permute);
   using crash_points::kRepairNames;
   const auto store_repair = [&options](const std::string& name) {
     const auto index = std::ranges::find(kRepairNames, name) - kRepairNames.begin();
@@ -138,10 +139,10 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
           "Like --verbose, with this repair after each crash (default: fix)")
       ->type_name("NAME")
       ->check(CLI::IsMember(std::vector<std::string>(kRepairNames.begin(), kRepairNames.end())))
-      ->excludes(orders);
+      ->excludes(permute);
   command.add_option("--process", options.process, "Crash only this node or operator")
       ->type_name("NAME")
-      ->excludes(orders);
+      ->excludes(permute);
   command
       .add_option("--delays", options.search.max_delays,
                   "Check only the runs in which a link, timer or node is held back at most K times")
@@ -149,10 +150,10 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
       ->transform(count_validator(0, sim::kMaxDelays));
   add_dialect(command, options.dialect);
   command.add_flag("--verbose", options.verbose, "List every end state, before and after a repair")
-      ->excludes(orders);
+      ->excludes(permute);
   add_json(command, options.json);
   add_scenario_options(command, options.variation, options.out);
-  mark_as_expert(command, {"--orders", "--keep", "--repair"});
+  mark_as_expert(command, {"--permute-steps", "--keep", "--repair"});
   add_threads(command, options.search.threads);
   add_limits(command, options.search);
 }
@@ -165,7 +166,7 @@ void add_crash_points(Program& program) {
                .description = "Show what each failure does at each step",
                .examples = "  slotlab crash-points\n"
                            "  slotlab crash-points reshard --process operator --verbose\n"
-                           "  slotlab crash-points manual/wrong-order --orders"},
+                           "  slotlab crash-points manual/wrong-order --permute-steps"},
               declare_crash_points_options, run_crash_points);
 }
 

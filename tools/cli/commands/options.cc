@@ -102,10 +102,6 @@ void add_search_kind(CLI::App& command, SearchOptions& search) {
 }
 
 void add_limits(CLI::App& command, SearchOptions& search) {
-  command.add_option("--max-depth", search.max_depth, "Limit the search depth to N events")
-      ->type_name("N")
-      ->transform(count_validator(0, UINT32_MAX - 1))
-      ->group(kExpertGroup);
   command.add_option("--max-states", search.max_states, "Stop after N distinct states")
       ->type_name("N")
       ->transform(count_validator(1))

@@ -15,7 +15,7 @@ namespace slotlab::cli {
 unsigned default_thread_count();  // One per CPU.
 void add_threads(CLI::App& command, unsigned& threads);
 void add_search_kind(CLI::App& command, SearchOptions& search);
-// Adds --max-depth, --max-states, --max-memory and --max-time.
+// Adds --max-states, --max-memory and --max-time.
 void add_limits(CLI::App& command, SearchOptions& search);
 // Adds --max-time, and makes Ctrl-C exhaust the budget.
 void add_time(CLI::App& command, sim::Budget& budget);

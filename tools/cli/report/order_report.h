@@ -1,4 +1,4 @@
-// The text and JSON reports of `slotlab crash-points --orders`.
+// The text and JSON reports of `slotlab crash-points --permute-steps`.
 #pragma once
 
 #include <string>

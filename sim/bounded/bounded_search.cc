@@ -22,7 +22,7 @@ class BoundedSearch {
         options_(options),
         runner_(model, options),
         collector_(model, options),
-        levels_(model, options, runner_, collector_),
+        levels_(options, runner_, collector_),
         walks_(model, options, runner_, collector_) {}
 
   BoundedResult run() {

@@ -18,9 +18,8 @@ namespace slotlab::sim {
 class DelayLevels {
  public:
   // All arguments must outlive the search.
-  DelayLevels(const BoundedModel& model, const BoundedOptions& options, TaskRunner& runner,
-              ResultCollector& collector)
-      : model_(model), options_(options), runner_(runner), collector_(collector) {}
+  DelayLevels(const BoundedOptions& options, TaskRunner& runner, ResultCollector& collector)
+      : options_(options), runner_(runner), collector_(collector) {}
 
   // Returns nullopt if the level is complete, and otherwise why it is not.
   // REQUIRES: all lower levels are complete. ERRORS: propagates BudgetExceeded.
@@ -43,7 +42,6 @@ class DelayLevels {
   void split_stacks(std::vector<Stack>& stacks) const;
   void merge(TaskResult& result);
 
-  const BoundedModel& model_;
   const BoundedOptions& options_;
   TaskRunner& runner_;
   ResultCollector& collector_;

@@ -70,7 +70,6 @@ class OutcomeBuilder {
     }
     mark_reachable(outcome);
     outcome.must_violate = cannot_reach(outcome, outcome.safe);
-    outcome.cannot_violate = cannot_reach(outcome, outcome.violating);
     return outcome;
   }
 

@@ -30,11 +30,10 @@ LabelMask allow_faults(const EventGraph& graph, const std::vector<LabelId>& faul
 struct Outcome {
   std::vector<std::uint32_t> order;  // Reachable states, components in topological order.
   std::vector<std::uint8_t> reached;
-  std::vector<std::uint8_t> violating;       // A violating run ends here.
-  std::vector<std::uint8_t> safe;            // A safe run ends here.
-  std::vector<std::uint8_t> must_violate;    // Reachable, and cannot reach a safe end.
-  std::vector<std::uint8_t> cannot_violate;  // Reachable, and cannot reach a violating end.
-  std::vector<std::uint8_t> stop;            // Runs are truncated here.
+  std::vector<std::uint8_t> violating;     // A violating run ends here.
+  std::vector<std::uint8_t> safe;          // A safe run ends here.
+  std::vector<std::uint8_t> must_violate;  // Reachable, and cannot reach a safe end.
+  std::vector<std::uint8_t> stop;          // Runs are truncated here.
   bool any_violating = false;
   bool any_safe = false;
 };

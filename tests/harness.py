@@ -254,6 +254,21 @@ def save_counterexample(slotlab, tmp_path, *args):
     return path
 
 
+def compare_show_with_check(slotlab, directory, *args):
+    """Asserts that `show` saves the same run as `check`, and returns whether there is one."""
+    checked, shown = directory / "check.trace", directory / "show.trace"
+    for path in (checked, shown):
+        path.unlink(missing_ok=True)
+    slotlab.output("check", *args, "--quiet", "--trace", checked)
+    if not checked.exists():
+        return False
+    slotlab.run("show", *args, "--trace", shown)
+    # A witness may violate a property, which only `show` records.
+    texts = [re.sub(r"(?m)^property .*\n", "", path.read_text()) for path in (checked, shown)]
+    assert texts[0] == texts[1], args
+    return True
+
+
 def record_trace(slotlab, scenario, dialect, events):
     """Saves a run beside `scenario`. `events` has keywords for each event, separated by ';'."""
     path = scenario.with_suffix(".trace")

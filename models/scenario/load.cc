@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "models/properties/names.h"
+#include "models/protocol/dialect.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/repetitions.h"
@@ -63,7 +64,7 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   scenario.rules = read_rules(top);
   scenario.nodes = read_cluster(top);
   if (!top.find("dialect") && expand_sized_cluster(top, top.require("cluster"))) {
-    scenario.dialects.front().value = "redis-8";  // as in a check without a file
+    scenario.dialects.front().value = protocol::kDefaultDialect;
   }
   if (top.find("script") && !top.find("views")) assign_replica_epochs(scenario.nodes);
   if (const auto epoch = top.find("current-epoch")) {

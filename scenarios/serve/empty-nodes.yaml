@@ -2,6 +2,7 @@
 # serve` or `slotlab test` for programs that create a cluster, such as `redis-cli --cluster create`.
 title: Six empty nodes for creating a cluster
 description: Provides servers that do not form a cluster yet.
+dialect: redis-8
 
 cluster:
   A: {joined: false}

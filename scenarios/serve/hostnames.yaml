@@ -2,6 +2,7 @@
 # and a password. Use it with `slotlab serve` or `slotlab test`.
 title: Three masters with host names and a password
 description: Provides a cluster whose nodes differ by address instead of by port.
+dialect: redis-8
 
 cluster:
   A: {slots: [anchor], ip: 127.0.0.2, hostname: redis-0.test}

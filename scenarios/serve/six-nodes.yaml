@@ -4,6 +4,7 @@
 # here only confirm that the procedure can complete.
 title: Six nodes for client testing
 description: Shows a slot migration from a client's point of view.
+dialect: redis-8
 
 cluster:
   A: {slots: [3300, anchor]}    # the source; anchor: a slot that never migrates

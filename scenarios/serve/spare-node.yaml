@@ -2,6 +2,7 @@
 # `slotlab test` for programs that add a node, such as `redis-cli --cluster add-node`.
 title: Three masters and a spare node
 description: Provides a cluster to scale out.
+dialect: redis-8
 
 cluster:
   A: {slots: [anchor]}

@@ -2,6 +2,7 @@
 # fault at each of its commands. The operator steps show the minimum that the program must do.
 title: Three masters for testing a migration tool
 description: The documented order, as a migration tool must implement it.
+dialect: redis-8
 
 cluster:    # anchor: a slot that never migrates
   # `redis-cli --cluster reshard` takes the lowest slots first.

@@ -10,6 +10,7 @@ from harness import (
     ROOT,
     UNREACHABLE_FAULT,
     WRONG_ORDER,
+    compare_show_with_check,
     save_counterexample,
 )
 
@@ -80,15 +81,7 @@ def test_corrupt_trace_is_rejected(slotlab, tmp_path):
     ids=" ".join,
 )
 def test_shows_the_run_that_check_reports(slotlab, tmp_path, args):
-    checked, shown = tmp_path / "check.trace", tmp_path / "show.trace"
-    slotlab.output("check", *args, "--quiet", "--trace", checked)
-    slotlab.run("show", *args, "--trace", shown)
-    assert list_events(shown) == list_events(checked)
-
-
-def list_events(trace):
-    """Returns the text of a trace, except for the property, which `show` adds to a witness."""
-    return re.sub(r"(?m)^property .*\n", "", trace.read_text())
+    assert compare_show_with_check(slotlab, tmp_path, *args)
 
 
 @pytest.mark.no_sanitize

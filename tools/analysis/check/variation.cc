@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "models/protocol/dialect.h"
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
@@ -50,8 +51,8 @@ scenario::Scenario make_default_scenario(const Variation& variation) {
   }
   const std::uint32_t masters = variation.masters.value_or(3);
   const std::uint32_t replicas = variation.replicas.value_or(1);
-  const std::string cluster =
-      fmt::format("dialect: redis-8\ncluster: {{masters: {}, replicas: {}}}\n", masters, replicas);
+  const std::string cluster = fmt::format("dialect: {}\ncluster: {{masters: {}, replicas: {}}}\n",
+                                          protocol::kDefaultDialect, masters, replicas);
   std::vector<std::string> sources, others;
   for (const scenario::NodeSpec& node : scenario::load_text("title: t\n" + cluster, "").nodes) {
     if (node.replica_of) continue;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "models/protocol/dialect.h"
 #include "tools/analysis/crash_points/tools.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
@@ -34,7 +35,7 @@ struct CrashPointsOptions : crash_points::CrashOptions {
 // A file takes precedence over a tool of the same name.
 std::optional<scenario::Scenario> find_tool_scenario(const CrashPointsOptions& options) {
   if (!options.file || std::filesystem::exists(*options.file)) return std::nullopt;
-  const std::string dialect = options.dialect.value_or(protocol::dialect_names().front());
+  const std::string dialect = options.dialect.value_or(protocol::kDefaultDialect);
   require_dialect(dialect);
   return crash_points::make_tool_scenario(*options.file, dialect);
 }

@@ -7,6 +7,7 @@ intro: |
 slot: 749
 crash-map: [operator, A, B]
 scenario: |
+  dialect: redis-8
   cluster:
     A: {slots: [0-748, 749, 750-5460]}
     B: {slots: [5461-10922]}

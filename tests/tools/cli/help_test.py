@@ -19,7 +19,7 @@ STATUSES = {
     # A complete table is a success, whatever it shows.
     "crash-points": 0,
     "crash-points reshard --process operator --verbose": 0,
-    "crash-points manual/wrong-order --orders": 0,
+    "crash-points manual/wrong-order --permute-steps": 0,
     # The wrong order loses the slot, and concurrent operations lose keys.
     "fuzz manual/wrong-order": 1,
     "fuzz --count 10 --out violations": 1,

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "models/protocol/dialect.h"
 #include "models/scenario/load.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
@@ -91,7 +92,7 @@ fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options) {
   ProgressLine progress(true);
   fuzz::RunOptions run = make_fuzz_run_options(options);
   if (!options.file) {
-    const std::string dialect = options.dialect.value_or("redis-8");
+    const std::string dialect = options.dialect.value_or(protocol::kDefaultDialect);
     require_dialect(dialect);
     if (options.out) create_output_directory(*options.out);
     return fuzz::fuzz_generated_scenarios(dialect, options.count.value_or(kGeneratedScenarios), run,
@@ -393,7 +394,8 @@ void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
   add_property(command, "--property", options.property, "Check only this property");
   add_dialect(command, options.dialect);
   command.get_option("--dialect")
-      ->description("Server version to model (default: from the scenario, or redis-8)");
+      ->description(fmt::format("Server version to model (default: from the scenario, or {})",
+                                protocol::kDefaultDialect));
   add_trace(command, options.trace);
   add_json(command, options.report.json);
   command.add_option("--junit", options.report.junit, "Write the results to FILE as JUnit XML")

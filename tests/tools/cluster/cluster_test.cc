@@ -1,6 +1,7 @@
 // Runs the same test of the Cluster interface on every backend. Needs redis-server on PATH.
 #include <gtest/gtest.h>
 
+#include "models/properties/violation_text.h"
 #include "tests/tools/cluster/test_cluster.h"
 #include "tools/cluster/model/simulated_cluster.h"
 #include "tools/cluster/process/process_cluster.h"
@@ -42,7 +43,7 @@ TEST_P(ClusterInterface, SendsCommandsTakesSnapshotsAndInjectsFaults) {
   EXPECT_EQ(cluster.send("A", {"SET", "{b}1", "v"}), Reply::ok());
   EXPECT_EQ(cluster.snapshot_node("A", {kKeySlot}).keys.at(kKeySlot), protocol::Args{"{b}1"});
   EXPECT_EQ(cluster.send("B", {"CLUSTER", "SETSLOT", "3300", "IMPORTING", a}), Reply::ok());
-  EXPECT_EQ(evaluate("no-open-slots").explanation,
+  EXPECT_EQ(format_violation(evaluate("no-open-slots").violation),
             "slot 3300 is still open on B: importing from A");
 
   // ASKING applies only to its own connection.
@@ -77,7 +78,7 @@ TEST_P(ClusterInterface, SendsCommandsTakesSnapshotsAndInjectsFaults) {
   // Updating the source first leaves the slot without an owner.
   EXPECT_EQ(cluster.send("A", {"FLUSHALL"}), Reply::ok());
   EXPECT_EQ(cluster.send("A", {"CLUSTER", "SETSLOT", "3300", "NODE", b}), Reply::ok());
-  EXPECT_EQ(evaluate("slot-has-owner").explanation, "slot 3300 has no owner");
+  EXPECT_EQ(format_violation(evaluate("slot-has-owner").violation), "slot 3300 has no owner");
   EXPECT_EQ(evaluate("views-agree").verdict, sim::Verdict::violated);
 }
 

@@ -78,12 +78,17 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
   }
   // The loss of its owner must not hide that the key was already gone.
   const bool is_gone = !valid.contains(std::nullopt) && has_copy(key, members) == false;
-  if (is_gone && history_.rate_loss(key, kKeyExists, is_final).excuse.empty()) {
-    result.violations.push_back(
-        {.property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key});
-  } else {
-    result.unchecked.emplace(properties::kNoLostWrites, "no node serves a key");
+  if (is_gone) {
+    Violation violation{
+        .property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key};
+    violation.rate(history_.rate_loss(key, kKeyExists, is_final));
+    // As in the model, a key that may be on a node that is down does not count as lost.
+    const auto is_up = [](const auto& node) { return node.status == sim::Status::up; };
+    if (violation.excuse.empty() || std::ranges::all_of(members.nodes, is_up)) {
+      return result.violations.push_back(violation);
+    }
   }
+  result.unchecked.emplace(properties::kNoLostWrites, "no node serves a key");
 }
 
 Judgement Values::read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,

@@ -63,6 +63,8 @@ void DirectWrites::record_values(const cluster::Exchange& exchange, bool needs_p
     if (needs_proof && !has_value(exchange.node, key, value)) continue;
     changed.erase(key);
     if (!exchange.reply && !values_.registers.contains(key)) continue;
+    // An acknowledged write ends the doubt about earlier ones that got no reply.
+    if (exchange.reply) values_.registers[key] = client::Register();
     cluster::record_write(values_.registers[key], value, exchange.reply);
     if (!exchange.reply) continue;
     known_keys_.insert(key);

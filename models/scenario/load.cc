@@ -83,6 +83,7 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
     scenario.max_delays = static_cast<std::uint32_t>(delays->number(0, sim::kMaxDelays));
   }
   scenario.script = read_script(top, scenario);
+  scenario.skipped_checks = read_skipped_checks(top);
   if ((scenario.script || !needs_checks) && !top.find("check") && !top.find("expect")) {
     add_default_script_checks(scenario);
     if (scenario.script) add_value_checks(scenario);
@@ -166,7 +167,7 @@ bool Scenario::operator==(const Scenario& other) const {
   const auto fields = [](const Scenario& s) {
     return std::tie(s.title, s.description, s.dialects, s.rules, s.current_epoch, s.nodes, s.views,
                     s.operators, s.clients, s.faults, s.network, s.servers, s.max_delays, s.checks,
-                    s.expects, script_steps(s), skipped_checks(s));
+                    s.expects, script_steps(s), s.skipped_checks);
   };
   return fields(*this) == fields(other);
 }

@@ -34,6 +34,7 @@ ServerSpec read_servers(const MapReader& top, const Scenario& scenario);
 std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& scenario);
 ClientsSpec read_clients(const MapReader& top, const Scenario& scenario);
 std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& scenario);
+std::vector<std::string> read_skipped_checks(const MapReader& top);
 std::shared_ptr<const Script> read_script(const MapReader& top, const Scenario& scenario);
 std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenario);
 std::vector<ExpectSpec> read_expects(const MapReader& top, const Scenario& scenario);

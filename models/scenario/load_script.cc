@@ -255,8 +255,6 @@ class ScriptStepReader {
 
 std::shared_ptr<const Script> read_script(const MapReader& top, const Scenario& scenario) {
   const auto value = top.find("script");
-  const auto skipped = top.find("skip-checks");
-  if (skipped && !value) skipped->fail("'skip-checks' requires a 'script', which may be empty");
   if (!value) return nullptr;
   const std::vector<std::string> nodes = scenario.node_names();
   auto script = std::make_shared<Script>();
@@ -266,13 +264,17 @@ std::shared_ptr<const Script> read_script(const MapReader& top, const Scenario& 
     }
     script->steps.push_back(ScriptStepReader(item, nodes, script->steps.size()).read());
   }
-  if (!skipped) return script;
+  return script;
+}
+
+std::vector<std::string> read_skipped_checks(const MapReader& top) {
+  const auto value = top.find("skip-checks");
+  if (!value) return {};
   const std::vector<std::string> checks =
       properties::list_names(&properties::PropertyInfo::is_skippable);
-  for (const Value& item : skipped->list("a check")) {
-    script->skipped_checks.push_back(checks[item.choice(checks)]);
-  }
-  return script;
+  std::vector<std::string> skipped;
+  for (const Value& item : value->list("a check")) skipped.push_back(checks[item.choice(checks)]);
+  return skipped;
 }
 
 }  // namespace slotlab::scenario

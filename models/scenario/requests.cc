@@ -20,7 +20,7 @@ class RequestFilter {
   void visit(const Scenario& scenario) {
     [[maybe_unused]] const auto& [file, title, description, dialects, rules, current_epoch, nodes,
                                   views, operators, clients, script, faults, network, servers,
-                                  max_delays, checks, expects] = scenario;
+                                  max_delays, checks, expects, skipped_checks] = scenario;
     for (const NodeSpec& node : nodes) visit(node);
     for (const FaultSpec& fault : faults) visit(fault);
     has_callers_ = !operators.empty() || !clients.sessions.empty() || script;

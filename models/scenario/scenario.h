@@ -240,6 +240,7 @@ struct Scenario {
   std::optional<std::uint32_t> max_delays;  // requests a delay-bounded check
   std::vector<CheckSpec> checks;
   std::vector<ExpectSpec> expects;
+  std::vector<std::string> skipped_checks = {};  // see PropertyInfo::is_skippable
 
   const NodeSpec* node(const std::string& name) const;  // nullptr if there is none
   std::vector<std::string> node_names() const;

@@ -108,11 +108,6 @@ const std::vector<ScriptStep>& script_steps(const Scenario& scenario) {
   return scenario.script ? scenario.script->steps : kNone;
 }
 
-const std::vector<std::string>& skipped_checks(const Scenario& scenario) {
-  static const std::vector<std::string> kNone;
-  return scenario.script ? scenario.script->skipped_checks : kNone;
-}
-
 void add_default_script_checks(Scenario& scenario) {
   add_check(scenario, sim::Modality::always, properties::kSlotHasOwner);
   add_check(scenario, sim::Modality::always, properties::kNoKeyLoss);

@@ -100,12 +100,10 @@ struct ScriptStep {
 
 struct Script {
   std::vector<ScriptStep> steps = {};
-  std::vector<std::string> skipped_checks = {};  // see PropertyInfo::is_skippable
 };
 
 // Returns the steps of the scenario's script, or none.
 const std::vector<ScriptStep>& script_steps(const Scenario& scenario);
-const std::vector<std::string>& skipped_checks(const Scenario& scenario);
 
 // Returns false for the commands that are known not to change the keys among their arguments.
 bool may_write_keys(const std::string& command);

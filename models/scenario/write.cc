@@ -447,8 +447,8 @@ std::string to_yaml(const Scenario& scenario) {
   for (const ScriptStep& step : script_steps(scenario)) {
     out += fmt::format("  - {}\n", format_script_step(step));
   }
-  if (!skipped_checks(scenario).empty()) {
-    out += fmt::format("skip-checks: [{}]\n", fmt::join(skipped_checks(scenario), ", "));
+  if (!scenario.skipped_checks.empty()) {
+    out += fmt::format("skip-checks: [{}]\n", fmt::join(scenario.skipped_checks, ", "));
   }
   if (!scenario.faults.empty()) out += "\nfaults:\n";
   for (const FaultSpec& fault : scenario.faults) {

@@ -116,6 +116,13 @@ def test_tool_with_traffic(expect_tool, live_options, commands, status, message)
     expect_tool(status, message, MOVE + commands, *options)
 
 
+def test_tool_test_names_a_skipped_check(expect_tool, live_options):
+    commands = MOVE + [send("B1", command) for command in BREAK_REPLICATION]
+    options = ["--server", live_options.server, "--faults", 0, "--json"]
+    text = CLUSTER + "skip-checks: [replicas-agree]\n"
+    expect_tool(0, "replicas-agree skipped by the scenario", commands, *options, text=text)
+
+
 def test_tool_opens_a_slot_on_its_error_path(expect_tool):
     rollback = f"({send('C', 'PING')} || {send('A', 'CLUSTER SETSLOT 3300 IMPORTING {B.id}')})"
     expect_tool(1, "it never undid", [*MOVE, rollback], "--inject", "6 close")

@@ -33,6 +33,9 @@ std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& option
   for (const auto& [name, binary] : options.binaries) {
     list.push_back({"server-binary", binary.description() + " in simulated time"});
   }
+  for (const std::string& check : options.scenario.skipped_checks) {
+    list.push_back({"skipped-" + check, check + " skipped by the scenario"});
+  }
   list.push_back({"one-schedule", "one message schedule per seed while the program runs"});
   if (options.max_faults > 0) list.push_back({"nodes-recover", "crashed nodes restart eventually"});
   return list;

@@ -414,7 +414,7 @@ void Monitor::prefer_unchecked_damage(Violation& violation, const ClusterSnapsho
 }
 
 bool Monitor::is_skipped(const std::string& check) const {
-  return std::ranges::count(scenario::skipped_checks(scenario_), check) > 0;
+  return std::ranges::count(scenario_.skipped_checks, check) > 0;
 }
 
 void Monitor::add(Judgement& result, const std::optional<Violation>& violation) const {

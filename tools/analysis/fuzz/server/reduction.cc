@@ -126,7 +126,6 @@ scenario::Scenario apply_reduction(scenario::Scenario scenario, const Reduction&
   const std::vector<scenario::ScriptStep>& steps = scenario::script_steps(scenario);
   const std::vector<scenario::FaultSpec> faults = std::exchange(scenario.faults, {});
   auto script = std::make_shared<scenario::Script>();
-  script->skipped_checks = scenario::skipped_checks(scenario);
   for (const auto& [index, after] : reduction.operations) {
     if (index < steps.size()) {
       script->steps.emplace_back(steps[index]).after = after;

@@ -340,7 +340,7 @@ void RunContext::record(sim::EventId id, const std::string& label) {
 }
 
 bool RunContext::is_skipped(const std::string& check) const {
-  return std::ranges::count(scenario::skipped_checks(scenario), check) > 0;
+  return std::ranges::count(scenario.skipped_checks, check) > 0;
 }
 
 void RunContext::report(RunViolation violation) {

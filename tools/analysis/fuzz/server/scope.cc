@@ -30,7 +30,7 @@ std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is
       checks.insert(properties::kWorkloadValues);
     }
   }
-  for (const std::string& check : scenario::skipped_checks(scenario)) checks.erase(check);
+  for (const std::string& check : scenario.skipped_checks) checks.erase(check);
   return {checks.begin(), checks.end()};
 }
 
@@ -85,7 +85,7 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
       if (name.empty() || std::ranges::count(used, name, &Sourced<std::string>::value)) continue;
       list.push_back({"unused-" + name, "NO NODE RUNS the binary " + name});
     }
-    for (const std::string& check : scenario::skipped_checks(*options.scenario)) {
+    for (const std::string& check : options.scenario->skipped_checks) {
       list.push_back({"skipped-" + check, check + " skipped by the scenario"});
     }
   } else if (options.binaries.at("").cli_path.empty()) {

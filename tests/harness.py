@@ -264,7 +264,7 @@ def compare_show_with_check(slotlab, directory, *args):
         return False
     slotlab.run("show", *args, "--trace", shown)
     # A witness may violate a property, which only `show` records.
-    texts = [re.sub(r"(?m)^property .*\n", "", path.read_text()) for path in (checked, shown)]
+    texts = [re.sub(r"(?m)^property: .*\n", "", path.read_text()) for path in (checked, shown)]
     assert texts[0] == texts[1], args
     return True
 

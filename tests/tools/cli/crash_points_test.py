@@ -78,7 +78,7 @@ def test_orders_identifies_critical_steps(slotlab):
         f"{PERMUTE} excludes --repair", "crash-points", WRONG_ORDER, PERMUTE, "--repair", "fix"
     )
     truncated = slotlab.json(
-        "crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<6", "--max-states", "1", status=3
+        "crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<6", "--max-states", "10", status=3
     )
     assert {item["safety"] for item in truncated["orders"]} == {"inconclusive", "unsafe"}
     slotlab.expect_error(

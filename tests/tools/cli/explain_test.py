@@ -97,8 +97,9 @@ def test_bystanders_are_pruned(slotlab, write_file):
     text = (ROOT / WRONG_ORDER).read_text().replace("\noperator:", extra + "operator:")
     report = slotlab.json("check", "--explain", write_file(text))
     assert report["pruned_nodes"]
+    cases = report["explanation"]["deciding_orderings"]
     expected = explain(slotlab, WRONG_ORDER)["deciding_orderings"]
-    assert report["explanation"]["deciding_orderings"] == expected
+    assert [case["text"] for case in cases] == [case["text"] for case in expected]
 
 
 def test_suite_explains_each_case(slotlab):

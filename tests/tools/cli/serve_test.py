@@ -25,7 +25,7 @@ def cluster(slotlab, request, monkeypatch):
     options = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=1"
     if "max_memory" in request.fixturenames:
         monkeypatch.setenv("ASAN_OPTIONS", options)
-    cluster = slotlab.serve(SIX_NODES)
+    cluster = slotlab.serve(SIX_NODES, *getattr(request, "param", ()))
     yield cluster
     assert cluster.close() == 0
 
@@ -96,6 +96,7 @@ RECORDED = [
 ]
 
 
+@pytest.mark.parametrize("cluster", [("--dialect", "redis-7.0")], indirect=True, ids=["7.0"])
 @pytest.mark.parametrize("sent, expected", RECORDED)
 def test_replies_match_a_real_server(connect, sent, expected):
     connection = connect("A")

@@ -67,14 +67,15 @@ class ScenarioGenerator {
     // Reuse slots often: real tools pick the lowest slots of the source, so they tend to collide.
     const bool reuse_slot =
         used_slots_ > 0 && procedure.kind != ProcedureKind::fix && random_.bernoulli(1, 3);
-    if (reuse_slot) procedure.slot_index = random_.below(used_slots_);
-    if (!reuse_slot) {
+    if (reuse_slot) {
+      procedure.slot_index = random_.below(used_slots_);
+    } else {
       initial_owners_.push_back(pick_random(kMasters, random_));
       final_owners_.push_back(initial_owners_.back());
       ++used_slots_;
     }
-    procedure.from =
-        (procedure.waits_for_previous ? final_owners_ : initial_owners_)[procedure.slot_index];
+    const auto& owners = procedure.waits_for_previous ? final_owners_ : initial_owners_;
+    procedure.from = owners[procedure.slot_index];
     std::vector<std::string> others = kMasters;
     std::erase(others, procedure.from);
     if (procedure.from != kNewMaster) others.emplace_back(kNewMaster);
@@ -229,25 +230,12 @@ void add_client(const GeneratedScenario& generated, scenario::Scenario& scenario
 }
 
 const char* format_procedure_kind(ProcedureKind kind) {
-  switch (kind) {
-    case ProcedureKind::migration:
-      return "migration";
-    case ProcedureKind::aborted_migration:
-      return "aborted migration";
-    case ProcedureKind::reshard:
-      return "reshard";
-    case ProcedureKind::fix:
-      return "fix";
-    case ProcedureKind::failover:
-      return "failover";
-    case ProcedureKind::takeover:
-      return "takeover";
-    case ProcedureKind::atomic_migration:
-      return "atomic migration";
-    case ProcedureKind::cancelled_atomic_migration:
-      return "cancelled atomic migration";
-  }
-  return "";
+  // In the order of ProcedureKind.
+  constexpr const char* kNames[] = {
+      "migration", "aborted migration", "reshard",          "fix",
+      "failover",  "takeover",          "atomic migration", "cancelled atomic migration"};
+  static_assert(std::size(kNames) == std::size_t(ProcedureKind::cancelled_atomic_migration) + 1);
+  return kNames[static_cast<std::size_t>(kind)];
 }
 
 // Example: "migration of slot 3300 from A to B, concurrently with failover from B to B1".
@@ -256,11 +244,10 @@ std::string describe_procedures(const GeneratedScenario& generated) {
   for (const GeneratedProcedure& procedure : generated.procedures) {
     if (!text.empty()) text += procedure.waits_for_previous ? ", then " : ", concurrently with ";
     text += format_procedure_kind(procedure.kind);
-    text +=
-        migrates_slot(procedure.kind)
-            ? fmt::format(" of slot {} from {} to {}", kTaggedSlots[procedure.slot_index].number,
-                          procedure.from, procedure.to)
-            : fmt::format(" from {} to {}", procedure.from, procedure.to);
+    if (migrates_slot(procedure.kind)) {
+      text += fmt::format(" of slot {}", kTaggedSlots[procedure.slot_index].number);
+    }
+    text += fmt::format(" from {} to {}", procedure.from, procedure.to);
   }
   return text;
 }

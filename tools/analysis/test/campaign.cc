@@ -94,14 +94,15 @@ class Campaign {
 
 std::vector<TestRun> Campaign::run_one(TestRunner& runner, const RunRequest& request) const {
   const bool has_faults = !request.faults.empty();
+  const TestRun* baseline = has_faults ? &result_.baselines[request.seed - options_.seed] : nullptr;
   std::vector<TestRun> result;
   try {
-    result.push_back(runner.run(
-        request, has_faults ? &result_.baselines[request.seed - options_.seed] : nullptr));
+    result.push_back(runner.run(request, baseline));
   } catch (const os::Interrupted&) {
     return {};
   }
   if (options_.is_interrupted()) return {};  // the signal may have ended this run
+  // No further fault is derived from such a run, so its memory can be released.
   if (has_faults && options_.requested.empty() && request.faults.size() == options_.max_faults) {
     result.front().commands = std::vector<ToolCommand>();
     result.front().resolved = std::vector<TestViolation>();

@@ -43,11 +43,9 @@ std::uint64_t find_resolving_command(const TestViolation& violation, const TestR
   if (&run == &baseline) return violation.until;
   for (const TestViolation& each : baseline.resolved) {
     if (each.property != violation.property || each.origin != violation.origin) continue;
-    if (each.origin == TestViolation::Origin::initial_state ||
-        baseline.commands.at(each.since - 1)
-            .is_same_request(run.commands.at(violation.since - 1))) {
-      return each.until;
-    }
+    if (each.origin == TestViolation::Origin::initial_state) return each.until;
+    const ToolCommand& trigger = run.commands.at(violation.since - 1);
+    if (baseline.commands.at(each.since - 1).is_same_request(trigger)) return each.until;
   }
   return 0;
 }
@@ -105,13 +103,12 @@ bool is_redirected(const ToolCommand& command, std::span<const ToolCommand> late
 const ToolCommand* find_last_error(const TestRun& run, const TestRun& baseline) {
   const std::set<std::string> usual =
       &run == &baseline ? std::set<std::string>() : list_errors(baseline);
-  const ToolCommand* const end = run.commands.data() + run.commands.size();
-  const auto last =
-      std::find_if(run.commands.rbegin(), run.commands.rend(), [&](const ToolCommand& command) {
-        return !command.error.empty() && !usual.contains(command.describe() + command.error) &&
-               !is_redirected(command, {&command + 1, end});
-      });
-  return last == run.commands.rend() ? nullptr : &*last;
+  for (std::size_t number = run.commands.size(); number > 0; --number) {
+    const ToolCommand& command = run.commands[number - 1];
+    if (command.error.empty() || usual.contains(command.describe() + command.error)) continue;
+    if (!is_redirected(command, std::span(run.commands).subspan(number))) return &command;
+  }
+  return nullptr;
 }
 
 }  // namespace
@@ -156,11 +153,10 @@ std::optional<std::string> find_extra_opening(std::span<const ToolCommand> comma
     }
   }
   for (const auto& entry : open) {
-    const auto is_same = [&](const ToolCommand& each) {
-      return each.is_same_request(*entry.second);
-    };
+    const ToolCommand& opening = *entry.second;
+    const auto is_same = [&](const ToolCommand& each) { return each.is_same_request(opening); };
     if (std::ranges::none_of(baseline.first_commands(), is_same)) {
-      return "it never undid " + entry.second->describe();
+      return "it never undid " + opening.describe();
     }
   }
   return std::nullopt;
@@ -173,10 +169,8 @@ std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline
     if (std::ranges::find(out, message) == out.end()) out.push_back(std::move(message));
   };
   for (const TestViolation& violation : run.outcome.violations) {
-    if (violation.origin == TestViolation::Origin::none ||
-        violation.severity != run.outcome.severity())
-      continue;
-    add(describe_cause(violation, run, baseline));
+    if (violation.origin == TestViolation::Origin::none) continue;
+    if (violation.severity == run.outcome.severity()) add(describe_cause(violation, run, baseline));
   }
   if (const auto message = find_ignored_failure(run)) add(*message);
   if (const ToolCommand* last = find_last_error(run, baseline)) {

@@ -20,8 +20,7 @@ bool is_subcommand(const protocol::Args& args, std::string_view name) {
          equals_ignore_case(args[1], name);
 }
 
-}  // namespace
-
+// Returns false for commands that are known to change neither the cluster nor a key.
 bool may_mutate(const protocol::Args& args) {
   static const std::set<std::string> kCommands = {
       "asking",    "auth",  "client", "command", "config", "dbsize", "dump", "echo", "exists",
@@ -51,6 +50,8 @@ bool may_mutate(const protocol::Args& args) {
   return args.size() > 1 && !kSubcommands.contains(to_lower(args[1]));
 }
 
+}  // namespace
+
 bool is_unmodelled(const ToolCommand& command) {
   static const std::string kSuffix = node::not_modelled("").text.substr(sizeof "ERR");
   return command.error.ends_with(kSuffix);
@@ -61,19 +62,15 @@ bool is_unmodelled_write(const ToolCommand& command) {
          (command.is_mutating || equals_ignore_case(command.args[0], "CONFIG"));
 }
 
-std::vector<std::string> list_migrated_keys(const protocol::Args& args) {
-  if (args.size() < 6 || !equals_ignore_case(args[0], "MIGRATE")) return {};
-  if (!args[3].empty()) return {args[3]};
-  const auto keyword = std::ranges::find_if(
-      args, [](const std::string& arg) { return equals_ignore_case(arg, "KEYS"); });
-  return {keyword == args.end() ? keyword : keyword + 1, args.end()};
-}
-
 std::optional<protocol::Slot> find_command_slot(const protocol::Args& args) {
   if (is_subcommand(args, "SETSLOT") && args.size() > 2) return protocol::parse_slot(args[2]);
-  const std::vector<std::string> keys = list_migrated_keys(args);
-  if (keys.empty()) return std::nullopt;
-  return protocol::key_slot(keys.front());
+  // MIGRATE host port key|"" database timeout ... [KEYS key...]
+  if (args.size() < 6 || !equals_ignore_case(args[0], "MIGRATE")) return std::nullopt;
+  if (!args[3].empty()) return protocol::key_slot(args[3]);
+  for (std::size_t i = 1; i + 1 < args.size(); ++i) {
+    if (equals_ignore_case(args[i], "KEYS")) return protocol::key_slot(args[i + 1]);
+  }
+  return std::nullopt;
 }
 
 CommandLog::CommandLog(serve::ClusterServer& server)

@@ -11,14 +11,10 @@
 
 namespace slotlab::test {
 
-// Returns false for commands that are known to change neither the cluster nor a key.
-bool may_mutate(const protocol::Args& args);
 // Returns whether a model node rejected the command because only a real server implements it.
 bool is_unmodelled(const ToolCommand& command);
 // The same, for a command that could change the cluster, a key or a setting.
 bool is_unmodelled_write(const ToolCommand& command);
-// Returns the keys of a MIGRATE command with a host and a port, or none for another command.
-std::vector<std::string> list_migrated_keys(const protocol::Args& args);
 // Returns the slot of CLUSTER SETSLOT or MIGRATE, or nullopt for another command.
 std::optional<protocol::Slot> find_command_slot(const protocol::Args& args);
 

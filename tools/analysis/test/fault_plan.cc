@@ -106,7 +106,7 @@ class FaultPlanner {
   }
 
   FaultPlan select(std::uint64_t budget) {
-    sim::Random random(options_.seed);
+    sim::Random random(options_.seed);  // shuffles each priority, as far as the budget reaches
     std::vector<FaultPoint> selected;
     for (std::vector<FaultPoint>& points : points_) {
       for (std::size_t i = 0; i < points.size() && budget > 0; ++i) {
@@ -131,6 +131,8 @@ class FaultPlanner {
     std::uint32_t first_group = 0, first_fault = 0, fault_count = 0;
   };
 
+  // Finds the groups of a run's commands, from its last fault on. A command's context is its shape
+  // and those of the two mutating commands before it.
   void add_parent(std::uint32_t parent) {
     const TestRun& run = parents_[parent];
     if (!run.outcome.inapplicable.empty()) return;

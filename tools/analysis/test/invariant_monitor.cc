@@ -1,10 +1,12 @@
 #include "tools/analysis/test/invariant_monitor.h"
 
 namespace slotlab::test {
+
 std::vector<scenario::CheckSpec> list_named_checks(const scenario::Scenario& scenario) {
   std::vector<scenario::CheckSpec> checks = scenario.checks;
   std::erase_if(checks, [](const scenario::CheckSpec& check) {
-    return check.property.at.line == 0 || check.modality == sim::Modality::sometimes;
+    const bool is_default = check.property.at.line == 0;  // it has no position in the file
+    return is_default || check.modality == sim::Modality::sometimes;
   });
   return checks;
 }
@@ -49,10 +51,9 @@ void InvariantMonitor::record(const std::string& property,
   } else if (violation) {
     static_cast<properties::Violation&>(known->second) = *violation;
   } else {
-    resolved_.push_back(
-        active_.extract(known).mapped().rated(properties::classify({.has_recovered = true})));
-    if (position.origin == TestViolation::Origin::command)
-      resolved_.back().until = position.command;
+    TestViolation& ended = resolved_.emplace_back(std::move(active_.extract(known).mapped()));
+    ended.rate(properties::classify({.has_recovered = true}));
+    if (position.origin == TestViolation::Origin::command) ended.until = position.command;
   }
 }
 

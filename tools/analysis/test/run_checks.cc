@@ -1,3 +1,5 @@
+// While the program runs, observe() samples the cluster to find the command at which each violation
+// begins. Only check_end_state() asks the judge for a verdict, and attribute() joins the two.
 #include "tools/analysis/test/run_checks.h"
 
 #include <fmt/format.h>
@@ -40,7 +42,7 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
                list_testable_checks(options.scenario)),
       invariants_(monitor_.checks()),
       traffic_(options, server.cluster(), monitor_, position_, run.outcome),
-      initial_(take_snapshot(/*with_keys=*/true)),
+      initial_(take_snapshot()),
       initial_topology_(encode_topology(initial_)),
       starts_without_slots_(add_assigned_slots({}, initial_).empty()) {
   monitor_.set_participants(*this);
@@ -49,31 +51,24 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
   position_.origin = Origin::none;
 }
 
-ClusterSnapshot RunChecks::take_snapshot(bool with_keys) {
-  return with_keys ? monitor_.take_snapshot(traffic_.key_slots()) : monitor_.take_snapshot();
-}
-
 // Updates the invariants, and returns the members of the cluster.
 ClusterSnapshot RunChecks::observe(bool with_keys) {
-  ClusterSnapshot members = monitor_.select_members(take_snapshot(with_keys));
+  using properties::kNoKeyLoss, properties::kNoOrphanedKeys;
+  ClusterSnapshot members =
+      monitor_.select_members(with_keys ? take_snapshot() : monitor_.take_snapshot());
   invariants_.observe(members, position_);
-  if (with_keys && are_all_running(members)) {
-    const properties::SnapshotResult orphan =
-        monitor_.evaluate(properties::kNoOrphanedKeys, members);
-    invariants_.record(
-        properties::kNoOrphanedKeys,
-        orphan.verdict == Verdict::violated ? std::optional(orphan.violation) : std::nullopt,
-        position_);
-    const std::optional<std::string> key = traffic_.find_missing_key(members);
-    // The absence of another key has another cause.
-    if (is_violated(properties::kNoKeyLoss) &&
-        invariants_.active().at(properties::kNoKeyLoss).key != key) {
-      invariants_.record(properties::kNoKeyLoss, std::nullopt, position_);
-    }
-    if (key)
-      invariants_.record(properties::kNoKeyLoss,
-                         Violation{.property = properties::kNoKeyLoss, .key = *key}, position_);
+  if (!with_keys || !are_all_running(members)) return members;
+  const properties::SnapshotResult orphan = monitor_.evaluate(kNoOrphanedKeys, members);
+  std::optional<Violation> orphaned;
+  if (orphan.verdict == Verdict::violated) orphaned = orphan.violation;
+  invariants_.record(kNoOrphanedKeys, orphaned, position_);
+  const std::optional<std::string> key = traffic_.find_missing_key(members);
+  // The absence of another key has another cause.
+  if (is_violated(kNoKeyLoss) && invariants_.active().at(kNoKeyLoss).key != key) {
+    invariants_.record(kNoKeyLoss, std::nullopt, position_);
   }
+  if (key)
+    invariants_.record(kNoKeyLoss, Violation{.property = kNoKeyLoss, .key = *key}, position_);
   return members;
 }
 
@@ -137,10 +132,9 @@ properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) co
   if (*options_.goal == kUnchangedGoal) {
     if (position_.command == 0 || encode_topology(snapshot) == initial_topology_)
       return {Verdict::holds};
-    if (baseline_ == nullptr ||
-        std::ranges::none_of(monitor_.history().failovers(), &cluster::Failover::follows_fault)) {
-      return {Verdict::violated};
-    }
+    const bool has_failover =
+        std::ranges::any_of(monitor_.history().failovers(), &cluster::Failover::follows_fault);
+    if (baseline_ == nullptr || !has_failover) return {Verdict::violated};
     return {.unknown = "the program's changes cannot be separated from those of the failover"};
   }
   // A controller may also restore the original roles, in which case nothing is exchanged.
@@ -153,8 +147,7 @@ std::optional<std::string> RunChecks::observe_goal() {
   for (const auto& [property, violation] : invariants_.active()) {
     if (is_snapshot_property(*properties::find_property(property))) return std::nullopt;
   }
-  if (evaluate_goal(take_snapshot(/*with_keys=*/true)).verdict != Verdict::holds)
-    return std::nullopt;
+  if (evaluate_goal(take_snapshot()).verdict != Verdict::holds) return std::nullopt;
   return encode_topology(members);
 }
 
@@ -236,7 +229,7 @@ void RunChecks::check_traffic_coverage(const ClusterSnapshot& snapshot) {
 }
 
 std::optional<TestViolation> RunChecks::find_unmet_goal() {
-  const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
+  const ClusterSnapshot snapshot = take_snapshot();
   if (options_.goal) {
     const properties::SnapshotResult goal = evaluate_goal(snapshot);
     if (goal.verdict == Verdict::inconclusive)
@@ -263,7 +256,7 @@ std::optional<TestViolation> RunChecks::find_open_slot() {
 void RunChecks::check_end_state(bool must_be_complete) {
   must_be_complete_ = must_be_complete;
   observe(/*with_keys=*/true);
-  const ClusterSnapshot snapshot = take_snapshot(/*with_keys=*/true);
+  const ClusterSnapshot snapshot = take_snapshot();
   const auto unmet = must_be_complete ? find_unmet_goal() : std::nullopt;
   const cluster::FinalJudgement result = monitor_.finish();
   TestOutcome& outcome = run_.outcome;

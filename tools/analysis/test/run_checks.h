@@ -58,7 +58,7 @@ class RunChecks final : private cluster::Participants {
     return {sim::Verdict::holds};
   }
 
-  ClusterSnapshot take_snapshot(bool with_keys);
+  ClusterSnapshot take_snapshot() { return monitor_.take_snapshot(traffic_.key_slots()); }
   ClusterSnapshot observe(bool with_keys);
   void exchange_failed_over_names(ClusterSnapshot& snapshot) const;
   properties::SnapshotResult evaluate_goal(ClusterSnapshot snapshot) const;

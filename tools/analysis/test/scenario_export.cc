@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-
 #include <utility>
 
 #include "models/node/modules.h"
@@ -60,10 +59,10 @@ oper::Plan make_steps(const TestRun& test_run) {
     step.to.value = command.node;
     step.move = parse_migrate(command.node, args);
     // Merge consecutive batches of one slot into one step.
-    if (step.move && !steps.empty() && steps.back().move &&
-        steps.back().move->slot == step.move->slot && steps.back().move->from == step.move->from &&
-        steps.back().move->to == step.move->to) {
-      steps.back().move->replace = steps.back().move->replace || step.move->replace;
+    auto* last = steps.empty() || !steps.back().move ? nullptr : &*steps.back().move;
+    if (step.move && last != nullptr && last->slot == step.move->slot &&
+        last->from == step.move->from && last->to == step.move->to) {
+      last->replace = last->replace || step.move->replace;
       continue;
     }
     if (!step.move) {

@@ -1,3 +1,5 @@
+// The server calls admit_command() and prepare_command() for each command, and the frontend calls
+// wait() while the program sleeps. The first and the last ask find_ending() whether to stop it.
 #include "tools/analysis/test/supervisor.h"
 
 #include <functional>
@@ -114,7 +116,7 @@ bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
   current_ = &log_.append(node, args);
   if (current_->is_migrate() || equals_ignore_case(args[0], "CLUSTER") ||
       to_upper(args[0]).starts_with("RESTORE")) {
-    // The log truncates long commands, so that they look alike.
+    // A new request is progress. The log cannot tell, because it truncates long commands.
     const std::uint64_t request =
         std::hash<std::string>()(current_->node + protocol::format_quoted(args));
     if (recent_requests_.size() >= kMaxRecentRequests) recent_requests_.clear();
@@ -181,6 +183,7 @@ void Supervisor::wait(sim::Duration time, bool is_real) {
   stop_if_done();
 }
 
+// A controller never exits, so this ends its faults after a while, and watches for its goal.
 void Supervisor::follow_controller() {
   const bool has_failed_over = now().time >= last_fault_.time + compute_failover_time(options_);
   if (has_failed_over && recover_nodes()) {
@@ -199,6 +202,7 @@ void Supervisor::follow_controller() {
   goal_topology_ = std::move(topology);
 }
 
+// A program that has sent few commands since then gets much longer.
 bool Supervisor::has_elapsed(Timestamp since, sim::Duration time) const {
   const bool has_acted = now().command >= since.command + kCommandsPerPeriod;
   return now().time >= since.time + (has_acted ? time : time + kSilentPeriod);
@@ -244,6 +248,7 @@ void Supervisor::stop_if_done() {
   if (ending_) frontend_.kill_program();
 }
 
+// Decides what it means that the program made no progress for the timeout in wall-clock time.
 Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
   // With a fault, the fault-free run has shown that the program does not need that much.
   const bool is_busy = static_cast<double>(cpu_time.us) >= options_.timeout_seconds * 1e6 / 2;
@@ -254,8 +259,8 @@ Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
   if (keeps_goal()) return Ending::goal_reached;
   const bool can_stall = options_.controller || last_fault_command_ > 0;
   const bool has_polled = now().command > last_progress_.command + 1;
-  return can_stall && has_polled && idle >= compute_failover_time(options_) ? Ending::stalled
-                                                                            : Ending::timed_out;
+  if (can_stall && has_polled && idle >= compute_failover_time(options_)) return Ending::stalled;
+  return Ending::timed_out;
 }
 
 }  // namespace slotlab::test

@@ -97,6 +97,7 @@ void TestRunner::check_reported_success(const std::optional<std::string>& reason
       violation.rated(properties::classify({.is_unfinished = true, .was_interrupted = !reason})));
 }
 
+// Runs a program that exits, lets the nodes recover, and with `rerun` runs it again to finish.
 void TestRunner::run_tool(const TestRun* baseline) {
   Invocation invocation = invoke();
   run_.first_command_count = server().command_count();
@@ -154,12 +155,6 @@ void TestRunner::run_controller() {
   checks_->check_end_state(is_conclusive(invocation));
 }
 
-void TestRunner::check_servers() {
-  for (const cluster::ServerFailure& failure : server().cluster().failures()) {
-    run_.outcome.add({describe_server_failure(failure)});
-  }
-}
-
 void TestRunner::check_faults_fired() {
   for (const serve::UnfiredFault& fault : server().unfired_faults()) {
     // In real time, the number of commands for which a program polls varies between runs.
@@ -184,7 +179,9 @@ TestRun TestRunner::run(const RunRequest& request, const TestRun* baseline) {
   } else {
     run_tool(baseline);
   }
-  check_servers();
+  for (const cluster::ServerFailure& failure : server().cluster().failures()) {
+    run_.outcome.add({describe_server_failure(failure)});
+  }
   check_faults_fired();
   run_.commands = log_->commands();
   for (const ToolCommand& command : run_.commands) {

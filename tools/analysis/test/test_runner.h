@@ -33,7 +33,6 @@ class TestRunner {
   void check_success(const Invocation& invocation);
   std::optional<std::string> find_incomplete_work(const TestRun& baseline);
   void check_reported_success(const std::optional<std::string>& reason);
-  void check_servers();
   void check_faults_fired();
 
   const ToolTestOptions& options_;

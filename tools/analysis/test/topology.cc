@@ -7,6 +7,7 @@
 
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
+#include "tools/cluster/monitor/monitor.h"
 
 namespace slotlab::test {
 namespace {
@@ -30,14 +31,8 @@ std::optional<protocol::Slot> find_exclusive_slot(const NodeSnapshot& owner,
     if (!node.view) return std::nullopt;
     std::ranges::copy(node.view->myself().slots, std::back_inserter(served));
   }
-  served = merge_ranges(std::move(served));
-  for (const protocol::SlotRange range : owner.view->myself().slots) {
-    const auto cover =
-        std::ranges::lower_bound(served, range.first, {}, &protocol::SlotRange::last);
-    if (cover == served.end() || cover->first > range.first) return range.first;
-    if (cover->last < range.last) return static_cast<protocol::Slot>(cover->last + 1);
-  }
-  return std::nullopt;
+  const auto exclusive = cluster::subtract_ranges(owner.view->myself().slots, served);
+  return exclusive.empty() ? std::nullopt : std::optional(exclusive.front().first);
 }
 
 }  // namespace

@@ -75,6 +75,7 @@ void Traffic::add_default_client() {
   }
 }
 
+// Adds a read of each key, and then the command itself if it is a write.
 void Traffic::add_command(const protocol::Args& args) {
   protocol::Args command = args;
   command[0] = to_upper(command[0]);
@@ -102,8 +103,8 @@ void Traffic::run_round(std::optional<protocol::Slot> slot) {
 }
 
 void Traffic::send(protocol::Args args) {
-  for (std::size_t i = 2; find_key_step(args) == 2 && i < args.size(); i += 2) {
-    args[i] += fmt::format("#{}", ++sent_values_);
+  for (std::size_t i = 2; args[0].ends_with("SET") && i < args.size(); i += 2) {
+    args[i] += fmt::format("#{}", ++sent_values_);  // makes the value unique
   }
   is_pending_ = true;
   client_.execute(std::move(args), [this](const cluster::Exchange& each) { on_reply(each); });
@@ -126,8 +127,7 @@ void Traffic::on_reply(const cluster::Exchange& exchange) {
   }
   if (exchange.succeeded()) ++acknowledged_writes_;
   for (std::size_t i = 1; i < args.size(); i += find_key_step(args)) {
-    const client::RegisterValue value =
-        args[0] == "DEL" ? std::nullopt : std::optional(args[i + 1]);
+    const auto value = args[0] == "DEL" ? std::nullopt : std::optional(args[i + 1]);
     cluster::record_write(values_.registers.at(args[i]), value, exchange.reply);
   }
 }

@@ -1,3 +1,6 @@
+// A risk is a content of a key that a crash or a failover may have destroyed. The on_* and record_*
+// functions add risks, observe() notes those that survived, and rate_* excuses losses with the
+// rest. A master is stale from its replacement until it gives up the slots.
 #include "tools/cluster/monitor/history.h"
 
 #include <algorithm>
@@ -42,7 +45,8 @@ std::optional<std::string> query_setting(Cluster& cluster, const std::string& no
 
 bool History::NodeRecord::holds(const std::string& key, const KeyContent& content) const {
   const auto entry = keys.find(key);
-  return entry == keys.end() ? !content : content && entry->second.contains(*content);
+  if (entry == keys.end()) return !content;
+  return content && entry->second.contains(*content);
 }
 
 bool History::NodeRecord::owns(const std::string& key) const {
@@ -58,15 +62,10 @@ bool History::NodeRecord::serves(const std::string& key) const {
 // The value of a key that the node does not serve was lost before, whatever happens to the node.
 std::vector<KeyContent> History::NodeRecord::list_contents(const std::string& key) const {
   const auto entry = keys.find(key);
-  std::vector<KeyContent> contents;
-  if (entry == keys.end()) {
-    if (serves(key)) contents.emplace_back();
-  } else if (serves(key)) {
-    contents.assign(entry->second.begin(), entry->second.end());
-  } else {
-    contents.emplace_back(kKeyExists);
-  }
-  return contents;
+  if (entry == keys.end() && !serves(key)) return {};
+  if (entry == keys.end()) return {KeyContent()};  // the absence of the key
+  if (!serves(key)) return {KeyContent(kKeyExists)};
+  return std::vector<KeyContent>(entry->second.begin(), entry->second.end());
 }
 
 History::History(Cluster& cluster, const scenario::Scenario& scenario) : cluster_(cluster) {
@@ -156,9 +155,11 @@ void History::update_risks(const std::string& name, const std::string& key) {
   for (auto& [content, facts] : risks_.at(key)) {
     if (!record.holds(key, content)) continue;
     const std::optional<Replacement>& replacement = nodes_.at(facts.holder).replacement;
+    const bool is_holder_or_successor =
+        facts.holder == name || (replacement && replacement->facts.successor == name);
+    const bool is_current_master = record.is_master && !record.is_stale();
     const bool has_survived =
-        facts.was_volatile && record.is_master && !record.is_stale() && content &&
-        (facts.holder == name || (replacement && replacement->facts.successor == name));
+        facts.was_volatile && content && is_holder_or_successor && is_current_master;
     if (has_survived || is_healthy_owner(name, key)) facts.was_served_later = true;
   }
 }
@@ -204,6 +205,7 @@ void History::observe_persistence(const std::string& name) {
   }
 }
 
+// What a master has not written to disk is at risk.
 void History::on_crash(const std::string& name, bool is_power_loss) {
   const NodeRecord& record = nodes_.at(name);
   const bool is_durable =
@@ -219,11 +221,12 @@ void History::on_crash(const std::string& name, bool is_power_loss) {
 }
 
 void History::record_deletion(const std::string& node) {
-  nodes_.at(node).has_saved = false;
-  nodes_.at(node).saved_keys.clear();
-  const bool had_aof = std::exchange(nodes_.at(node).has_aof, false);
+  NodeRecord& record = nodes_.at(node);
+  record.has_saved = false;
+  record.saved_keys.clear();
+  const bool had_aof = std::exchange(record.has_aof, false);
   on_crash(node, /*is_power_loss=*/false);
-  nodes_.at(node).has_aof = had_aof;
+  record.has_aof = had_aof;
 }
 
 void History::on_fault(const sim::Fault& fault) {
@@ -242,6 +245,7 @@ void History::on_fault(const sim::Fault& fault) {
   if (fault.kind == sim::FaultKind::crash) on_crash(fault.actor, fault.power_loss);
 }
 
+// Records a failover. What only the old master `name` had is at risk.
 void History::replace(const std::string& name, const std::string& successor, protocol::Slot slot) {
   NodeRecord& master = nodes_.at(name);
   const NodeRecord& promoted = nodes_.at(successor);
@@ -284,6 +288,7 @@ void History::on_promotion(const std::string& name) {
   promoted.is_forcing_failover = false;
 }
 
+// A failover is undone if the promoted node finds its slot back at the master that it replaced.
 void History::on_demotion(const std::string& name) {
   observe(name, keys_);
   nodes_.at(name).saved_keys.clear();  // a full sync replaces the file
@@ -311,10 +316,10 @@ void History::on_event(const NodeEvent& event) {
     for (const std::string& key : keys_) update_risks(event.node, key);
   } else if (event.kind == Kind::promotion) {
     on_promotion(event.node);
-  } else if (event.kind != Kind::follow) {
+  } else if (event.kind == Kind::follow) {
+    if (nodes_.at(event.node).is_master) on_demotion(event.node);
+  } else {
     elections_.record(event, cluster_);
-  } else if (nodes_.at(event.node).is_master) {
-    on_demotion(event.node);
   }
 }
 
@@ -404,6 +409,7 @@ properties::Rating History::rate_wrong_read(const std::string& key,
     if (!rating.excuse.empty()) return rating;
   }
   if (!read_commands_.contains(key)) return {};
+  // The read was only stale if another node owns the key and has an expected value.
   for (const auto& entry : nodes_) observe(entry.first, {key});
   const NodeRecord& reader = nodes_.at(read->second.node);
   const bool was_replaced = reader.replacement && (reader.is_stale() || !reader.serves(key));

@@ -55,10 +55,8 @@ SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRange
     if (!node.view || !node.error.empty()) result = {.unknown = kUnknownKeys};
     if (!node.view || !node.view->myself().master) continue;
     for (const auto& [slot, keys] : node.keys) {
-      if (keys.empty() || node.view->find_owner(slot) == &node.view->myself() ||
-          std::ranges::count(ignored, protocol::SlotRange{slot, slot}) > 0) {
-        continue;
-      }
+      if (keys.empty() || node.view->find_owner(slot) == &node.view->myself()) continue;
+      if (std::ranges::count(ignored, protocol::SlotRange{slot, slot}) > 0) continue;
       return {sim::Verdict::violated,
               {.property = properties::kNoOrphanedKeys,
                .kind = Violation::Kind::listed_orphan,
@@ -114,6 +112,9 @@ SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed) {
   return rest;
 }
 
+// Until the end, the monitor only records what happens. finish() then calls judge() for each check
+// that has a predicate: evaluate() finds a violation, and rate() looks for an excuse. The check_*
+// functions are the built-in checks, which need no predicate.
 Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, properties::Backends backend,
                  std::vector<scenario::CheckSpec> named)
     : cluster_(cluster),
@@ -151,10 +152,9 @@ std::optional<Violation> Monitor::record_reply(const Exchange& exchange) {
 }
 
 void Monitor::record_command(const std::string& node, const protocol::Args& args) {
-  if (args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CLUSTER FORGET") {
-    has_forgotten_node_ = true;
-  }
-  if (args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CONFIG SET") {
+  const std::string command = args.size() > 1 ? to_upper(args[0] + " " + args[1]) : "";
+  if (command == "CLUSTER FORGET") has_forgotten_node_ = true;
+  if (command == "CONFIG SET") {
     for (std::size_t i = 3; i < args.size(); i += 2) {
       if (hides_notices(args[i - 1], args[i])) incomplete_logs_.insert(node);
     }
@@ -233,15 +233,20 @@ void Monitor::select_formed_cluster() {
   const ClusterSnapshot all = cluster_.snapshot();
   const NodeSnapshot& owner = *std::ranges::max_element(all.nodes, {}, count_peers);
   if (count_peers(owner) == 0) return;
-  if (was_prepared) removed_.erase(owner.name);
+  if (was_prepared) {
+    removed_.erase(owner.name);
+    return;
+  }
   for (const NodeSnapshot& node : all.nodes) {
-    if (!was_prepared && node.name != owner.name) unjoined_.insert(node.name);
+    if (node.name != owner.name) unjoined_.insert(node.name);
   }
 }
 
 Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
   if (scenario_.script) select_formed_cluster();
-  for (std::size_t before = 0; std::exchange(before, unjoined_.size()) != unjoined_.size();) {
+  // A node has joined if a chain of links leads from it to a member.
+  for (std::size_t before = 0; before != unjoined_.size();) {
+    before = unjoined_.size();
     for (const std::vector<std::string>& nodes : links_) {
       const auto is_unjoined = [&](const std::string& node) { return unjoined_.contains(node); };
       if (std::ranges::all_of(nodes, is_unjoined)) continue;
@@ -309,6 +314,7 @@ SnapshotResult Monitor::evaluate(const std::string& property,
   return evaluate(property, members, participants_->list_slots(members));
 }
 
+// `P leads to Q` is violated if Q is false in the end, and P has held since Q last did.
 SnapshotResult Monitor::evaluate(const scenario::CheckSpec& check,
                                  const ClusterSnapshot& members) const {
   if (check.modality == sim::Modality::sometimes)
@@ -339,20 +345,22 @@ void Monitor::sample_premises() {
   }
 }
 
+// Looks for an excuse: first masters that are gone for good, then an unfinished task or a
+// partition.
 properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapshot& members) {
+  using properties::kSlotHasOwner, properties::kStateOk, properties::kViewsAgree;
   const std::string& property = violation.row();
   if (property == properties::kNoKeyLoss) return {violation.severity, violation.excuse};
   if (const auto rating = participants_->rate(property)) return *rating;
   const auto holds_in = [&](const SlotRanges& part) {
     return evaluate(property, members, part).verdict == sim::Verdict::holds;
   };
+  const bool needs_owners =
+      property == kSlotHasOwner || property == kViewsAgree || property == kStateOk;
   SlotRanges rest = participants_->list_slots(members);
   std::map<protocol::Slot, properties::Rating> excuses;  // by the first slot of each lost master
   for (const NodeSnapshot& node : members.nodes) {
-    if (node.status != sim::Status::permanently_down || !node.view) continue;
-    if (property != properties::kSlotHasOwner && property != properties::kViewsAgree &&
-        property != properties::kStateOk)
-      break;
+    if (!needs_owners || node.status != sim::Status::permanently_down || !node.view) continue;
     const SlotRanges owned =
         subtract_ranges(node.view->myself().slots, list_reassigned_slots(node, members));
     const properties::Rating rating =
@@ -361,36 +369,37 @@ properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapsh
                               .holder_is_gone = true,
                               .is_only_copy = !has_surviving_replica(node, members)});
     if (rating.excuse.empty() || owned.empty()) continue;
-    if (property == properties::kStateOk &&
-        evaluate(properties::kSlotHasOwner, members, owned).verdict == sim::Verdict::violated) {
+    if (property == kStateOk &&
+        evaluate(kSlotHasOwner, members, owned).verdict == sim::Verdict::violated) {
       return rating;
     }
     excuses.emplace(owned.front().first, rating);
     rest = subtract_ranges(std::move(rest), owned);
-    if (property != properties::kStateOk && holds_in(rest)) return excuses.begin()->second;
+    if (property != kStateOk && holds_in(rest)) return excuses.begin()->second;
   }
   properties::LossFacts task = participants_->describe_task(property);
-  task.is_partitioned =
-      property != properties::kSlotHasOwner &&
-      std::ranges::any_of(members.nodes, [&](const auto& node) {
-        return node.status == sim::Status::up && cluster_.is_partitioned(node.name);
-      });
+  const auto is_cut_off = [&](const NodeSnapshot& node) {
+    return node.status == sim::Status::up && cluster_.is_partitioned(node.name);
+  };
+  task.is_partitioned = property != kSlotHasOwner && std::ranges::any_of(members.nodes, is_cut_off);
   // A node ignores gossip about a slot that it is importing.
   const SlotRanges open = list_open_ranges(members);
-  task.is_unfinished =
-      task.is_unfinished || property == properties::kNoOpenSlots ||
-      (property == properties::kViewsAgree && holds_in(subtract_ranges(rest, open))) ||
-      (property == properties::kNoOrphanedKeys &&
-       find_orphaned_key(members, open).verdict == sim::Verdict::holds);
+  if (property == properties::kNoOpenSlots) task.is_unfinished = true;
+  if (property == kViewsAgree && holds_in(subtract_ranges(rest, open))) task.is_unfinished = true;
+  if (property == properties::kNoOrphanedKeys &&
+      find_orphaned_key(members, open).verdict == sim::Verdict::holds) {
+    task.is_unfinished = true;
+  }
   return properties::classify(task);
 }
 
 Judgement Monitor::judge(const scenario::CheckSpec& check, const ClusterSnapshot& members) {
-  Judgement result;
   if (check.name() == properties::kNoLostWrites && check.modality != sim::Modality::sometimes) {
-    result = values_.read_all(participants_->prepare_reads(), members, is_final());
-  } else if (SnapshotResult found = evaluate(check, members);
-             found.verdict == sim::Verdict::violated) {
+    return values_.read_all(participants_->prepare_reads(), members, is_final());
+  }
+  Judgement result;
+  SnapshotResult found = evaluate(check, members);
+  if (found.verdict == sim::Verdict::violated) {
     found.violation.rate(rate(found.violation, members));
     result.violations.push_back(std::move(found.violation));
   } else if (found.verdict == sim::Verdict::inconclusive) {
@@ -452,8 +461,7 @@ void Monitor::check_replica(const std::string& replica, const std::string& maste
   const auto copy = cluster_.query(replica, {"DEBUG", "DIGEST"});
   const auto original = cluster_.query(master, {"DEBUG", "DIGEST"});
   if (!copy || !original || copy->is_error() || original->is_error()) {
-    add_unchecked(result, properties::kReplicasAgree, "DEBUG DIGEST failed");
-    return;
+    return add_unchecked(result, properties::kReplicasAgree, "DEBUG DIGEST failed");
   }
   if (copy->text == original->text) return;
   const auto count_keys = [&](const std::string& node) {
@@ -476,11 +484,9 @@ void Monitor::check_replicas(const ClusterSnapshot& members, Judgement& result) 
   for (const NodeSnapshot& replica : members.nodes) {
     if (replica.status != sim::Status::up || !replica.view) continue;
     for (const NodeSnapshot& master : members.nodes) {
-      if (master.status != sim::Status::up || !master.view ||
-          master.view->myself().id != replica.view->myself().master_id ||
-          !cluster_.query(replica.name, {"PING"})) {  // model nodes have no digest
-        continue;
-      }
+      if (master.status != sim::Status::up || !master.view) continue;
+      if (master.view->myself().id != replica.view->myself().master_id) continue;
+      if (!cluster_.query(replica.name, {"PING"})) continue;  // model nodes have no digest
       if (replica.in_sync == true) {
         check_replica(replica.name, master.name, result);
       } else {
@@ -517,8 +523,8 @@ Judgement Monitor::check_topology(const ClusterSnapshot& members) {
     has_binaries = true;
     add(result, check_own_address(cluster_, node));
     const auto shards = cluster_.query(node.name, {"CLUSTER", "SHARDS"});
-    if (!slots || slots->is_error() || !shards ||
-        (shards->is_error() && !is_unknown_subcommand(*shards))) {
+    const bool has_shards = shards && (!shards->is_error() || is_unknown_subcommand(*shards));
+    if (!slots || slots->is_error() || !has_shards) {
       add_unchecked(result, properties::kTopologyRepliesAgree, "CLUSTER SLOTS or SHARDS failed");
       continue;
     }
@@ -563,8 +569,8 @@ FinalJudgement Monitor::finish() {
   }
   for (const std::string& key : values_.ttl_suspects) {
     if (!is_checked(properties::kNoKeyLoss)) break;
-    add(result,
-        Values::check_ttl(key, participants_->prepare_reads().read_even_if_down({"PTTL", key})));
+    const auto ttl = participants_->prepare_reads().read_even_if_down({"PTTL", key});
+    add(result, Values::check_ttl(key, ttl));
   }
   participants_->add_own_checks(members, result);
   for (const Violation& violation : built_in.violations) add(result, violation);

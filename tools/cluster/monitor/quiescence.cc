@@ -49,10 +49,8 @@ Observation observe_views(Cluster& cluster, const QuiescenceOptions& options) {
     const auto is_known = [&](const properties::NodeSnapshot& member) {
       return member.view && node.view->find_node(member.view->myself().id) != nullptr;
     };
-    if (std::ranges::count(members.nodes, node.name, &properties::NodeSnapshot::name) == 0 &&
-        std::ranges::any_of(members.nodes, is_known)) {
-      result.is_pending = true;
-    }
+    if (std::ranges::count(members.nodes, node.name, &properties::NodeSnapshot::name) > 0) continue;
+    if (std::ranges::any_of(members.nodes, is_known)) result.is_pending = true;
   }
   for (const properties::NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::up) continue;
@@ -71,10 +69,9 @@ Observation observe_views(Cluster& cluster, const QuiescenceOptions& options) {
       if (!line.no_addr && (line.pfail || line.fail != is_away)) result.is_pending = true;
       if (is_away && !line.slots.empty()) lacks_owner = true;
     }
-    if ((node.view->myself().replica && node.in_sync != true) ||
-        (!node.view->state_ok && !lacks_owner) || cluster.is_partitioned(node.name)) {
-      result.is_pending = true;
-    }
+    const bool is_syncing = node.view->myself().replica && node.in_sync != true;
+    const bool may_recover = !node.view->state_ok && !lacks_owner;
+    if (is_syncing || may_recover || cluster.is_partitioned(node.name)) result.is_pending = true;
   }
   return result;
 }
@@ -92,6 +89,7 @@ sim::Duration compute_long_period(Cluster& cluster, const QuiescenceOptions& opt
   return options.has_forgotten_node ? period + kForgetTimeout : period;
 }
 
+// Whether an unjoined or removed node knows only such nodes. No member may know an unjoined one.
 bool forms_other_cluster(const properties::NodeSnapshot& node,
                          const properties::ClusterSnapshot& snapshot,
                          const std::set<std::string>& unjoined,
@@ -144,18 +142,17 @@ Quiescence await_quiescence(Cluster& cluster, const QuiescenceOptions& options) 
   if (!advance(kFirstPoll)) return Quiescence::unknown;
   Observation previous = observe_views(cluster, options);
   for (sim::Duration elapsed, unchanged; elapsed < limit;) {
-    const sim::Duration interval = std::min(std::max(short_period, sim::Duration{unchanged.us / 2}),
-                                            sim::Duration{long_period.us - unchanged.us});
+    const sim::Duration backoff = std::max(short_period, sim::Duration{unchanged.us / 2});
+    const sim::Duration interval = std::min(backoff, sim::Duration{long_period.us - unchanged.us});
     if (!advance(interval)) return Quiescence::unknown;
     elapsed = elapsed + interval;
     Observation current = observe_views(cluster, options);
     const bool is_same = current.is_complete && current.views == previous.views;
     unchanged = is_same ? unchanged + interval : sim::Duration{};
     previous = std::move(current);
-    if (unchanged >= long_period ||
-        (is_same && previous.has_converged() && (!options.is_healthy || options.is_healthy()))) {
-      return Quiescence::reached;
-    }
+    if (unchanged >= long_period) return Quiescence::reached;
+    if (!is_same || !previous.has_converged()) continue;
+    if (!options.is_healthy || options.is_healthy()) return Quiescence::reached;
   }
   return previous.is_complete ? Quiescence::changing : Quiescence::unknown;
 }

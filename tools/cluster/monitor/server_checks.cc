@@ -104,7 +104,7 @@ void compare_shard(TopologyComparison& comparison, const Reply& shard,
     actual.emplace(to_slot_number(bounds[i]), to_slot_number(bounds[i + 1]));
   }
   std::vector<std::string> members;
-  bool is_lost = true;
+  bool is_lost = true;  // all members have failed
   for (const Reply& member : find_field(shard, "nodes").items) {
     const protocol::NodeLine* line = comparison.find_node(find_field(member, "id").text);
     if (line == nullptr) return;

@@ -24,7 +24,7 @@ void RoutingClient::execute(protocol::Args args, ExchangeHandler on_done) {
   const std::vector<Endpoint>& nodes = loop_.cluster().endpoints();
   const auto owner = owners_.find(protocol::key_slot(args_.at(1)));
   if (owner != owners_.end()) return send_to(owner->second);
-  std::size_t seed = failures_;
+  std::size_t seed = failures_;  // the index of the seed node to ask; each failure selects the next
   while (seed < failures_ + nodes.size() &&
          loop_.foreign_nodes.contains(nodes[seed % nodes.size()].name)) {
     ++seed;

@@ -36,12 +36,12 @@ ActorGroup::Member& ActorGroup::find_member(const std::string& name) {
 void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep&,
                                std::function<void()> take) {
   Member& member = members_.at(id);
-  if (std::exchange(member.phase, member.actor->phase()) != member.actor->phase()) {
-    member.steps_in_phase = 0;
-  }
-  const std::uint64_t doublings =
+  if (member.phase != member.actor->phase()) member.steps_in_phase = 0;
+  member.phase = member.actor->phase();
+  // The pause starts at 10 us, and each level multiplies it by 8.
+  const std::uint64_t level =
       std::min<std::uint64_t>(++member.steps_in_phase / kStepsBeforeBackoff, 6);
-  const sim::Duration backoff = std::min(sim::microseconds(10u << (3 * doublings)), kMaxBackoff);
+  const sim::Duration backoff = std::min(sim::microseconds(10u << (3 * level)), kMaxBackoff);
   context_.loop.schedule(sample_duration(random_, backoff, backoff + max_pause_), std::move(take));
 }
 

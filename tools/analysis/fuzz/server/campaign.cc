@@ -88,6 +88,8 @@ void require_bound_binaries(const scenario::Scenario& scenario,
   }
 }
 
+// search() groups the failures of all runs by signature. One run of each group is then shrunk; the
+// shrunk runs that no simpler one explains are the candidates, and each becomes a finding.
 class Campaign {
  public:
   Campaign(const CampaignOptions& options, const AnalysisContext& context)
@@ -188,6 +190,7 @@ class Campaign {
     result_.assumptions = list_assumptions(options_);
   }
 
+  // A failure without a known defect or cause is identified by the kinds of operation in its run.
   Signature make_signature(const RunViolation& violation, const RunOutcome& outcome) const {
     const std::string defect = format_defect(violation);
     Signature signature{violation.property, violation.severity, defect, {}};
@@ -316,6 +319,7 @@ class Campaign {
     for (std::uint64_t done = 0; done < groups && !result_.stopped_by;) {
       context_.on_progress(fmt::format("{}, {} before shrinking", format_count(result_.runs, "run"),
                                        format_count(failures_.size(), "distinct failure")));
+      // The first batches are small, because a scenario's search ends at its first failure.
       const std::uint64_t size =
           std::min(std::clamp(done, workers, workers * kMaxGroupsPerWorker), groups - done);
       const auto batch = run_tasks<std::vector<RunSummary>>(
@@ -347,9 +351,9 @@ class Campaign {
       for (const RunViolation& violation : outcome.violations) {
         const Signature reduced = make_signature(violation, outcome);
         if (!reduced.covers(failure.signature)) continue;
-        if (old_runner && has_violation(old_runner->run(candidate, request), violation,
-                                        options_.scenario.has_value()))
-          continue;
+        const bool is_old = old_runner && has_violation(old_runner->run(candidate, request),
+                                                        violation, options_.scenario.has_value());
+        if (is_old) continue;
         signature = reduced;
         if (is_server_failure) request.horizon = outcome.duration + sim::seconds(3);
         return true;
@@ -363,8 +367,9 @@ class Campaign {
                                   .max_work = runs * kWorkPerShrinkRun};
     request.is_provisional = !is_server_failure;
     Reduction reduction = reduce_scenario(scenario, failure.seed, limits, fails);
-    if (std::exchange(request.is_provisional, false) &&
-        !fails(apply_reduction(scenario, reduction), reduction.seed)) {
+    // If the full wait for recovery does not confirm the result, shrink again with that wait.
+    request.is_provisional = false;
+    if (!is_server_failure && !fails(apply_reduction(scenario, reduction), reduction.seed)) {
       signature = failure.signature;
       reduction = reduce_scenario(scenario, failure.seed, limits, fails);
     }

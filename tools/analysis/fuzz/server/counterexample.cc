@@ -24,17 +24,11 @@ struct CounterexampleTest {
   Finding finding = {};
 };
 
-bool expects_violation(const scenario::Scenario& scenario) {
-  const auto is_violation = [](const scenario::ExpectSpec& each) {
-    return each.expectation == scenario::Expectation::violated;
-  };
-  return std::ranges::any_of(scenario.expects, is_violation);
-}
-
 bool can_replay(const scenario::Scenario& scenario) {
+  if (scenario.script) return false;
   try {
-    if (!scenario.script) replay::require_replayable(make_target(scenario));
-    return !scenario.script;
+    replay::require_replayable(make_target(scenario));
+    return true;
   } catch (const InputError&) {
     return false;
   }
@@ -82,10 +76,15 @@ CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::R
   return {Status::passed, "the binary does not follow the model's counterexample: " + difference};
 }
 
+// Checks the scenario on the model with the binary's rules, and replays each counterexample until
+// the binary follows one. An inconclusive result outweighs a later pass.
 CounterexampleTest test_counterexamples(const CampaignOptions& options,
                                         const cluster::ServerBinaries& binaries,
                                         const AnalysisContext& context) {
-  if (!expects_violation(*options.scenario)) return {};
+  const auto violations =
+      std::ranges::count(options.scenario->expects, scenario::Expectation::violated,
+                         &scenario::ExpectSpec::expectation);
+  if (violations == 0) return {};
   if (!can_replay(*options.scenario)) {
     for (const scenario::CheckSpec& check : options.scenario->checks) {
       if (find_expectation(*options.scenario, check, binaries.at("").dialect) ==

@@ -73,6 +73,7 @@ void DirectWrites::record_values(const cluster::Exchange& exchange, bool needs_p
   }
 }
 
+// Records that a command other than SET or MSET has deleted or changed a key, or may have.
 void DirectWrites::record_change(const cluster::Exchange& exchange, const std::string& key,
                                  bool exists) {
   if (exchange.reply && !exists) {
@@ -102,7 +103,7 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
     return {};
   }
   const std::vector<protocol::Args> queued = std::exchange(session.queued, {});
-  // Without a reply, the command may yet be executed.
+  // Keep the keys whose digest has changed. Without a reply, the command may yet change all.
   Digests changed = read_digests(node, args);
   std::erase_if(changed, [&](const auto& entry) {
     const auto old = before.find(entry.first);

@@ -7,6 +7,7 @@
 namespace slotlab::fuzz::server {
 namespace {
 
+// Returns the lines of the nodes that the condition names, or for which its test of a slot holds.
 std::string select_view_lines(const std::string& text, const oper::Condition& condition) {
   std::string lines;
   for (const std::string_view line : split(text, '\n')) {

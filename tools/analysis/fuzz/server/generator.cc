@@ -30,11 +30,10 @@ bool has_atomic_migration(const cluster::ServerBinary& binary) {
 // SOURCE: valkey-io/valkey#2755 and redis/redis#15338.
 std::optional<std::vector<std::string>> find_atomic_options(const cluster::ServerBinary& binary) {
   const bool is_valkey = binary.product == "valkey";
-  if (binary.cli_path.empty() ||
-      !(is_valkey ? binary.is_at_least(9, 1) : binary.is_at_least(8, 10))) {
-    return std::nullopt;
-  }
-  return std::vector<std::string>(is_valkey ? 1 : 0, "--cluster-use-atomic-slot-migration");
+  const bool is_recent = is_valkey ? binary.is_at_least(9, 1) : binary.is_at_least(8, 10);
+  if (binary.cli_path.empty() || !is_recent) return std::nullopt;
+  if (!is_valkey) return std::vector<std::string>();  // redis-cli needs no option
+  return std::vector<std::string>{"--cluster-use-atomic-slot-migration"};
 }
 
 scenario::NodeSpec make_master(std::size_t index, std::size_t count, protocol::Epoch epoch) {
@@ -53,6 +52,7 @@ scenario::NodeSpec make_master(std::size_t index, std::size_t count, protocol::E
   return node;
 }
 
+// In the lists of choices, a value is repeated according to its weight.
 std::vector<scenario::NodeSpec> generate_nodes(sim::Random& random) {
   const auto masters = sample<std::size_t>(random, {1, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4});
   const auto replica_counts =
@@ -134,7 +134,8 @@ class ScriptGenerator {
       const bool has_same_roles = std::ranges::count(makers, &ScriptGenerator::make_failover) == 0;
       if ((has_quorum || has_same_roles) && !has_changed_members_) {
         const sim::Fault crash{.actor = has_quorum ? sample(random_, shard) : shard.back()};
-        script.steps.push_back({scenario::FaultAction{crash}, sample_fault_duration(), true});
+        script.steps.push_back(
+            {scenario::FaultAction{crash}, sample_fault_duration(), /*background=*/true});
       }
     }
     return script;
@@ -159,6 +160,7 @@ class ScriptGenerator {
     // Without persistence, most restarts only show the documented loss of all keys.
     const bool persists = scenario_.servers.persist_keys;
     std::vector<Maker> makers;
+    // Enables a kind in `percent` of the scripts, with a weight of at least half of `max_weight`.
     const auto add = [&](Maker maker, bool is_possible, unsigned percent, unsigned max_weight) {
       if (!is_possible || !random_.bernoulli(percent, 100)) return;
       makers.insert(makers.end(), random_.between((max_weight + 1) / 2, max_weight), maker);
@@ -185,20 +187,18 @@ class ScriptGenerator {
     return makers;
   }
 
-  sim::Duration sample_time(sim::Duration min, sim::Duration max) {
-    return sample_duration(random_, min, max);
-  }
   // The protocol has three time scales: retries, cron ticks, and exchanges of a few round trips.
   sim::Duration sample_wait(std::uint64_t long_waits_in_8) {
     if (random_.bernoulli(long_waits_in_8, 8))
-      return sample_time(sim::milliseconds(100), sim::seconds(2));
-    if (random_.bernoulli(1, 3)) return sample_time(sim::milliseconds(3), sim::milliseconds(100));
+      return sample_duration(random_, sim::milliseconds(100), sim::seconds(2));
+    if (random_.bernoulli(1, 3))
+      return sample_duration(random_, sim::milliseconds(3), sim::milliseconds(100));
     return sim::microseconds(50 * random_.between(1, 70));
   }
   sim::Duration sample_fault_duration() {
     const sim::Duration timeout = sim::milliseconds(scenario_.servers.node_timeout_ms);
-    if (random_.bernoulli(3, 4)) return sample_time(sim::milliseconds(10), timeout);
-    return sample_time(timeout, sim::seconds(12));
+    if (random_.bernoulli(3, 4)) return sample_duration(random_, sim::milliseconds(10), timeout);
+    return sample_duration(random_, timeout, sim::seconds(12));
   }
   std::size_t sample_other_shard(std::size_t shard) {
     if (shards_.size() == 1) return shard;
@@ -277,7 +277,7 @@ class ScriptGenerator {
   }
 
   scenario::FaultAction sample_restart(const std::string& node) {
-    const std::uint64_t way = random_.below(6);
+    const std::uint64_t way = random_.below(6);  // 0: power loss, 1 to 3: crash, 4 and 5: SIGTERM
     return {{.actor = node, .power_loss = way == 0}, sample_fault_duration(), way >= 4};
   }
   Action make_restart() { return sample_restart(sample_node()); }
@@ -319,7 +319,7 @@ class ScriptGenerator {
     sim::Fault fault{.kind = sim::FaultKind::pause, .actor = sample_node()};
     if (random_.bernoulli(1, 2)) {
       fault = sample_network_fault(sim::FaultKind::delay);
-      fault.delay = sample_time(sim::milliseconds(1), sim::milliseconds(500));
+      fault.delay = sample_duration(random_, sim::milliseconds(1), sim::milliseconds(500));
     }
     return scenario::FaultAction{fault, sample_fault_duration()};
   }
@@ -358,7 +358,7 @@ class ScriptGenerator {
 
   Action make_workload() {
     scenario::WorkloadAction workload{
-        .tags = tags_, .duration = sample_time(sim::milliseconds(5), sim::seconds(3))};
+        .tags = tags_, .duration = sample_duration(random_, sim::milliseconds(5), sim::seconds(3))};
     while (workload.types.empty()) {
       for (std::size_t type = 0; type < scenario::kDataTypeNames.size(); ++type) {
         if (random_.bernoulli(1, 3))

@@ -5,6 +5,7 @@
 namespace slotlab::fuzz::server {
 namespace {
 
+// Returns roughly how often a run calls on_step(). A fault without a window is planned within that.
 std::uint64_t estimate_step_count(const scenario::Scenario& scenario) {
   std::size_t count = scenario::script_steps(scenario).size();
   for (const scenario::OperatorSpec& spec : scenario.operators) {
@@ -111,6 +112,7 @@ void RandomFaults::trigger(Injection& injection) {
            [this, &injection] { inject(injection); });
 }
 
+// Returns one fault, or one for each pair of nodes across the two sides that the rule names.
 std::vector<sim::Fault> RandomFaults::choose_faults(Injection& injection) const {
   const scenario::FaultSpec& rule = injection.rule;
   std::vector<std::string> targets = list_targets(context_.scenario, rule);
@@ -166,7 +168,8 @@ void RandomFaults::inject(Injection& injection) {
   const sim::Duration shortest = injection.random.bernoulli(1, 2) ? timeout : sim::milliseconds(1);
   const sim::Duration duration = sample_duration(injection.random, shortest, {3 * timeout.us});
   for (const sim::Fault& fault : choose_faults(injection)) {
-    if (!(targets_actor ? inject_into_actor(fault) : context_.inject(fault))) continue;
+    const bool is_injected = targets_actor ? inject_into_actor(fault) : context_.inject(fault);
+    if (!is_injected) continue;
     context_.outcome.covered.insert(make_fault_goal(rule));
     ++context_.outcome.operations[scenario::fault_keyword(fault)];
     if (targets_actor) continue;

@@ -25,10 +25,10 @@ class Reducer {
         best_(make_identity_reduction(scenario, seed)) {}
 
   Reduction reduce() {
-    for (std::size_t length = removable() / 2; length > 1; length /= 2) remove_chunks(length, 1);
+    for (std::size_t length = removable() / 2; length > 1; length /= 2) remove_chunks(length);
     shorten_waits();
     for (bool has_progress = true; has_progress;) {
-      has_progress = remove_chunks(1, 1);
+      has_progress = remove_chunks(1);
       if (has_progress || removable() <= kSmallReduction) continue;
       // Removing a step shifts all later latencies, so a race may need another seed. Two steps may
       // also cancel each other, like a migration and its reverse.
@@ -55,10 +55,10 @@ class Reducer {
     next->after = std::min(next->after + wait, scenario::kMaxScriptDuration);
   }
 
-  bool accept(Reduction candidate, std::uint64_t seed_count) {
+  bool try_candidate(Reduction candidate, std::uint64_t seed_count = 1) {
     const scenario::Scenario reduced = apply_reduction(scenario_, candidate);
     const std::uint64_t group_start = best_.seed / kSeedsPerGroup * kSeedsPerGroup;
-    // A pass with several seeds follows one in which the current seed has failed.
+    // A pass with several seeds follows one in which the current seed did not reproduce it.
     for (std::uint64_t i = seed_count > 1 ? 1 : 0; i < seed_count && has_budget(); ++i) {
       ++runs_;
       candidate.seed = group_start + (best_.seed + i * kProfilesPerGroup) % kSeedsPerGroup;
@@ -70,12 +70,12 @@ class Reducer {
   }
 
   // Starts at the end, where a removal does not disturb the earlier part of the run.
-  bool remove_chunks(std::size_t length, std::uint64_t seed_count) {
+  bool remove_chunks(std::size_t length, std::uint64_t seed_count = 1) {
     const std::size_t before = removable();
     for (std::size_t end = before; end >= length; end -= length) {
       Reduction candidate = best_;
       for (std::size_t i = 0; i < length; ++i) remove_operation(candidate, fixed_ + end - length);
-      accept(std::move(candidate), seed_count);
+      try_candidate(std::move(candidate), seed_count);
     }
     return removable() < before;
   }
@@ -86,7 +86,7 @@ class Reducer {
       if (best_.operations[i].after <= sim::seconds(1)) continue;
       Reduction candidate = best_;
       candidate.operations[i].after = sim::milliseconds(200);
-      accept(std::move(candidate), 1);
+      try_candidate(std::move(candidate));
     }
   }
 
@@ -96,7 +96,7 @@ class Reducer {
         Reduction candidate = best_;
         remove_operation(candidate, second);
         remove_operation(candidate, first);
-        if (accept(std::move(candidate), 1)) return true;
+        if (try_candidate(std::move(candidate))) return true;
       }
     }
     return false;

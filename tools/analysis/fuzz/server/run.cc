@@ -1,3 +1,5 @@
+// A Runner starts the servers once and restores them for each run. An Execution drives one run: the
+// script, the actors and the faults until all are idle, and then the final checks.
 #include "tools/analysis/fuzz/server/run.h"
 
 #include "models/operator/operator.h"

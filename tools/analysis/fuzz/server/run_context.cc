@@ -1,3 +1,5 @@
+// The commands and faults of a run pass through here, so that the monitor (which judges), the
+// timeline (which explains) and the recorded events all see them in the same order.
 #include "tools/analysis/fuzz/server/run_context.h"
 
 #include <fmt/format.h>
@@ -147,6 +149,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
     timeline.record_reply(node, args, reply && reply->is_error());
     if (equals_ignore_case(args[0], "MIGRATE")) observe_terminating_nodes();
     observe_reply({node, args, reply});
+    // Of a write to another cluster, only note whether it has left keys; see note_merged_keys().
     if (may_write && is_member(node)) {
       for (const auto& key : direct_writes.record_reply({node, args, reply}, connection, digests)) {
         timeline.record_write(node, key, /*element=*/"");
@@ -190,8 +193,8 @@ bool RunContext::is_member(const std::string& node) {
 
 void RunContext::observe_reply(const cluster::Exchange& exchange) {
   if (const auto violation = monitor.record_reply(exchange)) report({*violation});
-  if (const auto write = cluster::parse_element_write(exchange.args);
-      write && exchange.succeeded()) {
+  const auto write = cluster::parse_element_write(exchange.args);
+  if (write && exchange.succeeded()) {
     timeline.record_write(exchange.node, exchange.args[1], write->element);
   }
 }
@@ -270,9 +273,8 @@ void RunContext::delete_files(const std::string& node, scenario::DeletedFiles fi
     loop.foreign_nodes.insert(node);
   }
   for (const std::string& path : cluster.simulation().list_files(cluster.host(node))) {
-    if (files == all || (path == "nodes.conf") == (files == nodes_conf)) {
-      cluster.simulation().remove_file(cluster.host(node), path);
-    }
+    const scenario::DeletedFiles kind = path == "nodes.conf" ? nodes_conf : data;
+    if (files == all || files == kind) cluster.simulation().remove_file(cluster.host(node), path);
   }
   const std::string name = scenario::kDeletedFilesNames[static_cast<std::size_t>(files)];
   record({.kind = sim::EventKind::control, .args = {"delete", node, name}},

@@ -20,9 +20,8 @@ std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is
   for (const scenario::CheckSpec& check : scenario.checks) checks.insert(check.name());
   for (const scenario::ScriptStep& step : scenario::script_steps(scenario)) {
     const auto* send = std::get_if<scenario::SendAction>(&step.action);
-    if (send != nullptr && send->assertion) checks.insert(properties::kScriptAssertion);
-    if (std::holds_alternative<scenario::LogAction>(step.action))
-      checks.insert(properties::kScriptAssertion);
+    const bool is_log = std::holds_alternative<scenario::LogAction>(step.action);
+    if (is_log || (send != nullptr && send->assertion)) checks.insert(properties::kScriptAssertion);
     if (is_generated || std::holds_alternative<scenario::CliAction>(step.action)) {
       checks.insert(properties::kNoOpenSlots);
     }
@@ -62,21 +61,21 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
         {"model-settings-ignored", "the model's rules and bounds do not apply to random runs"});
     const bool has_keys = std::ranges::any_of(
         options.scenario->nodes, [](const scenario::NodeSpec& node) { return !node.keys.empty(); });
-    const std::vector<std::string> checks = list_checks(*options.scenario, false);
-    if (std::ranges::count(checks, properties::kNoKeyLoss) > 0) {
+    const std::vector<std::string> checks = list_checks(*options.scenario, /*is_generated=*/false);
+    const auto has = [&](const char* check) { return std::ranges::count(checks, check) > 0; };
+    if (has(properties::kNoKeyLoss)) {
       list.push_back({has_keys ? "untracked-keys" : "no-keys",
                       fmt::format("no-key-loss covers only the initial keys{}",
                                   has_keys ? "" : ", and there are none")});
     }
     if (options.scenario->script) {
+      const char* const scope =
+          "no-lost-writes covers a new key of the script only after a plain SET or MSET in "
+          "database 0";
       list.push_back({"untracked-writes",
-                      std::ranges::count(checks, properties::kNoLostWrites) > 0
-                          ? "no-lost-writes covers a new key of the script only after a plain SET "
-                            "or MSET in database 0"
-                          : "no-lost-writes is not checked"});
+                      has(properties::kNoLostWrites) ? scope : "no-lost-writes is not checked"});
     }
-    if (options.scenario->clients.sessions.empty() &&
-        std::ranges::count(checks, properties::kLinearizable)) {
+    if (options.scenario->clients.sessions.empty() && has(properties::kLinearizable)) {
       list.push_back({"no-clients", "no clients exist"});
     }
     const auto used =

@@ -23,7 +23,9 @@ void ScriptRunner::execute(Task& task, const scenario::FaultAction& action) {
   if (fault.recovery) {
     if (const std::string error = prepare_restart(action); !error.empty()) return skip(task, error);
   }
-  if (!(action.is_graceful ? context_.terminate(fault.actor) : context_.inject(fault))) {
+  const bool is_done =
+      action.is_graceful ? context_.terminate(fault.actor) : context_.inject(fault);
+  if (!is_done) {
     return skip(task, fmt::format("cannot {} {} in its current state", action.key(), fault.actor));
   }
   if (!fault.recovery) count(action.key());
@@ -37,9 +39,8 @@ void ScriptRunner::wait_for_exit(Task& task, const scenario::FaultAction& action
         fmt::format("the shutdown of {}, which was killed 30 s after SIGTERM", action.fault.actor));
   }
   if (!context_.is_down(action.fault.actor)) {
-    context_.loop.schedule(kNodePollInterval,
-                           [this, &task, &action] { wait_for_exit(task, action); });
-    return;
+    return context_.loop.schedule(kNodePollInterval,
+                                  [this, &task, &action] { wait_for_exit(task, action); });
   }
   context_.record_exit(action.fault.actor);
   schedule_recovery(task, action);
@@ -63,10 +64,9 @@ void ScriptRunner::wait_for_new_id(Task& task, const scenario::FaultAction& acti
                                    const std::string& old_id, sim::Instant start) {
   using enum scenario::DeletedFiles;
   const std::string& node = action.fault.actor;
-  if (action.deleted_files == none || action.deleted_files == data || !task.error.empty() ||
-      context_.is_down(node) || context_.binding.find_node(node).id != old_id) {
-    return finish_part(task);
-  }
+  const bool keeps_id = action.deleted_files == none || action.deleted_files == data;
+  if (keeps_id || !task.error.empty() || context_.is_down(node)) return finish_part(task);
+  if (context_.binding.find_node(node).id != old_id) return finish_part(task);
   if (context_.cluster.now() >= start + kGracePeriod) return skip(task, node + " has no new ID");
   context_.loop.schedule(kNodePollInterval, [this, &task, &action, old_id, start] {
     wait_for_new_id(task, action, old_id, start);
@@ -122,8 +122,8 @@ std::map<std::string, std::size_t> ScriptRunner::measure_logs() const {
 void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
   if (list_patterns(log.assertion.text).empty()) return skip(task, kNoOldId);
   for (const std::string& node : log.nodes) {
-    if (log.assertion.test != oper::Condition::Test::lacks) break;
-    if (context_.monitor.has_incomplete_log(node)) {
+    if (log.assertion.test == oper::Condition::Test::lacks &&
+        context_.monitor.has_incomplete_log(node)) {
       return skip(task, fmt::format("the log level of {} may hide the line", node));
     }
   }
@@ -159,10 +159,9 @@ void ScriptRunner::search_log(Task& task, const scenario::LogAction& log, const 
   }
   if (match.has_value() == is_wanted) return finish_part(task);
   if (context_.cluster.now() < task.start + log.within) {
-    context_.loop.schedule(kNodePollInterval, [this, &task, &log, node, start, next] {
+    return context_.loop.schedule(kNodePollInterval, [this, &task, &log, node, start, next] {
       search_log(task, log, node, start, next);
     });
-    return;
   }
   std::string outcome = node + " logged no such line";
   const std::string lines = read(std::min(start, text.size()), text.size());

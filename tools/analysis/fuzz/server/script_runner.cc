@@ -1,3 +1,6 @@
+// A step becomes a Task, which an execute() overload starts and callbacks of the event loop
+// continue. It has one part per node that it addresses, and ends when finish_part() has closed them
+// all.
 #include "tools/analysis/fuzz/server/script_runner.h"
 
 #include <fmt/format.h>
@@ -87,6 +90,7 @@ void ScriptRunner::start_step(std::size_t index) {
   if (step.background) schedule_step(index + 1);
 }
 
+// After the last part, records the coverage goals and the error, and continues the script.
 void ScriptRunner::finish_part(Task& task, const std::string& error) {
   if (task.error.empty()) task.error = error;
   if (--task.open_parts > 0) return;
@@ -148,6 +152,7 @@ std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) co
   if (literal.find(".old.id>") != std::string::npos) return {};
   constexpr std::size_t kMaxPatterns = 256;  // further names stand only for IDs
   std::vector<std::string> patterns = {""};
+  // Each word, or other character, extends every pattern by each of its forms.
   for (std::size_t start = 0; start < literal.size();) {
     std::size_t end = start;
     while (end < literal.size() && is_name_character(literal[end])) ++end;
@@ -268,9 +273,8 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
                           (condition.test == Test::lacks || condition.test == Test::is_not);
   if (matches && !is_vacuous) return finish_part(task);
   if (context_.cluster.now() < task.start + send.within) {
-    context_.loop.schedule(kAssertionInterval,
-                           [this, &task, &send, node] { send_to(task, send, node); });
-    return;
+    return context_.loop.schedule(kAssertionInterval,
+                                  [this, &task, &send, node] { send_to(task, send, node); });
   }
   if (matches) return finish_part(task, outcome);
   const std::string assertion = fmt::format("{}: {}", send.command.command_text.value,
@@ -375,10 +379,9 @@ void ScriptRunner::note_open_slots(const Task& task, const std::string& subcomma
   for (RunContext::LeftOpenSlot& open : list_open_slots()) {
     const auto changed = context_.setslot_times.find(open.slot);
     // A fault can hide a slot that was open before the tool started.
-    if (task.foreign_slots.contains(open.slot) ||
-        (changed != context_.setslot_times.end() && (changed->second >= task.start || had_fault))) {
-      continue;
-    }
+    const bool was_sent = changed != context_.setslot_times.end();
+    if (was_sent && (changed->second >= task.start || had_fault)) continue;
+    if (task.foreign_slots.contains(open.slot)) continue;
     open.tool = fmt::format("{} (--cluster {})", task.name, subcommand);
     open.last_output = context_.summarize(find_last_line(output));
     context_.left_open.push_back(std::move(open));
@@ -388,16 +391,14 @@ void ScriptRunner::note_open_slots(const Task& task, const std::string& subcomma
 void ScriptRunner::wait_for_tool(Task& task) {
   const bool is_running = context_.is_up(task.name);
   if (is_running && context_.cluster.now() < task.start + kToolTimeout) {
-    context_.loop.schedule(kToolPollInterval, [this, &task] { wait_for_tool(task); });
-    return;
+    return context_.loop.schedule(kToolPollInterval, [this, &task] { wait_for_tool(task); });
   }
   if (is_running) context_.cluster.inject({.kind = sim::FaultKind::crash, .actor = task.name});
   const cluster::ToolStatus status = context_.cluster.tool_status(task.name);
-  const std::string outcome =
-      is_running
-          ? "the tool timed out"
-          : fmt::format("the tool exited with status {}: {}", status.exit_status.value_or(-1),
-                        context_.summarize(find_last_line(status.output)));
+  const std::string exit_text =
+      fmt::format("the tool exited with status {}: {}", status.exit_status.value_or(-1),
+                  context_.summarize(find_last_line(status.output)));
+  const std::string outcome = is_running ? "the tool timed out" : exit_text;
   context_.record({sim::EventKind::step, task.name}, task.name + " ends, " + outcome);
   if (context_.request.records) {
     context_.outcome.logs[fmt::format("step.{}", task.index + 1)] = status.output;
@@ -412,10 +413,8 @@ void ScriptRunner::wait_for_tool(Task& task) {
   // The tool refuses an unknown node, and one that has slots, before it changes anything.
   const bool is_refused = status.exit_status == 1 && !has_printed("FORGET");
   if (subcommand == "del-node" && !is_refused) context_.monitor.record_removal(task.removed_node);
-  if (status.exit_status == 0 &&
-      (subcommand == "create" || subcommand == "add-node" || subcommand == "call")) {
-    context_.monitor.record_link(task.nodes);
-  }
+  const bool joins = subcommand == "create" || subcommand == "add-node" || subcommand == "call";
+  if (status.exit_status == 0 && joins) context_.monitor.record_link(task.nodes);
   if (status.exit_status == 0) note_open_slots(task, subcommand, status.output);
   // SOURCE: valkey-cli 9.1.0 exits with status 0 after this message.
   const bool has_failed = status.exit_status != 0 || has_printed("slot migration failed");

@@ -274,8 +274,7 @@ void RunChecks::check_end_state(bool must_be_complete) {
   if (are_all_running(result.members)) traffic_.check_writable();
   for (const auto& [check, reason] : result.unchecked) {
     // A lost slot or master explains why a key cannot be read.
-    if (check == properties::kNoLostWrites && outcome.severity() > sim::Severity::transient)
-      continue;
+    if (reason == cluster::kUnservedKey && outcome.severity() > sim::Severity::transient) continue;
     outcome.add_inconclusive(printable(fmt::format("cannot check {}: {}", check, reason)));
   }
   if (options_.traffic && baseline_ == nullptr) check_traffic_coverage(snapshot);

@@ -148,7 +148,7 @@ void Traffic::check_writable() {
     const auto value = client_.read({"GET", key});
     if (!value || !history.possible_values().contains(value->text)) continue;
     rewritten.insert(protocol::key_slot(key));
-    if (client_.read({"SET", key, value->text})) continue;
+    if (client_.read({"SET", key, value->text}) || !client_.read({"GET", key})) continue;
     outcome_.add({{.property = properties::kSlotsServed, .key = key}});
   }
 }

@@ -345,7 +345,7 @@ void Monitor::sample_premises() {
   }
 }
 
-// Looks for an excuse: first masters that are gone for good, then an unfinished task or a
+// Looks for an excuse: first masters that are gone permanently, then an unfinished task or a
 // partition.
 properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapshot& members) {
   using properties::kSlotHasOwner, properties::kStateOk, properties::kViewsAgree;

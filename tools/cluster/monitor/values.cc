@@ -88,7 +88,7 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
       return result.violations.push_back(violation);
     }
   }
-  result.unchecked.emplace(properties::kNoLostWrites, "no node serves a key");
+  result.unchecked.emplace(properties::kNoLostWrites, kUnservedKey);
 }
 
 Judgement Values::read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,

@@ -21,6 +21,9 @@ struct Judgement {
   std::set<std::pair<std::string, std::string>> unchecked = {};
 };
 
+// The reason for an unchecked value that a lost slot or master accounts for.
+inline constexpr const char* kUnservedKey = "no node serves a key";
+
 // Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if it
 // has none on the nodes whose keys are known.
 std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members);

@@ -245,7 +245,8 @@ void PropertyChecks::record_coverage(const cluster::FinalJudgement& result) {
   });
   for (const auto& [check, reason] : result.unchecked) {
     outcome.unchecked.insert(check + ": " + reason);
-    if (check != properties::kNoLostWrites || !has_damage) std::erase(completed, check);
+    const bool is_unserved = check == properties::kNoLostWrites && reason == cluster::kUnservedKey;
+    if (!is_unserved || !has_damage) std::erase(completed, check);
     const bool is_leads_to = properties::find_property(check) == nullptr;
     if (is_leads_to) outcome.has_final_state = false;
   }

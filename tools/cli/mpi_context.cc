@@ -48,6 +48,8 @@ class MpiCommunicator final : public sim::Communicator {
     query(MPI_COMM_WORLD, &value);
     return static_cast<unsigned>(value);
   }
+  // Sends to[r] to each rank r, and returns what each rank has sent here. The ranks first exchange
+  // the sizes, so that all messages fit into one buffer. A rank's own data is not copied.
   std::vector<std::string_view> transfer(std::vector<sim::SendBuffer>& to) override {
     outgoing_.swap(to);
     to.resize(size());
@@ -56,9 +58,9 @@ class MpiCommunicator final : public sim::Communicator {
     MPI_Alltoall(send_sizes.data(), 1, MPI_UINT64_T, receive_sizes.data(), 1, MPI_UINT64_T,
                  MPI_COMM_WORLD);
     incoming_.clear();
-    incoming_.prepare(
-        std::accumulate(receive_sizes.begin(), receive_sizes.end(), std::uint64_t{0}) -
-        receive_sizes[rank()]);
+    const auto total =
+        std::accumulate(receive_sizes.begin(), receive_sizes.end(), std::uint64_t{0});
+    incoming_.prepare(total - receive_sizes[rank()]);
     std::vector<std::string_view> received;
     std::vector<MPI_Request> requests;
     for (unsigned r = 0; r < size(); ++r) {
@@ -100,6 +102,7 @@ MpiContext::MpiContext() {
   world_communicator = std::make_unique<MpiCommunicator>();
   setenv("NO_COLOR", "1", 1);  // mpirun provides a pty even if its own output is redirected.
   if (is_root_rank()) return;
+  // The other ranks would print the same report again.
   const int dev_null = open("/dev/null", O_WRONLY);
   dup2(dev_null, STDOUT_FILENO);
   dup2(dev_null, STDERR_FILENO);

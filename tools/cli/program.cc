@@ -59,7 +59,7 @@ std::vector<std::string> list_long_options(const CLI::App& app) {
 std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error) {
   const auto commands = app.get_subcommands();
   const std::string prefix = commands.empty() ? "" : commands.front()->get_name() + ": ";
-  std::vector<std::string> unknown_args = app.remaining(true);
+  std::vector<std::string> unknown_args = app.remaining(/*recurse=*/true);
   std::erase(unknown_args, "--");  // the separator before a program
   if (unknown_args.empty() && commands.empty()) return "missing command; see 'slotlab --help'";
   if (unknown_args.empty()) return prefix + error.what();
@@ -112,7 +112,7 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   });
   try {
     app.require_subcommand(1);
-    app.parse(std::vector<std::string>(args.rbegin(), args.rend()));
+    app.parse(std::vector<std::string>(args.rbegin(), args.rend()));  // CLI11 wants them reversed.
   } catch (const CLI::CallForVersion&) {
     write_out(fmt::format("{}\n", kVersion));
   } catch (const CLI::CallForHelp& error) {

@@ -70,14 +70,14 @@ std::vector<Slot> list_affected_slots(const CrashTarget& target) {
   return {slots.begin(), slots.end()};
 }
 
-std::string describe_node_role(const CrashTarget& target, const scenario::NodeSpec& node) {
-  if (node.replica_of) return "replica of " + node.replica_of->value;
+CrashRole find_node_role(const CrashTarget& target, const scenario::NodeSpec& node) {
+  if (node.replica_of) return CrashRole::replica;
   for (const oper::Step& step : target.steps()) {
     if (!step.move) continue;
-    if (step.move->from.value == node.name.value) return "source";
-    if (step.move->to.value == node.name.value) return "destination";
+    if (step.move->from.value == node.name.value) return CrashRole::source;
+    if (step.move->to.value == node.name.value) return CrashRole::destination;
   }
-  return "bystander";
+  return CrashRole::bystander;
 }
 
 CheckTarget compile_with_crash(const CrashTarget& target, const CrashSpec& crash) {
@@ -215,11 +215,13 @@ bool add_crash_outcome(QuiescentState end, RepairSimulator* repair,
 std::vector<CrashSpec> list_crashes(const CrashTarget& target,
                                     const std::optional<std::string>& process) {
   std::vector<std::string> names = {target.scenario.operators.front().name.value};
-  std::vector<CrashSpec> crashes = {{names.front(), CrashKind::abort, "operator"}};
+  std::vector<CrashSpec> crashes = {
+      {names.front(), CrashKind::abort, CrashRole::procedure_operator}};
   for (const scenario::NodeSpec& node : target.scenario.nodes) {
     names.push_back(node.name.value);
+    const std::string master = node.replica_of ? node.replica_of->value : "";
     for (const CrashKind kind : {CrashKind::permanent, CrashKind::restart}) {
-      crashes.push_back({node.name.value, kind, describe_node_role(target, node)});
+      crashes.push_back({node.name.value, kind, find_node_role(target, node), master});
     }
   }
   if (!process) return crashes;

@@ -27,12 +27,22 @@ constexpr const char* crash_kind_name(CrashKind kind) {
   return kNames[static_cast<std::size_t>(kind)];
 }
 
+// The part of a process in the procedure. A bystander is a master that moves no keys.
+enum class CrashRole : std::uint8_t { procedure_operator, source, destination, bystander, replica };
+
 struct CrashSpec {
   std::string process;  // The name of the operator or node.
   CrashKind kind = CrashKind::abort;
-  // For display: "operator", "source", "destination", "bystander" or "replica of A".
-  std::string role;
+  CrashRole role = CrashRole::procedure_operator;
+  std::string master = {};  // Set only for a replica.
 };
+
+// Returns "operator", "source", "destination", "bystander" or, for example, "replica of A".
+inline std::string format_role(const CrashSpec& crash) {
+  constexpr const char* kNames[] = {"operator", "source", "destination", "bystander",
+                                    "replica of "};
+  return kNames[static_cast<std::size_t>(crash.role)] + crash.master;
+}
 
 enum class StepTiming : std::uint8_t {
   before,  // The previous step is complete and this step has sent nothing.

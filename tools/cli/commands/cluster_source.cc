@@ -1,3 +1,4 @@
+// Declares the options that name a cluster, and turns them into evidence about it.
 #include "tools/cli/commands/cluster_source.h"
 
 #include <fmt/format.h>
@@ -45,7 +46,7 @@ std::vector<scenario::NodesDump> read_files(const std::vector<std::string>& path
 
 repair::Address parse_address_option(const char* flag, std::string_view text) {
   if (const auto address = repair::parse_address(text)) return *address;
-  // A URI can contain a password.
+  // Do not repeat a URI in the message: it can contain a password.
   const std::string found = text.find('@') == text.npos ? ", found " + quote_input(text) : "";
   throw InputError(fmt::format("{}: expected HOST:PORT{}", flag, found));
 }
@@ -93,11 +94,8 @@ void add_connection_options(CLI::App& command, ClusterSource& source) {
   command.add_option("--user", source.user, "ACL user name (password: REDISCLI_AUTH)")
       ->type_name("NAME");
   command.add_flag("--askpass", source.prompt_password, "Prompt for the password");
-  command
-      .add_option("--timeout", source.timeout_seconds,
-                  "Timeout for connections and replies (default: 5s)")
-      ->transform(duration_validator())
-      ->type_name("TIME");
+  add_duration(command, "--timeout", source.timeout_seconds,
+               "Timeout for connections and replies (default: 5s)");
   add_tls_options(command, source);
   add_dialect(command, source.dialect);
   command.get_option("--dialect")

@@ -24,6 +24,7 @@
 namespace slotlab::cli {
 namespace {
 
+// The name of the side that is the model, with the rules of the other side.
 constexpr const char* kMeasuredModel = "model";
 
 struct CompareArguments {
@@ -59,9 +60,8 @@ compare::Side load_side(const std::string& name) {
   const std::size_t dash = name.find('-');
   const bool has_version = dash != name.npos && name.find_first_of("0123456789") == dash + 1;
   std::error_code error;
-  if (has_version && name.find('/') == name.npos && !std::filesystem::exists(name, error)) {
-    require_dialect(name);
-  }
+  const bool is_file = name.find('/') != name.npos || std::filesystem::exists(name, error);
+  if (has_version && !is_file) require_dialect(name);  // Reports a misspelled dialect as such.
   return {.binary = cluster::identify_server(name)};
 }
 
@@ -74,7 +74,7 @@ bool names_binary_or_dialect(const std::string& path) {
          (status.permissions() & fs::perms::owner_exec) != fs::perms::none;
 }
 
-// Only transcripts may be several, or lack --against.
+// A binary or a dialect must be the only path, and needs --against. Transcripts need neither.
 compare::Side load_new_side(const CompareArguments& args) {
   if (args.against && args.paths.size() == 1) return load_side(args.paths[0]);
   const auto other = std::ranges::find_if(args.paths, names_binary_or_dialect);
@@ -130,7 +130,7 @@ ExitStatus run_compare(const CompareArguments& args) {
   }
   if (args.debugs) options.on_stop = wait_for_debugger;
   const compare::Comparison result = [&] {
-    ProgressLine progress(!args.json && !args.debugs);
+    ProgressLine progress(/*enabled=*/!args.json && !args.debugs);
     return compare::compare_sides(options, progress.make_context());
   }();
   const CompareInvocation invocation = describe_invocation(args);
@@ -163,18 +163,11 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
       ->type_name("RUN");
   command.add_flag("--debug", args.debugs,
                    "Pause NEW before the first difference, and print the commands that attach gdb");
-  command
-      .add_option("--walks", args.walks,
-                  "Number of random walks (default: the 2 of 20 that cover most)")
-      ->type_name("N")
-      ->transform(count_validator(0, 1'000'000));
-  command.add_option("--junit", args.junit, "Write the results to FILE as JUnit XML")
-      ->type_name("FILE");
-  command
-      .add_option("--seed", args.seed,
-                  "Seed of the first walk, and of latencies and timers (default: 1)")
-      ->type_name("N")
-      ->transform(count_validator(0));
+  add_count(command, "--walks", args.walks, {.min = 0, .max = 1'000'000},
+            "Number of random walks (default: the 2 of 20 that cover most)");
+  add_junit(command, args.junit);
+  add_count(command, "--seed", args.seed, {.min = 0},
+            "Seed of the first walk, and of latencies and timers (default: 1)");
   add_json(command, args.json);
   add_threads(command, args.threads);
   command.get_option("--threads")

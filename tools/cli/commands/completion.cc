@@ -1,3 +1,4 @@
+// Completes a command name, an option name, or a value of an option with a fixed set of choices.
 #include "tools/cli/commands/completion.h"
 
 #include "tools/cli/report/help_formatter.h"
@@ -5,6 +6,7 @@
 namespace slotlab::cli {
 namespace {
 
+// Collects the output lines of the candidates that start with the typed prefix.
 class Candidates {
  public:
   explicit Candidates(const std::string& prefix) : prefix_(prefix) {}

@@ -99,20 +99,24 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
   if (options.permutes_steps) {
     const auto analysis =
         crash_points::analyze_orders(target, parse_order_constraints(options.constraints),
-                                     options.search, ProgressLine(true).make_context());
+                                     options.search, ProgressLine().make_context());
     write_out(options.json ? format_json(order_analysis_to_json(target, analysis))
                            : format_order_report(target, analysis));
     return to_exit_status(analysis.status);
   }
   const bool shows_grid = !options.json && !options.verbose;
   crash_points::CrashOptions crashes = options;
-  if (shows_grid) crashes.repair = crash_points::RepairKind::none;
+  if (shows_grid) crashes.repair = crash_points::RepairKind::none;  // The grid shows none.
   crashes.restarts_without_delays = !options.file && !options.search.max_delays;
   const auto analysis =
-      crash_points::analyze_crashes(target, crashes, ProgressLine(true).make_context());
-  write_out(options.json ? format_json(crash_analysis_to_json(target, analysis))
-            : shows_grid ? format_crash_grid(target, analysis, make_replay_command(options, target))
-                         : format_crash_report(target, analysis, Interrupt::flag()));
+      crash_points::analyze_crashes(target, crashes, ProgressLine().make_context());
+  if (options.json) {
+    write_out(format_json(crash_analysis_to_json(target, analysis)));
+  } else if (shows_grid) {
+    write_out(format_crash_grid(target, analysis, make_replay_command(options, target)));
+  } else {
+    write_out(format_crash_report(target, analysis, /*interrupted=*/Interrupt::flag()));
+  }
   return to_exit_status(analysis.status);
 }
 

@@ -40,7 +40,7 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
   diagnosis = repair::diagnose(evidence);
   if (options.scenario) write_scenario(*options.scenario, diagnosis.topology, evidence.dialect);
   plans = repair::plan_repairs(evidence, diagnosis, {.unsafe_actions = true, .budget = budget},
-                               ProgressLine(true).make_context());
+                               ProgressLine().make_context());
   write_out(options.json
                 ? format_json(report_to_json(summarize_diagnosis(assessment, options.explain)))
                 : format_diagnosis(assessment, options.explain) + format_next_step(assessment));

@@ -1,5 +1,8 @@
 // `slotlab fuzz`: searches random runs of a scenario or of generated scenarios, on the model or on
 // server binaries. A violation of the model has the report of `check`.
+//
+// The file has three parts: run_model_fuzz() and run_server_fuzz(), each after its helpers, and the
+// declarations of the options.
 #include "tools/analysis/fuzz/fuzz.h"
 
 #include <fmt/format.h>
@@ -74,8 +77,8 @@ std::string find_unused_stem(const std::string& directory) {
 
 void create_output_directory(const std::string& directory) {
   std::error_code error;
-  if (std::filesystem::is_symlink(directory.substr(0, directory.find_last_not_of('/') + 1),
-                                  error)) {
+  const std::string without_slash = directory.substr(0, directory.find_last_not_of('/') + 1);
+  if (std::filesystem::is_symlink(without_slash, error)) {
     throw InputError(
         fmt::format("--out: '{}' is a symbolic link; give the path that it points to", directory));
   }
@@ -89,7 +92,7 @@ void create_output_directory(const std::string& directory) {
 
 fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options) {
   const Interrupt interrupt;
-  ProgressLine progress(true);
+  ProgressLine progress;
   fuzz::RunOptions run = make_fuzz_run_options(options);
   if (!options.file) {
     const std::string dialect = options.dialect.value_or(protocol::kDefaultDialect);
@@ -202,78 +205,6 @@ std::string format_sample_scope(const fuzz::FuzzResult& result) {
          wrap_text("Assumes:  ", fmt::format("{}", fmt::join(assumptions, "; ")));
 }
 
-fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) {
-  fuzz::server::CampaignOptions campaign;
-  if (options.file) {
-    campaign.scenario = scenario::load_file(*options.file);
-  }
-  campaign.binaries = load_servers(options.servers);
-  if (options.against) {
-    campaign.old_binaries = campaign.binaries;
-    campaign.old_binaries[""] = cluster::validate_server(*options.against, &Interrupt::flag());
-  }
-  campaign.seed = options.seed.value_or(campaign.seed);
-  const bool has_time_limit = options.budget.max_seconds > 0;
-  campaign.runs = options.runs.value_or(has_time_limit ? UINT64_MAX : campaign.runs);
-  if (options.fail_on) campaign.fail_on = *sim::parse_severity(*options.fail_on);
-  if (options.stop_at) {
-    if (options.runs != 1u) throw InputError("fuzz: --stop-at requires --runs 1");
-    campaign.breakpoint = {*options.stop_at, std::bind_front(wait_for_debugger, *options.stop_at)};
-  }
-  campaign.threads = options.threads;
-  campaign.budget = options.budget;
-  return campaign;
-}
-
-// A counterexample of the model has no seed.
-std::string format_server_command(const FuzzOptions& options,
-                                  const std::optional<std::string>& file,
-                                  std::optional<std::uint64_t> seed) {
-  std::string text = "slotlab fuzz" + (file ? " " + shell_quote(*file) : "");
-  for (const std::string& server : options.servers) text += " --server " + shell_quote(server);
-  if (options.fail_on) text += " --fail-on " + *options.fail_on;
-  return seed ? fmt::format("{} --seed {} --runs 1", text, *seed) : text;
-}
-
-// Writes the scenario, the trace and the logs if --out requests them.
-FindingCommands save_server_finding(const FuzzOptions& options,
-                                    const fuzz::server::Finding& finding) {
-  if (!options.out) {
-    std::optional<std::uint64_t> seed;
-    if (finding.occurrences.runs > 0) seed = finding.occurrences.seed;
-    return {format_server_command(options, options.file, seed), ""};
-  }
-  const std::string stem = find_unused_stem(*options.out);
-  sim::Trace trace = finding.trace;
-  trace.scenario_path = stem + ".yaml";
-  const std::string reproduce = format_server_command(options, trace.scenario_path, trace.seed);
-  write_file("--out", trace.scenario_path, trace.scenario_text);
-  if (is_root_rank()) sim::write_trace(trace, stem + ".trace");
-  for (const auto& [name, log] : finding.logs) {
-    write_file("--out", fmt::format("{}.{}.log", stem, name), log);
-  }
-  return {reproduce, "slotlab show " + shell_quote(stem + ".trace")};
-}
-
-Report run_server_fuzz(const FuzzOptions& options) {
-  const fuzz::server::CampaignOptions campaign = make_campaign_options(options);
-  if (options.out) create_output_directory(*options.out);
-  const fuzz::server::CampaignResult result = [&] {
-    const Interrupt interrupt;
-    ProgressLine progress(true);
-    // A seed asks for particular random runs.
-    if (!options.file || options.seed || options.stop_at) {
-      return fuzz::server::fuzz_servers(campaign, progress.make_context());
-    }
-    return fuzz::server::fuzz_with_counterexample(campaign, !options.runs, progress.make_context());
-  }();
-  std::vector<FindingCommands> commands;
-  for (const fuzz::server::Finding& finding : result.findings) {
-    commands.push_back(save_server_finding(options, finding));
-  }
-  return make_server_fuzz_report(options.file, result, commands);
-}
-
 Json sample_to_json(const FuzzOptions& options, const fuzz::FuzzResult& result) {
   const fuzz::RunStatistics& counts = result.statistics;
   return {{"target", value_or_null(options.file)},
@@ -324,6 +255,80 @@ Report run_model_fuzz(const FuzzOptions& options) {
   return report;
 }
 
+fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) {
+  fuzz::server::CampaignOptions campaign;
+  if (options.file) {
+    campaign.scenario = scenario::load_file(*options.file);
+  }
+  campaign.binaries = load_servers(options.servers);
+  if (options.against) {
+    campaign.old_binaries = campaign.binaries;
+    campaign.old_binaries[""] = cluster::validate_server(*options.against, &Interrupt::flag());
+  }
+  campaign.seed = options.seed.value_or(campaign.seed);
+  const bool has_time_limit = options.budget.max_seconds > 0;
+  campaign.runs = options.runs.value_or(has_time_limit ? UINT64_MAX : campaign.runs);
+  if (options.fail_on) campaign.fail_on = *sim::parse_severity(*options.fail_on);
+  if (options.stop_at) {
+    if (options.runs != 1u) throw InputError("fuzz: --stop-at requires --runs 1");
+    campaign.breakpoint = {*options.stop_at, std::bind_front(wait_for_debugger, *options.stop_at)};
+  }
+  campaign.threads = options.threads;
+  campaign.budget = options.budget;
+  return campaign;
+}
+
+// Returns the command that repeats a finding. `seed` is unset if the finding comes from a replay of
+// the model's counterexample, not from a random run.
+std::string format_server_command(const FuzzOptions& options,
+                                  const std::optional<std::string>& file,
+                                  std::optional<std::uint64_t> seed) {
+  std::string text = "slotlab fuzz" + (file ? " " + shell_quote(*file) : "");
+  for (const std::string& server : options.servers) text += " --server " + shell_quote(server);
+  if (options.fail_on) text += " --fail-on " + *options.fail_on;
+  return seed ? fmt::format("{} --seed {} --runs 1", text, *seed) : text;
+}
+
+// Writes the scenario, the trace and the logs if --out requests them.
+FindingCommands save_server_finding(const FuzzOptions& options,
+                                    const fuzz::server::Finding& finding) {
+  if (!options.out) {
+    std::optional<std::uint64_t> seed;
+    if (finding.occurrences.runs > 0) seed = finding.occurrences.seed;
+    return {format_server_command(options, options.file, seed), ""};
+  }
+  const std::string stem = find_unused_stem(*options.out);
+  sim::Trace trace = finding.trace;
+  trace.scenario_path = stem + ".yaml";
+  const std::string reproduce = format_server_command(options, trace.scenario_path, trace.seed);
+  write_file("--out", trace.scenario_path, trace.scenario_text);
+  if (is_root_rank()) sim::write_trace(trace, stem + ".trace");
+  for (const auto& [name, log] : finding.logs) {
+    write_file("--out", fmt::format("{}.{}.log", stem, name), log);
+  }
+  return {reproduce, "slotlab show " + shell_quote(stem + ".trace")};
+}
+
+Report run_server_fuzz(const FuzzOptions& options) {
+  const fuzz::server::CampaignOptions campaign = make_campaign_options(options);
+  if (options.out) create_output_directory(*options.out);
+  const fuzz::server::CampaignResult result = [&] {
+    const Interrupt interrupt;
+    ProgressLine progress;
+    // A seed asks for particular random runs.
+    if (!options.file || options.seed || options.stop_at) {
+      return fuzz::server::fuzz_servers(campaign, progress.make_context());
+    }
+    return fuzz::server::fuzz_with_counterexample(campaign, /*is_replay_first=*/!options.runs,
+                                                  progress.make_context());
+  }();
+  std::vector<FindingCommands> commands;
+  for (const fuzz::server::Finding& finding : result.findings) {
+    commands.push_back(save_server_finding(options, finding));
+  }
+  return make_server_fuzz_report(options.file, result, commands);
+}
+
 ExitStatus run_fuzz(const FuzzOptions& options) {
   options.report.check_files();
   if (options.file && (is_textbook(*options.file) || is_trace_file(*options.file))) {
@@ -336,33 +341,19 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
 
 void declare_random_search_options(CLI::App& command, FuzzOptions& options) {
   const std::vector<CLI::Option*> flags = {
-      command
-          .add_option("--runs", options.runs,
-                      "Runs per scenario (default: 10000; 64 without FILE); with --server, in "
-                      "total (default: 1000, or until --max-time)")
-          ->type_name("N")
-          ->transform(count_validator(1, 1'000'000'000'000)),
-      command.add_option("--seed", options.seed, "First seed (default: 1)")
-          ->type_name("N")
-          ->transform(count_validator(0)),
-      command
-          .add_option("--events", options.events,
-                      "Maximum random events per run (default: 600; 200 without FILE)")
-          ->type_name("N")
-          ->transform(count_validator(1, 1'000'000)),
-      command
-          .add_option("--fail-on", options.fail_on,
-                      "Mildest violation that fails: transient, documented or permanent (default)")
-          ->type_name("SEVERITY")
-          ->check(CLI::IsMember(
-              std::vector<std::string>(sim::kSeverityNames.begin(), sim::kSeverityNames.end())))};
+      add_count(command, "--runs", options.runs, {.min = 1, .max = 1'000'000'000'000},
+                "Runs per scenario (default: 10000; 64 without FILE); with --server, in "
+                "total (default: 1000, or until --max-time)"),
+      add_count(command, "--seed", options.seed, {.min = 0}, "First seed (default: 1)"),
+      add_count(command, "--events", options.events, {.min = 1, .max = 1'000'000},
+                "Maximum random events per run (default: 600; 200 without FILE)"),
+      add_fail_on(command, options.fail_on)};
   for (CLI::Option* const flag : flags) flag->group("Random search");
 }
 
 void declare_generator_options(CLI::App& command, FuzzOptions& options) {
-  command.add_option("--count", options.count, "Number of scenarios to generate (default: 300)")
-      ->type_name("N")
-      ->transform(count_validator(1, 1'000'000'000));
+  add_count(command, "--count", options.count, {.min = 1, .max = 1'000'000'000},
+            "Number of scenarios to generate (default: 300)");
   command
       .add_option("--out", options.out,
                   "Write a scenario and a trace for each violation to DIR; with --server, also the "
@@ -398,8 +389,7 @@ void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
                                 protocol::kDefaultDialect));
   add_trace(command, options.trace);
   add_json(command, options.report.json);
-  command.add_option("--junit", options.report.junit, "Write the results to FILE as JUnit XML")
-      ->type_name("FILE");
+  add_junit(command, options.report.junit);
   for (const char* const flag : {"--property", "--trace"}) {
     command.get_option(flag)->needs("FILE");
   }

@@ -27,7 +27,7 @@ struct LearnOptions {
 ExitStatus run_learn(const LearnOptions& options) {
   std::string list;
   bool is_known = options.level.empty() || options.level == "sandbox";
-  for (std::size_t i = 1; i < level_files().size(); ++i) {
+  for (std::size_t i = 1; i < level_files().size(); ++i) {  // File 0 is the sandbox.
     list += fmt::format("{:>7}  {}\n", i, learn::parse_level(level_files()[i], "level").title);
     is_known = is_known || options.level == std::to_string(i);
   }
@@ -40,7 +40,7 @@ ExitStatus run_learn(const LearnOptions& options) {
     return ExitStatus::success;
   }
   if (options.out) {
-    write_file("--out", *options.out, render_learn_page(false));
+    write_file("--out", *options.out, render_learn_page(/*is_served=*/false));
     return ExitStatus::success;
   }
   // The browser has all the state, so the server can end in the middle of a search.

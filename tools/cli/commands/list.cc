@@ -129,6 +129,11 @@ std::string format_dialect_matrix() {
   return "Version-specific server rules:\n" + format_table(rows, 2);
 }
 
+std::string format_dialect_names() {
+  return fmt::format("Server versions (compare them with slotlab list dialects):\n  {}\n",
+                     fmt::join(protocol::dialect_names(), ", "));
+}
+
 Json dialects_to_json() {
   const std::vector<protocol::Dialect> dialects = list_dialects();
   Json json = Json::array();
@@ -157,15 +162,14 @@ constexpr Topic kTopics[] = {
      list_textbook_models}};
 
 ExitStatus list(const ListOptions& options) {
-  const bool is_complete = options.all || options.json;
-  const auto is_selected = [&](const char* topic) {
-    return options.topic ? options.topic == topic
-                         : is_complete || std::string_view(topic) == "dialects";
+  const auto is_selected = [&](const char* name) {
+    return !options.topic || options.topic == name;
   };
   Json json;
   json["format"] = "slotlab-list/2";
   std::vector<std::string> sections;
-  const bool is_featured = !is_complete && options.topic.value_or("scenarios") == "scenarios";
+  // By default, a few featured scenarios take the place of the topics of kTopics.
+  const bool is_featured = !options.all && !options.json && is_selected("scenarios");
   if (is_featured) {
     sections.push_back(
         format_items(fmt::format("Scenarios for slotlab check NAME (--all lists all {})",
@@ -181,11 +185,7 @@ ExitStatus list(const ListOptions& options) {
   if (is_selected("dialects")) {
     json["dialects"] = dialects_to_json();
     // The matrix is long, so the overview lists only the names.
-    sections.push_back(
-        !options.topic
-            ? fmt::format("Server versions (compare them with slotlab list dialects):\n  {}\n",
-                          fmt::join(protocol::dialect_names(), ", "))
-            : format_dialect_matrix());
+    sections.push_back(options.topic ? format_dialect_matrix() : format_dialect_names());
   }
   if (is_featured && !options.topic) {
     sections.emplace_back("Other topics: slotlab list properties, faults or textbook\n");

@@ -29,11 +29,17 @@ CLI::Validator make_number_validator(const CLI::Validator& parser, const std::st
         input == "0" || input.starts_with("0.") || (input[0] >= '1' && input[0] <= '9');
     try {
       if (is_decimal && parser(text).empty()) return "";
-    } catch (const CLI::ValidationError&) {
+    } catch (const CLI::ValidationError&) {  // Reported below.
     }
     return fmt::format("invalid value '{}'; expected {}", input, expected);
   };
   return CLI::Validator(parse, "");
+}
+
+// Lists `choices` in the help and in shell completion, but accepts any value.
+CLI::Validator suggest_choices(const std::vector<std::string>& choices) {
+  return CLI::Validator([](std::string&) { return std::string(); },
+                        CLI::detail::generate_set(choices));
 }
 
 bool is_same_file(const std::string& a, const std::string& b) {
@@ -54,7 +60,7 @@ CLI::Validator count_validator(std::uint64_t low, std::uint64_t high) {
 
 CLI::Validator size_validator() {
   return make_number_validator(
-      CLI::AsSizeValue(false) & CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 60),
+      CLI::AsSizeValue(/*kb_is_1000=*/false) & CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 60),
       "a size such as 512M or 4G");
 }
 
@@ -66,23 +72,15 @@ CLI::Validator duration_validator() {
       "a duration such as 200ms, 90s, 5m or 2h");
 }
 
-CLI::Validator suggest_choices(const std::vector<std::string>& choices) {
-  return CLI::Validator([](std::string&) { return std::string(); },
-                        CLI::detail::generate_set(choices));
-}
-
 unsigned default_thread_count() {
   return static_cast<unsigned>(std::clamp(::sysconf(_SC_NPROCESSORS_ONLN), 1L, 64L));
 }
 
 void add_threads(CLI::App& command, unsigned& threads) {
   threads = default_thread_count();
-  command
-      .add_option("--threads", threads,
-                  "Number of search threads, 1 to 64; does not affect results "
-                  "(default: one per CPU)")
-      ->type_name("N")
-      ->transform(count_validator(1, 64))
+  add_count(command, "--threads", threads, {.min = 1, .max = 64},
+            "Number of search threads, 1 to 64; does not affect results "
+            "(default: one per CPU)")
       ->group(kExpertGroup);
 }
 
@@ -102,9 +100,7 @@ void add_search_kind(CLI::App& command, SearchOptions& search) {
 }
 
 void add_limits(CLI::App& command, SearchOptions& search) {
-  command.add_option("--max-states", search.max_states, "Stop after N distinct states")
-      ->type_name("N")
-      ->transform(count_validator(1))
+  add_count(command, "--max-states", search.max_states, {.min = 1}, "Stop after N distinct states")
       ->group(kExpertGroup);
   command
       .add_option("--max-memory", search.budget.max_memory_bytes,
@@ -115,11 +111,15 @@ void add_limits(CLI::App& command, SearchOptions& search) {
   add_time(command, search.budget);
 }
 
+CLI::Option* add_duration(CLI::App& command, const char* flag, double& seconds, const char* help) {
+  return command.add_option(flag, seconds, help)
+      ->type_name("TIME")
+      ->transform(duration_validator());
+}
+
 void add_time(CLI::App& command, sim::Budget& budget) {
   budget.interrupt = &Interrupt::flag();
-  command.add_option("--max-time", budget.max_seconds, "Time limit, such as 60s, 5m or 2h")
-      ->type_name("TIME")
-      ->transform(duration_validator())
+  add_duration(command, "--max-time", budget.max_seconds, "Time limit, such as 60s, 5m or 2h")
       ->group(kExpertGroup);
 }
 
@@ -143,9 +143,17 @@ void add_trace(CLI::App& command, std::optional<std::string>& trace) {
       ->type_name("FILE");
 }
 
-void add_out(CLI::App& command, std::optional<std::string>& out) {
-  command.add_option("-o,--out", out, "Write to FILE instead of standard output")
-      ->type_name("FILE");
+void add_junit(CLI::App& command, std::optional<std::string>& junit) {
+  command.add_option("--junit", junit, "Write the results to FILE as JUnit XML")->type_name("FILE");
+}
+
+CLI::Option* add_fail_on(CLI::App& command, std::optional<std::string>& severity) {
+  const std::vector<std::string> names(sim::kSeverityNames.begin(), sim::kSeverityNames.end());
+  return command
+      .add_option("--fail-on", severity,
+                  "Mildest violation that fails: transient, documented or permanent (default)")
+      ->type_name("SEVERITY")
+      ->check(CLI::IsMember(names));
 }
 
 void add_json(CLI::App& command, bool& json) {

@@ -1,5 +1,4 @@
 // `slotlab repair`: shows the plans for a running cluster, asks for confirmation and executes them.
-#include <fmt/format.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -43,6 +42,7 @@ std::string read_confirmation() {
   return "";
 }
 
+// Shows the progress of a repair to the user, and records it in the journal.
 class RepairConsole final : public repair::RepairObserver {
  public:
   RepairConsole(const RepairArguments& arguments, RepairJournal& journal)
@@ -59,8 +59,9 @@ class RepairConsole final : public repair::RepairObserver {
 
   // With --json, standard output has only the result.
   void print(const std::string& text) {
-    progress_.emplace(true);  // clears the line
-    arguments_.json ? write_err(strip_colours(text)) : write_out(text);
+    progress_.emplace();  // Destroying the previous one clears its line.
+    if (arguments_.json) return write_err(strip_colours(text));
+    write_out(text);
   }
 
   void print_assessment(const repair::Assessment& assessment) {
@@ -98,7 +99,7 @@ class RepairConsole final : public repair::RepairObserver {
  private:
   const RepairArguments& arguments_;
   RepairJournal& journal_;
-  std::optional<ProgressLine> progress_{std::in_place, true};
+  std::optional<ProgressLine> progress_{std::in_place};
 };
 
 repair::RepairOptions make_repair_options(const RepairArguments& arguments) {
@@ -144,19 +145,13 @@ void declare(CLI::App& command, RepairArguments& arguments) {
       .add_option("--journal", arguments.journal,
                   "Journal file (default: slotlab-repair-TIME.jsonl)")
       ->type_name("FILE");
-  command.add_option("--batch", arguments.batch, "Keys per MIGRATE (default: 100)")
-      ->type_name("N")
-      ->transform(count_validator(1, 1000));
-  const auto add_duration = [&](const char* flag, double& seconds, const char* description) {
-    command.add_option(flag, seconds, description)
-        ->type_name("TIME")
-        ->transform(duration_validator());
-  };
-  add_duration("--batch-interval", arguments.batch_interval,
+  add_count(command, "--batch", arguments.batch, {.min = 1, .max = 1000},
+            "Keys per MIGRATE (default: 100)");
+  add_duration(command, "--batch-interval", arguments.batch_interval,
                "Pause after each MIGRATE (default: none)");
-  add_duration("--migrate-timeout", arguments.migrate_timeout,
+  add_duration(command, "--migrate-timeout", arguments.migrate_timeout,
                "Timeout argument of MIGRATE (default: 5s)");
-  add_duration("--max-wait", arguments.max_wait,
+  add_duration(command, "--max-wait", arguments.max_wait,
                "Longest wait for nodes to converge (default: 30s)");
   mark_as_expert(command, {"--batch", "--migrate-timeout", "--max-wait"});
   command.add_flag("--explain", arguments.explain,

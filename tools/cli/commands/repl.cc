@@ -1,7 +1,9 @@
+// The commands of kReplCommands inspect the session or move through its history, and are executed
+// here. Any other line is a Redis command, a fault or a control of time, which learn::Session
+// executes; run_session_line() then reports its effects.
 #include "tools/cli/commands/repl.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>
@@ -58,7 +60,8 @@ void keep_main_changes(TimelineEvent& event) {
   std::erase_if(event.lost, is_detail);
 }
 
-// Has a column for each slot that the scenario or a command names on its own.
+// Has a row for each node, and a column for each slot that the scenario or a command names on its
+// own. A cell is the view of the slot that this node has.
 std::string format_node_table(const learn::Driver& driver) {
   const properties::ActorRoles& roles = *driver.model().roles;
   const auto name = [&](protocol::NodeId id) {
@@ -109,6 +112,27 @@ std::string format_enabled_events(const sim::World& world) {
   return text;
 }
 
+std::vector<bool> evaluate_session_properties(const learn::Driver& driver) {
+  std::vector<bool> values;
+  for (const sim::Property& each : driver.model().properties)
+    values.push_back(each.holds(driver.world()));
+  return values;
+}
+
+std::string format_changed_invariants(const learn::Driver& driver,
+                                      const std::vector<bool>& held_before) {
+  std::string text;
+  for (std::size_t i = 0; i < driver.model().properties.size(); ++i) {
+    const sim::Property& property = driver.model().properties[i];
+    const bool holds = property.holds(driver.world());
+    if (property.modality != sim::Modality::always || holds == held_before[i]) continue;
+    text += holds ? green(property.name + " is true again")
+                  : red(property.name + " is now false: " + property.explain(driver.world()));
+    text += '\n';
+  }
+  return text;
+}
+
 }  // namespace
 
 Repl::Repl(learn::Setup setup, std::vector<std::string> future)
@@ -138,7 +162,8 @@ std::string Repl::format_state() {
   }
   for (const sim::Action action : world.enabled_actions()) {
     if (action.kind() != sim::ActionKind::step) continue;
-    if (action.a() < driver.model().roles->nodes.size()) continue;
+    const bool is_node = action.a() < driver.model().roles->nodes.size();  // Nodes come first.
+    if (is_node) continue;
     text += fmt::format("  next step: {}\n", learn::format_event(world.describe(action)));
   }
   return text;
@@ -151,7 +176,8 @@ std::string Repl::format_views(const std::string& actor) const {
   std::string text, current;
   for (const sim::Fact& fact : sim::collect_local_views(session_.driver().world())) {
     if (!actor.empty() && fact.actor != actor) continue;
-    if (std::exchange(current, fact.actor) != fact.actor) text += fact.actor + "\n";
+    if (fact.actor != current) text += fact.actor + "\n";
+    current = fact.actor;
     text += fmt::format("    {}\n", fact.text);
   }
   return text;
@@ -178,10 +204,7 @@ std::string Repl::run_session_line(const std::string& text) {
   const learn::Line line = session_.parse(text, node_);
   const bool is_command = std::holds_alternative<learn::RedisCommand>(line.request);
   const bool shows_all = std::holds_alternative<learn::TakeEvent>(line.request);
-  std::vector<bool> held_before;
-  for (const sim::Property& property : session_.driver().model().properties) {
-    held_before.push_back(property.holds(session_.driver().world()));
-  }
+  const std::vector<bool> held_before = evaluate_session_properties(session_.driver());
   std::string events, replies;
   const auto on_event = [&](learn::Driver& driver, const learn::EventRecord& record) {
     if (!record.is_visible && !shows_all) return;
@@ -200,23 +223,15 @@ std::string Repl::run_session_line(const std::string& text) {
     }
   };
   for (const auto& answer : session_.execute(line, {sim::TraceLevel::local_views, on_event})) {
+    // A line can also let the replies to earlier commands arrive.
     if (answer.line != line.text) events += fmt::format("{}\n{}\n", answer.line, answer.reply);
     if (answer.line == line.text) replies += answer.reply + "\n";
   }
   if (is_command && replies.empty())
     replies = "(no reply yet; 'next' or 'settle' lets time pass)\n";
-  history_.resize(session_.lines().size() - 1);
+  history_.resize(session_.lines().size() - 1);  // A new line discards the undone ones.
   history_.push_back(line.text);
-  const sim::World& world = session_.driver().world();
-  const std::vector<sim::Property>& properties = session_.driver().model().properties;
-  for (std::size_t i = 0; i < properties.size(); ++i) {
-    const sim::Property& property = properties[i];
-    const bool holds = property.holds(world);
-    if (property.modality != sim::Modality::always || holds == held_before[i]) continue;
-    events += holds ? green(property.name + " is true again")
-                    : red(property.name + " is now false: " + property.explain(world));
-    events += '\n';
-  }
+  events += format_changed_invariants(session_.driver(), held_before);
   const bool settles = std::holds_alternative<serve::Settle>(line.request);
   if (settles && session_.driver().find_next_change()) events += "The cluster is still changing.\n";
   return replies + events + (settles ? format_state() : "");
@@ -226,15 +241,14 @@ std::string Repl::go_to(std::size_t position) {
   if (position > history_.size()) {
     throw InputError(fmt::format("the session has {}", format_count(history_.size(), "command")));
   }
-  learn::Session moved = session_;
+  learn::Session moved = session_;  // A copy, so that an error leaves the session unchanged.
   if (position < moved.lines().size()) moved.undo_to(position);
   while (moved.lines().size() < position) {
     moved.execute(moved.parse(history_[moved.lines().size()]));
   }
   session_ = std::move(moved);
-  return (position == 0 ? "initial state\n"
-                        : fmt::format("after {}: {}\n", position, history_[position - 1])) +
-         format_state();
+  if (position == 0) return "initial state\n" + format_state();
+  return fmt::format("after {}: {}\n", position, history_[position - 1]) + format_state();
 }
 
 std::string Repl::save(const std::string& path) const {
@@ -283,19 +297,19 @@ std::string Repl::execute(const std::string& line) {
   if (name == "help") return format_repl_help();
   if (name == "log") return format_history(history_, position);
   if (name == "events") return format_enabled_events(session_.driver().world());
-  has_quit_ = true;
+  has_quit_ = true;  // Only "quit" is left.
   return "";
 }
 
 std::vector<std::string> Repl::complete(const std::string& before,
                                         const std::string& prefix) const {
   const std::vector<std::string> nodes = session_.scenario().node_names();
-  std::string typed;
+  std::string typed;  // The words so far in upper case, without the node that they address.
   for (std::string_view word : split_whitespace(before)) {
     if (typed.empty() && (word.ends_with('>') || std::ranges::count(nodes, word) > 0)) continue;
     typed += to_upper(word) + " ";
   }
-  std::set<std::string> words;
+  std::set<std::string> words;  // The next word of each Redis command that starts like this.
   for (const std::string& command : learn::list_redis_commands()) {
     if (!command.starts_with(typed)) continue;
     words.insert(command.substr(typed.size(), command.find(' ', typed.size()) - typed.size()));

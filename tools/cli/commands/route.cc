@@ -28,6 +28,12 @@ bool has_cluster(const RouteOptions& options) {
   return !options.source.files.empty() || !options.source.from.empty();
 }
 
+// An existing file takes precedence over a built-in scenario of the same name.
+bool names_scenario(const std::string& file) {
+  if (file.ends_with(".yaml") || file.ends_with(".yml")) return true;
+  return !std::filesystem::exists(file) && scenario::find_builtin(file);
+}
+
 repair::RoutingResult compute_routes(const RouteOptions& options) {
   std::vector<repair::RouteQuery> queries;
   for (const std::string& key : options.keys) {
@@ -42,8 +48,7 @@ repair::RoutingResult compute_routes(const RouteOptions& options) {
   }
   validate_source(source);
   const std::string file = source.files.empty() ? "" : source.files.front();
-  if (!file.ends_with(".yaml") && !file.ends_with(".yml") &&
-      (std::filesystem::exists(file) || !scenario::find_builtin(file))) {
+  if (!names_scenario(file)) {
     return repair::route_keys(collect_evidence(source, repair::ProbeScope::topology), queries);
   }
   if (source.files.size() > 1) throw InputError("--nodes: a scenario must be the only file");
@@ -62,7 +67,7 @@ ExitStatus run_route(const RouteOptions& options) try {
   } else if (options.group_by.empty()) {
     write_out(format_routes(result));
   } else {
-    write_out(format_key_groups(result, options.group_by == "slot"));
+    write_out(format_key_groups(result, /*by_slot=*/options.group_by == "slot"));
   }
   return to_exit_status(result.status());
 } catch (const InputError& error) {

@@ -47,7 +47,8 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
   for (std::size_t i = 0; i < specs.size(); ++i) {
     const std::string node_address = frontend.server().cluster().endpoints()[i].address();
     nodes[specs[i].name.value] = node_address;
-    if (!specs[i].replica_of && (specs[i].joined || !has_members)) seeds.push_back(node_address);
+    const bool is_outside = has_members && !specs[i].joined;  // If none has joined, all are seeds.
+    if (!specs[i].replica_of && !is_outside) seeds.push_back(node_address);
   }
   serve::Json info = {{"format", "slotlab-serve/2"},
                       {"seeds", seeds},
@@ -58,7 +59,8 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
   return fmt::format("{}\n{}\n", fmt::join(seeds, ","), info.dump());
 }
 
-// A scenario's faults are honoured if a control command can inject them.
+// Lists the parts of the scenario that `serve` would ignore. A fault counts as honoured if a
+// control command can inject it.
 std::vector<std::string> list_unserved(const scenario::Scenario& scenario, bool has_binaries) {
   using enum scenario::Feature;
   using enum sim::FaultKind;
@@ -83,7 +85,7 @@ serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args
     return options;
   }
   options.dialect = args.dialect.value_or(options.scenario.dialects.front().value);
-  const auto ignored = list_unserved(options.scenario, false);
+  const auto ignored = list_unserved(options.scenario, /*has_binaries=*/false);
   if (ignored.empty()) return options;
   throw InputError(
       args.file, {},
@@ -99,7 +101,7 @@ ExitStatus serve(const ServeOptions& args) {
   if (!unserved.empty()) {
     write_err(fmt::format("slotlab: serve ignores the scenario's {}\n", fmt::join(unserved, ", ")));
   }
-  std::optional<std::string> input_error;
+  std::optional<std::string> input_error;  // The first one.
   bool server_failed = false;
   options.on_failure = [&](const cluster::ServerFailure& failure) {
     server_failed = true;
@@ -132,19 +134,14 @@ ExitStatus serve(const ServeOptions& args) {
 
 void declare(CLI::App& command, ServeOptions& options) {
   command.add_option("FILE", options.file, "Scenario file that defines the nodes")->required();
-  command
-      .add_option("--port", options.port,
-                  "First of the nodes' consecutive ports (default: any free ports)")
-      ->type_name("N")
-      ->transform(count_validator(1024, 55000));
-  command.add_option("--control-port", options.control, "Control port (default: any free port)")
-      ->type_name("N")
-      ->transform(count_validator(1024, 65535));
+  add_count(command, "--port", options.port, {.min = 1024, .max = 55000},
+            "First of the nodes' consecutive ports (default: any free ports)");
+  add_count(command, "--control-port", options.control, {.min = 1024, .max = 65535},
+            "Control port (default: any free port)");
   command.add_flag("--manual-clock", options.manual_clock,
                    "Start with the virtual clock stopped; control commands advance it");
-  command.add_option("--seed", options.seed, "Seed for latencies and timers (default: 1)")
-      ->type_name("N")
-      ->transform(count_validator(0));
+  add_count(command, "--seed", options.seed, {.min = 0},
+            "Seed for latencies and timers (default: 1)");
   add_dialect(command, options.dialect);
   add_server(command, options.servers, "Run this Redis or Valkey binary instead of model nodes")
       ->excludes("--dialect");

@@ -1,3 +1,4 @@
+// `check --server`: replays the counterexamples of a check, or a saved trace, on a binary.
 #include "tools/cli/commands/server_check.h"
 
 #include <fmt/format.h>

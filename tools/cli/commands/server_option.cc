@@ -1,3 +1,4 @@
+// The options --server and --stop-at. The default binary has the empty name.
 #include "tools/cli/commands/server_option.h"
 
 #include <fmt/format.h>
@@ -28,11 +29,8 @@ void wait_for_newline() {
 }  // namespace
 
 CLI::Option* add_stop_at(CLI::App& command, std::optional<std::size_t>& event) {
-  return command
-      .add_option("--stop-at", event,
-                  "Pause the run before event N, and print the commands that attach gdb")
-      ->type_name("N")
-      ->transform(count_validator(1, UINT32_MAX));
+  return add_count(command, "--stop-at", event, {.min = 1, .max = UINT32_MAX},
+                   "Pause the run before event N, and print the commands that attach gdb");
 }
 
 void wait_for_debugger(std::size_t event, const std::string& label,
@@ -67,12 +65,10 @@ cluster::ServerBinaries load_servers(const std::vector<std::string>& values) {
     const std::string name = has_name && prefix != "default" ? prefix : "";
     const std::string path = has_name ? value.substr(prefix.size() + 1) : value;
     if (path.empty()) throw InputError("--server: expected the path of a server binary");
-    if (!paths.emplace(name, path).second) {
-      throw InputError(
-          name.empty()
-              ? "--server: there can be only one default binary; give the others as NAME=PATH"
-              : "--server: " + quote_input(name) + " is given twice");
-    }
+    if (paths.emplace(name, path).second) continue;
+    if (!name.empty()) throw InputError("--server: " + quote_input(name) + " is given twice");
+    throw InputError(
+        "--server: there can be only one default binary; give the others as NAME=PATH");
   }
   if (!paths.empty() && !paths.contains("")) {
     throw InputError("--server: there is no default binary; add --server PATH without a name");

@@ -1,4 +1,5 @@
 // `slotlab show`: prints a run as text, or exports it as an HTML page or a Mermaid diagram.
+// show_file() chooses by the input: a run of the model, a session of `serve`, or a run on binaries.
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -93,17 +94,17 @@ Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
   json["origin"] = run.origin;
   json["assumptions"] = assumptions_to_json(target.assumptions);
   json["driver"] = run.trace.driver;
-  json["seed"] = run.trace.seed ? Json(*run.trace.seed) : Json();
+  json["seed"] = value_or_null(run.trace.seed);
   json["fingerprint"] = sim::to_hex(run.trace.fingerprint());
   json["verdict"] = slotlab::verdict_name(replayed.verdict);
   json["properties"] = run_verdicts_to_json(replayed.properties);
-  json["cycle_start"] = run.trace.cycle_start ? Json(*run.trace.cycle_start) : Json();
+  json["cycle_start"] = value_or_null(run.trace.cycle_start);
   json["events"] = timeline_to_json(replayed.timeline);
   return json;
 }
 
 // A simulation and a saved run have no verdict that could report ignored input.
-ExitStatus require_honoured(const CheckTarget& target) {
+ExitStatus report_unhonoured(const CheckTarget& target) {
   const std::string unhonoured = describe_unhonoured(target);
   if (unhonoured.empty()) return ExitStatus::success;
   write_err(fmt::format("slotlab: inconclusive: {}\n", unhonoured));
@@ -118,8 +119,7 @@ show::SelectedRun select_shown_run(CheckTarget& target, const std::optional<sim:
   SearchOptions search;
   search.threads = default_thread_count();
   search.budget.interrupt = &Interrupt::flag();
-  return show::select_checked_run(target, options.property, search,
-                                  ProgressLine(true).make_context());
+  return show::select_checked_run(target, options.property, search, ProgressLine().make_context());
 }
 
 // Names the first violated property and its violation, unless the run's source has done so.
@@ -140,7 +140,7 @@ ExitStatus show_model_run(CheckTarget& target, const std::optional<sim::Trace>& 
   name_violation(replayed, run);
   if (options.trace) sim::write_trace(run.trace, *options.trace);
   const ExitStatus status = run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive
-                                                                      : require_honoured(target);
+                                                                      : report_unhonoured(target);
   if (options.format != "text") {
     write_result(options.out, options.format == "html"
                                   ? render_page(target, run)
@@ -161,12 +161,12 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
   }
   if (const auto mismatch =
           serve::replay_session(trace, options.file, load_servers(options.servers))) {
-    throw InputError(
-        fmt::format("{}: replay diverges at event {}\nrecorded  {}\nreplayed  {}",
-                    mismatch->event < trace.events.size()
-                        ? locate_trace_event(options.file, trace.events[mismatch->event])
-                        : options.file,
-                    mismatch->event + 1, mismatch->saved, mismatch->replayed));
+    const std::size_t event = mismatch->event;
+    std::string location = options.file;
+    if (event < trace.events.size())
+      location = locate_trace_event(options.file, trace.events[event]);
+    throw InputError(fmt::format("{}: replay diverges at event {}\nrecorded  {}\nreplayed  {}",
+                                 location, event + 1, mismatch->saved, mismatch->replayed));
   }
   std::string text = fmt::format("serve session with {}; the replay produced the same replies\n\n",
                                  format_count(trace.events.size(), "event"));
@@ -179,8 +179,8 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
 
 // Prints a run that `slotlab fuzz --server` has saved. It needs no binary, and replays nothing.
 ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) {
-  if ((options.format != "text" && options.format != "scenario") || options.trace ||
-      options.property) {
+  const bool supports_format = options.format == "text" || options.format == "scenario";
+  if (!supports_format || options.trace || options.property) {
     throw InputError(
         fmt::format("show: {} is a run on server binaries, which supports only --format text, "
                     "--format scenario, --json and --out",
@@ -213,6 +213,7 @@ ExitStatus show_file(const ShowOptions& options) {
   if (saved && saved->driver == sim::kServerDriver) return show_server_run(*saved, options);
   CheckTarget target = saved ? slotlab::load_trace_target(*saved, SearchKind::exact)
                              : load_target(options.file, options.dialect, SearchKind::exact);
+  // A textbook model has no system of nodes. Only its saved traces can be shown, and only as text.
   if (!target.system && (!saved || options.format != "text")) {
     throw InputError(
         fmt::format("show: '{}' uses a textbook model, which has no nodes to show; "
@@ -250,16 +251,14 @@ void declare(CLI::App& command, ShowOptions& options) {
       command.add_option("--format", options.format, "Output format (default: text)")
           ->type_name("FORMAT")
           ->check(CLI::IsMember({"text", "html", "mermaid", "scenario"}));
-  add_out(command, options.out);
+  command.add_option("-o,--out", options.out, "Write to FILE instead of standard output")
+      ->type_name("FILE");
   CLI::Option* const open =
       command.add_flag("--open", options.open, "Open the HTML page in a browser");
-  CLI::Option* const seed =
-      command.add_option("--seed", options.seed, "Simulate one run in virtual time with this seed")
-          ->type_name("N")
-          ->transform(count_validator(0));
-  command.add_option("--events", options.events, "Maximum events with --seed (default: 200)")
-      ->type_name("N")
-      ->transform(count_validator(1, 1'000'000'000))
+  CLI::Option* const seed = add_count(command, "--seed", options.seed, {.min = 0},
+                                      "Simulate one run in virtual time with this seed");
+  add_count(command, "--events", options.events, {.min = 1, .max = 1'000'000'000},
+            "Maximum events with --seed (default: 200)")
       ->needs(seed);
   add_property(command, "--property", options.property,
                "Property to show and explain (default: as for slotlab check)");
@@ -278,11 +277,9 @@ void add_show(Program& program) {
                .group = kExploreGroup,
                .description = "Show a trace as text, an interactive HTML page or a diagram",
                .examples = "  slotlab show run.trace\n"
-                           "  slotlab show manual/wrong-order --format html -o "
-                           "page.html\n"
+                           "  slotlab show manual/wrong-order --format html -o page.html\n"
                            "  slotlab show manual/wrong-order --seed 32\n"
-                           "  slotlab show manual/wrong-order --format scenario -o "
-                           "mine.yaml"},
+                           "  slotlab show manual/wrong-order --format scenario -o mine.yaml"},
               declare, run_show);
 }
 

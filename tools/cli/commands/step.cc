@@ -56,6 +56,7 @@ char** complete_repl_word(const char* prefix, int start, int) {
   rl_attempted_completion_over = 1;  // no file names
   repl_completions = completing_repl->complete(
       std::string(rl_line_buffer, static_cast<std::size_t>(start)), prefix);
+  // libedit calls this with i = 0, 1, ... until it returns null, and frees the strings.
   return rl_completion_matches(prefix, [](const char*, int i) {
     const auto position = static_cast<std::size_t>(i);
     return position < repl_completions.size() ? ::strdup(repl_completions[position].c_str())
@@ -88,7 +89,7 @@ Repl open_repl(const StepOptions& options) {
   if (options.dialect) require_dialect(*options.dialect);
   if (options.file.empty()) {
     const std::string text = learn::parse_level(level_files().front(), "sandbox").scenario;
-    return {{"sandbox", text, options.dialect.value_or("")}, {}};
+    return Repl(learn::Setup{"sandbox", text, options.dialect.value_or("")}, /*future=*/{});
   }
   std::optional<sim::Trace> trace;
   if (is_trace_file(options.file)) {
@@ -104,9 +105,9 @@ Repl open_repl(const StepOptions& options) {
         fmt::format("step: '{}' is a textbook model, expected a scenario file", target.name));
   }
   const learn::Setup setup{target.name, target.scenario_text, target.dialect};
-  if (!trace) return {setup, {}};
+  if (!trace) return Repl(setup, /*future=*/{});
   resolve_trace_actions(*target.space, *trace, options.file);  // throws unless it replays
-  return {setup, learn::list_trace_lines(*trace)};
+  return Repl(setup, learn::list_trace_lines(*trace));
 }
 
 ExitStatus run_step(const StepOptions& options) {

@@ -26,7 +26,7 @@ struct TestOptions {
   std::vector<std::string> injected;  // --inject arguments
   std::optional<std::string> record;
   std::vector<std::string> servers;
-  std::string fail_on = "permanent";
+  std::optional<std::string> fail_on;
   ReportOptions report;
 };
 
@@ -44,7 +44,7 @@ test::TestFault parse_injected_fault(const std::string& arg, const scenario::Sce
 test::CampaignResult run_with_progress(test::ToolTestOptions options) {
   const Interrupt interrupt;
   options.interrupt = &Interrupt::flag();
-  ProgressLine progress(true);
+  ProgressLine progress;
   return test::run_campaign(options, progress.make_context());
 }
 
@@ -54,7 +54,7 @@ ExitStatus test(const TestOptions& options) {
   test::ToolTestOptions campaign = options.campaign;
   campaign.scenario = scenario::load_for_serving(scenario::read_file(options.file), options.file);
   campaign.binaries = load_servers(options.servers);
-  campaign.fail_on = *sim::parse_severity(options.fail_on);
+  campaign.fail_on = *sim::parse_severity(options.fail_on.value_or("permanent"));
   for (const std::string& arg : options.injected)
     campaign.requested.push_back(parse_injected_fault(arg, campaign.scenario));
   const test::CampaignResult result = run_with_progress(campaign);
@@ -88,21 +88,13 @@ void declare_requirements(CLI::App& command, TestOptions& options) {
       ->excludes(rerun);
   command.add_flag("--traffic", campaign.traffic,
                    "Add a client that reads and writes the scenario's keys during each run");
-  command
-      .add_option("--fail-on", options.fail_on,
-                  "Mildest violation that fails: transient, documented or permanent (default)")
-      ->type_name("SEVERITY")
-      ->check(CLI::IsMember(
-          std::vector<std::string>(sim::kSeverityNames.begin(), sim::kSeverityNames.end())));
+  add_fail_on(command, options.fail_on);
 }
 
 void declare_faults(CLI::App& command, TestOptions& options) {
   test::ToolTestOptions& campaign = options.campaign;
-  command
-      .add_option("--faults", campaign.max_faults,
-                  "Maximum number of faults per run, 0 to 2 (default: 1)")
-      ->type_name("N")
-      ->transform(count_validator(0, 2));
+  add_count(command, "--faults", campaign.max_faults, {.min = 0, .max = 2},
+            "Maximum number of faults per run, 0 to 2 (default: 1)");
   command
       .add_option("--inject", options.injected,
                   "Inject only this fault: '5 crash B' crashes B at command 5 (repeatable)")
@@ -111,32 +103,19 @@ void declare_faults(CLI::App& command, TestOptions& options) {
   command.add_flag("--inject-hangs", campaign.inject_hangs,
                    "Also inject hangs: a node executes a command but never replies. Each such run "
                    "lasts until the program times out");
-  command
-      .add_option("--seed", campaign.seed,
-                  "First seed, which sets latencies and the order of CLUSTER NODES (default: 1)")
-      ->type_name("N")
-      ->transform(count_validator(0));
-  command.add_option("--seeds", campaign.seed_count, "Maximum number of seeds (default: 8)")
-      ->type_name("N")
-      ->transform(count_validator(1, 10'000));
+  add_count(command, "--seed", campaign.seed, {.min = 0},
+            "First seed, which sets latencies and the order of CLUSTER NODES (default: 1)");
+  add_count(command, "--seeds", campaign.seed_count, {.min = 1, .max = 10'000},
+            "Maximum number of seeds (default: 8)");
 }
 
 void declare_test_limits(CLI::App& command, test::ToolTestOptions& campaign) {
-  command
-      .add_option("--budget", campaign.budget,
-                  "Sample the faults so that their runs have about N commands (default: 500K)")
-      ->type_name("N")
-      ->transform(count_validator(1));
-  command
-      .add_option("--timeout", campaign.timeout_seconds,
-                  "Stop the program after this wall-clock time without progress (default: 10s)")
-      ->type_name("TIME")
-      ->transform(duration_validator());
-  command
-      .add_option("--max-states", campaign.max_states,
-                  "State limit for each search of gossip interleavings (default: 50000)")
-      ->type_name("N")
-      ->transform(count_validator(1));
+  add_count(command, "--budget", campaign.budget, {.min = 1},
+            "Sample the faults so that their runs have about N commands (default: 500K)");
+  add_duration(command, "--timeout", campaign.timeout_seconds,
+               "Stop the program after this wall-clock time without progress (default: 10s)");
+  add_count(command, "--max-states", campaign.max_states, {.min = 1},
+            "State limit for each search of gossip interleavings (default: 50000)");
 }
 
 void declare(CLI::App& command, TestOptions& options) {
@@ -157,14 +136,13 @@ void declare(CLI::App& command, TestOptions& options) {
                   "Write the program's commands to FILE as a scenario for 'slotlab check'")
       ->type_name("FILE");
   add_threads(command, options.campaign.threads);
-  options.campaign.adds_threads = true;
+  options.campaign.adds_threads = true;  // Unless --threads is given.
   command.get_option("--threads")
       ->description(
           "Number of parallel runs, 1 to 64 (default: one per CPU, or more for a program that "
           "mostly waits)")
       ->each([&options](const std::string&) { options.campaign.adds_threads = false; });
-  command.add_option("--junit", options.report.junit, "Write the results to FILE as JUnit XML")
-      ->type_name("FILE");
+  add_junit(command, options.report.junit);
   command.add_option("--sarif", options.report.sarif, "Write the violations to FILE as SARIF")
       ->type_name("FILE");
   add_dialect(command, options.campaign.dialect);

@@ -33,13 +33,11 @@ void add_scenario_options(CLI::App& command, Variation& variation,
   command.add_option("--order", variation.order, "Run only these steps, such as 1,2,3,5,4,6")
       ->type_name("STEPS")
       ->group(group);
-  command.add_option("--masters", variation.masters, "Number of masters (default: 3)")
-      ->type_name("N")
-      ->transform(count_validator(2, 25))
+  add_count(command, "--masters", variation.masters, {.min = 2, .max = 25},
+            "Number of masters (default: 3)")
       ->group(group);
-  command.add_option("--replicas", variation.replicas, "Replicas per master (default: 1)")
-      ->type_name("N")
-      ->transform(count_validator(0, 3))
+  add_count(command, "--replicas", variation.replicas, {.min = 0, .max = 3},
+            "Replicas per master (default: 1)")
       ->group(group);
   command.add_option("--slots", variation.slots, "The slots to move, such as 0-99 (default: 7)")
       ->type_name("RANGE")

@@ -1,3 +1,4 @@
+// JUnit XML lists every case. SARIF 2.1.0 lists only those that do not pass, with their lines.
 #include "tools/cli/report/ci_formats.h"
 
 #include <fmt/format.h>

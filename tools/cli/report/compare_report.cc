@@ -1,3 +1,5 @@
+// The report of `slotlab compare`: the verdict, each difference (a Change) with a run that shows
+// it, and the scope of the comparison. The JSON and JUnit forms have the same parts.
 #include "tools/cli/report/compare_report.h"
 
 #include <fmt/format.h>
@@ -26,21 +28,11 @@ using replay::RuleMeasurement;
 
 constexpr std::size_t kChangesWithRuns = 3;  // the others show only their last event
 constexpr std::size_t kMaxListedLostRuns = 5;
+constexpr int kDevelopmentPatch = 255;  // the patch level of an unreleased server
 
 const char* rule_evidence_name(RuleEvidence evidence) {
   constexpr const char* kNames[] = {"measured", "no-probe", "no-effect", "undecided"};
   return kNames[static_cast<std::size_t>(evidence)];
-}
-
-// Returns "+rule" or "-rule" for each rule that satisfies `select`.
-template <class Predicate>
-std::vector<std::string> list_rule_switches(const MeasuredDialect& dialect, Predicate select) {
-  std::vector<std::string> switches;
-  for (const RuleMeasurement& each : dialect.rules) {
-    if (!select(each)) continue;
-    switches.push_back(fmt::format("{}{}", each.enabled ? '+' : '-', rule_name(each.rule)));
-  }
-  return switches;
 }
 
 std::string describe_side(const compare::Side& side) {
@@ -50,15 +42,15 @@ std::string describe_side(const compare::Side& side) {
     const std::string note = protocol::describe_approximation(side.dialect);
     return "the model of " + side.dialect + (note.empty() ? "" : " (" + note + ")");
   }
-  if (side.binary->patch != 255) return side.binary->description();
+  if (side.binary->patch != kDevelopmentPatch) return side.binary->description();
   return fmt::format("a development build, taken for {} {}.{}", side.binary->product,
                      side.binary->major, side.binary->minor);
 }
 
-std::vector<std::string> list_change_names(const Comparison& result, bool is_accepted) {
+std::vector<std::string> list_unaccepted_changes(const Comparison& result) {
   std::vector<std::string> names;
   for (const Change& change : result.changes) {
-    if (change.is_accepted == is_accepted) names.push_back(change.name);
+    if (!change.is_accepted) names.push_back(change.name);
   }
   return names;
 }
@@ -104,6 +96,8 @@ std::string format_compare_command(const CompareInvocation& invocation, const Ch
   return fmt::format("{} --only {}", invocation.command, printable(shell_quote(change.run)));
 }
 
+// Without `shows_run`, shows only the event at which the sides differ. A label is printed on the
+// first of its lines, and is then exchanged for "".
 std::string format_change(const Change& change, const CompareInvocation& invocation, bool shows_run,
                           bool has_new_binary) {
   std::string text = wrap_text("   ", printable(summarize_change(change)));
@@ -141,7 +135,7 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
 
 std::string describe_comparison_verdict(const Comparison& result) {
   const std::string runs = format_count(result.count_runs(), "run");
-  const std::size_t count = list_change_names(result, false).size();
+  const std::size_t count = list_unaccepted_changes(result).size();
   if (count > 0) return fmt::format("{} in {}", format_count(count, "difference"), runs);
   if (result.is_interrupted) return "interrupted after " + runs;
   if (result.status == Status::inconclusive) {
@@ -186,9 +180,8 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   text += wrap_text("Incomplete: ",
                     printable(fmt::format("{} ended early{}: {}", format_count(names.size(), "run"),
                                           tolerance, fmt::join(names, ", "))));
-  // The reasons matter only if they decide the result.
-  names.resize(result.status == Status::inconclusive ? std::min(names.size(), kMaxListedLostRuns)
-                                                     : 0);
+  if (result.status != Status::inconclusive) return text;  // The reasons do not affect the result.
+  names.resize(std::min(names.size(), kMaxListedLostRuns));
   for (const std::string& name : names) {
     text += wrap_text("            ", printable(name + ": " + result.lost.at(name)));
   }
@@ -225,16 +218,17 @@ Json change_to_json(const Change& change, const CompareInvocation& invocation) {
                      {"new_log", change.new_log},
                      {"functions", change.functions},
                      {"command", format_compare_command(invocation, change)},
-                     {"trace", change.trace.empty() ? Json() : Json(change.trace)}};
+                     {"trace", text_or_null(change.trace)}};
   return json;
 }
 
 }  // namespace
 
 std::string format_comparison(const Comparison& result, const CompareInvocation& invocation) {
-  const std::string verdict = result.status == Status::failed   ? red("DIFFERENT")
-                              : result.status == Status::passed ? green("SAME")
-                                                                : yellow("INCONCLUSIVE");
+  std::string verdict = yellow("INCONCLUSIVE");
+  if (result.status == Status::failed) verdict = red("DIFFERENT");
+  if (result.status == Status::passed) verdict = green("SAME");
+  // Wrap the line without its colour, whose escape sequences would count as columns.
   const std::string label = strip_colours(verdict);
   std::string text =
       verdict + wrap_text(label + ": ", describe_comparison_verdict(result)).substr(label.size());
@@ -248,14 +242,13 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
     if (change.is_accepted) continue;
     text += fmt::format("{}. {}{}\n", ++number, printable(change.name),
                         change.runs == 0 ? "" : ", in " + format_count(change.runs, "run"));
-    text += format_change(change, invocation, number <= kChangesWithRuns,
+    text += format_change(change, invocation, /*shows_run=*/number <= kChangesWithRuns,
                           result.new_side.binary.has_value());
     text += "\n";
   }
   if (number > 0) {
-    text +=
-        fmt::format("If {} intended, add: --accept {}\n\n", number == 1 ? "this is" : "all are",
-                    printable(fmt::to_string(fmt::join(list_change_names(result, false), ","))));
+    text += fmt::format("If {} intended, add: --accept {}\n\n", number == 1 ? "this is" : "all are",
+                        printable(fmt::to_string(fmt::join(list_unaccepted_changes(result), ","))));
   }
   return text + format_comparison_scope(result, invocation);
 }
@@ -292,7 +285,8 @@ std::string format_comparison_junit(const Comparison& result, const CompareInvoc
     test_case.file = change.name;
     test_case.status = change.is_accepted ? ExitStatus::success : ExitStatus::failure;
     test_case.summary = printable(summarize_change(change));
-    test_case.text = format_change(change, invocation, true, result.new_side.binary.has_value());
+    test_case.text =
+        format_change(change, invocation, /*shows_run=*/true, result.new_side.binary.has_value());
     test_case.note = "accepted";
   }
   return format_junit_xml(cases);
@@ -300,8 +294,11 @@ std::string format_comparison_junit(const Comparison& result, const CompareInvoc
 
 std::string format_measured_dialect(const MeasuredDialect& dialect) {
   const std::size_t measured = dialect.count(RuleEvidence::measured);
-  const auto changed =
-      list_rule_switches(dialect, [](const auto& each) { return each.enabled != each.in_table; });
+  std::vector<std::string> changed;  // "+rule" or "-rule" where the binary differs from its version
+  for (const RuleMeasurement& each : dialect.rules) {
+    if (each.enabled == each.in_table) continue;
+    changed.push_back(fmt::format("{}{}", each.enabled ? '+' : '-', rule_name(each.rule)));
+  }
   std::string text =
       fmt::format("{} rules were measured on the binary and {} are assumed from its version.",
                   measured, dialect.rules.size() - measured);

@@ -1,3 +1,5 @@
+// The grid has a row for each failure and a column for each step. A cell is the worst end state.
+// Below it are a legend, the scope of the search, and the command that replays the worst cell.
 #include "tools/cli/report/crash_grid.h"
 
 #include <fmt/format.h>
@@ -5,7 +7,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/event_clause.h"
@@ -18,7 +19,11 @@
 namespace slotlab::cli {
 namespace {
 
+using crash_points::CrashRole;
 using crash_points::EndResult;
+
+constexpr std::size_t kMaxProcessesPerRow = 4;
+constexpr std::size_t kGridColumns = 100, kMinCellWidth = 7, kCellGap = 2;
 
 // Indexed by EndResult.
 constexpr const char* kCellMeanings[] = {"",
@@ -34,12 +39,17 @@ constexpr const char* kCellMeanings[] = {"",
 using GridCells = std::vector<std::optional<EndResult>>;
 
 struct GridRow {
-  const crash_points::CrashResult* first;
+  const crash_points::CrashResult* first;  // The result of processes.front().
   std::vector<std::string> processes;
   GridCells cells;
 };
 
-// Uninvolved nodes with equal cells share a row.
+bool can_share_row(const crash_points::CrashResult& result) {
+  const CrashRole role = result.crash.role;
+  return result.complete && (role == CrashRole::bystander || role == CrashRole::replica);
+}
+
+// Bystanders and replicas with equal cells share a row.
 std::vector<GridRow> make_grid_rows(const crash_points::CrashAnalysis& analysis) {
   std::vector<GridRow> rows;
   for (const crash_points::CrashResult& result : analysis.crashes) {
@@ -48,13 +58,10 @@ std::vector<GridRow> make_grid_rows(const crash_points::CrashAnalysis& analysis)
       auto& cell = cells[point.column()];
       for (const auto& outcome : outcomes) cell = std::max(cell, std::optional(outcome.result));
     }
-    const auto is_uninvolved = [](const crash_points::CrashResult& each) {
-      return each.complete &&
-             (each.crash.role == "bystander" || each.crash.role.starts_with("replica"));
-    };
     const auto same = std::ranges::find_if(rows, [&](const GridRow& row) {
-      return is_uninvolved(result) && is_uninvolved(*row.first) && row.cells == cells &&
-             row.first->crash.kind == result.crash.kind && row.processes.size() < 4;
+      if (!can_share_row(result) || !can_share_row(*row.first)) return false;
+      if (row.processes.size() >= kMaxProcessesPerRow) return false;
+      return row.cells == cells && row.first->crash.kind == result.crash.kind;
     });
     if (same == rows.end()) {
       rows.push_back({&result, {result.crash.process}, std::move(cells)});
@@ -74,29 +81,29 @@ std::string format_grid_cell(const GridRow& row, std::size_t column) {
   return cell < EndResult::left_open ? yellow(word) : red(word);
 }
 
-// Continues in another block where the steps would exceed 100 columns.
+// Continues in another block where the steps would exceed kGridColumns.
 std::string format_grid_rows(const crash_points::CrashAnalysis& analysis,
                              const std::vector<GridRow>& rows) {
-  std::vector<TableRow> start = {{"failure before or during step"}};
+  std::vector<TableRow> start = {{"failure before or during step"}};  // The first column.
   std::size_t first_width = start[0][0].size();
   for (const GridRow& row : rows) {
     const crash_points::CrashSpec& crash = row.first->crash;
-    const bool names_role = crash.role == "source" || crash.role == "destination";
-    start.push_back(
-        {fmt::format("{}{} {}", fmt::join(row.processes, " or "),
-                     names_role ? " (" + crash.role + ")" : "", crash_kind_name(crash.kind))});
+    const bool names_role = crash.role == CrashRole::source || crash.role == CrashRole::destination;
+    start.push_back({fmt::format("{}{} {}", fmt::join(row.processes, " or "),
+                                 names_role ? " (" + format_role(crash) + ")" : "",
+                                 crash_kind_name(crash.kind))});
     first_width = std::max(first_width, start.back()[0].size());
   }
   std::string text;
   std::vector<TableRow> block = start;
-  std::size_t width = 2 + first_width;
+  std::size_t width = kCellGap + first_width;
   for (std::size_t column = 0; column <= analysis.steps.size(); ++column) {
     const std::string heading = fmt::format(
         "{:<6}", column < analysis.steps.size() ? analysis.steps[column].label.value : "after");
-    const std::size_t needed = 2 + std::max<std::size_t>(heading.size(), 7);
-    if (width + needed > 100 && block[0].size() > 1) {
+    const std::size_t needed = kCellGap + std::max(heading.size(), kMinCellWidth);
+    if (width + needed > kGridColumns && block[0].size() > 1) {
       text += "\n" + format_table(std::exchange(block, start), 2);
-      width = 2 + first_width;
+      width = kCellGap + first_width;
     }
     width += needed;
     block[0].push_back(heading);
@@ -107,15 +114,18 @@ std::string format_grid_rows(const crash_points::CrashAnalysis& analysis,
   return text + "\n" + format_table(block, 2);
 }
 
+// Returns the options of `check` that select a cell, such as "--crash B --between 4,5".
 std::string format_cell_options(const crash_points::CrashAnalysis& analysis, const GridRow& row,
                                 std::size_t column) {
   static constexpr const char* kFlags[] = {"--abort", "--crash ", "--restart "};  // by CrashKind
   const crash_points::CrashSpec& crash = row.first->crash;
   const oper::Plan& steps = analysis.steps;
-  return fmt::format("{}{} --between {}", kFlags[static_cast<std::size_t>(crash.kind)],
-                     crash.kind == crash_points::CrashKind::abort ? "" : shell_quote(crash.process),
-                     shell_quote((column == 0 ? "start" : steps[column - 1].label.value) + "," +
-                                 (column == steps.size() ? "end" : steps[column].label.value)));
+  const std::string node =
+      crash.kind == crash_points::CrashKind::abort ? "" : shell_quote(crash.process);
+  const std::string from = column == 0 ? "start" : steps[column - 1].label.value;
+  const std::string to = column == steps.size() ? "end" : steps[column].label.value;
+  return fmt::format("{}{} --between {}", kFlags[static_cast<std::size_t>(crash.kind)], node,
+                     shell_quote(from + "," + to));
 }
 
 std::string format_grid_bounds(const crash_points::CrashAnalysis& analysis) {
@@ -135,7 +145,8 @@ std::string format_crash_grid(const CheckTarget& target,
                               const crash_points::CrashAnalysis& analysis,
                               const std::optional<std::string>& check_command) {
   const std::vector<GridRow> rows = make_grid_rows(analysis);
-  std::map<EndResult, std::string, std::greater<>> options;  // of the first cell with each result
+  // For each bad result, the worst first: the options that select its first cell.
+  std::map<EndResult, std::string, std::greater<>> options;
   for (const GridRow& row : rows) {
     for (std::size_t column = 0; column < row.cells.size(); ++column) {
       if (row.cells[column] <= EndResult::ok) continue;
@@ -162,7 +173,7 @@ std::string format_crash_grid(const CheckTarget& target,
   for (const std::string& warning : analysis.warnings) text += wrap_text("Warning:  ", warning);
   text +=
       wrap_text("Scenario: ", target.title) + wrap_text("Checked:  ", format_grid_bounds(analysis));
-  // --verbose has the others.
+  // Only the assumptions that most affect the grid; --verbose lists all.
   for (const scenario::Assumption& assumption : analysis.assumptions) {
     for (const char* name :
          {"approximate-version", "no-failure-detection", "suppressed-heartbeats"}) {

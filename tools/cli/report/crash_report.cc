@@ -1,3 +1,5 @@
+// The report of `crash-points --verbose`: for each crash and each point of the procedure, the
+// possible end states before and after the repair. The text comes first, then the JSON form.
 #include "tools/cli/report/crash_report.h"
 
 #include <fmt/format.h>
@@ -52,7 +54,7 @@ std::string format_crash_points(const CrashAnalysis& analysis,
 
 std::string format_crash(const CrashSpec& crash) {
   if (crash.kind == CrashKind::abort) return fmt::format("{} aborts", crash.process);
-  return fmt::format("{} ({}) crashes {}", crash.process, crash.role,
+  return fmt::format("{} ({}) crashes {}", crash.process, format_role(crash),
                      crash.kind == CrashKind::restart ? "and restarts" : "permanently");
 }
 
@@ -163,9 +165,8 @@ std::string format_crash_delay_bound(const CrashAnalysis& analysis) {
   std::string text = fmt::format(
       "all runs with {}{}; repairs without delays. {}", *analysis.max_delays == 0 ? "" : "up to ",
       format_count(*analysis.max_delays, "delay"), explain_delay_bound(*analysis.max_delays));
-  if (std::ranges::any_of(analysis.crashes, [&](const CrashResult& each) {
-        return each.max_delays != analysis.max_delays;
-      })) {
+  const auto differs = [&](const auto& each) { return each.max_delays != analysis.max_delays; };
+  if (std::ranges::any_of(analysis.crashes, differs)) {
     text += " Restarts are checked without delays, unless you pass --delays.";
   }
   if (!analysis.is_bound_requested) text += " Pass --delays 0 to accept this bound.";
@@ -199,7 +200,7 @@ Json end_state_to_json(const properties::ClusterSummary& summary,
   json["permanently_down"] = summary.permanently_down;
   json["properties"] = Json::object();
   for (const std::string& name : properties::list_default_checks(properties::kCrashPoints)) {
-    json["properties"][name] = std::find(violated.begin(), violated.end(), name) == violated.end();
+    json["properties"][name] = std::ranges::count(violated, name) == 0;
   }
   json["lost"] = list_losses(summary);
   return json;
@@ -209,7 +210,7 @@ Json crash_outcome_to_json(const CrashOutcome& outcome) {
   Json json;
   json["before_repair"] = end_state_to_json(outcome.summary, outcome.violated);
   json["before_repair"]["operators"] = outcome.operator_statuses;
-  json["severity"] = outcome.severity ? Json(severity_name(*outcome.severity)) : Json();
+  json["severity"] = severity_or_null(outcome.severity);
   json["failover_undone"] = outcome.undone_failover.has_value();
   json["after_repair"] = Json::array();
   for (const RepairedState& repaired : outcome.repaired) {
@@ -228,14 +229,13 @@ Json crash_row_to_json(const CrashAnalysis& analysis, const CrashSpec& crash,
   json["description"] = format_procedure_step(step);
   json["when"] = step_timing_name(point.timing);
   json["process"] = crash.process;
-  json["role"] = crash.role;
+  json["role"] = format_role(crash);
   json["crash"] = crash.kind == CrashKind::restart ? "restart" : "permanent";
   const auto has_loss = [](const auto& state) { return !list_losses(state.summary).empty(); };
-  json["lost"] = std::any_of(outcomes.begin(), outcomes.end(), has_loss);
-  json["lost_after_repair"] =
-      std::any_of(outcomes.begin(), outcomes.end(), [&](const CrashOutcome& outcome) {
-        return std::any_of(outcome.repaired.begin(), outcome.repaired.end(), has_loss);
-      });
+  json["lost"] = std::ranges::any_of(outcomes, has_loss);
+  json["lost_after_repair"] = std::ranges::any_of(outcomes, [&](const CrashOutcome& outcome) {
+    return std::ranges::any_of(outcome.repaired, has_loss);
+  });
   json["end_states"] = Json::array();
   for (const CrashOutcome& outcome : outcomes)
     json["end_states"].push_back(crash_outcome_to_json(outcome));
@@ -313,13 +313,13 @@ Json crash_analysis_to_json(const CheckTarget& target, const CrashAnalysis& anal
   Json& json = report.details;
   json["repair"] = repair_name(analysis.repair);
   json["complete"] = analysis.status == Status::passed;
-  json["max_delays"] = analysis.max_delays ? Json(*analysis.max_delays) : Json();
+  json["max_delays"] = value_or_null(analysis.max_delays);
   json["warnings"] = analysis.warnings;
   json["rows"] = Json::array();
   for (const CrashResult& result : analysis.crashes) {
     for (const auto& [point, outcomes] : result.rows) {
       json["rows"].push_back(crash_row_to_json(analysis, result.crash, point, outcomes));
-      json["rows"].back()["max_delays"] = result.max_delays ? Json(*result.max_delays) : Json();
+      json["rows"].back()["max_delays"] = value_or_null(result.max_delays);
       add_crash_finding(json["rows"].back(), outcomes, report);
     }
   }

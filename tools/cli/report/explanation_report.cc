@@ -1,3 +1,6 @@
+// Puts a sim::Explanation into words. It describes a violating run by its point of no return (the
+// event after which the violation is unavoidable), a safe run that forks just before that event,
+// and fault cases (the faults and orders of events that lead to the violation).
 #include "tools/cli/report/explanation_report.h"
 
 #include <fmt/format.h>
@@ -34,6 +37,11 @@ std::string format_ordering(const ExplanationReport& report, const sim::Ordering
              : first + " before " + format_graph_event(report, ordering.after);
 }
 
+bool involves_fault(const sim::FaultCase& fault_case, const sim::Ordering& ordering) {
+  return std::ranges::count(fault_case.faults, ordering.before) > 0 ||
+         std::ranges::count(fault_case.faults, ordering.after) > 0;
+}
+
 // Formats the faults and orderings of a case: "B crashes after step 5 reaches A and before step 4
 // reaches B".
 std::string format_fault_case(const ExplanationReport& report, const sim::FaultCase& fault_case) {
@@ -54,14 +62,8 @@ std::string format_fault_case(const ExplanationReport& report, const sim::FaultC
     parts.push_back(
         constraints.empty() ? text : fmt::format("{} {}", text, fmt::join(constraints, " and ")));
   }
-  const auto is_fault = [&](sim::LabelId label) {
-    return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) !=
-           fault_case.faults.end();
-  };
   for (const sim::Ordering& ordering : orderings) {
-    if (!is_fault(ordering.before) &&
-        (ordering.after == sim::kNoLabel || !is_fault(ordering.after)))
-      parts.push_back(format_ordering(report, ordering));
+    if (!involves_fault(fault_case, ordering)) parts.push_back(format_ordering(report, ordering));
   }
   if (parts.empty()) parts.push_back("any interleaving: no run is safe");
   return fmt::format("{}{}", fmt::join(parts, ", and "),
@@ -163,13 +165,11 @@ Json point_of_no_return_to_json(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   Json json;
   json["event"] = explanation.point_of_no_return;
-  json["label"] =
-      explanation.point_of_no_return == 0
-          ? Json()
-          : Json(report.graph
-                     .event_labels[report.graph
-                                       .label[explanation.run[explanation.point_of_no_return - 1]]]
-                     .text());
+  json["label"] = Json();
+  if (explanation.point_of_no_return > 0) {
+    const auto edge = explanation.run[explanation.point_of_no_return - 1];
+    json["label"] = report.graph.event_labels[report.graph.label[edge]].text();
+  }
   json["text"] = format_point_of_no_return(report);
   return json;
 }
@@ -215,25 +215,18 @@ std::string format_violation_clause(const ExplanationReport& report) {
   return report.violation;
 }
 
+bool is_concise_case(const sim::FaultCase& fault_case) {
+  if (!fault_case.exact) return false;
+  if (fault_case.faults.empty() && fault_case.orderings.empty()) return false;
+  const auto is_separate = [&](const auto& each) { return !involves_fault(fault_case, each); };
+  return std::ranges::count_if(fault_case.orderings, is_separate) <= kMaxOrderings;
+}
+
 // Formats the necessary and sufficient condition for the violation. Returns an empty string if no
 // concise condition is known.
 std::string format_exact_condition(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
-  const bool all_concise = std::all_of(
-      explanation.cases.begin(), explanation.cases.end(), [](const sim::FaultCase& fault_case) {
-        const auto is_fault = [&](sim::LabelId label) {
-          return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) !=
-                 fault_case.faults.end();
-        };
-        const auto others =
-            std::count_if(fault_case.orderings.begin(), fault_case.orderings.end(),
-                          [&](const sim::Ordering& ordering) {
-                            return !is_fault(ordering.before) && !is_fault(ordering.after);
-                          });
-        return fault_case.exact && !(fault_case.faults.empty() && fault_case.orderings.empty()) &&
-               others <= kMaxOrderings;
-      });
-  if (!all_concise) return "";
+  if (!std::ranges::all_of(explanation.cases, is_concise_case)) return "";
   const bool is_exact = explanation.exact.value_or(explanation.cases.size() == 1);
   std::string text = is_exact ? "" : "without other faults, ";
   if (explanation.violation_kind == sim::ViolationKind::permanent) text += "permanently ";
@@ -289,16 +282,15 @@ std::string format_explanation(const CheckTarget& target, const ExplanationRepor
 Json explanation_to_json(const CheckTarget& target, const ExplanationReport& report) {
   const bool inconclusive = !report.inconclusive_reason.empty();
   Json json;
-  json["status"] = report.explanation ? "explained"
-                   : inconclusive     ? "inconclusive"
-                                      : "no-counterexample";
+  const char* const missing_status = inconclusive ? "inconclusive" : "no-counterexample";
+  json["status"] = report.explanation ? "explained" : missing_status;
   json["property"] = report.property ? Json(target.space->property_name(*report.property)) : Json();
-  json["inconclusive_reason"] = inconclusive ? Json(report.inconclusive_reason) : Json();
+  json["inconclusive_reason"] = text_or_null(report.inconclusive_reason);
   if (!report.explanation) return json;
   const sim::Explanation& explanation = *report.explanation;
   json["violation_kind"] = violation_kind_name(explanation.violation_kind);
   json["violation"] = report.violation;
-  json["exact"] = explanation.exact ? Json(*explanation.exact) : Json();
+  json["exact"] = value_or_null(explanation.exact);
   json["all_fault_sets_tried"] = explanation.cases_complete;
   json["events"] = timeline_to_json(report.run);
   json["point_of_no_return"] = point_of_no_return_to_json(report);

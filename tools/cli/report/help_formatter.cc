@@ -40,7 +40,8 @@ std::string HelpFormatter::make_help(const CLI::App* app, std::string name,
     const auto members = app->get_options([&](const CLI::Option* option) {
       return option->get_group() == group && option->nonpositional();
     });
-    if (!group.empty() && !members.empty()) options += make_group(group, false, members);
+    if (!group.empty() && !members.empty())
+      options += make_group(group, /*is_positional=*/false, members);
   }
   return make_description(app) + make_usage(app, name) + make_positionals(app) + options +
          make_subcommands(app, mode) + "\n" + app->get_footer() + "\n";
@@ -58,11 +59,11 @@ std::string HelpFormatter::make_option(const CLI::Option* option, bool positiona
   if (!choices.empty() && choices.size() <= kMaxListedChoices) {
     text += fmt::format(" [{}]", fmt::join(choices, ", "));
   }
-  return format_help_row(name, 21, text);
+  return format_help_row(name, /*width=*/21, text);
 }
 
 std::string HelpFormatter::make_subcommand(const CLI::App* command) const {
-  return format_help_row(command->get_name(), 14, command->get_description());
+  return format_help_row(command->get_name(), /*width=*/14, command->get_description());
 }
 
 }  // namespace slotlab::cli

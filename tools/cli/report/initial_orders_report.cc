@@ -1,3 +1,6 @@
+// `check --all-orders` repeats a check for every order of the initial config epochs and node IDs.
+// This report has one combined verdict per property, and names the order that serves as the
+// example.
 #include "tools/cli/report/initial_orders_report.h"
 
 #include <fmt/format.h>
@@ -22,14 +25,15 @@ TableRow make_orders_row(const InitialOrdersResult& result, std::size_t index) {
   const sim::Property& property = result.example_target.properties[index];
   const PropertyOverOrders& combined = result.properties[index];
   std::string text = fmt::format("in {} of {} orders", combined.orders, result.orders);
-  if (combined.severity && combined.expected_severity &&
-      combined.severity != combined.expected_severity) {
+  const bool has_severities = combined.severity && combined.expected_severity;
+  const bool holds_within_bound =
+      combined.verdict == sim::Verdict::bounded && combined.expected == sim::Verdict::holds;
+  if (has_severities && combined.severity != combined.expected_severity) {
     text += fmt::format(", at worst {} (expected: {})", sim::severity_name(*combined.severity),
                         sim::severity_name(*combined.expected_severity));
   } else if (combined.expected == combined.verdict) {
     text += " (as expected)";
-  } else if (combined.expected && !(combined.verdict == sim::Verdict::bounded &&
-                                    combined.expected == sim::Verdict::holds)) {
+  } else if (combined.expected && !holds_within_bound) {
     text += fmt::format(" (expected: {})",
                         name_combined_verdict(*combined.expected, property.modality));
   }
@@ -42,12 +46,14 @@ void add_combined_result(const InitialOrdersResult& result, std::size_t index,
   const std::string& name = result.example_target.properties[index].name;
   const std::string text = fmt::format("{} in {} of {} orders", verdict_name(combined.verdict),
                                        combined.orders, result.orders);
-  if (combined.verdict == sim::Verdict::inconclusive ||
-      (combined.verdict == sim::Verdict::bounded && result.status == Status::inconclusive)) {
+  const sim::Verdict verdict = combined.verdict;
+  const bool lacks_proof =
+      verdict == sim::Verdict::bounded && result.status == Status::inconclusive;
+  const bool holds_unexpectedly =
+      verdict == sim::Verdict::holds && combined.expected == sim::Verdict::violated;
+  if (verdict == sim::Verdict::inconclusive || lacks_proof) {
     report.unchecked.push_back(name + " is " + text);
-  } else if (combined.verdict == sim::Verdict::violated ||
-             (combined.verdict == sim::Verdict::holds &&
-              combined.expected == sim::Verdict::violated)) {
+  } else if (verdict == sim::Verdict::violated || holds_unexpectedly) {
     ReportedFinding finding{.property = name, .severity = combined.severity, .outcome = text};
     const auto shown = std::ranges::find(example.findings, name, &ReportedFinding::property);
     if (shown != example.findings.end() && shown->severity == combined.severity) {

@@ -1,6 +1,13 @@
 #include "tools/cli/report/json_report.h"
 
 namespace slotlab::cli {
+
+Json text_or_null(const std::string& text) { return text.empty() ? Json() : Json(text); }
+
+Json severity_or_null(std::optional<sim::Severity> severity) {
+  return severity ? Json(sim::severity_name(*severity)) : Json();
+}
+
 Json timeline_to_json(const Timeline& timeline) {
   Json events = Json::array();
   for (const TimelineEvent& event : timeline.events) {
@@ -25,7 +32,7 @@ Json make_json_header(const CheckTarget& target, const char* format) {
   return {{"format", format},
           {"target", target.name},
           {"title", target.title},
-          {"dialect", target.dialect.empty() ? Json() : Json(target.dialect)}};
+          {"dialect", text_or_null(target.dialect)}};
 }
 
 std::string format_json(const Json& json) {

@@ -10,6 +10,14 @@ namespace slotlab::cli {
 
 using Json = nlohmann::ordered_json;
 
+// These return null for an empty text or an unset value.
+Json text_or_null(const std::string& text);
+Json severity_or_null(std::optional<sim::Severity> severity);
+template <class Value>
+Json value_or_null(const std::optional<Value>& value) {
+  return value ? Json(*value) : Json();
+}
+
 // Returns "passed", "failed" or "inconclusive": the `status` of every result.
 const char* result_status_name(Status status);
 // Returns an object with the common keys: format, target, title and dialect.

@@ -1,3 +1,4 @@
+// Reports which orders of the steps of a procedure are safe, and the constraints that make them so.
 #include "tools/cli/report/order_report.h"
 
 #include <fmt/format.h>
@@ -40,6 +41,7 @@ std::string format_order_outcome(const CheckTarget& target, const OrderResult& o
     if (property.modality == sim::Modality::sometimes) continue;
     verdicts.push_back(fmt::format("{} {}", property.name, verdict_name(order.verdicts[i])));
   }
+  // Indexed by OrderSafety.
   const std::string safety[] = {is_bounded_order(order) ? yellow("BOUNDED") : green("SAFE"),
                                 red("UNSAFE"), yellow("INCONCLUSIVE"), yellow("BLOCKED")};
   std::string text = fmt::format("{}: {}\n", safety[static_cast<std::size_t>(order.safety)],
@@ -106,9 +108,9 @@ Json order_to_json(const CheckTarget& target, const OrderResult& order) {
       {"steps", order.steps},
       {"safety",
        is_bounded_order(order) ? "bounded" : kSafetyNames[static_cast<std::size_t>(order.safety)]},
-      {"severity", order.severity ? Json(severity_name(*order.severity)) : Json()},
+      {"severity", severity_or_null(order.severity)},
       {"verdicts", verdicts},
-      {"blocked_reason", order.blocked_reason.empty() ? Json() : Json(order.blocked_reason)},
+      {"blocked_reason", text_or_null(order.blocked_reason)},
       {"unreachable_faults", order.unreachable_faults},
       {"end_states", format_summaries(order.end_states)},
       {"end_states_with_faults", format_summaries(order.end_states_with_faults)},
@@ -146,10 +148,10 @@ Json order_analysis_to_json(const CheckTarget& target, const OrderAnalysis& anal
                                                              : analysis.coverage_gap);
   }
   Json& json = report.details;
-  json["max_delays"] = analysis.max_delays ? Json(*analysis.max_delays) : Json();
+  json["max_delays"] = value_or_null(analysis.max_delays);
   json["total_orders"] = analysis.order_count;
   json["complete"] = analysis.status == Status::passed;
-  json["coverage_gap"] = analysis.coverage_gap.empty() ? Json() : Json(analysis.coverage_gap);
+  json["coverage_gap"] = text_or_null(analysis.coverage_gap);
   json["necessary"] = constraints_to_json(analysis.necessary);
   json["sufficient"] = constraints_to_json(analysis.sufficient);
   json["orders"] = Json::array();

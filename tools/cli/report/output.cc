@@ -1,3 +1,5 @@
+// Text for the two streams passes through make_safe(), so that nothing from a file or a server can
+// control a terminal or a CI runner.
 #include "tools/cli/report/output.h"
 
 #include <fcntl.h>
@@ -34,6 +36,7 @@ int write_all(int descriptor, std::string_view text) {
 // Returns the escape for the UTF-8 character `bytes` if printable() rejects it, or else `bytes`.
 std::string escape_character(std::string_view bytes) {
   if (printable(bytes) == bytes) return std::string(bytes);
+  // Decode it: the first byte has the high bits, and each further byte has six more.
   unsigned code = static_cast<unsigned char>(bytes[0]) & (0xffU >> bytes.size());
   for (const char byte : bytes.substr(1))
     code = code << 6 | (static_cast<unsigned char>(byte) & 0x3fU);
@@ -47,6 +50,7 @@ bool starts_workflow_command(std::string_view rest, bool is_first_word) {
   return is_first_word && rest.starts_with("::") && rest.find("::", 2) != rest.npos;
 }
 
+// Each iteration consumes `length` bytes: a colour sequence, a character, or an invalid byte.
 void append_safe_line(std::string_view line, bool keeps_colours, std::string& out) {
   const bool is_utf8 = first_invalid_utf8(line) == line.size();
   bool is_first_word = true;
@@ -94,10 +98,12 @@ void write_out(std::string_view text) {
   }
 }
 
-void write_err(std::string_view text) { write_all(STDERR_FILENO, make_safe(text, false)); }
+void write_err(std::string_view text) {
+  write_all(STDERR_FILENO, make_safe(text, /*keeps_colours=*/false));
+}
 
 void write_status_line(std::string_view text) {
-  write_all(STDERR_FILENO, "\r\x1b[K" + make_safe(text, false));
+  write_all(STDERR_FILENO, "\r\x1b[K" + make_safe(text, /*keeps_colours=*/false));
 }
 
 void require_writable(std::string_view flag, const std::string& path) {

@@ -1,3 +1,5 @@
+// Shows a repair plan as numbered commands that an operator could type, followed by the result of
+// model checking it and the risks that remain. The JSON form has the same parts.
 #include "tools/cli/report/plan_report.h"
 
 #include <fmt/format.h>
@@ -53,6 +55,8 @@ std::string describe_move(const oper::Step& step, const std::vector<std::string>
       keeps_source ? step.move->to.value : step.to.value);
 }
 
+// Returns one action per step that changes something. A step that only checks belongs to the next
+// action, so the last element of `actions` is always the one that is still being collected.
 std::vector<ActionText> list_actions(const PlanReport& report, const oper::Plan& plan) {
   const auto resolve = [&](const oper::Step& step, std::vector<oper::CommandArg> args) {
     for (oper::CommandArg& arg : args) {
@@ -154,8 +158,8 @@ std::vector<std::string> list_risks(const PlanReport& report) {
   if (std::string risk = describe_crash_risk(*repair.verification->with_crash); !risk.empty())
     risks.push_back(std::move(risk));
   const repair::SlotStatus& status = report.finding.status;
-  if (repair.kind == repair::RepairKind::close_slot && !status.is_reachable() &&
-      !std::ranges::includes(status.claimants, status.holders))
+  const bool has_orphans = !std::ranges::includes(status.claimants, status.holders);
+  if (repair.kind == repair::RepairKind::close_slot && !status.is_reachable() && has_orphans)
     risks.emplace_back("keys that clients have deleted reappear if an orphaned copy exists");
   const auto is_bounded = [](const auto* search) {
     return search->scenario.max_delays.has_value();
@@ -207,13 +211,12 @@ Json search_to_json(const VerificationResult& result, bool explain) {
   Json violations = Json::array();
   for (const PlanViolation& each : result.violations) {
     violations.push_back(
-        {{"property", each.property},
-         {"severity", each.severity ? Json(sim::severity_name(*each.severity)) : Json()}});
+        {{"property", each.property}, {"severity", severity_or_null(each.severity)}});
   }
   const scenario::Scenario& setup = result.scenario;
   return {{"verdict", verdict_name(result.verdict)},
           {"crashes", setup.faults.size()},
-          {"max_delays", setup.max_delays ? Json(*setup.max_delays) : Json()},
+          {"max_delays", value_or_null(setup.max_delays)},
           {"nodes", setup.node_names()},
           {"states", result.states},
           {"violations", violations},
@@ -222,13 +225,14 @@ Json search_to_json(const VerificationResult& result, bool explain) {
 
 Json unsafe_action_to_json(const PlanReport& report, const repair::UnsafeAction& action) {
   const PlanViolation& violation = action.violation;
+  Json replay;  // null without --explain
+  if (report.explain) replay = violation.trace ? sim::format_trace(*violation.trace) : "";
   Json json = {
       {"command", action.name},
       {"effect", repair::describe_violation(violation)},
       {"certain", violation.certain},
       {"trace", violation.counterexample ? timeline_to_json(*violation.counterexample) : Json()},
-      {"replay",
-       report.explain ? Json(violation.trace ? sim::format_trace(*violation.trace) : "") : Json()}};
+      {"replay", replay}};
   add_steps(report, action.plan, json);
   return json;
 }
@@ -253,11 +257,10 @@ std::string format_repair(const PlanReport& report) {
     return format_section("Plan:", "none: " + repair.no_plan_reason + ".") +
            format_counterexamples(report);
   }
-  std::string text =
-      format_section("Plan:", repair.chosen.summary +
-                                  (repeats_for_slots(report) ? ", one <slot> at a time." : ".") +
-                                  (repair.chosen.partial ? " A further plan follows." : ""));
-  text += format_actions(report);
+  std::string summary = repair.chosen.summary;
+  summary += repeats_for_slots(report) ? ", one <slot> at a time." : ".";
+  if (repair.chosen.partial) summary += " A further plan follows.";
+  const std::string text = format_section("Plan:", summary) + format_actions(report);
   return text + format_section("Verified:", describe_verification(repair)) +
          format_section_items("Risk:", list_risks(report)) + format_counterexamples(report);
 }

@@ -11,7 +11,7 @@ namespace slotlab::cli {
 class ProgressLine {
  public:
   // Shows nothing unless `enabled` is true and standard error is a terminal.
-  explicit ProgressLine(bool enabled);
+  explicit ProgressLine(bool enabled = true);
   ~ProgressLine();  // Clears the line.
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;

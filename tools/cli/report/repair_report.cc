@@ -1,3 +1,5 @@
+// The journal of a repair has one JSON object per line. The file of duplicates has the SELECT and
+// RESTORE commands that bring back each deleted copy of a key.
 #include "tools/cli/report/repair_report.h"
 
 #include <fmt/format.h>
@@ -102,7 +104,7 @@ Json repair_result_to_json(const RepairResult& result, const RepairJournal& jour
           {"commands", result.commands},
           {"slots", result.slots.count()},
           {"keys_before", result.keys_before},
-          {"keys_after", result.keys_after ? Json(*result.keys_after) : Json()},
+          {"keys_after", value_or_null(result.keys_after)},
           {"duplicates", result.duplicates},
           {"duplicates_file", printable(journal.duplicates_path())},
           {"journal", printable(journal.path())}};

@@ -1,3 +1,4 @@
+// Writes a Report as text, JSON, JUnit XML or SARIF, and formats the lines that commands share.
 #include "tools/cli/report/report.h"
 
 #include <fmt/format.h>
@@ -19,8 +20,6 @@ Report make_target_report(const CheckTarget& target, const char* format, Status 
   report.details.erase("format");
   return report;
 }
-
-Json text_or_null(const std::string& text) { return text.empty() ? Json() : Json(text); }
 
 std::string format_finding_lines(const ReportedFinding& finding, const std::string& details) {
   std::string text;
@@ -53,27 +52,15 @@ void add_check_cases(Report& report, const std::vector<std::string>& checks,
     TestReportCase& test_case = report.cases.emplace_back(common);
     test_case.file = check;
     if (report.status == Status::inconclusive) test_case.status = ExitStatus::inconclusive;
+    if (report.status != Status::failed) continue;
     for (const ReportedFinding& finding : report.findings) {
-      // A known finding has no text.
-      if (report.status != Status::failed || finding.property != check || finding.text.empty())
-        continue;
+      const bool is_known = finding.text.empty();  // A known finding does not fail its check.
+      if (finding.property != check || is_known) continue;
       if (test_case.text.empty()) test_case.summary = finding.outcome;
       test_case.status = ExitStatus::failure;
       test_case.text += finding.text;
     }
   }
-}
-
-Json reported_finding_to_json(const ReportedFinding& finding) {
-  Json json = {
-      {"property", finding.property},
-      {"severity", finding.severity ? Json(sim::severity_name(*finding.severity)) : Json()},
-      {"outcome", text_or_null(finding.outcome)},
-      {"cause", text_or_null(finding.cause)},
-      {"seed", value_or_null(finding.seed)},
-      {"reproduce", text_or_null(finding.commands.reproduce)}};
-  json.update(finding.details);
-  return json;
 }
 
 Json report_to_json(const Report& report) {
@@ -83,7 +70,14 @@ Json report_to_json(const Report& report) {
                {"unchecked", report.unchecked},
                {"assumptions", assumptions_to_json(report.assumptions)}};
   for (const ReportedFinding& finding : report.findings) {
-    json["findings"].push_back(reported_finding_to_json(finding));
+    Json entry = {{"property", finding.property},
+                  {"severity", severity_or_null(finding.severity)},
+                  {"outcome", text_or_null(finding.outcome)},
+                  {"cause", text_or_null(finding.cause)},
+                  {"seed", value_or_null(finding.seed)},
+                  {"reproduce", text_or_null(finding.commands.reproduce)}};
+    entry.update(finding.details);
+    json["findings"].push_back(std::move(entry));
   }
   json.update(report.details);
   return json;

@@ -51,13 +51,6 @@ struct ReportOptions {
 // Returns a report whose details are the keys target, title and dialect.
 Report make_target_report(const CheckTarget& target, const char* format, Status status);
 
-// Returns null for an empty text.
-Json text_or_null(const std::string& text);
-template <class Value>
-Json value_or_null(const std::optional<Value>& value) {
-  return value ? Json(*value) : Json();
-}
-
 // Lists the violations that are too mild to be findings.
 template <class Violation>
 Json tolerated_to_json(const std::vector<Violation>& violations) {
@@ -79,7 +72,6 @@ std::string format_early_stop(std::optional<sim::StopCause> cause);
 void add_check_cases(Report& report, const std::vector<std::string>& checks,
                      const TestReportCase& common);
 
-Json reported_finding_to_json(const ReportedFinding& finding);
 // Returns an object with the keys format, status, findings, unchecked and assumptions, followed by
 // the details.
 Json report_to_json(const Report& report);

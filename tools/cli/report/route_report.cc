@@ -1,3 +1,5 @@
+// A node's reply can depend on which of the keys it has: all, only the first, or none
+// (NodeReplies).
 #include "tools/cli/report/route_report.h"
 
 #include <fmt/format.h>
@@ -9,7 +11,6 @@
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
-
 namespace {
 
 using repair::NodeReplies;
@@ -74,14 +75,12 @@ std::string format_routes(const repair::RoutingResult& result) {
     text += fmt::format("{}  slot{} {}  {}\n", format_route_keys(route),
                         route.slots.size() > 1 ? "s" : "", fmt::join(route.slots, " and "),
                         serving_nodes);
-    const bool consistent =
-        std::ranges::all_of(route.replies, [&](const NodeReplies& node_replies) {
-          return node_replies.is_uniform() &&
-                 (node_replies.serves() || node_replies.all.ends_with(" " + serving_nodes));
-        });
+    const auto serves_or_redirects = [&](const NodeReplies& each) {
+      return each.is_uniform() && (each.serves() || each.all.ends_with(" " + serving_nodes));
+    };
+    if (std::ranges::all_of(route.replies, serves_or_redirects)) continue;
     for (const NodeReplies& node_replies : route.replies) {
-      if (!consistent)
-        text += fmt::format("  {}  {}\n", node_replies.node, format_node_replies(node_replies));
+      text += fmt::format("  {}  {}\n", node_replies.node, format_node_replies(node_replies));
     }
   }
   return text + format_unconfirmed(result);

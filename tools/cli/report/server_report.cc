@@ -1,3 +1,5 @@
+// Reports the replay of each counterexample on a server binary: confirmed, diverged (with the first
+// difference from the model) or inconclusive.
 #include "tools/cli/report/server_report.h"
 
 #include <fmt/format.h>
@@ -48,10 +50,6 @@ std::string format_replay_outcome(const ReplayResult& replay) {
   return printable(format_replay_position(replay) + ": " + cause);
 }
 
-std::string format_server_paragraph(const char* label, const std::string& text) {
-  return wrap_text(fmt::format("{:<12}", label), text);
-}
-
 // Returns the start of a crash report, or else the last lines of the log.
 std::vector<std::string_view> select_log_lines(std::string_view log) {
   constexpr std::size_t kMaxLines = 4;
@@ -83,50 +81,10 @@ void append_replay_rows(std::vector<TableRow>& rows, const std::string& name,
 }
 
 Json confirmation_to_json(const Confirmation& confirmation) {
-  Json json = {{"property", confirmation.property.empty() ? Json() : Json(confirmation.property)},
-               {"counterexample", confirmation.is_counterexample}};
-  json.update(replay_to_json(confirmation.replay));
-  return json;
-}
-
-std::string describe_replay_method(const ServerReport& report, const CheckTarget& target,
-                                   const cluster::ServerBinary& binary, bool has_cycle) {
-  std::string text;
-  if (report.confirmed > 0) {
-    text += format_server_paragraph(
-        "Method:",
-        fmt::format("the replay orders all messages, drops other heartbeats and fires each timer "
-                    "on demand. It shows that the binary can take these steps, not how likely they "
-                    "are. Severities are from the model.{}",
-                    has_cycle ? " A cycle is replayed once." : ""));
-  }
-  if (report.diverged > 0) {
-    const bool switches_rules = !target.scenario->rules.empty();
-    text += format_server_paragraph(
-        "Diverged:",
-        fmt::format("the binary does not behave like the model of {}{}, so it may or may not have "
-                    "the violation. To attach a debugger before event N, add --stop-at N.",
-                    target.dialect, switches_rules ? " with the scenario's rule switches" : ""));
-    if (!protocol::is_same_dialect(target.dialect, binary.dialect)) {
-      text += format_server_paragraph(
-          "", fmt::format("The binary reports version {}. For a run of its own dialect, use "
-                          "'slotlab check SCENARIO --server PATH'.",
-                          binary.version()));
-    }
-  }
-  return text;
-}
-
-}  // namespace
-
-std::string format_replay(const std::string& name, const ReplayResult& replay) {
-  std::vector<TableRow> rows;
-  append_replay_rows(rows, name, replay);
-  return format_table(rows, 2);
-}
-
-Json replay_to_json(const ReplayResult& replay) {
+  const ReplayResult& replay = confirmation.replay;
   Json json = {
+      {"property", text_or_null(confirmation.property)},
+      {"counterexample", confirmation.is_counterexample},
       {"status", replay_status_name(replay.status)},
       {"events", replay.run_length},
       {"compared",
@@ -146,6 +104,36 @@ Json replay_to_json(const ReplayResult& replay) {
   json["log"] = replay.log;
   return json;
 }
+
+std::string describe_replay_method(const ServerReport& report, const CheckTarget& target,
+                                   const cluster::ServerBinary& binary, bool has_cycle) {
+  std::string text;
+  if (report.confirmed > 0) {
+    text += format_labelled_paragraph(
+        "Method:",
+        fmt::format("the replay orders all messages, drops other heartbeats and fires each timer "
+                    "on demand. It shows that the binary can take these steps, not how likely they "
+                    "are. Severities are from the model.{}",
+                    has_cycle ? " A cycle is replayed once." : ""));
+  }
+  if (report.diverged > 0) {
+    const bool switches_rules = !target.scenario->rules.empty();
+    text += format_labelled_paragraph(
+        "Diverged:",
+        fmt::format("the binary does not behave like the model of {}{}, so it may or may not have "
+                    "the violation. To attach a debugger before event N, add --stop-at N.",
+                    target.dialect, switches_rules ? " with the scenario's rule switches" : ""));
+    if (!protocol::is_same_dialect(target.dialect, binary.dialect)) {
+      text += format_labelled_paragraph(
+          "", fmt::format("The binary reports version {}. For a run of its own dialect, use "
+                          "'slotlab check SCENARIO --server PATH'.",
+                          binary.version()));
+    }
+  }
+  return text;
+}
+
+}  // namespace
 
 ServerReport make_server_report(const cluster::ServerBinary& binary,
                                 const cluster::ServerBinaries& named_binaries,
@@ -171,7 +159,7 @@ ServerReport make_server_report(const cluster::ServerBinary& binary,
     replays.push_back(confirmation_to_json(confirmation));
   }
   if (rows.empty()) {
-    report.verdicts = format_server_paragraph(
+    report.verdicts = format_labelled_paragraph(
         "Server:", binary.description() +
                        " was NOT TESTED: there is no counterexample to replay. The verdicts apply "
                        "to the model only; 'slotlab fuzz --server' tests the binary.");

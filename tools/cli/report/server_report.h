@@ -24,8 +24,4 @@ ServerReport make_server_report(const cluster::ServerBinary& binary,
                                 const std::vector<replay::Confirmation>& confirmations,
                                 const std::vector<std::string>& model_only);
 
-// Formats the outcome of one replay, with its difference and the server's log, as indented lines.
-std::string format_replay(const std::string& name, const replay::ReplayResult& replay);
-Json replay_to_json(const replay::ReplayResult& replay);
-
 }  // namespace slotlab::cli

@@ -1,3 +1,5 @@
+// A case is one scenario in one dialect. Each result becomes a CaseReport when its search ends. The
+// totals, the JSON summary and the JUnit cases are computed from those.
 #include "tools/cli/report/suite_report.h"
 
 #include <fmt/format.h>
@@ -17,20 +19,6 @@
 namespace slotlab::cli {
 namespace {
 
-const char* case_status_label(CaseStatus status) {
-  switch (status) {
-    case CaseStatus::passed:
-      return "ok";
-    case CaseStatus::inconclusive:
-      return "INCONCLUSIVE";
-    case CaseStatus::failed:
-      return "FAIL";
-    case CaseStatus::bad_input:
-      return "BAD INPUT";
-  }
-  return "";
-}
-
 std::size_t count_cases(const std::vector<CaseReport>& reports, CaseStatus status) {
   return static_cast<std::size_t>(std::ranges::count(reports, status, &CaseReport::status));
 }
@@ -45,10 +33,9 @@ std::string describe_unexpected_result(const CheckTarget& target, const CheckRes
     if (!unexpected) continue;
     const bool names_severity =
         target.has_expectations && target.expected_severity[i] && properties[i].severity;
-    return fmt::format("'{}' {}; expected {}", properties[i].name,
-                       names_severity
-                           ? sim::severity_name(*properties[i].severity)
-                           : to_lower(verdict_label(properties[i].modality, properties[i].verdict)),
+    std::string actual = to_lower(verdict_label(properties[i].modality, properties[i].verdict));
+    if (names_severity) actual = sim::severity_name(*properties[i].severity);
+    return fmt::format("'{}' {}; expected {}", properties[i].name, actual,
                        describe_expectation(target, i));
   }
   for (std::size_t i = 0; i < properties.size(); ++i) {
@@ -70,8 +57,10 @@ std::string indent_details(const std::string& text) {
 }
 
 const char* case_label(const CaseReport& report) {
-  const bool diverged = report.server && report.server->diverged > 0;
-  return diverged ? "DIVERGED" : case_status_label(report.status);
+  if (report.server && report.server->diverged > 0) return "DIVERGED";
+  if (report.status == CaseStatus::passed) return "ok";
+  if (report.status == CaseStatus::failed) return "FAIL";
+  return report.status == CaseStatus::bad_input ? "BAD INPUT" : "INCONCLUSIVE";
 }
 
 // Returns the total numbers of replays, or nullopt without --server.
@@ -228,7 +217,7 @@ Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& report
   for (const CaseReport& report : reports) {
     json["cases"].push_back(
         {{"file", report.test_case.file},
-         {"dialect", report.test_case.dialect ? Json(*report.test_case.dialect) : Json()},
+         {"dialect", value_or_null(report.test_case.dialect)},
          {"status", case_label(report)},
          {"error", report.status == CaseStatus::bad_input ? Json(report.summary) : Json()},
          {"check", report.result ? report_to_json(*report.result) : Json()}});

@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::size_t kTableColumns = 100, kMinWrappedColumns = 24;
 
+// Wraps a cell that starts at `column`. Returns it without its first indent and its final newline.
 std::string wrap_last_cell(std::size_t column, const std::string& cell) {
   const std::size_t columns = std::max(kTableColumns, column + kMinWrappedColumns);
   if (column + strip_colours(cell).size() <= columns) return cell;

@@ -1,3 +1,5 @@
+// Rebuilds the command line from the options that differ from their defaults and the faults of a
+// run.
 #include "tools/cli/report/test_replay.h"
 
 #include <fmt/format.h>

@@ -1,3 +1,7 @@
+// A campaign has baselines, which are runs without faults, and runs with injected faults. The text
+// (format_campaign()) shows the worst baseline, the other runs grouped by outcome, the coverage,
+// and what was not checked. make_test_report() adds the JSON details, the findings and the JUnit
+// cases.
 #include "tools/cli/report/test_report.h"
 
 #include <fmt/format.h>
@@ -54,6 +58,7 @@ std::set<std::string> list_violated_properties(const TestOutcome& outcome,
 
 // Groups the runs that are not clean by their worst violations, the most severe group first.
 std::vector<RunGroup> group_runs(const std::vector<TestRun>& runs) {
+  // The worst severity, whether the run timed out or is inconclusive, and the worst properties.
   using Key = std::tuple<std::optional<sim::Severity>, bool, bool, std::set<std::string>>;
   std::map<Key, RunGroup, std::greater<>> groups;
   for (const TestRun& run : runs) {
@@ -93,9 +98,10 @@ std::string format_outcome(const ToolTestOptions& options, const TestOutcome& ou
         format_test_violation(each) +
             (each.excuse.empty() ? "" : ", because " + format_excuse(each.excuse)));
   }
-  for (const std::string& reason : outcome.inconclusive) add("INCONCLUSIVE", false, reason);
+  for (const std::string& reason : outcome.inconclusive)
+    add("INCONCLUSIVE", /*fails=*/false, reason);
   if (outcome.timed_out) {
-    add("TIMEOUT", false,
+    add("TIMEOUT", /*fails=*/false,
         fmt::format("the program made no progress for {} s; raise --timeout{}",
                     options.timeout_seconds,
                     options.controller ? "" : ", or use --controller if it never exits"));
@@ -115,14 +121,16 @@ std::string format_run_faults(const TestRun& run) {
 
 // Formats the most frequent causes in a group of runs.
 std::string format_causes(const RunGroup& group) {
-  std::vector<std::pair<std::string, std::size_t>> counts;
+  using CauseCount = std::pair<std::string, std::size_t>;
+  std::vector<CauseCount> counts;
   for (const TestRun* run : group) {
     for (const std::string& cause : run->outcome.causes) {
-      const auto it = std::ranges::find(counts, cause, &std::pair<std::string, std::size_t>::first);
-      it == counts.end() ? void(counts.emplace_back(cause, 1)) : void(++it->second);
+      auto it = std::ranges::find(counts, cause, &CauseCount::first);
+      if (it == counts.end()) it = counts.emplace(it, cause, 0);
+      ++it->second;
     }
   }
-  std::ranges::stable_sort(counts, std::greater(), &std::pair<std::string, std::size_t>::second);
+  std::ranges::stable_sort(counts, std::greater(), &CauseCount::second);
   if (group.size() > 1 && counts.size() > kMaxCausesShown) counts.resize(kMaxCausesShown);
   std::string text;
   for (const auto& [cause, count] : counts) {
@@ -146,11 +154,11 @@ std::string format_fault_row(const RunGroup& row) {
     faults.push_back(fmt::format("and {} more", count - kMaxFaultsShown));
   }
   const test::RunRequest& first = row.front()->request;
-  return fmt::format(
-      "{:>4}  {}{}{}\n{}", first.faults.back().command(), first.faults.back().command_text,
-      first.seed == 1 ? "" : fmt::format(" (seed {})", first.seed),
-      commands.size() == 1 ? "" : fmt::format(" (and {} similar)", commands.size() - 1),
-      wrap_list("        ", faults));
+  const test::TestFault& last = first.faults.back();
+  std::string text = fmt::format("{:>4}  {}", last.command(), last.command_text);
+  if (first.seed != 1) text += fmt::format(" (seed {})", first.seed);
+  if (commands.size() != 1) text += fmt::format(" (and {} similar)", commands.size() - 1);
+  return text + "\n" + wrap_list("        ", faults);
 }
 
 std::string format_run_group(const ToolTestOptions& options, const RunGroup& group) {
@@ -365,7 +373,7 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
   return {{"seed", run.request.seed},
           {"faults", std::move(faults)},
           {"status", result_status_name(status)},
-          {"severity", outcome.severity() ? Json(sim::severity_name(*outcome.severity())) : Json()},
+          {"severity", severity_or_null(outcome.severity())},
           {"commands", run.first_command_count},
           {"termination", outcome.termination},
           {"client_writes", outcome.client_writes},

@@ -1,3 +1,5 @@
+// A search gives a verdict on all runs (CheckResult); `show` gives one on a single run
+// (RunVerdict).
 #include "tools/cli/report/verdicts.h"
 
 #include <fmt/format.h>
@@ -15,10 +17,9 @@ namespace {
 
 // Returns the text that follows the property name.
 std::string format_run_verdict(const RunVerdict& verdict) {
+  const auto event = verdict.event.value_or(0);
   const std::string when =
-      verdict.event ? (*verdict.event == 0 ? std::string("in the initial state")
-                                           : fmt::format("after event {}", *verdict.event))
-                    : std::string();
+      event == 0 ? "in the initial state" : fmt::format("after event {}", event);
   const std::string detail = verdict.explanation.empty() ? "" : ": " + verdict.explanation;
   switch (verdict.modality) {
     case sim::Modality::always:
@@ -32,6 +33,11 @@ std::string format_run_verdict(const RunVerdict& verdict) {
       return "not evaluated on a single run";
   }
   return "";
+}
+
+std::string colour_by_verdict(sim::Verdict verdict, std::string_view text) {
+  if (verdict == sim::Verdict::holds) return green(text);
+  return verdict == sim::Verdict::violated ? red(text) : yellow(text);
 }
 
 }  // namespace
@@ -69,30 +75,16 @@ std::string format_verdicts(const CheckTarget& target, const CheckResult& result
   return text + "\n" + format_severity_search(result) + format_assumptions(result.assumptions);
 }
 
-std::string colour_by_verdict(sim::Verdict verdict, std::string_view text) {
-  switch (verdict) {
-    case sim::Verdict::holds:
-      return green(text);
-    case sim::Verdict::violated:
-      return red(text);
-    case sim::Verdict::inconclusive:
-    case sim::Verdict::bounded:
-      return yellow(text);
-  }
-  return std::string(text);
-}
-
 Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts) {
   Json json = Json::array();
   for (const RunVerdict& verdict : verdicts) {
-    json.push_back(
-        {{"name", verdict.name},
-         {"modality", modality_name(verdict.modality)},
-         {"violated", verdict.violated},
-         {"severity", verdict.severity ? Json(severity_name(*verdict.severity)) : Json()},
-         {"event", verdict.event ? Json(*verdict.event) : Json()},
-         {"holds_at_end", verdict.holds_at_end},
-         {"explanation", verdict.explanation}});
+    json.push_back({{"name", verdict.name},
+                    {"modality", modality_name(verdict.modality)},
+                    {"violated", verdict.violated},
+                    {"severity", severity_or_null(verdict.severity)},
+                    {"event", value_or_null(verdict.event)},
+                    {"holds_at_end", verdict.holds_at_end},
+                    {"explanation", verdict.explanation}});
   }
   return json;
 }

@@ -17,9 +17,6 @@ std::string format_severity_search(const CheckResult& result);
 // The report of `check --quiet`: the table, the line above and the assumptions.
 std::string format_verdicts(const CheckTarget& target, const CheckResult& result);
 
-// Colours `text` green (holds), red (violated) or yellow (inconclusive).
-std::string colour_by_verdict(sim::Verdict verdict, std::string_view text);
-
 // Formats one line per property of a run.
 std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts);
 Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts);

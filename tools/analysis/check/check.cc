@@ -1,3 +1,5 @@
+// check_target() chooses a search, runs it through search(), and then derives the verdict, the
+// assumptions, the exit status and the timelines from its result.
 #include "tools/analysis/check/check.h"
 
 #include <fmt/format.h>
@@ -47,17 +49,10 @@ sim::Verdict combine_verdicts(const CheckTarget& target,
 }
 
 Status status_without_expectation(const CheckResult& result) {
-  switch (result.verdict) {
-    case sim::Verdict::holds:
-      return Status::passed;
-    case sim::Verdict::violated:
-      return Status::failed;
-    case sim::Verdict::bounded:
-      return result.max_delays ? Status::passed : Status::inconclusive;
-    case sim::Verdict::inconclusive:
-      return Status::inconclusive;
-  }
-  return Status::inconclusive;
+  if (result.verdict == sim::Verdict::holds) return Status::passed;
+  if (result.verdict == sim::Verdict::violated) return Status::failed;
+  const bool is_requested_bound = result.verdict == sim::Verdict::bounded && result.max_delays;
+  return is_requested_bound ? Status::passed : Status::inconclusive;
 }
 
 // An unexpected verdict takes precedence over an inconclusive one.
@@ -75,9 +70,7 @@ void compare_with_expected(const CheckTarget& target, CheckResult& result) {
                               properties[i].verdict == sim::Verdict::bounded || may_be_worse;
     result.unexpected[i] = !inconclusive;
     if (result.unexpected[i]) result.status = Status::failed;
-    if (inconclusive && result.status == Status::passed) {
-      result.status = Status::inconclusive;
-    }
+    if (inconclusive && result.status == Status::passed) result.status = Status::inconclusive;
   }
   result.as_expected = result.status == Status::passed;
 }
@@ -130,9 +123,10 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
   const sim::SystemSpec& spec = target.system->spec();
   for (std::size_t i = 0; i < spec.step_budgets.size(); ++i) {
     const std::size_t bound = spec.faults.size() + i;  // the order of System::bounds()
-    const auto unused = scenario::describe_budget(spec.step_budgets[i]);
-    if (!unused || (bound < result.bounds.size() && result.bounds[bound].hit)) continue;
-    std::erase_if(list, [&](const auto& each) { return each.name == unused->name; });
+    const bool was_hit = bound < result.bounds.size() && result.bounds[bound].hit;
+    const auto budget = scenario::describe_budget(spec.step_budgets[i]);
+    if (!budget || was_hit) continue;
+    std::erase_if(list, [&](const auto& each) { return each.name == budget->name; });
   }
   return list;
 }
@@ -247,19 +241,18 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
 }
 
 std::optional<std::size_t> find_reported_property(const CheckResult& result) {
-  std::optional<std::size_t> first;
   const auto& properties = result.search.properties;
-  if (result.selected_property) {
-    if (properties[*result.selected_property].run) first = result.selected_property;
-    return first;
-  }
+  if (const auto selected = result.selected_property)
+    return properties[*selected].run ? selected : std::nullopt;
+  // The least rank wins: unexpected first, then the most severe, then the shortest.
+  const auto rank = [&](std::size_t p) {
+    const auto severity = properties[p].severity.value_or(sim::Severity::permanent);
+    return std::tuple(!result.unexpected[p], -static_cast<int>(severity),
+                      properties[p].run->actions.size());
+  };
+  std::optional<std::size_t> first;
   for (std::size_t i = 0; i < properties.size(); ++i) {
     if (properties[i].verdict != sim::Verdict::violated || !properties[i].run) continue;
-    const auto rank = [&](std::size_t p) {
-      const auto severity = properties[p].severity.value_or(sim::Severity::permanent);
-      return std::tuple(!result.unexpected[p], -static_cast<int>(severity),
-                        properties[p].run->actions.size());
-    };
     if (!first || rank(i) < rank(*first)) first = i;
   }
   return first;

@@ -71,8 +71,8 @@ Classifier::~Classifier() = default;
 // For `P leads to Q`, evaluates Q.
 bool Classifier::holds(std::size_t property) const {
   const bool is_leads_to = target_.properties[property].modality == sim::Modality::leads_to;
-  const sim::PropertyBits bits = continuation_->space().check(continuation_->state().components);
-  return (bits >> (property + (is_leads_to ? sim::kMaxProperties : 0)) & 1) != 0;
+  const std::size_t bit = is_leads_to ? property + sim::kMaxProperties : property;
+  return (continuation_->space().check(continuation_->state().components) >> bit & 1) != 0;
 }
 
 // Returns the number of events before the first fault that follows the last violating state.
@@ -116,6 +116,7 @@ std::optional<Damage> Classifier::select_damage(const sim::Property& property,
   return list.empty() ? std::nullopt : std::optional(list.front());
 }
 
+// Sets the outcome and the evidence of a violating run that has become quiescent in `end`.
 void Classifier::decide(const sim::Property& property, const properties::DamageMonitor& monitor,
                         const sim::SystemView& end, Classification& result) const {
   const properties::Scope scope = find_scope(property);
@@ -127,8 +128,9 @@ void Classifier::decide(const sim::Property& property, const properties::DamageM
   const std::optional<Damage> damage = select_damage(property, monitor.list_damage(end));
   result.evidence = persists ? result.onset : result.first_violation;
   const bool is_data = scope == properties::Scope::data;
-  if (damage && (damage->violation.severity == sim::Severity::permanent || !persists ||
-                 (is_data && damage->kind == Damage::Kind::documented_data))) {
+  const bool is_permanent = damage && damage->violation.severity == sim::Severity::permanent;
+  const bool is_excused_loss = damage && is_data && damage->kind == Damage::Kind::documented_data;
+  if (is_permanent || is_excused_loss || (damage && !persists)) {
     result.damage = damage->kind;
     result.outcome = damage->violation;
     if (!persists || damage->kind == Damage::Kind::undone_failover) {

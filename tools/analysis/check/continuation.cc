@@ -6,20 +6,26 @@ namespace slotlab {
 namespace {
 
 constexpr int kExtraRetries = 4;
+constexpr int kMaxBudget = 254;  // limit of the simulator's counters
 
+// Raises the budgets of elections and timeouts. A budget of 0 disables its step, and stays 0.
 std::shared_ptr<const sim::System> allow_retries(const sim::System& system) {
   sim::SystemSpec spec = system.spec();
   for (sim::StepBudget& budget : spec.step_budgets) {
     if (budget.max_count == 0) continue;
-    budget.max_count = static_cast<std::uint8_t>(std::min(budget.max_count + kExtraRetries, 254));
+    budget.max_count =
+        static_cast<std::uint8_t>(std::min(budget.max_count + kExtraRetries, kMaxBudget));
   }
   return std::make_shared<const sim::System>(std::move(spec));
 }
 
-int rank_choice(const sim::Choice& choice) {
-  if (choice.kind != sim::Choice::Kind::external) return 0;
-  if (choice.action->kind() == sim::ActionKind::recovery) return 1;
-  return choice.is_fair ? 2 : 3;
+// Earlier turns are taken first.
+enum class Turn : std::uint8_t { scheduler_default, recovery, fair_step, optional_step };
+
+Turn find_turn(const sim::Choice& choice) {
+  if (choice.kind != sim::Choice::Kind::external) return Turn::scheduler_default;
+  if (choice.action->kind() == sim::ActionKind::recovery) return Turn::recovery;
+  return choice.is_fair ? Turn::fair_step : Turn::optional_step;
 }
 
 }  // namespace
@@ -39,17 +45,20 @@ void Continuation::restart() {
 }
 
 std::optional<sim::Action> Continuation::choose_action(bool is_fair_only) {
-  scheduler_.list_choices(state_, 0, choices_);
-  // A state that recurs gets its next choice, so that a busy actor cannot starve the others.
-  const std::size_t visit = visits_[state_.fingerprint]++;
-  if (visit == 0 && !choices_.empty() && rank_choice(choices_[0]) == 0) return choices_[0].action;
+  scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
+  const std::size_t earlier_visits = visits_[state_.fingerprint]++;
+  const bool has_default = !choices_.empty() && find_turn(choices_[0]) == Turn::scheduler_default;
+  if (earlier_visits == 0 && has_default) return choices_[0].action;
+  // Of the choices that a fair run may omit, only the steps of operators and clients can remain.
   std::erase_if(choices_, [&](const sim::Choice& choice) {
     if (choice.is_fair) return false;
-    return is_fair_only || sim::is_fault(choice.action->kind()) ||
-           std::ranges::count(nodes_, static_cast<sim::ActorId>(choice.action->a())) > 0;
+    const auto actor = static_cast<sim::ActorId>(choice.action->a());
+    const bool is_by_node = std::ranges::count(nodes_, actor) > 0;
+    return is_fair_only || sim::is_fault(choice.action->kind()) || is_by_node;
   });
-  std::ranges::stable_sort(choices_, {}, rank_choice);
-  return visit < choices_.size() ? choices_[visit].action : std::nullopt;
+  std::ranges::stable_sort(choices_, {}, find_turn);
+  // A state that recurs gets its next choice, so that a busy actor cannot starve the others.
+  return earlier_visits < choices_.size() ? choices_[earlier_visits].action : std::nullopt;
 }
 
 }  // namespace slotlab

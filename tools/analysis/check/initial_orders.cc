@@ -113,7 +113,7 @@ class InitialOrderChecker {
   }
 
  private:
-  // (selected, unexpected, violated, severity, inconclusive)
+  // Ranks the examples: has a selected, unexpected or violating run; severity; is inconclusive.
   using Importance = std::tuple<bool, bool, bool, std::optional<sim::Severity>, bool>;
 
   std::span<std::string> initial_ids() {

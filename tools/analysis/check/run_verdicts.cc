@@ -5,29 +5,17 @@
 #include "sim/search/run_path.h"
 
 namespace slotlab {
-namespace {
-
-RunVerdict make_initial_verdict(const std::string& name, sim::Modality modality) {
-  return {.name = name,
-          .modality = modality,
-          .event = {},
-          .explanation = {},
-          .holds_at_end = true,
-          .violated = false};
-}
-
-}  // namespace
 
 RunMonitor::RunMonitor(const std::vector<sim::Property>& properties) {
   for (const sim::Property& property : properties) {
-    verdicts_.push_back(make_initial_verdict(property.name, property.modality));
+    verdicts_.push_back({.name = property.name, .modality = property.modality});
   }
   history_.resize(verdicts_.size());
 }
 
 RunMonitor::RunMonitor(const sim::Space& space) {
   for (std::size_t i = 0; i < space.property_count(); ++i) {
-    verdicts_.push_back(make_initial_verdict(space.property_name(i), space.property_modality(i)));
+    verdicts_.push_back({.name = space.property_name(i), .modality = space.property_modality(i)});
   }
   history_.resize(verdicts_.size());
 }
@@ -88,8 +76,7 @@ std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& ru
 }
 
 bool any_violated(const std::vector<RunVerdict>& verdicts) {
-  return std::any_of(verdicts.begin(), verdicts.end(),
-                     [](const RunVerdict& verdict) { return verdict.violated; });
+  return std::ranges::any_of(verdicts, &RunVerdict::violated);
 }
 
 }  // namespace slotlab

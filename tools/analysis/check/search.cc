@@ -1,3 +1,5 @@
+// SearchDispatcher runs one request, and StageRunner combines the engines for a StagedSearch. The
+// functions after them are the guards that search() applies to every result.
 #include "tools/analysis/check/search.h"
 
 #include <fmt/format.h>
@@ -47,9 +49,9 @@ class StageRunner {
       : target_(target), limits_(limits), options_(options), context_(context) {}
 
   CheckResult run() {
-    const bool is_deep = has_deep_failover(target_);
-    explore(
-        std::min(options_.max_states, is_deep ? kFirstStageStatesWithFailover : kFirstStageStates));
+    const auto first_limit =
+        has_deep_failover(target_) ? kFirstStageStatesWithFailover : kFirstStageStates;
+    explore(std::min(options_.max_states, first_limit));
     // An explicit limit may be meant for an explanation, which needs the complete state graph.
     if (can_explore_more() && is_converging(search()) && (!is_decided() || limits_.max_states)) {
       for (const sim::PropertyResult& property : search().properties) announce(property);
@@ -176,11 +178,11 @@ class StageRunner {
     sim::PropertyResult& property = search().properties[index];
     if (other.run) {
       if (!property.run || other.severity > property.severity) property = other;
-    } else if (property.verdict == sim::Verdict::inconclusive &&
-               target_.space->describe_approximation(index).empty() &&
-               (other.verdict == sim::Verdict::bounded || property.explanation.empty())) {
-      property = other;
+      return;
     }
+    if (property.verdict != sim::Verdict::inconclusive) return;
+    if (!target_.space->describe_approximation(index).empty()) return;
+    if (other.verdict == sim::Verdict::bounded || property.explanation.empty()) property = other;
   }
 
   void merge_bounds(const sim::ExploreResult& other) {
@@ -303,16 +305,16 @@ void withdraw_uncovered(const CheckTarget& target, const sim::SearchCoverage& co
   std::string gap = reports_progress ? "" : find_unreached_step(target, coverage);
   const std::vector<sim::FaultRule>& faults = target.system->spec().faults;
   for (std::size_t rule = 0; rule < faults.size(); ++rule) {
-    if (!coverage.injected[rule]) {
+    if (!coverage.injected[rule])
       gap = fmt::format("no run reaches the fault '{}'", faults[rule].name);
-    }
   }
+  if (gap.empty()) return;
   for (sim::PropertyResult& property : result.properties) {
     // That a goal is unreachable is a claim about all runs too.
     const bool is_unreachable = verdict == sim::Verdict::holds &&
                                 property.modality == sim::Modality::sometimes &&
                                 property.verdict == sim::Verdict::violated;
-    if (gap.empty() || (property.verdict != verdict && !is_unreachable) || property.run) continue;
+    if (property.run || (property.verdict != verdict && !is_unreachable)) continue;
     property.verdict = sim::Verdict::inconclusive;
     property.explanation = gap + scope;
   }

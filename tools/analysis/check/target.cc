@@ -25,15 +25,9 @@ namespace {
 constexpr std::string_view kTextbookPrefix = "textbook:";
 
 sim::Verdict expected_verdict(scenario::Expectation expectation) {
-  switch (expectation) {
-    case scenario::Expectation::holds:
-    case scenario::Expectation::reached:
-      return sim::Verdict::holds;
-    case scenario::Expectation::violated:
-    case scenario::Expectation::unreachable:
-      return sim::Verdict::violated;
-  }
-  return sim::Verdict::holds;
+  const bool holds =
+      expectation == scenario::Expectation::holds || expectation == scenario::Expectation::reached;
+  return holds ? sim::Verdict::holds : sim::Verdict::violated;
 }
 
 bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& dialect) {
@@ -102,6 +96,16 @@ CheckTarget make_textbook_target(const std::string& path, const std::optional<st
   return target;
 }
 
+// Builds both state spaces from the target's system and properties.
+void make_system_spaces(bool drop_inert, CheckTarget& target) {
+  target.space = std::make_unique<sim::SystemSpace>(
+      target.system, target.properties, sim::SystemSpaceOptions{.drop_inert = drop_inert});
+  target.full_space = [system = target.system, checked = target.properties] {
+    return std::make_unique<sim::SystemSpace>(system, checked,
+                                              sim::SystemSpaceOptions{.drop_inert = false});
+  };
+}
+
 CheckTarget compile_target(const scenario::Scenario& scenario,
                            const std::optional<std::string>& dialect,
                            std::optional<SearchKind> search) {
@@ -109,7 +113,8 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   const bool listed = !dialect || is_listed_dialect(scenario, *dialect);
   if (!listed) {
     require_dialect(*dialect);
-    target.expected_dialect = find_closest_release(scenario, *dialect);
+    if (!scenario.expects.empty())
+      target.expected_dialect = find_closest_release(scenario, *dialect);
   }
   scenario::CompiledScenario compiled =
       scenario::build(scenario, {.dialect = dialect.value_or("")});
@@ -119,7 +124,6 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   target.system = compiled.system;
   target.properties = compiled.properties;
   target.roles = compiled.roles;
-  if (scenario.expects.empty()) target.expected_dialect.clear();
   target.has_expectations =
       !scenario.expects.empty() && (listed || !target.expected_dialect.empty());
   for (const scenario::CheckSpec& check : scenario.checks) {
@@ -134,13 +138,7 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   target.scenario = scenario;
   target.search = search.value_or(SearchKind::exact);
   target.settings.emplace_back("search", search_kind_name(target.search));
-  const auto make_space = [system = compiled.system,
-                           properties = compiled.properties](bool drop_inert) {
-    return std::make_unique<sim::SystemSpace>(system, properties,
-                                              sim::SystemSpaceOptions{.drop_inert = drop_inert});
-  };
-  target.full_space = [make_space] { return make_space(false); };
-  target.space = make_space(target.search != SearchKind::full);
+  make_system_spaces(/*drop_inert=*/target.search != SearchKind::full, target);
   return target;
 }
 
@@ -175,12 +173,7 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
 
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target) {
   target.properties = std::move(properties);
-  const auto make_space = [system = target.system, checked = target.properties](bool drop_inert) {
-    return std::make_unique<sim::SystemSpace>(system, checked,
-                                              sim::SystemSpaceOptions{.drop_inert = drop_inert});
-  };
-  target.space = make_space(true);
-  target.full_space = [make_space] { return make_space(false); };
+  make_system_spaces(/*drop_inert=*/true, target);
 }
 
 void set_reachability_goal(const std::string& goal, CheckTarget& target) {

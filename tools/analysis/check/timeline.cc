@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <span>
 
 #include "sim/search/run_path.h"
 
@@ -12,8 +13,11 @@ namespace {
 
 constexpr std::size_t kMaxLabelColumns = 60;  // Changes are printed below longer labels.
 
-bool has_same_subject(const sim::Fact& fact, const sim::Fact& other) {
-  return fact.actor == other.actor && fact.subject == other.subject;
+// Whether the event gives the actor of `fact` a new fact about `subject`.
+bool gains_subject(const TimelineEvent& event, const sim::Fact& fact, std::string_view subject) {
+  return std::ranges::any_of(event.gained, [&](const sim::Fact& gained) {
+    return gained.actor == fact.actor && gained.subject == subject;
+  });
 }
 
 // For example "B: no longer true: importing 7 from A".
@@ -24,11 +28,7 @@ std::string format_lost_fact(sim::Fact fact) {
 
 // When an actor's status changes, as in a crash, its other view changes follow from that.
 bool is_implied_change(const TimelineEvent& event, const sim::Fact& fact) {
-  return fact.routine ||
-         (fact.subject != sim::kStatus &&
-          std::any_of(event.gained.begin(), event.gained.end(), [&](const sim::Fact& gained) {
-            return gained.actor == fact.actor && gained.subject == sim::kStatus;
-          }));
+  return fact.routine || (fact.subject != sim::kStatus && gains_subject(event, fact, sim::kStatus));
 }
 
 // Returns "sender -> receiver", or an empty string if the event has no receiver.
@@ -109,9 +109,7 @@ std::vector<std::string> format_event_changes(const TimelineEvent& event) {
     if (!is_implied_change(event, fact)) lines.push_back(sim::format_fact(fact));
   }
   for (const sim::Fact& fact : event.lost) {
-    const bool replaced =
-        std::any_of(event.gained.begin(), event.gained.end(),
-                    [&](const sim::Fact& gained) { return has_same_subject(gained, fact); });
+    const bool replaced = gains_subject(event, fact, fact.subject);
     if (!replaced && !is_implied_change(event, fact)) lines.push_back(format_lost_fact(fact));
   }
   return lines;
@@ -122,9 +120,8 @@ std::string format_timeline_reply(const TimelineEvent::Reply& reply) {
 }
 
 std::vector<TimelineEvent::Reply> select_notable_replies(const TimelineEvent& event) {
-  std::vector<TimelineEvent::Reply> replies;
-  std::copy_if(event.replies.begin(), event.replies.end(), std::back_inserter(replies),
-               [](const TimelineEvent::Reply& reply) { return !reply.routine; });
+  std::vector<TimelineEvent::Reply> replies = event.replies;
+  std::erase_if(replies, [](const TimelineEvent::Reply& reply) { return reply.routine; });
   return replies;
 }
 
@@ -155,11 +152,11 @@ std::string format_timeline(const Timeline& timeline) {
   std::string text;
   for (std::size_t i = 0; i < timeline.events.size(); ++i) {
     if (timeline.cycle_start == i) {
-      if (std::all_of(
-              timeline.events.begin() + static_cast<std::ptrdiff_t>(i), timeline.events.end(),
-              [](const TimelineEvent& event) { return format_event_changes(event).empty(); })) {
+      const auto changes_nothing = [](const auto& each) {
+        return format_event_changes(each).empty();
+      };
+      if (std::ranges::all_of(std::span(timeline.events).subspan(i), changes_nothing))
         return text + "     this state then persists forever\n";
-      }
       text += "     cycle (repeats forever):\n";
     }
     if (const std::size_t end = find_fold_end(timeline, i); end > i) {
@@ -177,6 +174,7 @@ std::string format_timeline(const Timeline& timeline) {
       for (const sim::Note& note : timeline.events[i].notes)
         lines.push_back("(" + sim::format_note(note) + ")");
     }
+    // The first line follows the label if that fits into its column. Each other starts a new row.
     for (const std::string& line : lines) {
       if (used > left_columns) {
         text += '\n';

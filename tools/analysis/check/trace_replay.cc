@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <fstream>
-#include <iterator>
 #include <map>
 
 #include "sim/base/assert.h"
@@ -24,17 +23,6 @@ constexpr std::size_t kMaxListedEvents = 10;
 // Valid values of the `driver` header; see docs/reference/formats.md.
 const std::vector<std::string> kTraceDrivers = {
     "exhaustive", "bounded", "timed", "random", "replay", sim::kSessionDriver, sim::kServerDriver};
-
-constexpr std::size_t kFilePrefixBytes = 4096;
-
-// Reads enough of a file to detect its type. Returns an empty string if it is unreadable.
-std::string read_file_prefix(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::string prefix(kFilePrefixBytes, '\0');
-  file.read(prefix.data(), static_cast<std::streamsize>(prefix.size()));
-  prefix.resize(static_cast<std::size_t>(file.gcount()));
-  return prefix;
-}
 
 std::optional<sim::Action> find_action_by_id(const sim::Space& space,
                                              const std::vector<std::uint32_t>& state,
@@ -64,13 +52,15 @@ std::string format_enabled_events(const sim::Space& space,
 }  // namespace
 
 bool is_trace_file(const std::string& path) {
-  const std::string prefix = read_file_prefix(path);
-  return prefix.starts_with(sim::kTraceMagic);
+  std::string prefix(sim::kTraceMagic.size(), '\0');
+  std::ifstream file(path, std::ios::binary);
+  file.read(prefix.data(), static_cast<std::streamsize>(prefix.size()));
+  return prefix == sim::kTraceMagic;
 }
 
 sim::Trace read_trace_file(const std::string& path) {
   sim::Trace trace = sim::read_trace(path);
-  if (std::find(kTraceDrivers.begin(), kTraceDrivers.end(), trace.driver) == kTraceDrivers.end()) {
+  if (std::ranges::count(kTraceDrivers, trace.driver) == 0) {
     throw InputError(fmt::format("{}: unknown driver {}{}", path, quote_input(trace.driver),
                                  format_name_hint(trace.driver, kTraceDrivers)));
   }

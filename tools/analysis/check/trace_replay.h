@@ -40,7 +40,7 @@ sim::Run project_trace(const sim::Space& reduced, const sim::Trace& trace);
 std::size_t find_violated_property(const sim::Space& space, const sim::Run& run,
                                    const sim::Trace& trace, const std::string& path);
 
-// Returns the index of the property `name`, which may be an alias.
+// Returns the index of the property `name`.
 // ERRORS: throws InputError that names `flag` if `space` has no such property.
 std::size_t find_property_index(const sim::Space& space, const std::string& name,
                                 const std::string& flag);

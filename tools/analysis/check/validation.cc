@@ -28,7 +28,9 @@ class CounterexampleValidator {
       }
       return std::move(run_);
     }
-    for (int i = 0; stem < timeline.events.size(); ++i) {
+    // A cycle may need several iterations until it also closes on the pruned nodes.
+    const bool has_cycle = stem < timeline.events.size();
+    for (int i = 0; has_cycle; ++i) {
       if (i == kMaxCycleIterations) return std::nullopt;
       const std::string before = world_.encode_state();
       run_.cycle_start = run_.actions.size();
@@ -64,29 +66,29 @@ class CounterexampleValidator {
     return true;
   }
 
-  bool is_pruned(sim::ActorId id) const {
-    return std::ranges::find(target_.pruned_nodes, world_.system().name(id)) !=
-           target_.pruned_nodes.end();
+  bool is_pruned(const std::string& name) const {
+    return std::ranges::count(target_.pruned_nodes, name) > 0;
   }
 
-  // Executes one action that involves a pruned node and may unblock an operator: a command to that
-  // node, or a delivery outside the cluster bus. Returns false if none is enabled.
+  // Whether the action is an operator's command to a pruned node, or a delivery to or from one
+  // outside the cluster bus.
+  bool involves_pruned_node(sim::Action action) {
+    const sim::System& system = world_.system();
+    if (action.kind() == sim::ActionKind::deliver) {
+      const sim::LinkSpec& link = system.spec().links[action.a()];
+      const bool is_bus = link.stream == protocol::kOutbound || link.stream == protocol::kReplies;
+      return !is_bus && (is_pruned(system.name(link.from)) || is_pruned(system.name(link.to)));
+    }
+    if (action.kind() != sim::ActionKind::step) return false;
+    const sim::ActorId actor{static_cast<std::uint8_t>(action.a())};
+    const bool is_operator = std::ranges::count(target_.roles->operators, actor) > 0;
+    return is_operator && is_pruned(world_.identify(action).peer);
+  }
+
+  // Executes one such action, which may unblock an operator. Returns false if none is enabled.
   bool step_pruned_nodes() {
     for (const sim::Action action : world_.enabled_actions()) {
-      if (action.kind() == sim::ActionKind::deliver) {
-        const sim::LinkSpec& link = world_.system().spec().links[action.a()];
-        const bool is_bus = link.stream == protocol::kOutbound || link.stream == protocol::kReplies;
-        if (is_bus || (!is_pruned(link.from) && !is_pruned(link.to))) continue;
-      } else {
-        const auto& operators = target_.roles->operators;
-        const sim::ActorId actor{static_cast<std::uint8_t>(action.a())};
-        if (action.kind() != sim::ActionKind::step ||
-            std::ranges::find(operators, actor) == operators.end() ||
-            std::ranges::find(target_.pruned_nodes, world_.identify(action).peer) ==
-                target_.pruned_nodes.end()) {
-          continue;
-        }
-      }
+      if (!involves_pruned_node(action)) continue;
       take(action);
       return true;
     }

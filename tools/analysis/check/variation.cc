@@ -1,3 +1,4 @@
+// One function for each option of Variation. load_varied_target() applies them in turn.
 #include "tools/analysis/check/variation.h"
 
 #include <fmt/format.h>
@@ -57,28 +58,30 @@ scenario::Scenario make_default_scenario(const Variation& variation) {
   for (const scenario::NodeSpec& node : scenario::load_text("title: t\n" + cluster, "").nodes) {
     if (node.replica_of) continue;
     const protocol::SlotRange owned = node.slots.front().value;
-    (owned.first <= range->last && range->first <= owned.last ? sources : others)
-        .push_back(node.name.value);
+    const bool overlaps = owned.first <= range->last && range->first <= owned.last;
+    (overlaps ? sources : others).push_back(node.name.value);
   }
   if (others.empty()) {
     reject_option("--slots", "every master owns some of these slots, so none can receive them");
   }
+  const std::string subject =
+      range->first == range->last ? "Slot " + slots + " moves" : "Slots " + slots + " move";
   return scenario::load_text(
-      fmt::format("title: {} {} move{} from {} to {}, on {} and {}\n{}"
+      fmt::format("title: {} from {} to {}, on {} and {}\n{}"
                   "operator: {{migrate: {}, to: {}}}\n"
                   "faults: [{{crash: any, restart: never}}]\nmax-delays: 1\n",
-                  range->first == range->last ? "Slot" : "Slots", slots,
-                  range->first == range->last ? "s" : "", fmt::join(sources, " and "),
-                  others.front(), format_count(masters, "master"),
-                  format_count(masters * replicas, "replica"), cluster, slots, others.front()),
+                  subject, fmt::join(sources, " and "), others.front(),
+                  format_count(masters, "master"), format_count(masters * replicas, "replica"),
+                  cluster, slots, others.front()),
       kDefaultName);
 }
 
+// Masters are named A to Z, then M26 and so on. The replicas of the master `prefix` are numbered.
 std::string find_unused_name(const scenario::Scenario& scenario, const std::string& prefix) {
   for (int i = 0;; ++i) {
-    const std::string name = !prefix.empty() ? prefix + std::to_string(i + 1)
-                             : i < 26        ? std::string(1, static_cast<char>('A' + i))
-                                             : "M" + std::to_string(i);
+    std::string name =
+        i < 26 ? std::string(1, static_cast<char>('A' + i)) : "M" + std::to_string(i);
+    if (!prefix.empty()) name = prefix + std::to_string(i + 1);
     if (scenario.node(name) == nullptr) return name;
   }
 }
@@ -100,13 +103,15 @@ void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
     scenario::NodeSpec added;
     added.name.value = find_unused_name(scenario, "");
     protocol::SlotRange* longest = nullptr;
+    int longest_size = 1;
     protocol::Epoch epoch = count;
     for (scenario::NodeSpec& node : scenario.nodes) {
       if (node.epoch) epoch = std::max(epoch, node.epoch->value);
       for (auto& range : node.slots) {
         const int size = is_used(range.value.last) ? 0 : range.value.last - range.value.first;
-        if (size > (longest != nullptr ? longest->last - longest->first : 1))
-          longest = &range.value;
+        if (size <= longest_size) continue;
+        longest = &range.value;
+        longest_size = size;
       }
     }
     added.epoch = Sourced<protocol::Epoch>{epoch + 1, {}};
@@ -236,10 +241,11 @@ void validate_windows(const scenario::Scenario& scenario) {
       return std::ranges::find(steps, *label, &oper::Step::label);
     };
     const auto &after = fault.window->after, &before = fault.window->before;
-    if ((after && find(after) == steps.end()) || (before && find(before) == steps.end()) ||
-        (after && before && find(after) > find(before))) {
+    const auto first = after ? find(after) : steps.begin();
+    const auto last = before ? find(before) : steps.end();
+    const bool is_missing = (after && first == steps.end()) || (before && last == steps.end());
+    if (is_missing || first > last)
       reject_option("--order", "a fault of the scenario needs the old order; add --between");
-    }
   }
 }
 

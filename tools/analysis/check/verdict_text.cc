@@ -40,6 +40,16 @@ std::string describe_property_result(const sim::PropertyResult& property,
   return "";
 }
 
+// Whether the scenario has expectations, but none for this dialect or for a similar release.
+bool is_rule_experiment(const CheckTarget& target) {
+  if (!target.scenario || target.scenario->expects.empty()) return false;
+  const auto is_checked = [&](const auto& listed) {
+    return protocol::is_same_dialect(listed.value, target.dialect);
+  };
+  return target.expected_dialect.empty() &&
+         std::ranges::none_of(target.scenario->dialects, is_checked);
+}
+
 }  // namespace
 
 const char* verdict_label(sim::Modality modality, sim::Verdict verdict) {
@@ -62,21 +72,15 @@ std::string describe_verdict(const CheckTarget& target, const CheckResult& resul
   const sim::PropertyResult& property = result.search.properties[index];
   std::string text = describe_property_result(property, result.search);
   if (property.severity) text = fmt::format("{}: {}", severity_name(*property.severity), text);
-  const bool is_violated = property.verdict == sim::Verdict::violated;
   if (!target.has_expectations) {
-    const auto is_checked = [&](const auto& listed) {
-      return protocol::is_same_dialect(listed.value, target.dialect);
-    };
-    const bool is_experiment = target.scenario && !target.scenario->expects.empty() &&
-                               target.expected_dialect.empty() &&
-                               std::ranges::none_of(target.scenario->dialects, is_checked);
-    return is_violated && is_experiment ? text + " (not expected: the file lists other rules)"
-                                        : text;
+    const bool is_violated = property.verdict == sim::Verdict::violated;
+    if (is_violated && is_rule_experiment(target))
+      text += " (not expected: the file lists other rules)";
+    return text;
   }
   if (target.expected[index] != find_expected_verdict(target, index, property.verdict)) {
-    return property.verdict == sim::Verdict::inconclusive
-               ? text
-               : fmt::format("{} (unlike in {})", text, target.expected_dialect);
+    if (property.verdict == sim::Verdict::inconclusive) return text;
+    return fmt::format("{} (unlike in {})", text, target.expected_dialect);
   }
   if (meets_expectation(target, result, index)) return text + " (as expected)";
   return fmt::format("{} (EXPECTED: {})", text, describe_expectation(target, index));

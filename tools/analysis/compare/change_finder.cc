@@ -194,6 +194,7 @@ bool ChangeFinder::is_repeatable(const TestRun& run, const Mismatch& mismatch,
 }
 
 void ChangeFinder::describe_changes() {
+  // Unaccepted changes first, and within those: crashes, changes with an example, known rules.
   std::ranges::stable_sort(result_.changes, {}, [](const Change& change) {
     return std::tuple(change.is_accepted, change.mismatch.subject() != "crash", change.runs == 0,
                       !change.rule);

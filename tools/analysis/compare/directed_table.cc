@@ -1,3 +1,4 @@
+// The table of list_directed_runs(): clusters, functions that spell events, then runs by topic.
 // The hash tag {b} is slot 3300, and {c} is slot 7365.
 #include <fmt/format.h>
 

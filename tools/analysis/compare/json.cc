@@ -55,15 +55,13 @@ Json tree_to_json(const scenario::Tree& tree) {
 
 std::string format_json_line(const Json& json) {
   if (!json.is_structured()) return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-  std::string out(json.is_array() ? "[" : "{");
-  bool first = true;
+  std::string items;
   for (const auto& [key, item] : json.items()) {
-    if (!first) out += ", ";
-    first = false;
-    if (json.is_object()) out += Json(key).dump() + ": ";
-    out += format_json_line(item);
+    if (!items.empty()) items += ", ";
+    if (json.is_object()) items += Json(key).dump() + ": ";
+    items += format_json_line(item);
   }
-  return out + (json.is_array() ? "]" : "}");
+  return json.is_array() ? "[" + items + "]" : "{" + items + "}";
 }
 
 }  // namespace slotlab::compare

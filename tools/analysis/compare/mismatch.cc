@@ -55,7 +55,8 @@ bool is_redirection(const std::string& reply) {
       [&](const char* code) { return reply.find(code) != std::string::npos; });
 }
 
-// Compares the observations of the events before `limit`.
+// Compares the observations of the events before `limit`. An observation is a change of a field, so
+// this tracks the current value on each side (0: old, 1: new), and reports each field once.
 void compare_observations(const Record& old_record, const Record& new_record, std::size_t limit,
                           std::vector<Mismatch>& mismatches) {
   using Key = std::pair<std::string, std::string>;
@@ -96,6 +97,7 @@ bool is_same_end(const Observation& a, const Observation& b) {
          (ignores_value || a.value == b.value);
 }
 
+// Names the mismatch after the end of the new side, unless it has none or the old side has crashed.
 // REQUIRES: at least one record has an end at `event`, and none has an earlier one.
 Mismatch describe_ends(const Record& old_record, const Record& new_record, std::size_t event) {
   const auto ends = [&](const Record& record) { return record.end && record.end->event == event; };
@@ -103,8 +105,9 @@ Mismatch describe_ends(const Record& old_record, const Record& new_record, std::
       ends(new_record) && !(ends(old_record) && old_record.end->field.ends_with("process"));
   const Record& shown = shows_new ? new_record : old_record;
   const Record& other = shows_new ? old_record : new_record;
-  Mismatch mismatch{event, {}, shown.end->node, shown.end->field, shown.expected, shown.end->value,
-                    true};
+  const Observation& stop = *shown.end;
+  Mismatch mismatch{event,          {},         stop.node,        stop.field,
+                    shown.expected, stop.value, /*ends_run=*/true};
   if (ends(other)) {
     const Observation& end = *other.end;
     const bool is_same_field = end.node == mismatch.node && end.field == mismatch.field;
@@ -230,11 +233,12 @@ std::vector<std::string> list_server_functions(const Mismatch& mismatch,
                                                const cluster::ServerBinary& binary) {
   const std::string subject = mismatch.subject();
   const bool is_valkey = binary.product == "valkey" && binary.is_at_least(8, 0);
+  const bool takes_first_match = !mismatch.name().ends_with("/" + subject);  // it has no event
   std::string text;
   for (const FunctionRow& row : kFunctions) {
     if (!row.event_kind.empty() && row.event_kind != mismatch.event_kind) continue;
     if (row.subject.empty() || row.subject == subject) text += fmt::format("{} ", row.functions);
-    if (!text.empty() && !mismatch.name().ends_with("/" + subject)) break;
+    if (!text.empty() && takes_first_match) break;
   }
   if (text.empty() && mismatch.event_kind.starts_with("cluster-")) text = "clusterCommandSpecial";
   if (is_valkey) {

@@ -20,8 +20,7 @@ void NameMap::add(const std::string& name, const std::string& id, std::uint16_t 
 }
 
 void NameMap::change_id(const std::string& name, const std::string& new_id) {
-  const auto node = std::find_if(nodes_.begin(), nodes_.end(),
-                                 [&](const Node& entry) { return entry.name == name; });
+  const auto node = std::ranges::find(nodes_, name, &Node::name);
   SIM_ASSERT(node != nodes_.end());
   for (auto& [id, alias] : ids_) {
     if (id == node->id) alias = name + ".old";
@@ -31,8 +30,7 @@ void NameMap::change_id(const std::string& name, const std::string& new_id) {
 }
 
 const NameMap::Node* NameMap::find(std::string_view name) const {
-  const auto it = std::find_if(nodes_.begin(), nodes_.end(),
-                               [&](const Node& node) { return node.name == name; });
+  const auto it = std::ranges::find(nodes_, name, &Node::name);
   return it == nodes_.end() ? nullptr : &*it;
 }
 
@@ -47,10 +45,9 @@ std::string NameMap::expand(const std::string& arg) const {
     if (name == arg) return id;
   }
   if (arg.size() < 2 || (arg[0] != '@' && arg[0] != '%')) return arg;
-  const std::size_t dot = arg.find('.');
-  const std::string_view name(arg.data() + 1, std::min(dot, arg.size()) - 1);
-  const Node* node = find(name);
-  const std::string_view suffix = dot == std::string::npos ? "" : std::string_view(arg).substr(dot);
+  const std::size_t dot = std::min(arg.find('.'), arg.size());
+  const Node* node = find(arg.substr(1, dot - 1));
+  const std::string suffix = arg.substr(dot);
   if (node == nullptr) return arg;
   if (arg[0] == '@') return suffix.empty() ? node->id : arg;
   if (suffix.empty()) return fmt::format("{}:{}", kIp, node->port);

@@ -88,10 +88,8 @@ void observe_model_outputs(const replay::ModelRun& model, const Activation& acti
     // The texts of INFO and CLUSTER NODES differ in ways that the state does not.
     if (reply != nullptr && reply->reply.text.find('\n') != std::string::npos) continue;
     const bool is_packet = replay::message_as<protocol::Packet>(output.message) != nullptr;
-    std::string& text =
-        fields[reply != nullptr ? "reply"
-                                : fmt::format("{} to {}", is_packet ? "packet" : "message",
-                                              model.name(output.to))];
+    const std::string kind = is_packet ? "packet to " : "message to ";
+    std::string& text = fields[reply != nullptr ? "reply" : kind + model.name(output.to)];
     text += text.empty() ? "" : "; ";
     text += model.world().process(activation.node).describe_message(*output.message);
   }
@@ -195,6 +193,7 @@ Record ReplayedRun::execute_model(const std::string& model_dialect,
     original.take(action, sim::TraceLevel::none);
     record.events.push_back(record_label(label));
     const std::size_t event = record.events.size();
+    // The same event can be another action in this dialect. The original action is tried first.
     std::vector<sim::Action> enabled = model.world().enabled_actions();
     std::ranges::stable_partition(enabled, [&](sim::Action each) { return each == action; });
     const auto same = std::ranges::find_if(
@@ -214,6 +213,7 @@ Record ReplayedRun::execute_model(const std::string& model_dialect,
   return record;
 }
 
+// Drops the events after `event`, then lines of the script, then single actions.
 TestRunPtr ReplayedRun::shrink(std::size_t event,
                                const std::function<bool(const TestRun&)>& accept) const {
   auto best = std::make_shared<ReplayedRun>(*this);
@@ -239,10 +239,9 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
     std::vector<std::string> kinds = describe_actions(candidate);
     while (!kinds.empty() && kinds.back() != last_kind) kinds.pop_back();
     candidate.actions_.resize(kinds.size());
-    if (kinds.empty() || kinds.size() >= best->actions_.size() || !tried.insert(kinds).second ||
-        !accept(candidate)) {
-      return false;
-    }
+    if (kinds.empty() || kinds.size() >= best->actions_.size()) return false;
+    const bool is_new = tried.insert(kinds).second;
+    if (!is_new || !accept(candidate)) return false;
     best = std::make_shared<ReplayedRun>(std::move(candidate));
     return true;
   };

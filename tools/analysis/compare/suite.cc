@@ -89,7 +89,8 @@ std::vector<std::vector<std::size_t>> group_by_cluster(std::span<const TestRunPt
     const auto group = std::ranges::find_if(groups, [&](const std::vector<std::size_t>& each) {
       return each.size() < kMaxRunsPerStart && has_same_cluster(*runs[each.front()], *runs[i]);
     });
-    (group == groups.end() ? groups.emplace_back() : *group).push_back(i);
+    std::vector<std::size_t>& members = group == groups.end() ? groups.emplace_back() : *group;
+    members.push_back(i);
   }
   return groups;
 }
@@ -195,7 +196,8 @@ std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
   std::vector<std::uint64_t> seeds(options.walks.value_or(kCandidateWalks));
   std::iota(seeds.begin(), seeds.end(), options.seed);
   if (options.walks) return seeds;
-  std::map<std::uint64_t, std::set<std::string>> uncovered;
+  // A greedy set cover: each selected walk has the most transitions that no earlier run has.
+  std::map<std::uint64_t, std::set<std::string>> uncovered;  // by seed
   for (const std::uint64_t seed : std::exchange(seeds, {})) {
     uncovered[seed] = ReplayedRun(seed, options.dialect).list_transitions();
   }
@@ -228,9 +230,9 @@ std::vector<std::string> describe_cluster(const scenario::Scenario& scenario) {
     for (const scenario::KeysInSlot& slot : node.keys) {
       for (const auto& key : slot.names) keys.push_back(key.value);
     }
-    std::vector<std::string> parts = {
-        node.replica_of ? "replica of " + node.replica_of->value
-                        : "master of " + (slots.empty() ? "no slots" : join_with_spaces(slots))};
+    const std::string owned = slots.empty() ? "no slots" : join_with_spaces(slots);
+    std::vector<std::string> parts = {node.replica_of ? "replica of " + node.replica_of->value
+                                                      : "master of " + owned};
     if (node.epoch) parts.push_back(fmt::format("config epoch {}", node.epoch->value));
     if (!keys.empty()) parts.push_back("keys " + join_with_spaces(keys));
     if (node.no_failover) parts.emplace_back("cluster-replica-no-failover");

@@ -1,4 +1,5 @@
-// Runs in virtual time, which execute the steps of a transcript.
+// Runs in virtual time, which execute the steps of a transcript. TimedRun passes the results of a
+// binary, the model or a recording to StepRecorder. The last functions parse timed_table.cc.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -96,19 +97,22 @@ class StepRecorder {
                cluster::ProcessCluster* servers, Record& record)
       : transcript_(transcript), execution_(execution), servers_(servers), record_(record) {}
 
-  // `source` calls its argument with the result of each step.
-  void run(const std::function<void(const StepListener&)>& source) {
+  // Executes the steps on `backend`. If that is null, reads the transcript's recorded results.
+  void run(cluster::Cluster* backend) {
     read_servers(nullptr);
     if (record_.end || !start_step()) return;
-    source([&](const StepResult& result, const NameMap& names) {
+    const StepListener on_step = [&](const StepResult& result, const NameMap& names) {
       record_step(result, names);
       read_servers(&names);
       std::ranges::move(log_.take(), std::back_inserter(record_.observations));
       return !record_.end && start_step();
-    });
+    };
+    if (backend == nullptr) return read_recorded_steps(transcript_, on_step);
+    run_steps(transcript_, *backend, on_step);
   }
 
  private:
+  // Records the next step's event, and stops for a debugger. Returns false after the last step.
   bool start_step() {
     const std::size_t done = record_.events.size();
     if (done >= std::min(execution_.last_event, transcript_.steps.size())) return false;
@@ -230,8 +234,10 @@ class TimedRun final : public TestRun {
     return record_run([&](Record& record) {
       ClusterCache::Entry& entry = cache.entries[binary.path];
       const bool is_debugged = static_cast<bool>(execution.on_stop);
-      if (!entry.start || is_debugged || entry.seed != execution.seed ||
-          entry.options != transcript_.options || !(entry.scenario == transcript_.cluster)) {
+      const bool is_reusable = entry.start && !is_debugged && entry.seed == execution.seed &&
+                               entry.options == transcript_.options &&
+                               entry.scenario == transcript_.cluster;
+      if (!is_reusable) {
         entry.start.reset();
         entry.cluster = start_servers(
             transcript_, binary,
@@ -243,10 +249,7 @@ class TimedRun final : public TestRun {
       }
       entry.cluster->restore(*entry.start);
       if (is_debugged) entry.cluster->simulation().set_hang_cpu_time(sim::seconds(3600));
-      StepRecorder(transcript_, execution, entry.cluster.get(), record)
-          .run([&](const StepListener& on_step) {
-            run_steps(transcript_, *entry.cluster, on_step);
-          });
+      StepRecorder(transcript_, execution, entry.cluster.get(), record).run(entry.cluster.get());
     });
   }
 
@@ -255,9 +258,7 @@ class TimedRun final : public TestRun {
       cluster::SimulatedCluster nodes(
           transcript_.cluster,
           {.dialect = model, .seed = execution.seed, .slots = find_referenced_slots(transcript_)});
-      StepRecorder(transcript_, execution, nullptr, record).run([&](const StepListener& on_step) {
-        run_steps(transcript_, nodes, on_step);
-      });
+      StepRecorder(transcript_, execution, nullptr, record).run(&nodes);
     };
     if (!execution.is_exact) return record_run(run);
     Record record;
@@ -267,9 +268,7 @@ class TimedRun final : public TestRun {
 
   Record read_recording(const Execution& execution) const override {
     Record record;
-    StepRecorder(transcript_, execution, nullptr, record).run([&](const StepListener& on_step) {
-      read_recorded_steps(transcript_, on_step);
-    });
+    StepRecorder(transcript_, execution, nullptr, record).run(/*backend=*/nullptr);
     return record;
   }
 

@@ -1,3 +1,4 @@
+// The table of list_timed_runs(), in the notation that suite_tables.h describes.
 // The node timeout is 1 s. A step that tests the length of a timer keeps a margin of several ticks,
 // so that its result does not depend on the seed. {b} is slot 3300 of A, and foo belongs to C.
 #include <utility>

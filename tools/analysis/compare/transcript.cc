@@ -1,3 +1,5 @@
+// The parser of transcripts, in the order of the file: settings, nodes, then each kind of step.
+// `value.map({...})` without a result only rejects the keys that it does not list.
 #include "tools/analysis/compare/transcript.h"
 
 #include <fmt/format.h>
@@ -191,7 +193,7 @@ CommandStep parse_command(const Transcript& transcript, const Value& value) {
     step.args.push_back(parse_string(arg));
   if (step.args.empty()) map.require("cmd").expected("a command and its arguments");
   if (const auto connection = map.find("conn")) step.connection = connection->text();
-  if (const auto record = map.find("record")) {
+  if (const auto record = map.find("record")) {  // the modes after RecordMode::all, in their order
     step.record =
         static_cast<RecordMode>(1 + record->choice({"sorted", "length", "type", "jobs", "status"}));
   }
@@ -288,58 +290,46 @@ std::string parse_deferred_name(const Transcript& transcript, const Value& value
   return value.text();
 }
 
-// Parses the steps specific to atomic slot migration. Returns false for any other step.
-bool parse_migration_step(const Transcript& transcript, const Value& value, const MapReader& map,
-                          Step& step) {
+Step::Action parse_action(const Transcript& transcript, const Value& value) {
+  const MapReader map = value.open_map();
+  if (map.find("cmd")) return parse_command(transcript, value);
+  if (map.find("wait")) return parse_wait(transcript, value);
+  if (map.find("look")) return parse_view_step(transcript, value);
   if (const auto name = map.find("reply_to")) {
     value.map({"reply_to", "reply"});
     check_reply(map.require("reply"), RecordMode::all);
-    step.action = DeferredReplyStep{.name = parse_deferred_name(transcript, *name),
-                                    .reply = tree_to_json(map.require("reply").tree())};
-  } else if (const auto unanswered = map.find("unanswered")) {
+    return DeferredReplyStep{.name = parse_deferred_name(transcript, *name),
+                             .reply = tree_to_json(map.require("reply").tree())};
+  }
+  if (const auto unanswered = map.find("unanswered")) {
     value.map({"unanswered"});
-    step.action =
-        DeferredReplyStep{.name = parse_deferred_name(transcript, *unanswered), .reply = nullptr};
-  } else if (const auto held = map.find("hold")) {
+    return DeferredReplyStep{.name = parse_deferred_name(transcript, *unanswered),
+                             .reply = nullptr};
+  }
+  if (const auto held = map.find("hold")) {
     value.map({"hold", "before"});
     const std::vector<std::string> points = {"handoff", "snapshot", "trimming"};
     const Value before = map.require("before");
-    step.action = HoldStep{.node = parse_node_name(transcript, *held),
-                           .before = points[before.choice(points)]};
-  } else if (const auto released = map.find("release")) {
+    return HoldStep{.node = parse_node_name(transcript, *held),
+                    .before = points[before.choice(points)]};
+  }
+  if (const auto released = map.find("release")) {
     value.map({"release"});
-    step.action = HoldStep{.node = parse_node_name(transcript, *released), .before = {}};
-  } else if (const auto stored = map.find("stored")) {
+    return HoldStep{.node = parse_node_name(transcript, *released), .before = {}};
+  }
+  if (const auto stored = map.find("stored")) {
     value.map({"stored", "keys", "found"});
-    StoredKeysStep stored_step{
-        .node = parse_node_name(transcript, *stored), .keys = {}, .found = {}};
+    StoredKeysStep step{.node = parse_node_name(transcript, *stored), .keys = {}, .found = {}};
     for (const Value& key : map.require("keys").list("a key"))
-      stored_step.keys.push_back(parse_string(key));
-    stored_step.found = tree_to_json(map.require("found").tree());
-    step.action = std::move(stored_step);
-  } else if (const auto ms = map.find("sleep_ms")) {
+      step.keys.push_back(parse_string(key));
+    step.found = tree_to_json(map.require("found").tree());
+    return step;
+  }
+  if (const auto ms = map.find("sleep_ms")) {
     value.map({"sleep_ms"});
-    step.action = SleepStep{.ms = static_cast<std::uint32_t>(ms->number(1, 3'600'000))};
-  } else {
-    return false;
+    return SleepStep{.ms = static_cast<std::uint32_t>(ms->number(1, 3'600'000))};
   }
-  return true;
-}
-
-Step parse_step(const Transcript& transcript, const Value& value) {
-  Step step;
-  step.line = value.at().line;
-  const MapReader map = value.open_map();
-  if (map.find("cmd")) {
-    step.action = parse_command(transcript, value);
-  } else if (map.find("wait")) {
-    step.action = parse_wait(transcript, value);
-  } else if (map.find("look")) {
-    step.action = parse_view_step(transcript, value);
-  } else if (!parse_migration_step(transcript, value, map, step)) {
-    step.action = parse_fault(transcript, value);
-  }
-  return step;
+  return parse_fault(transcript, value);
 }
 
 // Checks that each fault is valid for the node's status: a restart requires a kill, and so on.
@@ -377,37 +367,30 @@ std::optional<Condition> parse_condition(const std::string& text) {
   const auto make_condition = [&](Kind kind, std::string other = {}, protocol::Slot slot = 0) {
     return Condition{.kind = kind, .node = tokens[0], .other = std::move(other), .slot = slot};
   };
-  if (tokens == std::vector<std::string>{"converged"}) return Condition{};
-  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "master")
-    return make_condition(Kind::is_master);
-  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "ok")
-    return make_condition(Kind::is_ok);
-  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "down")
-    return make_condition(Kind::is_down);
-  if (tokens.size() == 3 && tokens[1] == "in" && tokens[2] == "sync")
-    return make_condition(Kind::in_sync);
-  if (tokens.size() == 5 && tokens[1] == "is" && tokens[2] == "replica" && tokens[3] == "of") {
-    return make_condition(Kind::is_replica_of, tokens[4]);
+  // In a pattern, "_" stands for any word.
+  const auto matches = [&](std::string_view pattern) {
+    const auto fits = [](std::string_view want, std::string_view word) {
+      return want == "_" || want == word;
+    };
+    return std::ranges::equal(split_whitespace(pattern), parts, fits);
+  };
+  if (matches("converged")) return Condition{};
+  if (matches("_ is master")) return make_condition(Kind::is_master);
+  if (matches("_ is ok")) return make_condition(Kind::is_ok);
+  if (matches("_ is down")) return make_condition(Kind::is_down);
+  if (matches("_ in sync")) return make_condition(Kind::in_sync);
+  if (matches("_ is replica of _")) return make_condition(Kind::is_replica_of, tokens[4]);
+  if (matches("_ sees _ fail")) return make_condition(Kind::sees_fail, tokens[2]);
+  if (matches("_ sees _ ok")) return make_condition(Kind::sees_ok, tokens[2]);
+  if (matches("_ at _ is _") || matches("_ at _ was _")) {
+    const Kind kind = tokens[3] == "is" ? Kind::task_is : Kind::task_retried;
+    return Condition{.kind = kind, .node = tokens[2], .other = tokens[4], .task = tokens[0]};
   }
-  if (tokens.size() == 5 && tokens[1] == "job" && tokens[3] == "is") {
-    const auto slot = protocol::parse_slot(tokens[2]);
-    if (slot) return make_condition(Kind::job_is, tokens[4], *slot);
-  }
-  if (tokens.size() == 5 && tokens[1] == "at" && (tokens[3] == "is" || tokens[3] == "was")) {
-    return Condition{.kind = tokens[3] == "is" ? Kind::task_is : Kind::task_retried,
-                     .node = tokens[2],
-                     .other = tokens[4],
-                     .task = tokens[0]};
-  }
-  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "fail")
-    return make_condition(Kind::sees_fail, tokens[2]);
-  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "ok")
-    return make_condition(Kind::sees_ok, tokens[2]);
-  if (tokens.size() == 5 && tokens[1] == "sees" && tokens[3] == "at") {
-    const auto slot = protocol::parse_slot(tokens[2]);
-    if (slot) return make_condition(Kind::sees_slot_at, tokens[4], *slot);
-  }
-  return std::nullopt;
+  const bool is_job = matches("_ job _ is _");
+  if (!is_job && !matches("_ sees _ at _")) return std::nullopt;
+  const auto slot = protocol::parse_slot(tokens[2]);
+  if (!slot) return std::nullopt;
+  return make_condition(is_job ? Kind::job_is : Kind::sees_slot_at, tokens[4], *slot);
 }
 
 std::string make_dialect_name(std::string_view server) {
@@ -441,7 +424,7 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
   if (const auto jobs = map.find("jobs")) transcript.jobs = jobs->flag();
   parse_nodes(map.require("nodes"), transcript.cluster);
   for (const Value& step : map.require("steps").list("a step")) {
-    transcript.steps.push_back(parse_step(transcript, step));
+    transcript.steps.push_back({.action = parse_action(transcript, step), .line = step.at().line});
   }
   check_faults(transcript, map.require("steps"));
   transcript.final_views = parse_views(map.require("final"), transcript.cluster.node_names());

@@ -36,15 +36,15 @@ Json open_slots_to_json(const std::vector<protocol::OpenSlot>& open_slots, const
   return out;
 }
 
-}  // namespace
-
+// "0-99,101"
 std::string format_ranges(const std::vector<SlotRange>& slots) {
   std::string out;
-  for (const SlotRange& range : slots) {
+  for (const SlotRange& range : slots)
     out += (out.empty() ? "" : ",") + protocol::format_slot_range(range);
-  }
   return out;
 }
+
+}  // namespace
 
 Json make_view_json(const properties::NodeSnapshot& snapshot, const NameMap& names) {
   if (snapshot.status == sim::Status::paused) return {{"paused", true}};
@@ -54,9 +54,7 @@ Json make_view_json(const properties::NodeSnapshot& snapshot, const NameMap& nam
   const protocol::NodeLine& me = local.myself();
   std::map<std::string, protocol::NodeLine> rows;
   for (const protocol::NodeLine& line : local.nodes) rows[names.find_name(line.id)] = line;
-  const auto name_or = [&](const std::string& id, const char* fallback) {
-    return id.empty() ? fallback : names.find_name(id);
-  };
+  const std::string master = me.master_id.empty() ? "None" : names.find_name(me.master_id);
   std::vector<SlotRange> owned;
   Json owners = Json::object(), epochs = Json::object(), replicas = Json::object(),
        failed = Json::object();
@@ -70,7 +68,7 @@ Json make_view_json(const properties::NodeSnapshot& snapshot, const NameMap& nam
     if (row.fail || row.pfail) failed[name] = row.fail ? "fail" : "fail?";
   }
   Json view = Json::object();
-  view["role"] = me.master ? "master" : "replica of " + name_or(me.master_id, "None");
+  view["role"] = me.master ? "master" : "replica of " + master;
   view["state"] = local.state_ok ? "ok" : "fail";
   view["currentEpoch"] = local.current_epoch;
   view["configEpoch"] = local.config_epoch;

@@ -104,7 +104,7 @@ oper::Step make_arbitrary_step(const scenario::Scenario& scenario, sim::Random& 
 
 scenario::Scenario make_walk_scenario(std::uint64_t seed, const std::string& dialect) {
   sim::Random random = sim::Random(seed).stream("walk scenario");
-  fuzz::GeneratedScenario generated = fuzz::generate_scenario(seed, dialect, false);
+  fuzz::GeneratedScenario generated = fuzz::generate_scenario(seed, dialect, /*with_fault=*/false);
   generated.has_client = random.bernoulli(2, 3);
   scenario::Scenario scenario = fuzz::make_scenario(generated);
   add_replicas(scenario, random);
@@ -168,7 +168,7 @@ class SwarmChooser final : public sim::Chooser {
       const bool is_idle = is_idle_heartbeat(world, enabled[i]);
       by_kind[is_idle ? "idle" : classify_event(world.identify(enabled[i]))].push_back(i);
     }
-    std::vector<const std::vector<std::size_t>*> weighted;
+    std::vector<const std::vector<std::size_t>*> weighted;  // each kind, as often as its weight
     for (const auto& [kind, indices] : by_kind) {
       weighted.insert(weighted.end(), find_weight(kind, enabled[indices.front()]), &indices);
     }

@@ -1,3 +1,5 @@
+// A repair is a loop of rounds. Each plans from the last diagnosis, has the plan confirmed,
+// executes it and diagnoses again. RepairStop ends the loop, or restarts it if it is temporary.
 #include "tools/analysis/repair/executor.h"
 
 #include <fmt/format.h>

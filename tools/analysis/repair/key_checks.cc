@@ -33,7 +33,7 @@ SlotCounts count_slot_keys(Sessions& sessions, const std::string& node, const Me
       commands.push_back({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
     const std::vector<protocol::Reply> replies = sessions.call_all(node, commands);
     for (std::size_t i = 0; i < replies.size(); ++i) {
-      if (replies[i].is_error()) throw make_error_stop(node, commands[i], replies[i].text);
+      if (replies[i].is_error()) throw make_reply_stop(node, commands[i], replies[i]);
     }
     for (const auto& [slot, count] : slots)
       counts[slot] += std::clamp<std::int64_t>(replies[next++].number, 0, kMaxKeyCount);
@@ -180,8 +180,10 @@ void verify_key_total(const RepairEnvironment& environment, const Topology& star
            count_keys_in(member.facts.keys, result.slots) > 0 || receivers.contains(member.line.id);
   };
   Sessions sessions(environment.transport, now);
-  std::uint64_t explained = *result.keys_after + result.duplicates, client_calls = 0;
-  std::string unknown;
+  // Of the earlier keys, those that still exist or were duplicates, hidden, expired or evicted.
+  std::uint64_t explained = *result.keys_after + result.duplicates;
+  std::uint64_t client_calls = 0;
+  std::string unknown;  // a node whose statistics are missing or were reset
   for (const auto& [name, member] : now.members) {
     const Member* earlier = start.find_by_id(member.line.id);
     if (!member.replied || earlier == nullptr || (member.line.replica && earlier->line.replica))

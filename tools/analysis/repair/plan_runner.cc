@@ -1,3 +1,5 @@
+// For each command of the operator, drive() calls before_command(), which may wait or check, and
+// then send(). The functions for hidden keys are independent of the operator.
 #include "tools/analysis/repair/plan_runner.h"
 
 #include <fmt/format.h>
@@ -69,7 +71,8 @@ std::optional<LosingCopy> read_copy(Transport& transport, const Topology& topolo
     commands.insert(commands.begin(), Args{"SELECT", std::to_string(copy.database)});
   std::vector<Reply> replies = Sessions(transport, topology).call_all(copy.node, commands);
   if (replies.back().type != Reply::Type::bulk) return std::nullopt;
-  copy.ttl_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(replies.rbegin()[2].number, 0));
+  const Reply& pttl = replies[replies.size() - 3];
+  copy.ttl_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(pttl.number, 0));
   copy.payload = std::move(replies.back().text);
   return copy;
 } catch (const RepairStop&) {
@@ -81,20 +84,16 @@ std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment
                                             Sessions& sessions, const std::string& node,
                                             const std::vector<Args>& body,
                                             std::span<const Slot> slots) {
-  const auto require = [&](bool condition, const Args& args, const Reply& reply) {
-    if (!condition)
-      throw make_error_stop(node, args, reply.is_error() ? reply.text : "unexpected reply");
-  };
   std::vector<Args> commands;
-  for (const Slot slot : slots) {
+  for (const Slot slot : slots) {  // each command of `body` is CLUSTER SUBCOMMAND SLOT ...
     for (const Args& args : body) commands.emplace_back(args)[2] = std::to_string(slot);
   }
   // Without a successful MULTI, the commands would take effect one by one.
   const Reply started = sessions.call_all(node, {{"MULTI"}}).front();
-  require(started == Reply::ok(), {"MULTI"}, started);
+  if (started != Reply::ok()) throw make_reply_stop(node, {"MULTI"}, started);
   const std::vector<Reply> queued = sessions.call_all(node, commands);
   for (std::size_t i = 0; i < commands.size(); ++i) {
-    require(queued[i] == Reply::status("QUEUED"), commands[i], queued[i]);
+    if (queued[i] != Reply::status("QUEUED")) throw make_reply_stop(node, commands[i], queued[i]);
   }
   ++environment.result.commands;
   environment.observer.on_command(
@@ -102,9 +101,9 @@ std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment
        node,
        {"EXEC", fmt::format("<count hidden keys in slots {}-{}>", slots.front(), slots.back())}});
   const Reply results = sessions.call_all(node, {{"EXEC"}}).front();
-  require(results.items.size() == commands.size(), {"EXEC"}, results);
+  if (results.items.size() != commands.size()) throw make_reply_stop(node, {"EXEC"}, results);
   environment.observer.on_reply(format_count(results.items.size(), "result"));
-  std::vector<std::int64_t> counts;
+  std::vector<std::int64_t> counts;  // COUNTKEYSINSLOT is the second command of `body`
   for (std::size_t i = 1; i < commands.size(); i += body.size())
     counts.push_back(results.items[i].number);
   return counts;
@@ -269,7 +268,7 @@ Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
   Reply reply =
       migrates && !routed ? migrate_first_key(op, request, args) : execute(op, request, args);
   if (request.purpose == Purpose::list_keys && !routed && reply.items.size() > 1)
-    reply.items.resize(1);
+    reply.items.resize(1);  // a single key tests the route; see migrate_first_key()
   inspect_reply(op, request, reply);
   if (migrates) environment_.wait(environment_.options.batch_pause);
   return reply;
@@ -313,10 +312,9 @@ Reply PlanRunner::execute(const oper::Operator& op, const oper::Request& request
     environment_.observer.on_command(request);
     ++environment_.result.commands;
   }
+  const std::uint64_t timeouts = migrates ? kMigrateTimeoutsPerReply : 1;
   const sim::Duration grace =
-      step.move
-          ? sim::milliseconds(step.move->timeout_ms * (migrates ? kMigrateTimeoutsPerReply : 1u))
-          : kCommandGrace;
+      step.move ? sim::milliseconds(step.move->timeout_ms * timeouts) : kCommandGrace;
   Reply reply = std::move(sessions_.call_all(request.node, {args}, grace).front());
   if (changes) {
     environment_.observer.on_reply(

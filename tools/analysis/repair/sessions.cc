@@ -60,9 +60,14 @@ RepairStop make_error_stop(const std::string& node, const Args& args, const std:
   std::string_view code = error;
   if (code.starts_with(kFromTarget)) code.remove_prefix(kFromTarget.size());
   code = code.substr(0, code.find(' '));
-  return {code == "MOVED" || code == "ASK" ? RepairOutcome::drift : RepairOutcome::failed,
-          fmt::format("{} on {} failed: {}", name_command(args), node, error),
-          std::ranges::count(kTemporary, code) > 0};
+  return {
+      .outcome = code == "MOVED" || code == "ASK" ? RepairOutcome::drift : RepairOutcome::failed,
+      .reason = fmt::format("{} on {} failed: {}", name_command(args), node, error),
+      .retry = std::ranges::count(kTemporary, code) > 0};
+}
+
+RepairStop make_reply_stop(const std::string& node, const Args& args, const Reply& reply) {
+  return make_error_stop(node, args, reply.is_error() ? reply.text : "unexpected reply");
 }
 
 void require_no_flush(const Member& member, const Statistics& now) {
@@ -102,7 +107,7 @@ void Sessions::disconnect() {
 std::string Sessions::query(const std::string& node, const Args& args) {
   Reply reply = std::move(call_all(node, {args}).front());
   if (reply.type == Reply::Type::bulk) return std::move(reply.text);
-  throw make_error_stop(node, args, reply.is_error() ? reply.text : "unexpected reply");
+  throw make_reply_stop(node, args, reply);
 }
 
 NodeFacts Sessions::read_info(const std::string& node, const std::vector<std::string>& sections) {
@@ -113,8 +118,7 @@ NodeFacts Sessions::read_info(const std::string& node, const std::vector<std::st
     bool valid = reply.type == Reply::Type::bulk;
     for (const std::string_view line : split(reply.text, '\n'))
       valid = valid && read_info_line(line, facts);
-    if (!valid)
-      throw make_error_stop(node, {"INFO"}, reply.is_error() ? reply.text : "unexpected reply");
+    if (!valid) throw make_reply_stop(node, {"INFO"}, reply);
   }
   return facts;
 }

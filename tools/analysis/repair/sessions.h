@@ -63,5 +63,8 @@ void require_no_flush(const Member& member, const Statistics& now);
 // Describes an error reply, and decides whether it is temporary.
 RepairStop make_error_stop(const std::string& node, const protocol::Args& args,
                            const std::string& error);
+// Likewise for an error reply or any other reply that was not expected.
+RepairStop make_reply_stop(const std::string& node, const protocol::Args& args,
+                           const protocol::Reply& reply);
 
 }  // namespace slotlab::repair

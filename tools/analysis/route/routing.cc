@@ -1,3 +1,5 @@
+// An operator sends each query to each model node. A node's reply depends on the keys that it
+// stores, so this is done three times: with none, the first and all of the keys of each query.
 #include "tools/analysis/route/routing.h"
 
 #include <fmt/format.h>
@@ -19,14 +21,6 @@ struct RoutedCluster {
   Names cluster_down = {};                // nodes that report cluster_state:fail
   std::vector<std::string> unknown = {};  // reasons why real nodes may not reply as the model does
 };
-
-// The keys of a query that every node is assumed to store.
-enum class KeysPresent : std::uint8_t { none, first, all };
-
-std::size_t count_present_keys(const RouteQuery& query, KeysPresent present) {
-  if (present == KeysPresent::none) return 0;
-  return present == KeysPresent::first ? 1 : query.size();
-}
 
 std::vector<protocol::Slot> list_distinct_slots(const RouteQuery& query) {
   std::vector<protocol::Slot> slots;
@@ -97,20 +91,19 @@ scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster,
 std::string format_route_error(const protocol::Directory& directory, const sim::Message& message) {
   const auto* response = dynamic_cast<const protocol::ReplyMessage*>(&message);
   if (response == nullptr || !response->reply.is_error()) return {};
-  std::string reply = response->reply.text;
+  const std::string& reply = response->reply.text;
   for (const protocol::Identity& node : directory.identities) {
     const std::string address = fmt::format("{}:{}", node.ip, node.port);
-    const std::size_t pos = reply.find(address);
-    if (pos == std::string::npos || pos + address.size() != reply.size()) continue;
-    return reply.replace(pos, address.size(), node.name);
+    if (reply.ends_with(address)) return reply.substr(0, reply.size() - address.size()) + node.name;
   }
   return reply;
 }
 
-// Returns the replies ordered by query, then by node.
+// Returns the replies ordered by query, then by node. Every node stores up to `stored_keys` keys
+// of each query.
 std::vector<std::string> simulate_queries(const RoutedCluster& cluster,
                                           const std::vector<RouteQuery>& queries,
-                                          KeysPresent present) {
+                                          std::size_t stored_keys) {
   scenario::Scenario setup = cluster.scenario;
   setup.clients = {};
   setup.faults.clear();
@@ -120,7 +113,7 @@ std::vector<std::string> simulate_queries(const RoutedCluster& cluster,
   for (scenario::NodeSpec& node : setup.nodes) {
     node.keys.clear();
     for (const RouteQuery& query : queries) {
-      for (std::size_t i = 0; i < count_present_keys(query, present); ++i) {
+      for (std::size_t i = 0; i < std::min(stored_keys, query.size()); ++i) {
         const protocol::Slot slot = protocol::key_slot(query[i]);
         node.keys.push_back({.slot = {slot, {}}, .names = {{query[i], {}}}});
       }
@@ -136,18 +129,19 @@ std::vector<std::string> simulate_queries(const RoutedCluster& cluster,
       return action.kind() == sim::ActionKind::step && action.a() == index(client);
     });
     const sim::World::Event event = world.take(*next);
-    out.push_back(event.replies.empty() ? "no reply"
-                                        : format_route_error(compiled.roles->directory,
-                                                             *event.replies.front().message));
+    const protocol::Directory& directory = compiled.roles->directory;
+    out.push_back(event.replies.empty()
+                      ? "no reply"
+                      : format_route_error(directory, *event.replies.front().message));
   }
   return out;
 }
 
 RoutingResult collect_replies(const RoutedCluster& cluster,
                               const std::vector<RouteQuery>& queries) {
-  const std::vector<std::string> none = simulate_queries(cluster, queries, KeysPresent::none);
-  const std::vector<std::string> first = simulate_queries(cluster, queries, KeysPresent::first);
-  const std::vector<std::string> all = simulate_queries(cluster, queries, KeysPresent::all);
+  const std::vector<std::string> none = simulate_queries(cluster, queries, /*stored_keys=*/0);
+  const std::vector<std::string> first = simulate_queries(cluster, queries, /*stored_keys=*/1);
+  const std::vector<std::string> all = simulate_queries(cluster, queries, /*stored_keys=*/SIZE_MAX);
   RoutingResult result{.routes = {}, .unknown = cluster.unknown};
   for (const RouteQuery& query : queries) {
     result.routes.push_back({query, list_distinct_slots(query), {}});

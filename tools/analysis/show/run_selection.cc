@@ -83,10 +83,9 @@ SelectedRun select_run_without_violation(const CheckTarget& target, CheckResult 
                           reason.empty() ? "the search is incomplete" : reason);
   } else if (result.selected_property) {
     const sim::PropertyResult& property = properties[*result.selected_property];
-    outcome = fmt::format("'{}' is {}", property.name,
-                          property.modality != sim::Modality::sometimes
-                              ? "not violated"
-                              : to_lower(verdict_label(property.modality, property.verdict)));
+    const bool is_goal = property.modality == sim::Modality::sometimes;
+    const std::string label = to_lower(verdict_label(property.modality, property.verdict));
+    outcome = fmt::format("'{}' is {}", property.name, is_goal ? label : "not violated");
   }
   result.selected_property = find_displayed_property(result);
   if (!result.selected_property) result.selected_property = find_last_witness(result.search);
@@ -95,7 +94,7 @@ SelectedRun select_run_without_violation(const CheckTarget& target, CheckResult 
     selected.trace = *make_trace(target, result);
     selected.origin = fmt::format("a witness for '{}'", properties[*result.selected_property].name);
   } else {
-    selected = simulate_timed_run(target, 1, kDefaultTimedEvents);
+    selected = simulate_timed_run(target, /*seed=*/1, kDefaultTimedEvents);
   }
   selected.verdict = verdict;
   selected.origin = outcome + "; " + selected.origin;

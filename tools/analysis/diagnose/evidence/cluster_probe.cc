@@ -147,6 +147,7 @@ class ClusterProbe {
     probe.id = self.id;
     View& own = probe.view.emplace(std::move(view));
     NodeFacts& facts = probe.facts;
+    // After an error reply, the session is still usable, so the other queries continue.
     const auto attempt = [&](const std::function<void()>& queries) {
       try {
         queries();
@@ -305,7 +306,7 @@ Evidence probe_cluster(Transport& transport, const ProbeOptions& options,
                        const sim::Budget& budget) {
   SIM_ASSERT(!options.seeds.empty());
   Evidence evidence = ClusterProbe(transport, options, budget).run();
-  const std::size_t auth_args = transport.migrate_auth().size();
+  const std::size_t auth_args = transport.migrate_auth().size();  // plans show only placeholders
   if (auth_args == 2) evidence.migrate_auth = {"AUTH", "<password>"};
   if (auth_args == 3) evidence.migrate_auth = {"AUTH2", "<user>", "<password>"};
   return evidence;

@@ -63,7 +63,7 @@ std::pair<std::string, int> parse_release(const std::string& version) {
 std::string find_nearest_dialect(const std::string& version) {
   if (protocol::find_dialect(version)) return version;
   const auto [family, wanted] = parse_release(version);
-  std::string best, oldest;
+  std::string best, oldest;  // `best` is the newest dialect that is not newer than `wanted`
   for (const std::string& name : protocol::dialect_names()) {
     const auto [product, number] = parse_release(name);
     if (product != family) continue;

@@ -1,3 +1,5 @@
+// Most of this file counts the keys of each slot, which is hard to do exactly while clients write
+// and on servers that hide keys: see query_key_counts(). The other queries are independent.
 #include "tools/analysis/diagnose/evidence/node_queries.h"
 
 #include <algorithm>
@@ -321,7 +323,7 @@ void query_write_pause(Session& session, const protocol::NodeLine& self, NodeFac
   if (self.slots.empty() || (product == "valkey" && release >= 900)) return;
   const protocol::SlotRange owned = std::ranges::max(
       self.slots, {}, [](const protocol::SlotRange& range) { return range.last - range.first; });
-  std::string key;
+  std::string key;  // hashes to an owned slot, so that the node does not redirect
   for (int tag = 0; key.empty(); ++tag) {
     const Slot slot = protocol::key_slot(std::to_string(tag));
     if (owned.first <= slot && slot <= owned.last)
@@ -357,7 +359,7 @@ void query_key_counts(Session& session, NodeFacts& facts) {
   const auto dialect = protocol::find_dialect(find_nearest_dialect(facts.version));
   const bool hides_keys = !dialect || dialect->has(protocol::Rule::unowned_keys_hidden);
   const Reply keyspace = session.call({"INFO", "keyspace"});
-  if (keyspace.is_error()) {
+  if (keyspace.is_error()) {  // keep the counts of database 0 before parse_keyspace() throws
     for (const auto& [slot, count] : get_all_slots_query().run_without_total(session).by_slot)
       facts.keys.slots[slot].count = static_cast<std::uint64_t>(count);
   }

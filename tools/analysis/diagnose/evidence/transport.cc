@@ -114,7 +114,7 @@ class BackendSession final : public Session {
     std::vector<cluster::CallId> calls;
     for (const Args& command : commands) {
       calls.push_back(cluster_.send_async(node_, command, connection_));
-      if (options_.pipelined && &command != &commands.back()) continue;
+      if (options_.pipelined && &command != &commands.back()) continue;  // await all at the end
       cluster_.advance(options_.timeout + grace,
                        [&] { return cluster_.poll(calls.back()).complete; });
       for (const cluster::CallId call : calls) {

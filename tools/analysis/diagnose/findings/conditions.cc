@@ -124,10 +124,10 @@ class NodeCheck {
   // The flags of a node that runs clear within a few node timeouts.
   void check_flags(const Member& member) {
     if (member.flags.empty()) return;
-    add(Condition::not_flagged, member,
+    const std::string fact =
         fmt::format("({}) is flagged {} by {}", member.line.replica ? "replica" : "master",
-                    format_names(member.flags), format_names(member.flagged_by)))
-        .temporary = member.replied;
+                    format_names(member.flags), format_names(member.flagged_by));
+    add(Condition::not_flagged, member, fact).temporary = member.replied;
   }
 
   // Saved output needs no view of a replica.

@@ -20,7 +20,9 @@ void add_atomic_migration(const MigrationJob& job, Diagnosis& out) {
                   .slots = list_slots(make_slot_set(migrated))};
   const auto add_node = [&](const std::string& id) -> std::string {
     const Member* member = topology.find_by_id(id);
-    return member == nullptr ? "an unknown node" : *finding.nodes.insert(member->name).first;
+    if (member == nullptr) return "an unknown node";
+    finding.nodes.insert(member->name);
+    return member->name;
   };
   const std::string source = add_node(job.source), target = add_node(job.target);
   finding.problem =

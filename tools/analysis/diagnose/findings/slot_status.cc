@@ -10,13 +10,14 @@
 namespace slotlab::repair {
 namespace {
 
+// Indexes the masters' claims, views, open slots and keys by slot, and then visits each slot once.
 class SlotClassifier {
  public:
   explicit SlotClassifier(const Topology& topology) : topology_(topology) {
     for (const auto& [name, member] : topology.members) {
       if (member.line.replica) continue;
       masters_.push_back(&member);
-      boundaries_ |= member.slots ^ (member.slots << 1);
+      boundaries_ |= member.slots ^ (member.slots << 1);  // where its ranges start and end
       add_view(member);
       for (const auto& open : member.line.migrating)
         open_[open.slot].migrating[name] = find_name(open);
@@ -148,7 +149,7 @@ bool SlotStatus::is_healthy() const {
 
 bool SlotStatus::is_reachable() const {
   if (claimants.size() != 1) return false;
-  SlotStatus rest = *this;
+  SlotStatus rest = *this;  // without the owner's migration, if its target is importing
   const auto open = migrating.find(*claimants.begin());
   if (open != migrating.end() && rest.importing.erase(open->second) > 0) {
     rest.migrating.erase(open->first);
@@ -186,17 +187,19 @@ std::string describe(const SlotStatus& status) {
   for (const auto& [node, to] : status.migrating) {
     if (!half_migrated || node != owner) text += describe_open_state(node, "MIGRATING", "to", to);
   }
+  const auto is_target = [&](const std::string& node) {
+    return half_migrated && node == target->second;
+  };
   for (const auto& [node, from] : status.importing) {
-    if (!half_migrated || node != target->second)
-      text += describe_open_state(node, "IMPORTING", "from", from);
+    if (!is_target(node)) text += describe_open_state(node, "IMPORTING", "from", from);
   }
   for (const std::string& node : status.holders) {
-    if (!owner.empty() && node != owner && (!half_migrated || node != target->second))
-      text += "; orphaned keys on " + node;
+    if (!owner.empty() && node != owner && !is_target(node)) text += "; orphaned keys on " + node;
   }
-  std::map<std::string, Names> viewers;  // by the owner that they list
+  if (owner.empty() && status.released_early()) return text;  // that explains the views
+  std::map<std::string, Names> viewers;                       // by the other owner that they list
   for (const auto& [node, seen] : status.views) {
-    if (seen != owner && !(owner.empty() && status.released_early())) viewers[seen].insert(node);
+    if (seen != owner) viewers[seen].insert(node);
   }
   for (const auto& [seen, nodes] : viewers) {
     text += fmt::format("; {} list{} {} as owner", format_names(nodes),

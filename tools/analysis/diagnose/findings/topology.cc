@@ -14,6 +14,7 @@ namespace {
 using protocol::NodeLine;
 
 bool has_failure_flag(const NodeLine& line) { return line.fail || line.pfail || line.no_addr; }
+bool is_handshake(const NodeLine& line) { return line.handshake && !line.myself; }
 
 // All lines about one node id.
 struct NodeLines {
@@ -21,6 +22,7 @@ struct NodeLines {
   const NodeLine* own = nullptr;
   std::vector<const NodeLine*> others;
 
+  // The node's own line, or else the one with the greatest epoch, preferably with a master id.
   const NodeLine& best() const {
     if (own != nullptr) return *own;
     return **std::ranges::max_element(others, {}, [](const NodeLine* line) {
@@ -44,9 +46,9 @@ struct NodeLines {
 // knew of. If the server does not report shards, the master must at least have won an election.
 bool may_have_replaced(const Member& master, const Member& failed) {
   const auto line = failed.seen_by.find(master.name);
-  if (!master.is_owner() || line == failed.seen_by.end() || !line->second.slots.empty() ||
-      master.line.epoch <= failed.line.epoch)
-    return false;
+  const bool lists_without_slots = line != failed.seen_by.end() && line->second.slots.empty();
+  const bool is_newer_owner = master.is_owner() && master.line.epoch > failed.line.epoch;
+  if (!lists_without_slots || !is_newer_owner) return false;
   const NodeFacts& facts = master.facts;
   return facts.shard ? facts.shard->contains(failed.line.id) : facts.has_received_votes;
 }
@@ -77,7 +79,7 @@ class ViewMerger {
  private:
   void index_view(const View& view) {
     for (const NodeLine& line : view.table.nodes) {
-      if (line.handshake && !line.myself) continue;
+      if (is_handshake(line)) continue;
       NodeLines& lines = lines_[line.id];
       if (line.myself) {
         lines.own_view = &view;
@@ -115,7 +117,6 @@ class ViewMerger {
 
   void add_view(View view) {
     const std::string viewer = out_.names.at(view.self()->id);
-    const auto is_handshake = [](const NodeLine& line) { return line.handshake && !line.myself; };
     SlotSet served;
     for (const NodeLine& line : view.table.nodes) {
       if (is_handshake(line)) {

@@ -22,6 +22,10 @@ oper::Plan make_plan(const std::vector<oper::Step>& steps) {
   return plan;
 }
 
+oper::Step make_count_step(const std::string& node, protocol::Slot slot) {
+  return oper::make_command_step(node, {"CLUSTER", "COUNTKEYSINSLOT", oper::slot_arg(slot)});
+}
+
 // Appends actions, each after checks of the state that the earlier actions must have produced.
 class PlanBuilder {
  public:
@@ -34,6 +38,7 @@ class PlanBuilder {
     involved_.insert(owner_);
   }
 
+  // Each public function builds one plan. With `bump`, that starts with CLUSTER BUMPEPOCH.
   Candidate assign(bool bump) {
     // A node that others still list as the owner may have taken the slot back.
     for (const auto& [viewer, listed] : expected_.views) {
@@ -94,7 +99,7 @@ class PlanBuilder {
 
   void check_view(const std::string& node) {
     oper::Step step = make_identity_check(context_.topology.at(node));
-    if (node == owner_ && epoch_changed_) step.expect.pop_back();
+    if (node == owner_ && epoch_changed_) step.expect.pop_back();  // the test of the epoch
     step.expect.insert(
         step.expect.end(),
         {make_owner_condition(node),
@@ -108,9 +113,7 @@ class PlanBuilder {
   }
 
   oper::Step make_empty_check(const std::string& node) const {
-    oper::Step step = expect_reply(oper::make_command_step(node, {"CLUSTER", "COUNTKEYSINSLOT",
-                                                                  oper::slot_arg(context_.slot)}),
-                                   "0");
+    oper::Step step = expect_reply(make_count_step(node, context_.slot), "0");
     step.each_database = context_.evidence.supports_databases();
     return step;
   }
@@ -219,8 +222,8 @@ class PlanBuilder {
 
   Candidate finish(std::string summary, Goal goal) {
     expected_.holders.erase(owner_);
-    return {std::move(summary), owner_, std::move(plan_), goal,
-            expected_.is_open() || !expected_.holders.empty()};
+    const bool partial = expected_.is_open() || !expected_.holders.empty();
+    return {std::move(summary), owner_, std::move(plan_), goal, partial};
   }
 
   const SlotContext& context_;
@@ -264,13 +267,14 @@ std::vector<Candidate> generate_assignments(const SlotContext& context,
   const std::string owner = choose_owner(context);
   if (owner.empty()) return {};
   const auto assign = [&](bool bump) { return PlanBuilder(context, options, owner).assign(bump); };
-  if (context.status.importing.contains(owner)) return {assign(false)};  // SETSLOT bumps the epoch
+  // On an importing node, SETSLOT bumps the epoch.
+  if (context.status.importing.contains(owner)) return {assign(/*bump=*/false)};
   // The claim must also prevail over that of a failed master, which the model omits.
   const bool contested = std::ranges::any_of(context.status.views, [&](const auto& view) {
     return !view.second.empty() && view.second != owner;
   });
-  if (contested) return {assign(true)};
-  return {assign(false), assign(true)};
+  if (contested) return {assign(/*bump=*/true)};
+  return {assign(/*bump=*/false), assign(/*bump=*/true)};
 }
 
 // A migration that redirects clients is completed, not rolled back: redirections work only from the
@@ -286,15 +290,13 @@ std::vector<Candidate> generate_closures(const SlotContext& context,
   if (peer != source && (status.importing.contains(peer) || status.holders.contains(peer))) {
     return {migrate_to(peer)};
   }
-  std::vector<Candidate> candidates;
+  const auto keep = [&] { return PlanBuilder(context, options, source).keep_at_owner(); };
   for (const std::string& node : context.list_involved()) {
     if (node == source || !status.holders.contains(node)) continue;
-    candidates.push_back(migrate_to(node));
-    if (!peer.empty()) return candidates;  // the target has failed over to this node
-    break;
+    if (!peer.empty()) return {migrate_to(node)};  // the target has failed over to this node
+    return {keep(), migrate_to(node)};
   }
-  candidates.insert(candidates.begin(), PlanBuilder(context, options, source).keep_at_owner());
-  return candidates;
+  return {keep()};
 }
 
 }  // namespace
@@ -323,8 +325,8 @@ std::vector<Candidate> generate_slot_repairs(const SlotContext& context,
         return std::pair(context.status.holders.contains(name),
                          context.topology.at(name).line.epoch);
       });
-  return {PlanBuilder(context, options, owner).update_views(false),
-          PlanBuilder(context, options, owner).update_views(true)};
+  return {PlanBuilder(context, options, owner).update_views(/*bump=*/false),
+          PlanBuilder(context, options, owner).update_views(/*bump=*/true)};
 }
 
 Candidate make_locate_repair(const Member& node, const std::string& peer, protocol::Slot slot) {
@@ -334,12 +336,10 @@ Candidate make_locate_repair(const Member& node, const std::string& peer, protoc
   check.expect.push_back(make_node_condition(Test::migrating, "", slot));
   check.expect.push_back(make_node_condition(Test::importing, "", slot));
   oper::Step open = expect_reply(oper::make_setslot_step(name, slot, "IMPORTING", peer));
-  oper::Plan plan = make_plan(
-      {check, expect_reply(oper::make_command_step(name, {"MULTI"})), expect_reply(open, "QUEUED"),
-       expect_reply(
-           oper::make_command_step(name, {"CLUSTER", "COUNTKEYSINSLOT", oper::slot_arg(slot)}),
-           "QUEUED"),
-       expect_reply(oper::make_setslot_step(name, slot, "STABLE"), "QUEUED")});
+  oper::Plan plan =
+      make_plan({check, expect_reply(oper::make_command_step(name, {"MULTI"})),
+                 expect_reply(open, "QUEUED"), expect_reply(make_count_step(name, slot), "QUEUED"),
+                 expect_reply(oper::make_setslot_step(name, slot, "STABLE"), "QUEUED")});
   open.only_if = {{append_step(plan, oper::make_command_step(name, {"EXEC"}))},
                   {.test = Test::is_not, .text = "OK 0 OK"}};
   append_step(plan, std::move(open));
@@ -364,15 +364,12 @@ std::vector<UnsafeCandidate> generate_unsafe_candidates(protocol::Slot slot,
         {.name = "SETSLOT STABLE wherever the slot is open", .plan = make_plan(stable)});
   for (const auto& [node, from] : status.importing) {
     if (status.claimants.contains(node)) continue;
-    if (status.claimants.empty()) {
-      candidates.push_back(
-          {.name = "SETSLOT NODE on " + from + " to take the slot back",
-           .plan = make_plan({oper::make_setslot_step(from, slot, "NODE", from)})});
-    } else {
-      candidates.push_back(
-          {.name = "SETSLOT NODE on " + node + " before all keys are migrated",
-           .plan = make_plan({oper::make_setslot_step(node, slot, "NODE", node)})});
-    }
+    const bool is_unowned = status.claimants.empty();
+    const std::string& taker = is_unowned ? from : node;
+    const char* when = is_unowned ? " to take the slot back" : " before all keys are migrated";
+    candidates.push_back(
+        {.name = "SETSLOT NODE on " + taker + when,
+         .plan = make_plan({oper::make_setslot_step(taker, slot, "NODE", taker)})});
   }
   if (status.is_open())
     candidates.push_back({.name = "redis-cli --cluster fix", .plan = {}, .runs_cluster_fix = true});

@@ -59,10 +59,10 @@ class FindingPlanner {
   std::uint64_t run() {
     if (repair_.kind == RepairKind::locate_keys) {
       plan_locating();
-      return states_;
+    } else {
+      check_self_healing();
+      if (!finding_.self_healing) plan_slot();
     }
-    check_self_healing();
-    if (!finding_.self_healing) plan_slot();
     return states_;
   }
 
@@ -166,8 +166,8 @@ class FindingPlanner {
       if (result.fault_free.passed() && result.risk() == 0) break;
       if (!describe_dependency(other).empty()) continue;
       PlanVerification alternative = verify_repair(context_, other);
-      if (alternative.fault_free.passed() &&
-          (!result.fault_free.passed() || alternative.risk() < result.risk())) {
+      const bool is_better = !result.fault_free.passed() || alternative.risk() < result.risk();
+      if (alternative.fault_free.passed() && is_better) {
         best = &other;
         std::swap(result, alternative);
       }
@@ -188,10 +188,11 @@ class FindingPlanner {
 std::vector<scenario::Assumption> list_assumptions(const Evidence& evidence,
                                                    const Topology& topology) {
   const Names volatile_masters = list_volatile_masters(topology);
-  const std::string persistence = volatile_masters.empty()
-                                      ? "keys survive a restart"
-                                      : "a crash loses the node's keys (no append-only file on " +
-                                            format_names(volatile_masters) + ")";
+  std::string persistence = "keys survive a restart";
+  if (!volatile_masters.empty()) {
+    persistence = "a crash loses the node's keys (no append-only file on " +
+                  format_names(volatile_masters) + ")";
+  }
   std::vector<scenario::Assumption> assumptions = {
       {"one-slot",
        "the model has one slot with sample keys in database 0, the masters involved (plus "

@@ -20,12 +20,8 @@ void require(bool condition, const char* reason) {
   if (!condition) throw InputError(reason);
 }
 
-bool lists_slot(const protocol::NodeLine& line, Slot slot) {
-  return std::ranges::any_of(line.slots, [&](const protocol::SlotRange& range) {
-    return range.first <= slot && slot <= range.last;
-  });
-}
-
+// The constructor selects a few nodes. build() describes them and their views, and replaces each
+// reference to an omitted node: see map_owner() and map_peer().
 class SlotScenarioBuilder {
  public:
   SlotScenarioBuilder(const SlotContext& context, bool with_replicas)
@@ -43,7 +39,7 @@ class SlotScenarioBuilder {
     scenario::Scenario out;
     out.dialects = {{.value = context_.evidence.dialect, .at = {}}};
     out.current_epoch = {{.value = find_current_epoch(), .at = {}}};
-    for (const bool replicas : {false, true}) {
+    for (const bool replicas : {false, true}) {  // masters first
       for (const std::string& name : nodes_) {
         const Member& member = topology_.at(name);
         if (member.line.replica != replicas) continue;
@@ -66,11 +62,11 @@ class SlotScenarioBuilder {
  private:
   void select_masters() {
     nodes_ = context_.list_involved();
-    // Each distinct view of the owner needs one node that has it.
-    Names represented;
     for (const auto& [viewer, owner] : status_.views) {
       if (topology_.is_running_master(owner)) nodes_.insert(owner);
     }
+    // Each distinct view of the owner needs one node that has it.
+    Names represented;
     for (const auto& [viewer, owner] : status_.views) {
       if (nodes_.contains(viewer)) represented.insert(owner);
     }
@@ -168,7 +164,7 @@ class SlotScenarioBuilder {
       const auto seen = peer.seen_by.find(member.name);
       if (seen == peer.seen_by.end() || peer.line.replica || seen->second.replica) continue;
       if (seen->second.epoch != peer.line.epoch) view.epochs.emplace_back(name, seen->second.epoch);
-      if (lists_slot(seen->second, context_.slot)) owner = name;
+      if (make_slot_set(seen->second)[context_.slot]) owner = name;
     }
     if (status_.claimants.contains(member.name)) owner = member.name;
     if (owner != owner_ || owner.empty()) view.owners.push_back({slot_range(), owner});

@@ -98,7 +98,8 @@ std::string describe_condition(const oper::Step& check, const oper::Condition& c
   for (const std::string& node : condition.nodes) {
     nodes += (nodes.empty() ? "" : " or ") + (node.empty() ? "no node" : node);
   }
-  const bool self = nodes == check.to.value, none = condition.nodes.front().empty();
+  const bool self = nodes == check.to.value;
+  const bool none = condition.nodes.front().empty();
   switch (condition.test) {
     case Test::myself:
       return "has the diagnosed node id";

@@ -77,9 +77,8 @@ void add_plan_checks(Scenario& setup, const SlotStatus& status, const Candidate&
 
 SearchOptions make_search_options(const SlotContext& context, std::optional<std::uint32_t> delays) {
   SearchOptions options;
-  options.max_states = !delays        ? kMaxExhaustiveStates
-                       : *delays == 0 ? kMaxLevelZeroStates
-                                      : kMaxLevelOneStates;
+  options.max_states = kMaxExhaustiveStates;
+  if (delays) options.max_states = *delays == 0 ? kMaxLevelZeroStates : kMaxLevelOneStates;
   options.allow_bounded = delays.has_value();
   options.budget = context.budget;
   return options;
@@ -118,10 +117,10 @@ VerificationResult search_within_budget(const SlotContext& context, Verification
   const bool has_replicas = std::ranges::any_of(
       out.scenario.nodes, [](const auto& node) { return node.replica_of.has_value(); });
   const bool has_faults = !out.scenario.faults.empty();
-  if (!has_replicas && !has_faults) search(context, std::nullopt, out);
+  if (!has_replicas && !has_faults) search(context, /*delays=*/std::nullopt, out);
   if (out.verdict == Verdict::inconclusive && !(has_replicas && has_faults))
-    search(context, 1, out);
-  if (out.verdict == Verdict::inconclusive) search(context, 0, out);
+    search(context, /*delays=*/1, out);
+  if (out.verdict == Verdict::inconclusive) search(context, /*delays=*/0, out);
   return out;
 }
 
@@ -175,7 +174,7 @@ VerificationResult check_cluster_fix(const SlotContext& context, const std::stri
   op.name.value = "operator";
   op.fair = true;
   op.tool.emplace().slot.value = context.slot;
-  search(context, 0, check);
+  search(context, /*delays=*/0, check);
   return check;
 }
 

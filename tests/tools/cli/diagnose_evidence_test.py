@@ -291,6 +291,17 @@ def test_views_that_the_model_lacks_are_refused(slotlab, nodes, lines, open_slot
     expect_refusal(slotlab, nodes, condition)
 
 
+def test_no_epoch_bump_while_masters_compete_for_another_slot(slotlab, nodes):
+    def move(node, *edits):
+        for old, new in edits:
+            text = node.replies["CLUSTER NODES"].split("\r\n")[1]
+            node.replies["CLUSTER NODES"] = bulk(text.replace(old, new))
+
+    move(nodes[A], (" 0-5460", " 0-5461"), (" 5461-10922", " 5462-10922"))
+    move(nodes[C], (" 0-5460", " 1-5460"), (" 5461-10922", " 0 5461-10922"))
+    expect_refusal(slotlab, nodes, "converged")
+
+
 def test_only_an_uninvolved_replica_may_be_unreachable(slotlab, nodes):
     for master in A, C:
         set_replies(nodes, edit_line(R, f"slave {A}", f"slave {master}"), HALF)

@@ -84,7 +84,8 @@ std::vector<ActionText> list_actions(const PlanReport& report, const oper::Plan&
       action.command = resolve(step, step.send->args);
     }
     if (step.only_if) {
-      action.note += step.only_if->condition.tests_view() ? " Skip if it has closed the slot."
+      if (!action.note.empty()) action.note += ' ';
+      action.note += step.only_if->condition.tests_view() ? "Skip if it has closed the slot."
                                                           : "Only if the count is not 0.";
     }
     actions.emplace_back();

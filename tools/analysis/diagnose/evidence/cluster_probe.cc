@@ -243,7 +243,7 @@ class ClusterProbe {
   }
 
   // Client writes since the master was read can explain that a replica has fewer keys. Reading both
-  // in quick succession leaves less to explain. After a failure, the earlier replies are used.
+  // in quick succession leaves less to explain.
   void compare_replica(const View& replica) {
     const auto master = std::ranges::find(out_.views, replica.self()->master_id,
                                           [](const View& view) { return view.self()->id; });
@@ -255,7 +255,7 @@ class ClusterProbe {
     const bool may_lack_keys = before.offset != expected.offset && before.keys < expected.keys;
     if (facts.master_link_down || !facts.failure.empty()) return;
     if (before.id == expected.id && !behind && !may_lack_keys) return;
-    catch_query_error([&] {
+    facts.failure = catch_query_error([&] {
       const auto to_master = transport_.connect(master->reached_at);
       const auto to_replica = transport_.connect(replica.reached_at);
       const ReplicationState state = query_replication(*to_master);

@@ -5,6 +5,7 @@
 
 #include "models/protocol/dialect.h"
 #include "models/protocol/rules.h"
+#include "tools/analysis/diagnose/plan/candidates.h"
 
 namespace slotlab::repair {
 namespace {
@@ -35,6 +36,7 @@ class PreconditionCheck {
       check_failed_masters(finding);
       check_former_owner(finding);
       check_released_slot(finding.status);
+      check_competing_claims(finding);
     }
     std::ranges::stable_sort(unmet_, {}, &UnmetCondition::condition);
     return std::move(unmet_);
@@ -151,6 +153,21 @@ class PreconditionCheck {
       unmet_.push_back({Condition::converged, node,
                         node + " is about to take a released slot by itself", /*temporary=*/true});
     }
+  }
+
+  // The plan that corrects the views of another slot may bump an epoch. That would decide these
+  // claims too, and the loser would delete its keys.
+  void check_competing_claims(const Finding& contested) {
+    const auto may_bump_first = [&](const Finding& other) {
+      return &other != &contested && other.kind == FindingKind::slot_state &&
+             classify_slot_repair(other.status) == RepairKind::update_views;
+    };
+    if (contested.status.claimants.size() < 2) return;
+    if (std::ranges::none_of(diagnosis_.findings, may_bump_first)) return;
+    unmet_.push_back({Condition::converged, "",
+                      "several masters claim slot " + format_slot_list(contested.slots) +
+                          ", and another slot may need a new config epoch",
+                      /*temporary=*/true});
   }
 
   const Evidence& evidence_;

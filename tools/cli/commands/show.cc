@@ -145,7 +145,11 @@ ExitStatus show_model_run(CheckTarget& target, const std::optional<sim::Trace>& 
     write_result(options.out, options.format == "html"
                                   ? render_page(target, run)
                                   : sim::to_mermaid(target.system, run.trace, target.title));
-    if (options.out) write_out(fmt::format("{}: {}", *options.out, describe_origin(target, run)));
+    if (options.out) {
+      write_out(fmt::format("{}: {}", *options.out, describe_origin(target, run)));
+    } else if (run.verdict == sim::Verdict::inconclusive) {
+      write_err(fmt::format("slotlab: {}\n", run.origin));
+    }
     return status;
   }
   write_result(options.out, options.json ? format_json(shown_run_to_json(target, run, replayed))

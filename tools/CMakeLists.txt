@@ -1,7 +1,7 @@
 # Running clusters, the analyses and the program. tests/lint/rules.py defines the layers within each
 # library.
 # The analyses that need only the model. They also compile to WebAssembly.
-set(portable analysis/check/*.cc analysis/show/*.cc)
+set(portable analysis/cause/*.cc analysis/check/*.cc analysis/show/*.cc)
 slotlab_library(slotlab_check OPTIMIZE -Og
   SOURCES ${portable}
   LINKS slotlab_scenario)

@@ -20,7 +20,7 @@ LAYERS = {
     "tools/cluster": ["cluster actor_driver",
                       "call_table server_inspection connection", "model process workload",
                       "monitor", "serve"],
-    "tools/analysis": ["context", "check", "replay crash_points show",
+    "tools/analysis": ["context", "check", "cause", "replay crash_points show",
                        "fuzz learn test", "compare diagnose slotlab", "repair route"],
     "tools/analysis/diagnose": ["evidence", "findings", "plan"],
     "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
@@ -78,9 +78,7 @@ BANS = [
     Ban(rf"{OWN_MESSAGE}(?:\(\))?\.{SEARCH}|\bsplit\w*\(\s*[\w.>-]*?{OWN_MESSAGE}\b"
         r"|\b(?:describe_\w+|explain_\w+|format_(?:violation|outcome|excuse))"
         rf"\([^;()]*\)\.{SEARCH}",
-        "a search within a message of Slotlab", "add a typed member to the value instead",
-        ("tools/analysis/check/mechanism.cc", "tools/analysis/fuzz/server/cause.cc",
-         "tools/analysis/fuzz/server/mechanisms.cc")),
+        "a search within a message of Slotlab", "add a typed member to the value instead"),
     # Robustness and portability.
     Ban(r"<regex>|\bstd::regex\b", "std::regex", "it overflows the stack on long input"),
     Ban(r"<(?:linux/\w+|malloc|sys/(?:prctl|syscall|epoll|eventfd|signalfd))\.h>|\bMADV_\w+"

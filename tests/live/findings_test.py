@@ -95,6 +95,40 @@ def test_affected(slotlab, pytestconfig, write_file, finding, release):
     assert result == catalog.read_results()[finding.name][release]
 
 
+# The shortest counterexample of these scenarios differs from the run of the trigger.
+OTHER_MECHANISM_IN_MODEL = {
+    # The scenario sends the BUMPEPOCH of fix by hand.
+    "reshard-after-fix": "The source outranks the destination after BUMPEPOCH",
+    # The source has a new epoch from its own import, which the destination has not heard of.
+    "atomic-migration-back": "The source outranks the destination after an import",
+}
+
+
+def list_modelled_findings():
+    """Pairs each with the newest release on which its trigger fails reliably."""
+    results = catalog.read_results()
+    for finding in catalog.FINDINGS:
+        releases = [each for each in finding.releases if results[finding.name][each] == "yes"]
+        if finding.model_property:
+            yield finding, releases[-1]
+
+
+@parametrize(list_modelled_findings())
+def test_model_and_binary_name_the_same_mechanism(slotlab, finding, release):
+    number = catalog.FINDINGS.index(finding) + 1
+    args = [finding.script("trigger"), *make_server_options(finding, release)]
+    failures = run_to_verdict(slotlab, "fuzz", *args, "--runs", finding.runs)["findings"]
+    details = [each["detail"] for each in failures if f"{each['entry']}.".endswith(f" {number}.")]
+    assert details
+    report = run_to_verdict(slotlab, "check", finding.scenario, "--dialect", release)
+    (result,) = [each for each in report["properties"] if each["name"] == finding.model_property]
+    if finding.name in OTHER_MECHANISM_IN_MODEL:
+        assert result["mechanism"] == OTHER_MECHANISM_IN_MODEL[finding.name]
+    else:
+        assert result["finding"] == number
+        assert any(result["mechanism"] in detail.split("; ") for detail in details)
+
+
 @pytest.mark.parametrize("name", ["two-reshards-at-once", "moves-both-ways"])
 def test_campaign_trigger_passes_with_the_atomic_option(slotlab, write_file, name):
     text = (ROOT / catalog.DIRECTORY / name / "trigger.yaml").read_text(encoding="utf-8")
@@ -265,7 +299,7 @@ def test_campaign_cause_of_a_long_fix(slotlab, write_file, seed):
     """A long nodes.conf is read at intervals. A gives up slot 0 before its new owner is read."""
     args = ["--server", install_server(CURRENT[0]), "--runs", 1, "--seed", seed]
     report = run_to_verdict(slotlab, "fuzz", write_file(FIX_WITH_LONG_CONFIG), *args)
-    assert report["findings"][0]["cause"].startswith("fix found no owner of slot 0 ")
+    assert "is serving slot 0 when fix reassigns it" in report["findings"][0]["cause"]
 
 
 def run_standalone(name, *args):

@@ -1,5 +1,7 @@
 """Tests of the script steps for the life of a pod and for logs, and of the causes of failures."""
 
+import re
+
 import pytest
 
 from harness import ROOT
@@ -73,7 +75,7 @@ def test_cluster_is_formed_again_from_its_data(run, last, status):
 def test_cause_is_the_flush_and_not_the_later_reset(run):
     steps = ["{to: A, send: FLUSHALL}", "{to: A, send: CLUSTER RESET}"]
     cluster = CLUSTER + "check: {always: [no-key-loss]}\nexpect: {no-key-loss: holds}\n"
-    assert run(*steps, cluster=cluster, status=1)["findings"][0]["cause"] == "A received FLUSHALL."
+    assert run(*steps, cluster=cluster, status=1)["findings"][0]["cause"] == "A receives FLUSHALL."
 
 
 def test_two_nodes_swap_addresses(run):
@@ -126,7 +128,7 @@ def test_cluster_formed_by_commands_is_checked(run):
     assert unchecked.startswith("X, which belongs to another cluster, in 1 run")
     lose_slot = "{to: A, send: CLUSTER SETSLOT 7 NODE B}"
     (finding,) = run(*steps, lose_slot, cluster=EMPTY, status=1)["findings"]
-    assert finding["cause"] == "A gave slot 7 to B, and B did not take it."
+    assert finding["cause"].startswith("SETSLOT NODE makes A give slot 7 to B, but B has not taken")
 
 
 def test_largest_cluster_is_checked(run):
@@ -148,8 +150,8 @@ def test_merge_is_not_the_cause_of_a_later_loss(run):
 @pytest.mark.parametrize(
     "step, cause",
     [
-        ("{to: A, send: CLUSTER SETSLOT 3300 STABLE}", "A stopped migrating slot 3300"),
-        ("{crash: A, power-loss: true, for: 100ms}", "no longer migrates slot 3300"),
+        ("{to: A, send: CLUSTER SETSLOT 3300 STABLE}", "A stops migrating slot 3300"),
+        ("{crash: A, power-loss: true, for: 100ms}", "forgets the migrating state of slot"),
     ],
 )
 def test_cause_of_keys_that_the_source_no_longer_redirects_to(run, step, cause):
@@ -222,7 +224,9 @@ def test_trace_shows_the_failover_and_the_lost_write(slotlab, run, tmp_path):
     steps = ["{after: 2s, partition: A}", "{workload: hash, tags: f, for: 10ms}", "{sleep: 6s}"]
     options = ["--fail-on", "documented", "--out", tmp_path / "out"]
     (finding,) = run(*steps, status=1, options=options)["findings"]
-    assert finding["cause"] == "A1 replaced A before it had received the write of {f}hash1."
+    assert finding["cause"].startswith(
+        "A1 replaces A before it has received the write of the key {f}hash1."
+    )
     text = slotlab.output("show", tmp_path / "out/violation-1.trace")
     for event in (
         "B logs: Failover auth granted to A1",
@@ -230,18 +234,17 @@ def test_trace_shows_the_failover_and_the_lost_write(slotlab, run, tmp_path):
         "A gives up slots 0-5460 to A1",
         "A no longer stores {f}hash1",
         "which A acknowledged at",
-        "Cause:      A1 replaced A",
+        "Cause:      A1 replaces A",
     ):
         assert event in text
 
 
 def test_signatures_of_known_mechanisms_are_on_the_campaign_page():
     page = (ROOT / "docs/campaign.md").read_text(encoding="utf-8").replace("`", "")
-    source = " ".join(
-        " ".join(path.read_text(encoding="utf-8").split())
-        for path in (ROOT / "tools/analysis/fuzz/server").glob("*.cc")
-    )
-    signatures = [part.rsplit('"', 1)[1] for part in source.split('", kCampaignEntry')[:-1]]
+    source = (ROOT / "tools/analysis/cause/mechanisms.cc").read_text(encoding="utf-8")
+    shared = dict(re.findall(r'char\* (k\w+) = "(.*)";', source))
+    names = re.findall(r'\{"?([^"{}]+)"?,\s+kCampaign,', source)
+    signatures = [shared.get(name, name) for name in names]
     assert len(signatures) > 10
     assert [each for each in signatures if f"| {each}" not in page.replace("[", "")] == []
 
@@ -336,7 +339,7 @@ def test_keys_that_were_migrated_are_not_missing_writes_of_a_replica(run):
     """The failover comes last, so that it would be blamed if A still counted as having the key."""
     steps = ["{migrate: 3300, to: B, last-step: 3}", "{to: B, send: FLUSHALL, after: 1s}"]
     report = run(*steps, "{to: A1, send: CLUSTER FAILOVER, after: 1s}", status=1)
-    assert report["findings"][0]["cause"] == "B received FLUSHALL."
+    assert report["findings"][0]["cause"] == "B receives FLUSHALL."
 
 
 @pytest.mark.parametrize("command, status", [("PING", 0), ("DEBUG RELOAD NOSAVE", 1)])
@@ -449,7 +452,7 @@ def test_open_slot_has_a_cause(run):
     cluster = CLUSTER + "check: {eventually-always: [no-open-slots]}\n"
     options = ["--fail-on", "documented"]
     report = run("{migrate: 3300, to: B, last-step: 2}", cluster=cluster, options=options, status=1)
-    assert "no SETSLOT NODE or STABLE ends that" in report["findings"][0]["cause"]
+    assert "until it gets SETSLOT NODE or STABLE" in report["findings"][0]["cause"]
 
 
 def test_master_without_a_replica_may_be_lost(run):
@@ -465,7 +468,7 @@ NO_AOF = ["{to: B, send: CONFIG SET appendonly no}", "{to: B, send: SET c 1}"]
     "steps, cause",
     [
         ([*FORGET, "{to: [A, C, A1], send: CLUSTER FORGET B}"], "has forgotten or never met"),
-        ([*NO_AOF, "{terminate: B, for: 100ms}"], "B restarted without c"),
+        ([*NO_AOF, "{terminate: B, for: 100ms}"], "B restarts without the key c"),
         ([NO_AOF[1], "{terminate: B, for: 100ms, delete: nodes.conf}"], "with a new ID"),
     ],
 )
@@ -508,9 +511,9 @@ def test_tool_can_send_meet(run):
 def test_merge_is_not_the_cause_of_damage_to_other_slots(run):
     steps = ["{to: X, send: CLUSTER ADDSLOTS 16000}", "{to: A, send: CLUSTER MEET X}"]
     steps += ["{sleep: 5s}", *STEAL, "{to: B, send: GET b, assert: is not nil, after: 3s}"]
-    assert "B took slot 3300" in run(*steps, cluster=SECOND, status=1)["findings"][0]["cause"]
+    assert "B claims slot 3300" in run(*steps, cluster=SECOND, status=1)["findings"][0]["cause"]
 
 
 def test_key_can_have_the_name_of_a_word(run):
     steps = ["{to: C, send: SET key 1}", *STEAL]
-    assert "B took slot 3300" in run(*steps, status=1)["findings"][0]["cause"]
+    assert "B claims slot 3300" in run(*steps, status=1)["findings"][0]["cause"]

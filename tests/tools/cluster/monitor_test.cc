@@ -23,7 +23,8 @@ TEST(SubtractRanges, EqualsSetDifferenceAtBothEndsOfTheSlots) {
   for (const unsigned base : {0u, unsigned{protocol::kSlots} - kWidth}) {
     for (unsigned a = 0; a < 1u << kWidth; ++a) {
       for (unsigned b = 0; b < 1u << kWidth; ++b) {
-        ASSERT_EQ(subtract_ranges(to_ranges(a, base), to_ranges(b, base)), to_ranges(a & ~b, base))
+        ASSERT_EQ(protocol::subtract_ranges(to_ranges(a, base), to_ranges(b, base)),
+                  to_ranges(a & ~b, base))
             << a << " without " << b << " at " << base;
       }
     }
@@ -31,7 +32,7 @@ TEST(SubtractRanges, EqualsSetDifferenceAtBothEndsOfTheSlots) {
 }
 
 TEST(SubtractRanges, AcceptsUnorderedAndOverlappingRanges) {
-  EXPECT_EQ(subtract_ranges({{20, 29}, {0, 9}}, {{25, 40}, {3, 5}, {4, 6}, {3, 5}}),
+  EXPECT_EQ(protocol::subtract_ranges({{20, 29}, {0, 9}}, {{25, 40}, {3, 5}, {4, 6}, {3, 5}}),
             (SlotRanges{{20, 24}, {0, 2}, {7, 9}}));
 }
 
@@ -41,8 +42,8 @@ TEST(SubtractRanges, SplitsAllSlotsIntoThousandsOfRanges) {
     const auto slot = static_cast<protocol::Slot>(i);
     (i % 2 == 0 ? even : odd).push_back({slot, slot});
   }
-  EXPECT_EQ(subtract_ranges({{0, protocol::kSlots - 1}}, even), odd);
-  EXPECT_EQ(subtract_ranges(odd, even), odd);
+  EXPECT_EQ(protocol::subtract_ranges({{0, protocol::kSlots - 1}}, even), odd);
+  EXPECT_EQ(protocol::subtract_ranges(odd, even), odd);
 }
 
 }  // namespace monitor_test

@@ -34,6 +34,8 @@ struct ViolationSummary {
   std::vector<Change> changes = {};
   RunTable table = {};
   properties::Violation violation = {};  // The value behind `outcome`.
+  std::string mechanism = {};  // Its name in the table of tools/analysis/cause, if one is known.
+  std::optional<int> finding = {};  // The number of that mechanism in docs/findings.md.
 };
 
 struct CheckResult {

@@ -55,18 +55,18 @@ std::string make_sentence(std::string clause) {
 }
 
 std::string abbreviate_command(const std::string& command) {
-  static const std::set<std::string_view> kSubcommands = {
-      "CANCEL", "FORCE", "IMPORT", "IMPORTING", "MIGRATING", "NODE", "STABLE", "TAKEOVER"};
+  static const std::set<std::string_view> kWithSubcommand = {"FAILOVER", "MIGRATION", "SETSLOT"};
   const std::string upper = to_upper(command);
-  std::string name;
-  for (const std::string_view word : split_whitespace(upper)) {
-    if (name.empty()) {
-      if (word != "CLUSTER") name = word;
-    } else if (name == "CONFIG" || (name != "MIGRATESLOTS" && kSubcommands.contains(word))) {
-      name += fmt::format(" {}", word);
-    }
-  }
-  return name;
+  std::vector<std::string_view> words = split_whitespace(upper);
+  const bool is_cluster_command = words.size() > 1 && words[0] == "CLUSTER";
+  if (is_cluster_command) words.erase(words.begin());
+  if (words.empty()) return {};
+  if (words[0] == "CONFIG") return upper;
+  // An operand may be spelled like a subcommand, so only its position identifies one.
+  const std::size_t next = words[0] == "SETSLOT" ? 2 : 1;
+  const bool has_subcommand =
+      is_cluster_command && kWithSubcommand.contains(words[0]) && next < words.size();
+  return has_subcommand ? fmt::format("{} {}", words[0], words[next]) : std::string(words[0]);
 }
 
 }  // namespace slotlab

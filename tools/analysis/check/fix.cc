@@ -7,7 +7,6 @@
 
 #include "models/scenario/default_checks.h"
 #include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/headline.h"
 #include "tools/analysis/check/violation.h"
 
 namespace slotlab {

@@ -1,13 +1,10 @@
 // A run as a table: a row for each event that matters, and a column for each node that does.
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <vector>
 
 namespace slotlab {
-
-class RunHistory;
 
 struct RunTable {
   struct Row {
@@ -20,9 +17,5 @@ struct RunTable {
   std::vector<std::string> nodes;
   std::vector<Row> rows;  // The first is the initial state.
 };
-
-// Merges adjacent gossip, and omits events that change no cell, except commands and faults.
-// `decisive` is the position of the event to mark, or 0.
-RunTable make_run_table(const RunHistory& history, std::size_t decisive);
 
 }  // namespace slotlab

@@ -7,25 +7,17 @@
 #include <map>
 #include <set>
 
+#include "models/properties/names.h"
+#include "models/properties/violation_kinds.h"
+#include "models/properties/violation_text.h"
 #include "sim/base/text.h"
 #include "sim/drive/run.h"
 #include "sim/explain/shrink.h"
 #include "tools/analysis/check/classifier.h"
-#include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/headline.h"
-#include "tools/analysis/check/run_cause.h"
+#include "tools/analysis/check/continuation.h"
 
 namespace slotlab {
 namespace {
-
-// Each probe replays the run with all its gossip, so the cost grows with events times links.
-constexpr std::size_t kMaxProbedSize = 200'000;
-
-sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events) {
-  sim::Run run{.actions = actions};
-  run.actions.resize(std::min(events, actions.size()));
-  return run;
-}
 
 // Whether the run stays within the scenario's budgets and link capacities.
 bool fits_scenario(const CheckTarget& target, const sim::Run& run) {
@@ -36,86 +28,6 @@ bool fits_scenario(const CheckTarget& target, const sim::Run& run) {
   }
   return !world.capacity_hit();
 }
-
-// Describes one classified run. Positions count events; position 0 is the initial state.
-class RunDescriber {
- public:
-  RunDescriber(const CheckTarget& target, std::size_t property, const sim::Run& run,
-               const sim::Budget& budget)
-      : target_(target),
-        classifier_(target),
-        property_(property),
-        budget_(budget),
-        result_(classifier_.evaluate(property, run)),
-        stem_(make_prefix(result_.actions, std::min(run.cycle_start, run.actions.size()))) {}
-
-  RunSummary describe() {
-    RunSummary summary;
-    if (!result_.is_violation) return summary;
-    summary.is_violation = true;
-    summary.severity = result_.severity;
-    summary.outcome = format_outcome(result_);
-    summary.violation = result_.outcome;
-    summary.decisive_event = result_.onset;
-    const RunHistory history(target_, classifier_, result_);
-    summary.headline = make_headline(history, classifier_, target_.properties[property_]);
-    if (result_.severity == sim::Severity::transient && result_.recovery) {
-      summary.outcome = fmt::format("the violation ends when {}, and nothing is lost",
-                                    describe_event(history, *result_.recovery));
-    }
-    try {
-      if (stem_.actions.size() * target_.system->link_count() <= kMaxProbedSize) {
-        probe(history, summary);
-      } else {
-        summary.delays = {"not analyzed: the run is too long for a cluster of this size"};
-      }
-    } catch (const sim::BudgetExceeded&) {
-      summary.delays = {"not analyzed: a limit or an interrupt stopped the analysis"};
-    }
-    summary.table = make_run_table(history, summary.decisive_event);
-    return summary;
-  }
-
- private:
-  bool has_same_outcome(const sim::Run& run) {
-    budget_.check();
-    return classifier_.evaluate(property_, run).has_same_outcome(result_);
-  }
-
-  // Finds the event from which on the default schedule leads to the outcome, the delays and the
-  // cause.
-  void probe(const RunHistory& history, RunSummary& summary) {
-    if (!has_same_outcome(stem_)) {
-      summary.delays = {"the order of events in the cycle must repeat forever"};
-      summary.cause = "Messages and timers keep occurring in one unfavourable order.";
-      return;
-    }
-    std::size_t fork = stem_.actions.size();
-    while (fork > 0 && has_same_outcome(make_prefix(stem_.actions, fork - 1))) --fork;
-    if (fork > 0) {
-      while (fork < result_.onset && !is_key_event(fork)) ++fork;
-      summary.decisive_event = fork;
-    }
-    const std::vector<Delay> delays =
-        find_needed_delays(classifier_.continuation(), stem_.actions,
-                           [&](const sim::Run& run) { return has_same_outcome(run); });
-    summary.delays = describe_delays(history, delays);
-    find_run_cause(history, classifier_, property_, stem_.actions.size(), delays, budget_, summary);
-  }
-
-  bool is_key_event(std::size_t position) const {
-    const sim::ActionKind kind = result_.actions[position - 1].kind();
-    return sim::is_fault(kind) || kind == sim::ActionKind::recovery ||
-           std::ranges::count(result_.milestones, position, &properties::Milestone::event) > 0;
-  }
-
-  const CheckTarget& target_;
-  Classifier classifier_;
-  const std::size_t property_;
-  const sim::Budget& budget_;
-  const Classification result_;
-  const sim::Run stem_;
-};
 
 // Moves operator commands before the first fault, as long as they make no node send a message. The
 // fault then occurs at the step where it matters, and no delay is added.
@@ -203,6 +115,57 @@ std::string find_routine_activity(const sim::EventId& id) {
 
 }  // namespace
 
+sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events) {
+  sim::Run run{.actions = actions};
+  run.actions.resize(std::min(events, actions.size()));
+  return run;
+}
+
+std::optional<properties::Violation> find_violation_at(Classifier& classifier,
+                                                       const sim::Property& property,
+                                                       const Classification& run,
+                                                       std::size_t events) {
+  Continuation& continuation = classifier.continuation();
+  continuation.restart();
+  for (std::size_t i = 0; i < events; ++i) continuation.take(run.actions[i]);
+  std::optional<properties::Violation> violation;
+  continuation.space().visit_state(continuation.state().components, [&](const auto& view) {
+    violation = properties::find_violation(property, view);
+  });
+  if (!violation || format_violation(*violation).empty()) return std::nullopt;
+  if (violation->property == properties::kNoKeyLoss)
+    violation->kind = properties::Violation::Kind::lost_key;
+  return violation;
+}
+
+properties::Violation select_outcome(Classifier& classifier, const sim::Property& property,
+                                     const Classification& run) {
+  const bool has_lasted = run.severity != sim::Severity::transient &&
+                          run.damage != properties::Damage::Kind::documented_data;
+  properties::Violation outcome = run.outcome;
+  if (!has_lasted && property.modality != sim::Modality::leads_to) {
+    outcome = find_violation_at(classifier, property, run, run.first_violation).value_or(outcome);
+    outcome.rate({run.severity, run.outcome.excuse});
+  }
+  outcome.report_as(property.name);
+  return outcome;
+}
+
+std::string format_headline(const properties::Violation& outcome) {
+  const std::string text = format_violation(outcome);
+  if (outcome.severity == sim::Severity::transient &&
+      outcome.kind != properties::Violation::Kind::recovered) {
+    const properties::PropertyInfo* const row = properties::find_property(outcome.property);
+    const bool is_record = row != nullptr && row->scope == properties::Scope::history;
+    return (is_record ? "" : "for a while, ") + text + ", but nothing is lost";
+  }
+  if (outcome.row() == properties::kViewsAgree && outcome.excuse.empty()) {
+    return "the nodes never agree on " + text;
+  }
+  if (!outcome.excuse.key.empty()) return text + ": " + format_excuse(outcome.excuse);
+  return properties::format_outcome(outcome);
+}
+
 ViolationSummary summarize_violation(const CheckTarget& target, std::size_t property,
                                      const sim::Budget& budget, sim::PropertyResult& result) {
   Classifier classifier(target);
@@ -229,22 +192,6 @@ properties::Violation summarize_outcome(const CheckTarget& target, std::size_t p
   return select_outcome(classifier, target.properties[property], outcome);
 }
 
-void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result) {
-  for (std::size_t i = 0; i < result.violations.size(); ++i) {
-    if (!result.violations[i]) continue;
-    result.violations[i] =
-        RunDescriber(target, i, *result.search.properties[i].run, budget).describe();
-  }
-}
-
-RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run) {
-  Classifier classifier(target);
-  Classification continued = classifier.evaluate(property, run);
-  continued.is_violation = false;
-  continued.damage.reset();
-  return make_run_table(RunHistory(target, classifier, continued), 0);
-}
-
 void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
                           CheckResult& result) {
   result.violations.assign(result.search.properties.size(), std::nullopt);
@@ -256,11 +203,6 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
       property.severity.reset();
     }
   }
-}
-
-RunSummary summarize_run(const CheckTarget& target, std::size_t property, const sim::Run& run) {
-  const sim::Budget unlimited;
-  return RunDescriber(target, property, run, unlimited).describe();
 }
 
 bool needs_delay_bound(const scenario::Scenario& scenario) {

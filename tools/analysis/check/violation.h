@@ -1,11 +1,12 @@
-// Prepares a counterexample for a report: its severity, a short run that shows the outcome, its
-// cause and the delays that it needs. All of it derives from the run, not from a state graph.
+// Prepares a counterexample for a report: its severity, and a short run that shows the outcome.
+// Both derive from the run, not from a state graph. tools/analysis/cause adds the cause.
 #pragma once
 
 #include <cstddef>
 #include <optional>
 
 #include "tools/analysis/check/check.h"
+#include "tools/analysis/check/classifier.h"
 
 namespace slotlab {
 
@@ -23,20 +24,22 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
 properties::Violation summarize_outcome(const CheckTarget& target, std::size_t property,
                                         const sim::PropertyResult& result);
 
-// Completes result.violations for a report, with the causes. This replays each run many times.
-void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result);
+// Returns the violation that states the outcome of `run` to a user: the one that lasts, or else the
+// first. REQUIRES: `run` is a result of `classifier`, and violates `property`.
+properties::Violation select_outcome(Classifier& classifier, const sim::Property& property,
+                                     const Classification& run);
+// Formats a result of select_outcome(), with the fact that makes a loss documented: "the key k is
+// lost: B crashed and does not persist k".
+std::string format_headline(const properties::Violation& outcome);
 
-// Returns the table of a witness and its continuation. REQUIRES: `run` is a path of the scenario.
-RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run);
+// Returns the violation in the state after `events` events of `run`, if it has a message.
+std::optional<properties::Violation> find_violation_at(Classifier& classifier,
+                                                       const sim::Property& property,
+                                                       const Classification& run,
+                                                       std::size_t events);
 
-struct RunSummary : ViolationSummary {
-  sim::Severity severity = sim::Severity::permanent;
-  bool is_violation = false;       // If false, the other members are not valid.
-  std::size_t decisive_event = 0;  // 1-based; 0 for the initial state. May lie beyond the run.
-};
-
-// Describes `run` without changing it. REQUIRES: it is a path of the scenario `target`.
-RunSummary summarize_run(const CheckTarget& target, std::size_t property, const sim::Run& run);
+// Returns the run of the first `events` actions, or of all if there are fewer.
+sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events);
 
 // Whether the scenario asks for a delay bound, or has too many nodes under automatic failover for
 // an analysis of its complete state graph.

@@ -11,6 +11,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"
+#include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/check/violation.h"
@@ -29,11 +30,13 @@ struct ViolatingRun {
   std::string property = {};
   sim::Modality modality = sim::Modality::always;  // a scenario may check a name in several
   sim::Severity severity = sim::Severity::permanent;
-  sim::Run run = {};       // empty if the violation is tolerated
-  std::uint64_t seed = 0;  // of the generated scenario, or else of the runs
-  bool has_fault = false;  // the generated scenario allows one
+  sim::Run run = {};           // empty if the violation is tolerated
+  std::uint64_t seed = 0;      // of the generated scenario, or else of the runs
+  bool has_fault = false;      // the generated scenario allows one
+  std::string mechanism = {};  // only for a generated scenario; empty if it is unknown
   auto members() {
-    return std::tie(property, modality, severity, run.actions, run.cycle_start, seed, has_fault);
+    return std::tie(property, modality, severity, run.actions, run.cycle_start, seed, has_fault,
+                    mechanism);
   }
 };
 
@@ -205,17 +208,22 @@ Sample fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
     for (ViolatingRun& failure : sample.failures) {
       failure.seed = seed;
       failure.has_fault = has_fault;
+      const auto property = std::ranges::find_if(target.properties, [&](const auto& each) {
+        return each.name == failure.property && each.modality == failure.modality;
+      });
+      failure.mechanism = name_mechanism(
+          target, static_cast<std::size_t>(property - target.properties.begin()), failure.run);
     }
   }
   sample.statistics.scenarios = sample.statistics.runs > 0 ? 1 : 0;
   return sample;
 }
 
-// Groups the failures by whether they had a fault, then by their property.
+// Groups the failures by whether they had a fault, then by their property and mechanism.
 std::vector<std::vector<ViolatingRun>> group_failures(const std::vector<ViolatingRun>& failures) {
-  std::map<std::pair<bool, std::string>, std::vector<ViolatingRun>> by_kind;
+  std::map<std::tuple<bool, std::string, std::string>, std::vector<ViolatingRun>> by_kind;
   for (const ViolatingRun& each : failures)
-    by_kind[{each.has_fault, each.property}].push_back(each);
+    by_kind[{each.has_fault, each.property, each.mechanism}].push_back(each);
   std::vector<std::vector<ViolatingRun>> groups;
   for (auto& entry : by_kind) groups.push_back(std::move(entry.second));
   return groups;

@@ -10,6 +10,7 @@
 #include "sim/drive/replay.h"
 #include "sim/drive/timed.h"
 #include "sim/explain/shrink.h"
+#include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/run_verdicts.h"

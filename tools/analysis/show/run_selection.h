@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/trace/trace.h"
+#include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/run_verdicts.h"
 #include "tools/analysis/check/target.h"
 #include "tools/analysis/check/timeline.h"

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "sim/base/input_error.h"
+#include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/fix.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/scenario_files.h"

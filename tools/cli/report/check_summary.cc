@@ -46,6 +46,9 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
   json["severity_search"] = may_be_worse ? Json(describe_severity_search(result)) : Json();
   json["outcome"] = violation ? Json(violation->outcome) : Json();
   json["cause"] = violation && !violation->cause.empty() ? Json(violation->cause) : Json();
+  json["mechanism"] =
+      violation && !violation->mechanism.empty() ? Json(violation->mechanism) : Json();
+  json["finding"] = violation && violation->finding ? Json(*violation->finding) : Json();
   json["delays"] = violation ? Json(violation->delays) : Json();
   json["trace"] =
       result.timelines[index] ? Json(format_event_labels(*result.timelines[index])) : Json();

@@ -11,7 +11,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/time/time_text.h"
-#include "tools/analysis/fuzz/server/cause.h"
+#include "tools/analysis/fuzz/server/run_violation.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/shell_quote.h"

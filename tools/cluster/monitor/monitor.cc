@@ -95,23 +95,6 @@ SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const Cluster
 
 }  // namespace
 
-SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed) {
-  std::vector<char> is_removed(protocol::kSlots);
-  const auto begin = is_removed.begin();
-  for (const protocol::SlotRange gap : removed)
-    std::fill(begin + gap.first, begin + gap.last + 1, 1);
-  SlotRanges rest;
-  for (const protocol::SlotRange range : slots) {
-    const auto end = begin + range.last + 1;
-    for (auto first = std::find(begin + range.first, end, 0); first != end;) {
-      const auto next = std::find(first, end, 1);
-      rest.push_back({protocol::Slot(first - begin), protocol::Slot(next - begin - 1)});
-      first = std::find(next, end, 0);
-    }
-  }
-  return rest;
-}
-
 // Until the end, the monitor only records what happens. finish() then calls judge() for each check
 // that has a predicate: evaluate() finds a violation, and rate() looks for an excuse. The check_*
 // functions are the built-in checks, which need no predicate.

@@ -7,17 +7,14 @@
 #include <utility>
 #include <vector>
 
+#include "models/protocol/slot_ranges.h"
 #include "tools/cluster/monitor/quiescence.h"
 #include "tools/cluster/monitor/server_checks.h"
 #include "tools/cluster/monitor/values.h"
 
 namespace slotlab::cluster {
 
-using SlotRanges = std::vector<protocol::SlotRange>;
-
-// Returns the slots that are not in `removed`. Takes linear time: after `--cluster fix`, a node can
-// have thousands of ranges.
-SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed);
+using protocol::SlotRanges;
 
 // Returns the name of the identity that a node had before it got a new ID: "A.old".
 inline std::string name_old_identity(const std::string& node) { return node + ".old"; }

@@ -11,10 +11,10 @@
 #include "sim/os/clock.h"
 #include "sim/parallel/batch.h"
 #include "sim/trace/trace_keywords.h"
-#include "tools/analysis/fuzz/server/cause.h"
 #include "tools/analysis/fuzz/server/generator.h"
 #include "tools/analysis/fuzz/server/origin.h"
 #include "tools/analysis/fuzz/server/reduction.h"
+#include "tools/analysis/fuzz/server/run_violation.h"
 #include "tools/analysis/fuzz/server/scope.h"
 
 namespace slotlab::fuzz::server {

@@ -7,6 +7,7 @@
 #include "sim/base/quantities.h"
 #include "sim/os/clock.h"
 #include "sim/os/pinned_workers.h"
+#include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/continuation.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/violation.h"

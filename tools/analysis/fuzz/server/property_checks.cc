@@ -6,7 +6,6 @@
 #include "models/properties/clients.h"
 #include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
-#include "tools/analysis/fuzz/server/mechanisms.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -65,12 +64,12 @@ PropertyChecks::PropertyChecks(RunContext& context, const ActorGroup& actors)
 // If it has none, returns those for which a member has listed an owner in the run.
 cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) const {
   if (roles_.slots.count() == 0) {
-    SlotRanges never_owned = kEverySlot;
+    protocol::SlotRanges never_owned = protocol::kEverySlot;
     for (const Timeline::Node& node : context_.timeline.nodes()) {
       if (std::ranges::count(members.nodes, node.name, &NodeSnapshot::name) == 0) continue;
       never_owned = intersect_ranges(never_owned, node.never_owned);
     }
-    return cluster::subtract_ranges(kEverySlot, never_owned);
+    return subtract_ranges(protocol::kEverySlot, never_owned);
   }
   std::set<sim::ActorId> lost;
   for (const NodeSnapshot& node : members.nodes) {
@@ -219,10 +218,8 @@ void PropertyChecks::add_own_checks(const ClusterSnapshot& members, cluster::Jud
         properties::kNoOpenSlots, ClusterSnapshot{{*node}}, {{open.slot, open.slot}});
     if (found.verdict != Verdict::violated) continue;
     found.violation.kind = Violation::Kind::left_open_by_tool;
-    found.violation.values = {open.tool};
+    found.violation.values = {open.tool, open.last_output};
     result.violations.push_back(found.violation);
-    tool_cause_ = {"The tool did not close the slot. Its last output is: " + open.last_output,
-                   "A tool reports success and leaves a slot open", kCampaignEntry};
     return;
   }
 }
@@ -263,7 +260,6 @@ void PropertyChecks::report_worst(const cluster::FinalJudgement& result) {
   violations.insert(violations.end(), result.violations.begin(), result.violations.end());
   if (violations.empty()) return;
   RunViolation worst{*std::ranges::max_element(violations, {}, &Violation::severity)};
-  if (worst.kind == Violation::Kind::left_open_by_tool) worst.cause = tool_cause_;
   std::set<std::string> damaged_keys;
   for (const Violation& other : violations) {
     if (other.severity == sim::Severity::permanent && !other.key.empty())

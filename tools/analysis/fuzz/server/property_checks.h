@@ -50,7 +50,6 @@ class PropertyChecks final : private cluster::Participants {
   std::optional<cluster::RoutingClient> reader_;
   std::map<std::string, std::set<cluster::KeyContent>> valid_values_;  // before the last reply
   std::vector<properties::Violation> sampled_;  // those of the first state that had any
-  Cause tool_cause_;                            // of a slot that a tool has left open
 };
 
 }  // namespace slotlab::fuzz::server

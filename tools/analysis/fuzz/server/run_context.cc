@@ -12,7 +12,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
-#include "tools/analysis/fuzz/server/cause.h"
+#include "tools/analysis/fuzz/server/run_violation.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -102,8 +102,8 @@ void RunContext::observe() {
     if (change.kind == Change::Kind::gain || change.kind == Change::Kind::promotion) {
       observe_terminating_nodes();
     }
-    if (request.records && !change.text.empty()) {
-      record({.kind = sim::EventKind::step, .actor = change.node}, summarize(change.text));
+    if (const std::string text = request.records ? describe_change(change) : ""; !text.empty()) {
+      record({.kind = sim::EventKind::step, .actor = change.node}, summarize(text));
     }
     if (change.kind == Change::Kind::merge && change.reason != Change::Reason::command) {
       report({{.property = properties::kNoAccidentalMerge, .nodes = {change.node, change.peer}}});
@@ -114,9 +114,8 @@ void RunContext::observe() {
 void RunContext::explain_violations() {
   observe();
   for (RunViolation& violation : outcome.violations) {
-    Cause& cause = violation.cause;
-    if (cause.text.empty()) cause = find_server_cause(timeline, cluster, violation);
-    cause.text = printable(binding.replace_ids_with_names(cause.text));
+    violation.cause = find_server_cause(timeline, violation);
+    violation.cause.text = printable(binding.replace_ids_with_names(violation.cause.text));
     if (!request.records || violation.kind != RunViolation::Kind::lost_element) continue;
     if (const auto write = timeline.find_write(violation.key, violation.values[0])) {
       record({sim::EventKind::step, "workload"},

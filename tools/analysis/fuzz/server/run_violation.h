@@ -8,6 +8,10 @@
 #include "models/properties/names.h"
 #include "models/properties/violation_text.h"
 
+namespace slotlab::cause {
+class History;
+}
+
 namespace slotlab::fuzz::server {
 
 // The mechanism that led to a violation. All members are empty if it is unknown.
@@ -34,5 +38,16 @@ struct RunViolation : properties::Violation {
     return std::tuple_cat(Violation::members(), std::tie(cause, other_checks, damaged_keys));
   }
 };
+
+// Returns an empty cause if no known sequence of changes leads to the violation.
+// REQUIRES: the run has ended, and `history` has recorded it.
+Cause find_server_cause(const cause::History& history, const properties::Violation& violation);
+
+// Returns the text that identifies a violation across runs and builds, or "". If the run is that of
+// a file, it includes the other violated checks, so that a known lost slot hides no lost key.
+std::string describe_failure(const RunViolation& violation, bool is_from_file);
+
+// Returns the text of a cause for a report, with its entry in the documentation.
+std::string format_cause(const Cause& cause);
 
 }  // namespace slotlab::fuzz::server

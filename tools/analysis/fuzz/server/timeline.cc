@@ -1,68 +1,16 @@
 #include "tools/analysis/fuzz/server/timeline.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-#include "models/protocol/key_slot.h"
 #include "sim/base/text.h"
 
 namespace slotlab::fuzz::server {
 namespace {
 
-SlotRanges to_ranges(const std::vector<protocol::OpenSlot>& slots) {
-  SlotRanges ranges;
-  for (const protocol::OpenSlot& open : slots) ranges.push_back({open.slot, open.slot});
-  return ranges;
-}
-
-// Returns "slot 7", "slots 0-5460, 5470" or "no slots".
-std::string describe_ranges(const SlotRanges& slots) {
-  constexpr std::size_t kMaxRanges = 4;
-  if (slots.empty()) return "no slots";
-  std::string text = slots.size() == 1 && slots[0].first == slots[0].last ? "slot" : "slots";
-  for (std::size_t i = 0; i < std::min(slots.size(), kMaxRanges); ++i) {
-    text += fmt::format("{} {}", i == 0 ? "" : ",", slots[i].first);
-    if (slots[i].last > slots[i].first) text += fmt::format("-{}", slots[i].last);
-  }
-  return slots.size() > kMaxRanges ? text + " and more" : text;
-}
-
-// Splits slots by the ID of their owner in a view. Unassigned slots have the empty ID.
-std::map<std::string, SlotRanges> group_by_owner(SlotRanges slots,
-                                                 const properties::LocalView& view) {
-  std::map<std::string, SlotRanges> groups;
-  for (const protocol::NodeLine& line : view.nodes) {
-    SlotRanges owned = intersect_ranges(slots, line.slots);
-    if (owned.empty()) continue;
-    slots = cluster::subtract_ranges(std::move(slots), owned);
-    groups[line.id] = std::move(owned);
-  }
-  if (!slots.empty()) groups[""] = std::move(slots);
-  return groups;
-}
-
-const char* describe_reason(Change::Reason reason) {
-  using enum Change::Reason;
-  static const std::map<Change::Reason, const char*> kTexts = {
-      {election, " (automatic failover)"},
-      {manual, " (manual failover)"},
-      {forced, " (forced failover)"},
-      {takeover, " (takeover)"},
-      {old_votes, " (without a new election)"},
-      {import, " (end of an import)"},
-      {atomic, " (atomic migration)"},
-      {collision, " (epoch collision)"},
-      {fix, " (during fix)"},
-      {power_loss, " (not synced to disk)"}};
-  return kTexts.contains(reason) ? kTexts.at(reason) : "";
-}
-
-bool deletes_keys(const protocol::Args& args) {
-  const std::string command = to_upper(args[0]);
-  return command.starts_with("FLUSH") || command == "DEL" || command == "UNLINK";
+bool has_owners(const properties::LocalView& view) {
+  return std::ranges::any_of(view.nodes, [](const auto& line) { return !line.slots.empty(); });
 }
 
 }  // namespace
@@ -75,20 +23,19 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
       handshake_timeout_(sim::milliseconds(std::max(scenario.servers.node_timeout_ms, 1000U))) {
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     const std::string& name = spec.name.value;
-    Node& node = nodes_.emplace_back(Node{.name = name,
-                                          .shard = next_group_++,
-                                          .cluster = spec.joined ? 0 : next_group_++,
-                                          .host = cluster.host(name),
-                                          .log_offset = cluster.log(name).size()});
-    node.component = node.cluster;
+    Node& node = nodes_.emplace_back(
+        Node{.name = name, .shard = next_group_++, .cluster = spec.joined ? 0 : next_group_++});
+    servers_.push_back({.host = cluster.host(name),
+                        .log_offset = cluster.log(name).size(),
+                        .component = node.cluster});
     update_address(node);
-    node.view = read_view(node);
+    if (const cause::SharedView view = read_view(node)) set_view(node, view);
     names_[cluster.initial_id(name)] = name;
   }
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     const scenario::NodeSpec& master =
         spec.replica_of ? *scenario.node(spec.replica_of->value) : spec;
-    Node& node = *find_node(spec.name.value);
+    Node& node = *find_mutable_node(spec.name.value);
     node.shard = find_node(master.name.value)->shard;
     for (const scenario::KeysInSlot& slot : master.keys) {
       for (const auto& key : slot.names) node.keys.insert(key.value);
@@ -96,33 +43,18 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
   }
 }
 
-Timeline::Node* Timeline::find_node(const std::string& name) {
-  const auto node = std::ranges::find(nodes_, name, &Node::name);
-  return node == nodes_.end() ? nullptr : &*node;
+Timeline::Server& Timeline::get_server(const Node& node) {
+  return servers_[static_cast<std::size_t>(&node - nodes_.data())];
 }
 
-std::string Timeline::find_name(const std::string& id) const {
-  return names_.contains(id) ? names_.at(id) : "";
+bool Timeline::is_running(const Node& node) const {
+  return cluster_.status(node.name) == sim::Status::up;
 }
 
-std::optional<AcknowledgedWrite> Timeline::find_write(const std::string& key,
-                                                      const std::string& element) const {
-  const auto write = writes_.find({key, element});
-  return write == writes_.end() ? std::nullopt : std::optional(write->second);
-}
-
-Change& Timeline::add(const Node& node, Change change, const SharedView& before) {
-  change.node = node.name;
-  change.time = cluster_.now();
-  change.before = before ? before : node.view;
-  change.after = node.view;
-  if (const Node* peer = find_node(change.peer)) change.peer_view = peer->view;
-  change.shard = node.shard;
-  change.sync = node.sync;
-  if (!change.text.empty()) {
-    change.text = fmt::format("{} {}{}", node.name, change.text, describe_reason(change.reason));
-  }
-  return changes_.emplace_back(std::move(change));
+bool Timeline::has_address(const Node& node, const protocol::NodeLine& line) const {
+  const auto endpoint =
+      std::ranges::find(cluster_.endpoints(), node.name, &cluster::Endpoint::name);
+  return line.ip == endpoint->ip && line.port == endpoint->port;
 }
 
 void Timeline::update() {
@@ -130,18 +62,24 @@ void Timeline::update() {
   constexpr std::size_t kLongConfigBytes = 4096;
   constexpr sim::Duration kLongConfigInterval = sim::milliseconds(50);
   for (Node& node : nodes_) {
-    if (running_fixes_ > 0 && node.config.size() > kLongConfigBytes &&
-        cluster_.now() < node.update_time + kLongConfigInterval) {
+    if (running_fixes_ > 0 && get_server(node).config.size() > kLongConfigBytes &&
+        cluster_.now() < get_server(node).update_time + kLongConfigInterval) {
       continue;
     }
     update(node);
   }
 }
 
+// During `fix`, the nodes are read at intervals.
+void Timeline::catch_up(Node& node) {
+  if (running_fixes_ > 0) update(node);
+}
+
 void Timeline::update(Node& node) {
-  const std::uint64_t activations = cluster_.simulation().activation_count(node.host);
-  if (std::exchange(node.activations, activations) == activations) return;
-  node.update_time = cluster_.now();
+  Server& server = get_server(node);
+  const std::uint64_t activations = cluster_.simulation().activation_count(server.host);
+  if (std::exchange(server.activations, activations) == activations) return;
+  server.update_time = cluster_.now();
   // Reading the keys lets the server run, and its log must not lag behind its nodes.conf.
   while (read_log(node)) {
   }
@@ -149,28 +87,21 @@ void Timeline::update(Node& node) {
 }
 
 void Timeline::record_file_change(const std::string& name, bool is_power_loss) {
-  Node& node = *find_node(name);
-  node.has_lost_power = is_power_loss;
-  node.is_being_edited = !is_power_loss;
-  if (node.is_being_edited) add(node, {.kind = Change::Kind::edit});
+  Node& node = *find_mutable_node(name);
+  if (is_power_loss) {
+    node.reason = Change::Reason::power_loss;
+  } else {
+    get_server(node).is_being_edited = true;
+    add(node, {.kind = Change::Kind::edit});
+  }
   compare_views(node);
-  node.has_lost_power = node.is_being_edited = false;
+  node.reason.reset();
+  get_server(node).is_being_edited = false;
 }
 
 void Timeline::record_request(const std::string& name, const protocol::Args& args) {
-  Node& node = *find_node(name);
-  std::vector<std::string> keys;
-  if (deletes_keys(args)) {
-    const bool is_flush = to_upper(args[0]).starts_with("FLUSH");
-    observe_keys(node, kEverySlot);
-    std::ranges::copy_if(node.keys, std::back_inserter(keys), [&](const std::string& key) {
-      return is_flush || std::ranges::count(args, key) > 0;
-    });
-  }
-  add(node, {.kind = Change::Kind::request, .keys = keys, .args = args});
-  if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
-  node.requests.push_back(to_upper(args[1]));
-  if (node.requests.back() != "MEET" || args.size() < 4) return;
+  History::record_request(name, args);
+  if (args.size() < 4 || to_upper(args[0] + " " + args[1]) != "CLUSTER MEET") return;
   if (const Node* const peer = find_node(cluster_.find_name(args[2] + ":" + args[3]))) {
     meetings_.insert({name + " " + join_with_spaces(args), {name, peer->name}});
   }
@@ -178,21 +109,10 @@ void Timeline::record_request(const std::string& name, const protocol::Args& arg
 
 void Timeline::record_reply(const std::string& name, const protocol::Args& args, bool is_error) {
   if (args.size() > 3 && equals_ignore_case(args[0], "MIGRATE")) {
-    record_moved_keys(*find_node(name), args);
+    record_moved_keys(*find_mutable_node(name), args);
   }
-  // Otherwise a later change of the slots would seem to have left these keys behind.
-  if (deletes_keys(args)) observe_keys(*find_node(name), kEverySlot);
-  if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
-  end_meeting(name + " " + join_with_spaces(args), is_error);
-  std::vector<std::string>& requests = find_node(name)->requests;
-  const auto request = std::ranges::find(requests, to_upper(args[1]));
-  if (request != requests.end()) requests.erase(request);
-}
-
-void Timeline::record_write(const std::string& name, const std::string& key,
-                            const std::string& element) {
-  writes_[{key, element}] = {name, cluster_.now()};
-  find_node(name)->keys.insert(key);
+  History::record_reply(name, args);
+  if (!meetings_.empty()) end_meeting(name + " " + join_with_spaces(args), is_error);
 }
 
 void Timeline::record_tool_start(const std::string& tool, const std::string& subcommand,
@@ -209,17 +129,80 @@ void Timeline::record_tool_end(const std::string& tool, const std::string& subco
   --running_fixes_;
 }
 
-SharedView Timeline::read_view(Node& node) {
-  std::optional<std::string> config = cluster_.simulation().read_file(node.host, "nodes.conf");
-  if (!config || *config == node.config) return nullptr;
-  node.config = std::move(*config);
+bool Timeline::read_log(Node& node) {
+  Server& server = get_server(node);
+  const std::string_view log = cluster_.simulation().output(server.host);
+  // A query can append to the log, so the lines are copied first.
+  const std::size_t start = std::min(server.log_offset, log.size());  // a long log is truncated
+  const std::size_t end = log.rfind('\n') + 1;
+  server.log_offset = std::max(start, end);
+  if (end <= start) return false;
+  const std::string lines(log.substr(start, end - start));
+  for (const std::string_view line : split(lines, '\n')) {
+    const std::size_t level = std::min(line.find(" * "), line.find(" # "));
+    if (level != std::string_view::npos) read_log_line(node, line.substr(level + 3));
+  }
+  return true;
+}
+
+// This is the only place where a log line becomes a change, or the reason for the next one.
+// SOURCE: the messages of Redis 6.2.6 to 8.8.0, and of Valkey 9.0.3 and 9.1.0.
+void Timeline::read_log_line(Node& node, std::string_view line) {
+  using enum Change::Reason;
+  using Kind = Change::Kind;
+  Server& server = get_server(node);
+  const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
+  const auto quote = [&](Kind kind, protocol::Epoch epoch = 0) {
+    add(node, {.kind = kind, .epoch = epoch, .text = std::string(line)});
+  };
+  if (has("Ready to accept connections")) {
+    server.failover = election;
+    server.has_candidacy = false;
+    update_address(node);
+    record_start(node);
+  } else if (has("sync: Finished with success") || has("Successful partial resync")) {
+    node.sync = Change::Sync::done;
+    add(node, {.kind = has("partial") ? Kind::partial_sync : Kind::full_sync});
+    observe_keys(node, protocol::kEverySlot);
+  } else if (has("failover") && has(" request accepted")) {
+    server.failover = has("Forced") ? forced : manual;
+  } else if (has("Manual failover timed out")) {
+    server.failover = election;
+  } else if (has("Starting a failover election")) {
+    server.has_candidacy = true;
+    quote(Kind::candidacy);
+  } else if (has("Failover election won")) {
+    node.promotion = server.has_candidacy ? server.failover : old_votes;
+  } else if (has("Taking over the ")) {
+    node.promotion = takeover;
+  } else if (has("configEpoch collision")) {
+    node.has_collision = true;
+  } else if (has("is ready to takeover slots") || has("completed successfully. This node")) {
+    node.has_atomic_import = true;
+  } else if (has("New slot import job created")) {
+    add(node, {.kind = Kind::atomic_import});
+  } else if (has("Write pause timeout") || has("Write loss risk")) {
+    quote(Kind::pause_timeout);
+  } else if (has("payload version or checksum are wrong")) {
+    quote(Kind::rejected_payload);
+  } else if (has("Failover auth granted")) {  // "... to ID for epoch 5"
+    quote(Kind::vote, read_number<protocol::Epoch>(line.substr(line.rfind(' ') + 1)).value_or(0));
+  } else if (has("Clear my importing source")) {
+    quote(Kind::unprompted_claim);
+  } else if (has("as failing (quorum") || has("Sending MEET") || has("Ignore stale message") ||
+             has("Address updated for node") || has("User requested shutdown")) {
+    quote(Kind::log_line);
+  }
+}
+
+cause::SharedView Timeline::read_view(Node& node) {
+  Server& server = get_server(node);
+  std::optional<std::string> config = cluster_.simulation().read_file(server.host, "nodes.conf");
+  if (!config || *config == server.config) return nullptr;
+  server.config = std::move(*config);
   try {
-    protocol::NodesText table = protocol::parse_nodes_text(node.config, "nodes.conf");
+    protocol::NodesText table = protocol::parse_nodes_text(server.config, "nodes.conf");
     if (std::ranges::count(table.nodes, true, &protocol::NodeLine::myself) != 1) return nullptr;
-    for (const protocol::NodeLine& line : table.nodes) {
-      if (node.never_owned.empty() || line.slots.empty()) continue;
-      node.never_owned = cluster::subtract_ranges(std::move(node.never_owned), line.slots);
-    }
     return std::make_shared<const properties::LocalView>(properties::LocalView{
         .nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)});
   } catch (const InputError&) {
@@ -228,218 +211,112 @@ SharedView Timeline::read_view(Node& node) {
 }
 
 void Timeline::compare_views(Node& node) {
-  const SharedView view = read_view(node);
-  if (!view) return;
-  const SharedView before = std::exchange(node.view, view);
-  names_[view->myself().id] = node.name;
+  const cause::SharedView view = read_view(node);
+  const cause::SharedView before = view ? set_view(node, view) : nullptr;
   if (!before) return;
-  if (before->myself().id != view->myself().id) {
-    names_[before->myself().id] = cluster::name_old_identity(node.name);
-    node.shard = next_group_++;
-    if (view->nodes.size() == 1) node.cluster = node.component = next_group_++;
-    node.has_new_id = true;
-    add(node, {Change::Kind::new_id, {}, {}, before->myself().slots, {}, "has a new ID"}, before);
-    return;
+  Server& server = get_server(node);
+  const protocol::NodeLine &old = before->myself(), &myself = view->myself();
+  if (old.id != myself.id) {
+    if (view->nodes.size() == 1) node.cluster = server.component = next_group_++;
+    server.has_new_id = true;
+    return record_new_id(node, before, cluster::name_old_identity(node.name));
   }
+  // A change of role ends the failover. A takeover leaves the votes of an election in place.
+  if (old.replica && myself.master) {
+    server.failover = Change::Reason::election;
+    if (node.promotion != Change::Reason::takeover) server.has_candidacy = false;
+  }
+  if (old.master && !myself.master_id.empty()) server.has_candidacy = false;
   add_merges(node, before);
-  if (before->myself().replica && view->myself().master) {
-    add_promotion(node, before);
-  } else {
-    add_epoch(node, before, add_gains(node, before));
-  }
-  add_releases(node, before);
-  add_open_slots(node, before);
-  add_follow(node, before);
-  node.has_collision = node.has_atomic_import = false;
+  record_differences(node, before);
 }
 
-Change::Reason Timeline::find_reason(const Node& node,
-                                     std::initializer_list<const char*> commands) const {
-  if (node.has_lost_power) return Change::Reason::power_loss;
-  for (const char* command : commands) {
-    if (std::ranges::count(node.requests, command) > 0) return Change::Reason::command;
-  }
-  return running_fixes_ > 0 ? Change::Reason::fix : Change::Reason::other;
+std::optional<std::set<std::string>> Timeline::read_keys(const Node& node,
+                                                         const std::vector<std::string>& keys) {
+  const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node.name, keys);
+  if (!stored) return std::nullopt;
+  std::set<std::string> names;
+  for (const auto& entry : *stored) names.insert(entry.first);
+  return names;
 }
 
-void Timeline::add_promotion(Node& node, const SharedView& before) {
-  const protocol::NodeLine& myself = node.view->myself();
-  const std::string master = find_name(before->myself().master_id);
-  const std::optional<Change::Reason> reason = std::exchange(node.promotion, std::nullopt);
-  node.failover = Change::Reason::election;
-  node.has_candidacy = node.has_candidacy && reason == Change::Reason::takeover;
-  if (!reason && myself.slots.empty()) {
-    add(node, {Change::Kind::detachment, {}, master, {}, {}, "becomes an empty master"}, before);
-    node.shard = next_group_++;
-  } else {
-    add(node,
-        {Change::Kind::promotion,
-         {},
-         master,
-         myself.slots,
-         reason.value_or(find_reason(node, {})),
-         fmt::format("replaces {} as the master of {}, with config epoch {}", master,
-                     describe_ranges(myself.slots), myself.epoch)},
-        before);
-    if (Node* const holder = find_node(master); holder != nullptr && holder->view) {
-      SlotRanges slots = to_ranges(holder->view->myself().importing);
-      for (const SlotRanges* own : {&holder->view->myself().slots, &myself.slots}) {
-        slots.insert(slots.end(), own->begin(), own->end());
+// Keys that a MIGRATE has moved are not lost when the source gives up the slot.
+void Timeline::record_moved_keys(Node& source, const protocol::Args& migrate) {
+  Node* const target = find_mutable_node(cluster_.find_name(migrate[1] + ":" + migrate[2]));
+  for (const std::string& key : migrate) {
+    if (target == nullptr || !source.keys.contains(key)) continue;
+    const auto stored = read_keys(source, {key});
+    if (!stored || stored->contains(key)) continue;
+    source.keys.erase(key);
+    target->keys.insert(key);
+  }
+}
+
+void Timeline::join_clusters(const Node& a, const Node& b) {
+  const unsigned from = a.cluster, to = b.cluster;
+  for (Node& node : nodes_) {
+    if (node.cluster == from) node.cluster = to;
+  }
+}
+
+// A MEET whose handshake has timed out does not excuse what follows a change of address.
+void Timeline::update_address(Node& node) {
+  const auto endpoint =
+      std::ranges::find(cluster_.endpoints(), node.name, &cluster::Endpoint::name);
+  const std::string old = std::exchange(get_server(node).address, endpoint->address());
+  if (old == endpoint->address() || cluster_.now() <= last_meeting_ + handshake_timeout_) return;
+  for (Node& each : nodes_) each.cluster = get_server(each).component;
+}
+
+void Timeline::end_meeting(const std::string& request, bool is_refused) {
+  const auto meeting = meetings_.find(request);
+  if (meeting == meetings_.end()) return;
+  for (const std::string& name : meeting->second) {
+    if (is_refused) break;
+    join_clusters(*find_node(name), *find_node(meeting->second.front()));
+    last_meeting_ = cluster_.now();
+  }
+  meetings_.erase(meeting);
+}
+
+// A handshake can end before the operator has the reply to MEET.
+bool Timeline::is_merge_requested(const Node& a, const Node& b) {
+  const auto get_cluster = [&](const std::string& name) { return find_node(name)->cluster; };
+  return a.cluster == b.cluster || get_server(a).is_being_edited ||
+         std::ranges::any_of(meetings_, [&](const auto& meeting) {
+           return std::ranges::count(meeting.second, a.cluster, get_cluster) > 0 &&
+                  std::ranges::count(meeting.second, b.cluster, get_cluster) > 0;
+         });
+}
+
+void Timeline::add_merges(Node& node, const cause::SharedView& before) {
+  for (const protocol::NodeLine& line : node.view->nodes) {
+    if (before->find_node(line.id) != nullptr) continue;
+    const Node* const peer = find_node(find_name(line.id));
+    if (peer == nullptr || peer == &node || !peer->view) continue;
+    // Nodes that have never known each other's owners belong to different clusters.
+    bool shares_owner = false;
+    protocol::SlotRanges contested;
+    for (const protocol::NodeLine& own : before->nodes) {
+      if (own.slots.empty()) continue;
+      shares_owner = shares_owner || (!own.myself && peer->view->find_node(own.id) != nullptr);
+      for (const protocol::NodeLine& other : peer->view->nodes) {
+        if (own.id == other.id) continue;
+        std::ranges::copy(intersect_ranges(own.slots, other.slots), std::back_inserter(contested));
       }
-      compare_keys(*holder, &node, slots);
     }
-  }
-  node.sync = Change::Sync::done;
-}
-
-Change::Reason Timeline::add_gains(Node& node, const SharedView& before) {
-  const SlotRanges gained =
-      cluster::subtract_ranges(node.view->myself().slots, before->myself().slots);
-  Change::Reason reason = Change::Reason::other;
-  if (gained.empty()) return reason;
-  for (const auto& [id, slots] : group_by_owner(gained, *before)) {
-    const auto& importing = before->myself().importing;
-    const auto open = std::ranges::find(importing, slots.front().first, &protocol::OpenSlot::slot);
-    const std::string source = find_name(open == importing.end() ? id : open->id);
-    reason = find_reason(node, {"SETSLOT", "ADDSLOTS", "ADDSLOTSRANGE"});
-    if (open != importing.end() && reason != Change::Reason::fix) reason = Change::Reason::import;
-    if (node.has_atomic_import) reason = Change::Reason::atomic;
-    add(node,
-        {Change::Kind::gain,
-         {},
-         source,
-         slots,
-         reason,
-         "takes " + describe_ranges(slots) + (source.empty() ? "" : " from " + source)},
-        before);
-    observe_keys(node, slots);
-  }
-  return reason;
-}
-
-void Timeline::add_epoch(Node& node, const SharedView& before, Change::Reason gain) {
-  const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
-  if (!old.master || !myself.master || old.epoch == myself.epoch) return;
-  Change::Reason reason = gain != Change::Reason::other ? gain : find_reason(node, {"BUMPEPOCH"});
-  // A master can be demoted and take over again between two saves.
-  if (node.promotion) reason = *std::exchange(node.promotion, std::nullopt);
-  // Redis 8 logs a collision only at the level verbose.
-  const auto has_old_epoch = [&](const protocol::NodeLine& line) {
-    return line.master && line.epoch == old.epoch;
-  };
-  if (reason == Change::Reason::other && std::ranges::any_of(node.view->nodes, has_old_epoch)) {
-    reason = Change::Reason::collision;
-  }
-  if (node.has_collision && gain == Change::Reason::other) reason = Change::Reason::collision;
-  add(node,
-      {.kind = Change::Kind::epoch,
-       .reason = reason,
-       .text = fmt::format("changes its config epoch from {} to {}", old.epoch, myself.epoch)},
-      before);
-}
-
-void Timeline::add_releases(Node& node, const SharedView& before) {
-  const SlotRanges lost =
-      cluster::subtract_ranges(before->myself().slots, node.view->myself().slots);
-  if (lost.empty()) return;
-  for (const auto& [id, slots] : group_by_owner(lost, *node.view)) {
-    const std::string owner = find_name(id);
-    // During `fix` the nodes are read at intervals, and the claim must precede the release.
-    if (Node* const peer = find_node(owner); peer && running_fixes_ > 0) update(*peer);
-    add(node,
-        {Change::Kind::release,
-         {},
-         owner,
-         slots,
-         find_reason(node, {"SETSLOT", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"}),
-         fmt::format("gives up {}{}", describe_ranges(slots), owner.empty() ? "" : " to " + owner)},
-        before);
-    compare_keys(node, find_node(owner), slots);
-  }
-}
-
-void Timeline::add_open_slots(Node& node, const SharedView& before) {
-  const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
-  if (!myself.master) return;
-  const auto add_new = [&](Change::Kind kind, const auto& was, const auto& is, const char* text) {
-    for (const protocol::OpenSlot& open : is) {
-      if (std::ranges::count(was, open) > 0) continue;
-      const std::string peer = find_name(open.id);
-      add(node,
-          {kind,
-           {},
-           peer,
-           {{open.slot, open.slot}},
-           {},
-           fmt::format(fmt::runtime(text), open.slot, peer)},
-          before);
+    // Valkey invites the new node at a known address, which does no harm while it is empty.
+    const bool is_requested = is_merge_requested(node, *peer) ||
+                              (get_server(node).has_new_id && !has_owners(*before)) ||
+                              (get_server(*peer).has_new_id && !has_owners(*peer->view));
+    join_clusters(node, *peer);
+    const unsigned from = get_server(node).component, to = get_server(*peer).component;
+    for (Server& server : servers_) {
+      if (server.component == from) server.component = to;
     }
-  };
-  add_new(Change::Kind::import, old.importing, myself.importing, "imports slot {} from {}");
-  add_new(Change::Kind::migration, old.migrating, myself.migrating, "migrates slot {} to {}");
-  for (const protocol::OpenSlot& open : old.importing) {
-    if (contains_slot(myself.importing, open.slot) || is_claimed(node.view, open.slot)) continue;
-    add_closure(node, before, open);
-  }
-  // `fix` reopens and closes slots as it moves their keys, which the closures explain.
-  const Change::Reason reason = find_reason(node, {"SETSLOT"});
-  if (reason == Change::Reason::fix) return;
-  for (const protocol::OpenSlot& open : old.migrating) {
-    if (contains_slot(myself.migrating, open.slot) || !is_claimed(node.view, open.slot)) continue;
-    const SlotRanges slots = {{open.slot, open.slot}};
-    const std::string peer = find_name(open.id), text = "stops migrating " + describe_ranges(slots);
-    add(node, {Change::Kind::rollback, {}, peer, slots, reason, text}, before);
-    if (Node* const holder = find_node(peer)) compare_keys(*holder, &node, slots);
-  }
-}
-
-void Timeline::add_closure(Node& node, const SharedView& before, const protocol::OpenSlot& open) {
-  using enum Change::Kind;
-  const SlotRanges slots = {{open.slot, open.slot}};
-  const std::string source = find_name(open.id), slot = describe_ranges(slots);
-  const Change::Reason reason = find_reason(node, {"SETSLOT"});
-  const auto last_setslot =
-      std::find_if(changes_.rbegin(), changes_.rend(), [&](const Change& each) {
-        return each.node == node.name && each.args.size() > 3 &&
-               equals_ignore_case(each.args[1], "SETSLOT") &&
-               protocol::parse_slot(each.args[2]) == open.slot;
-      });
-  const protocol::NodeLine* const owner = node.view->find_owner(open.slot);
-  // Valkey can take a slot and lose it again between two saves.
-  if (reason == Change::Reason::command && last_setslot != changes_.rend() &&
-      last_setslot->args.back() == node.view->myself().id && owner && owner->id == open.id) {
-    add(node,
-        {gain, {}, source, slots, Change::Reason::import, "takes " + slot + " from " + source},
-        before);
-    add(node, {release, {}, source, slots, {}, "gives up " + slot + " to " + source}, before);
-  } else {
-    add(node, {closure, {}, source, slots, reason, "stops importing " + slot}, before);
-  }
-  compare_keys(node, find_node(source), slots);
-}
-
-void Timeline::add_follow(Node& node, const SharedView& before) {
-  const std::string& id = node.view->myself().master_id;
-  if (id.empty() || id == before->myself().master_id) return;
-  if (before->myself().master) node.has_candidacy = false;
-  const std::string name = find_name(id);
-  const SlotRanges importing = to_ranges(before->myself().importing);
-  Node* const master = find_node(name);
-  const bool is_new_shard = master != nullptr && master->shard != node.shard;
-  add(node,
-      {Change::Kind::follow,
-       {},
-       name,
-       is_new_shard ? importing : SlotRanges{},
-       find_reason(node, {"REPLICATE"}),
-       "becomes a replica of " + name},
-      before);
-  if (is_new_shard) {
-    if (before->myself().master) compare_keys(node, master, importing);
-    node.shard = master->shard;
-    node.sync = Change::Sync::new_shard;
-  } else if (before->myself().master) {
-    node.sync = Change::Sync::demoted;
+    if (is_requested && (contested.empty() || shares_owner)) continue;
+    const Change::Reason reason = is_requested ? Change::Reason::command : Change::Reason::other;
+    add(node, {Change::Kind::merge, {}, peer->name, contested, reason}, before);
   }
 }
 

@@ -1,0 +1,36 @@
+#include "models/protocol/slot_ranges.h"
+
+#include <algorithm>
+
+namespace slotlab::protocol {
+
+SlotRanges subtract_ranges(SlotRanges slots, const SlotRanges& removed) {
+  std::vector<char> is_removed(kSlots);
+  const auto begin = is_removed.begin();
+  for (const SlotRange gap : removed) std::fill(begin + gap.first, begin + gap.last + 1, 1);
+  SlotRanges rest;
+  for (const SlotRange range : slots) {
+    const auto end = begin + range.last + 1;
+    for (auto first = std::find(begin + range.first, end, 0); first != end;) {
+      const auto next = std::find(first, end, 1);
+      rest.push_back({Slot(first - begin), Slot(next - begin - 1)});
+      first = std::find(next, end, 0);
+    }
+  }
+  return rest;
+}
+
+SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b) {
+  return subtract_ranges(a, subtract_ranges(a, b));
+}
+
+bool contains_slot(const SlotRanges& slots, Slot slot) {
+  return std::ranges::any_of(
+      slots, [&](SlotRange range) { return range.first <= slot && slot <= range.last; });
+}
+
+bool contains_slot(const std::vector<OpenSlot>& slots, Slot slot) {
+  return std::ranges::count(slots, slot, &OpenSlot::slot) > 0;
+}
+
+}  // namespace slotlab::protocol

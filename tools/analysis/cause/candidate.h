@@ -1,0 +1,105 @@
+// One change of a history, considered as the reason for one violation. The rows of the table of
+// mechanisms are predicates on a candidate, built from the queries here. Internal to this
+// directory.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "models/properties/violation.h"
+#include "tools/analysis/cause/history.h"
+
+namespace slotlab::cause {
+
+// The reply to a write can arrive this much later than the change that loses it.
+inline constexpr sim::Duration kMaxReplyLatency = sim::milliseconds(60);
+
+// The object of a violation, as far as it is known.
+struct Damage {
+  protocol::Slot slot = 0;
+  std::string key = {};                         // may be empty
+  std::optional<AcknowledgedWrite> write = {};  // a lost one, of `key`
+};
+
+// Both may be null, or else belong to one history. Null precedes every change.
+inline bool is_after(const Change* a, const Change* b) {
+  return a != nullptr && (b == nullptr || a > b);
+}
+// Returns the config epoch that the node has after the change.
+inline protocol::Epoch get_epoch(const Change& change) { return change.after->myself().epoch; }
+// Returns the running node with the greatest config epoch that claims the slot, or null.
+const History::Node* find_claimant(const History& history, protocol::Slot slot);
+
+// "The slot" and "the key" are those of `damage`. Each find function returns null if there is no
+// such change, and else an element of History::changes().
+struct Candidate : Change {
+  using Test = std::function<bool(const Change&)>;
+
+  const History* history = nullptr;
+  const properties::Violation* violation = nullptr;
+  Damage damage = {};
+  std::size_t index = 0;  // in History::changes(); their number for a final view
+
+  // The change itself.
+  bool has_slot(const Change& change) const { return contains_slot(change.slots, damage.slot); }
+  bool has_slot() const { return has_slot(*this); }
+  // Whether `keys` has the key, or if there is none, any key of the slot.
+  bool has_key() const;
+  bool is_command() const;                          // A known request of an operator causes it.
+  bool is_importing(const SharedView& view) const;  // `view` may be null
+  bool is_migrating(const SharedView& view) const;
+  bool peer_claims() const { return is_claimed(peer_view, damage.slot); }
+  // The entries of `after` for the owner of the slot and for `peer`. Null if there is none.
+  const protocol::NodeLine* find_listed_owner() const { return after->find_owner(damage.slot); }
+  const protocol::NodeLine* find_listed_peer() const;
+  // Returns how many of the owners of slots in `after` are running, and their total number.
+  std::pair<int, int> count_voters() const;
+
+  // The last earlier change of some kind, and the first later one.
+  const Change* find_last(const Test& test) const;
+  const Change* find_last(const std::string& name, Kind wanted) const;
+  const Change* find_last_for_slot(const std::string& name, Kind wanted) const;
+  const Change* find_next(const Test& test) const;
+  // A request with one of these commands, as abbreviate_command() returns them.
+  const Change* find_request(const std::string& name,
+                             const std::vector<std::string_view>& commands) const;
+  // The change by which a node has last come to claim the slot.
+  const Change* find_claim(const std::string& name) const;
+  const Change* find_last_gain() const;  // of the slot, by any node
+  // The change by which a node has last got a config epoch, or this one.
+  const Change* find_new_epoch(const std::string& name,
+                               std::optional<protocol::Epoch> wanted = {}) const;
+  bool has_claimed(const std::string& name) const;       // before this change
+  bool has_ever_claimed(const std::string& name) const;  // in the whole run
+
+  // The key and its write, in the whole run.
+  bool has_ever_stored(const std::string& name) const;
+  bool deletes_key() const;  // `node` deletes it at the time of this change.
+  // Whether the node acknowledged the lost write, and did so before it got the slot again.
+  bool has_acknowledged(const std::string& name) const;
+
+  // For a release. The claim of `peer`, if it is more recent than that of `node`.
+  const Change* find_new_claim() const;
+  // The promotion or the gain by which `node` had taken the slot from `peer`, which now prevails.
+  const Change* find_undone_promotion() const;
+  const Change* find_undone_gain() const;
+  // The change that gave `peer` a config epoch at least as great as that of either of these. For a
+  // gain, an epoch collision is the last choice.
+  const Change* find_winning_epoch() const;
+  // The promotion of `peer`, if the slot has been migrated to the shard of `node` from another.
+  const Change* find_source_promotion() const;
+  // The node of another cluster with whose config epoch `node` lists `peer`, or null.
+  const History::Node* find_foreign_epoch() const;
+  // The nodes that have imported the slot from one source at the same time, or none.
+  std::vector<std::string> list_rival_importers() const;
+
+  // For a vote: an earlier one in the same epoch, by another node of the shard.
+  const Change* find_other_vote() const;
+  // Describes the last three changes: those of `node` if it has failed, or else of any node.
+  std::vector<std::string> describe_last_changes() const;
+};
+
+}  // namespace slotlab::cause

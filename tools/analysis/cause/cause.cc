@@ -1,0 +1,367 @@
+// The table says what a mechanism is. This file says where to look for one: the violation selects
+// the changes and the groups of rows, and the first match is the cause.
+#include "tools/analysis/cause/cause.h"
+
+#include <algorithm>
+#include <optional>
+#include <ranges>
+
+#include "models/properties/names.h"
+#include "models/properties/violation_kinds.h"
+#include "models/protocol/key_slot.h"
+
+namespace slotlab::cause {
+namespace {
+
+class MechanismFinder {
+ public:
+  using Kind = Change::Kind;
+  using Node = History::Node;
+  using Result = std::optional<Match>;
+
+  MechanismFinder(const History& history, const properties::Violation& violation)
+      : history_(history),
+        changes_(history.changes()),
+        violation_(violation),
+        damage_(identify_damage()) {
+    for (const Node& node : history.nodes()) {
+      if (node.view && history.is_running(node)) running_.push_back(&node);
+    }
+  }
+
+  Result find() const {
+    if (violates(properties::kNoServerCrash) || violates(properties::kNoServerHang)) {
+      return match_view(Group::summary, *history_.find_node(violation_.nodes.at(0)));
+    }
+    if (violates(properties::kValidRedirections)) return {};  // the broken rule is the cause
+    if (violation_.kind == properties::Violation::Kind::left_open_by_tool) {
+      return match_view(Group::open_slot, *history_.find_node(violation_.nodes.at(0)));
+    }
+    const auto merge = std::ranges::find(changes_, Kind::merge, &Change::kind);
+    if (merge == changes_.end()) return find_for_property();
+    // A merge explains the slots that both clusters had, and whatever has no other explanation.
+    Result other;
+    if (violates(properties::kScriptAssertion)) {
+      other = find_any_damage(merge->slots);
+    } else if (violates(properties::kNoUndoneFailover) ||
+               (damage_ && !contains_slot(merge->slots, damage_->slot))) {
+      other = find_for_property();
+    }
+    return other ? other : find_first({Group::joined_clusters}, std::nullopt);
+  }
+
+  // Returns the matches that add a sentence to `main`: the last one of each kind of change.
+  std::vector<Match> find_context(const Match& main) const {
+    if (main.change.kind == Kind::redirection) return find_other_redirection(main.change);
+    std::map<Kind, Match> last;
+    for (std::size_t i = 0; damage_ && i < changes_.size(); ++i) {
+      if (changes_[i].kind == main.change.kind && changes_[i].node == main.change.node) continue;
+      if (const Result step = match(Group::context, i, *damage_)) last[changes_[i].kind] = *step;
+    }
+    std::vector<Match> steps;
+    for (const auto& entry : last) steps.push_back(entry.second);
+    return steps;
+  }
+
+ private:
+  bool violates(const char* property) const { return violation_.property == property; }
+
+  std::optional<Damage> identify_damage() const {
+    const std::string& key = violation_.key;
+    if (std::ranges::count(history_.keys(), key) > 0) {
+      const bool has_element = violation_.kind == properties::Violation::Kind::lost_element;
+      return Damage{protocol::key_slot(key), key,
+                    history_.find_write(key, has_element ? violation_.values[0] : "")};
+    }
+    if (violation_.slots) return Damage{violation_.slots->first};
+    return std::nullopt;
+  }
+
+  // Matching the table.
+
+  static Result match(Group group, const Candidate& candidate) {
+    const Mechanism* const row = find_mechanism(group, candidate);
+    return row == nullptr ? Result() : Match{row, candidate};
+  }
+
+  // Without `damage`, the change is tested for damage to its own first key or slot.
+  Result match(Group group, std::size_t index, const std::optional<Damage>& damage) const {
+    const Change& change = changes_[index];
+    Damage own;
+    if (!change.slots.empty()) own.slot = change.slots.front().first;
+    if (!change.keys.empty()) own.slot = protocol::key_slot(change.keys.front());
+    return match(group, {change, &history_, &violation_, damage.value_or(own), index});
+  }
+
+  Result match_view(Group group, const Node& node, const std::string& peer = {},
+                    protocol::Slot slot = 0) const {
+    const Node* const other = history_.find_node(peer);
+    const Change view{.kind = Kind::final_view,
+                      .node = node.name,
+                      .peer = peer,
+                      .before = node.view,
+                      .after = node.view,
+                      .peer_view = other == nullptr ? nullptr : other->view,
+                      .sync = node.sync};
+    return match(group, {view, &history_, &violation_, {slot}, changes_.size()});
+  }
+
+  // Returns the first match of the first group that has one, among the changes from `start` on that
+  // pass `filter`.
+  Result find_first(std::initializer_list<Group> groups, const std::optional<Damage>& damage,
+                    std::size_t start = 0, const Candidate::Test& filter = {}) const {
+    for (const Group group : groups) {
+      for (std::size_t i = start; i < changes_.size(); ++i) {
+        if (filter && !filter(changes_[i])) continue;
+        if (const Result result = match(group, i, damage)) return result;
+      }
+    }
+    return {};
+  }
+
+  // Returns the first match of the last change that has one and passes `filter`.
+  Result find_last(std::initializer_list<Group> groups, const Damage& damage,
+                   const Candidate::Test& filter = {}) const {
+    for (std::size_t i = changes_.size(); i-- > 0;) {
+      for (const Group group : groups) {
+        if (filter && !filter(changes_[i])) break;
+        if (const Result result = match(group, i, damage)) return result;
+      }
+    }
+    return {};
+  }
+
+  Result find_since(std::size_t start, const Damage& damage) const {
+    return find_first({Group::decisive, Group::risk}, damage, start);
+  }
+
+  // A refused command only explains a violation that has no other symptom.
+  Result find_symptom(const Damage& damage) const {
+    return find_last({Group::symptom}, damage,
+                     [](const Change& change) { return change.kind != Kind::refusal; });
+  }
+
+  // Tests each running node against the owner of the slot.
+  Result find_in_views(Group group, const Node* owner, protocol::Slot slot) const {
+    for (const Node* node : running_) {
+      if (owner == nullptr) break;
+      if (const Result result = match_view(group, *node, owner->name, slot)) return result;
+    }
+    return {};
+  }
+
+  // One function for each kind of violation.
+
+  Result find_for_property() const {
+    if (violates(properties::kTopologyRepliesAgree)) return find_for_topology_reply();
+    if (violates(properties::kFailuresDetected)) return find_for_failure_flag();
+    if (violates(properties::kValidElections)) return find_for_election();
+    if (violates(properties::kNoUndoneFailover)) return find_for_undone_failover();
+    if (violates(properties::kNoOpenSlots) || violates(properties::kMigrationPeersAreMasters)) {
+      return find_for_open_slot();
+    }
+    if (!damage_ && history_.is_complete()) return find_for_stalled_progress();
+    if (!damage_ || !damage_->key.empty()) {
+      if (const Result result = find_first({Group::payload}, std::nullopt)) return result;
+    }
+    if (damage_ && !violates(properties::kScriptAssertion)) {
+      const Result result = damage_->key.empty() ? Result() : find_for_key(*damage_);
+      return result ? result : find_for_slot(damage_->slot);
+    }
+    if (const Result result = find_any_damage()) return result;
+    if (const Result result = find_in_any_view()) return result;
+    if (!violates(properties::kScriptAssertion)) return {};
+    return match_view(Group::summary, history_.nodes().front());
+  }
+
+  Result find_for_key(const Damage& damage) const {
+    Result result;
+    if (violates(properties::kNoKeyLoss) || violates(properties::kNoOrphanedKeys)) {
+      // The last change that left the key behind decides.
+      result = find_last({Group::decisive, Group::risk}, damage, [&](const Change& change) {
+        return change.kind != Kind::deletion && std::ranges::count(change.keys, damage.key) > 0;
+      });
+    } else if (damage.write) {
+      const auto start = std::ranges::find_if(changes_, [&](const Change& change) {
+        return change.time + kMaxReplyLatency >= damage.write->time;
+      });
+      result = find_since(static_cast<std::size_t>(start - changes_.begin()), damage);
+    }
+    if (!result) result = find_since(0, damage);
+    if (!result && history_.is_complete()) result = find_symptom(damage);
+    return result;
+  }
+
+  Result find_for_slot(protocol::Slot slot) const {
+    const Node* const claimant = find_claimant(history_, slot);
+    if (const Result result = find_for_final_owner(slot)) return result;
+    // The slot had an owner after its last claim, unless that claim is itself at fault.
+    std::size_t last_claim = 0;
+    for (std::size_t i = 0; i < changes_.size(); ++i) {
+      const bool is_claim = changes_[i].kind == Kind::gain || changes_[i].kind == Kind::promotion;
+      if (is_claim && contains_slot(changes_[i].slots, slot)) last_claim = i;
+    }
+    Result result = find_since(last_claim, {slot});
+    if (!result) result = find_in_views(Group::rival, claimant, slot);
+    if (!result && history_.is_complete()) {
+      result = find_in_views(Group::symptom, claimant, slot);
+      if (!result) result = find_symptom({slot});
+    }
+    if (!result) result = find_since(0, {slot});
+    if (!result) result = find_last({Group::departure}, {slot});
+    for (const Node* owner : running_) {
+      if (!result && is_claimed(owner->view, slot))
+        result = find_in_views(Group::departure, owner, slot);
+    }
+    return result || !history_.is_complete() ? result : find_for_stalled_progress();
+  }
+
+  // A node does not list the slot under its claimant, or no replica replaces its failed owner.
+  Result find_for_final_owner(protocol::Slot slot) const {
+    const Node* const claimant = find_claimant(history_, slot);
+    const std::string owner = claimant == nullptr ? "" : claimant->name;
+    for (const Node* node : running_) {
+      if (const Result result = match_view(Group::view, *node, owner, slot)) return result;
+      const protocol::NodeLine* const listed = node->view->find_owner(slot);
+      const bool agrees = listed != nullptr && history_.find_name(listed->id) == owner;
+      if (claimant == nullptr || agrees || node->cluster != claimant->cluster) continue;
+      if (const Result result = match_view(Group::address, *node, owner, slot)) return result;
+    }
+    for (const Node* replica : running_) {
+      const protocol::NodeLine* const line =
+          replica->view->find_node(replica->view->myself().master_id);
+      if (claimant != nullptr || line == nullptr) continue;
+      const std::string name = history_.find_name(line->id);
+      const Node* const master = history_.find_node(name);
+      const bool is_owner = contains_slot(line->slots, slot) ||
+                            (history_.is_complete() && master && is_claimed(master->view, slot));
+      if (is_owner && std::ranges::count(running_, master) == 0) {
+        return match_view(Group::failover, *replica, name, slot);
+      }
+    }
+    return {};
+  }
+
+  // For a violation that names no slot and no key.
+  Result find_any_damage(const protocol::SlotRanges& ignored = {}) const {
+    return find_first({Group::decisive, Group::risk}, std::nullopt, 0, [&](const Change& change) {
+      if (!change.keys.empty()) return !contains_slot(ignored, protocol::key_slot(change.keys[0]));
+      return !contains_slot(ignored,
+                            change.slots.empty() ? protocol::Slot{0} : change.slots[0].first);
+    });
+  }
+
+  Result find_in_any_view() const {
+    for (const Node* node : running_) {
+      for (const protocol::NodeLine& line : node->view->nodes) {
+        Result result = match_view(Group::address, *node, history_.find_name(line.id));
+        if (!result && !line.slots.empty()) result = find_for_final_owner(line.slots.front().first);
+        if (result) return result;
+      }
+    }
+    return {};
+  }
+
+  // A procedure or a client does not finish.
+  Result find_for_stalled_progress() const {
+    for (const Kind kind : {Kind::block, Kind::redirection, Kind::crash, Kind::refusal}) {
+      if (kind == Kind::crash && !violates(properties::kProcedureTerminates)) continue;
+      const Result result =
+          find_first({Group::decisive, Group::risk, Group::symptom}, std::nullopt, 0,
+                     [&](const Change& change) { return change.kind == kind; });
+      if (result) return result;
+    }
+    return {};
+  }
+
+  std::vector<Match> find_other_redirection(const Change& first) const {
+    const Result other = find_first({Group::symptom}, std::nullopt, 0, [&](const Change& change) {
+      return change.kind == Kind::redirection &&
+             (change.node != first.node || change.args != first.args);
+    });
+    return other ? std::vector{*other} : std::vector<Match>();
+  }
+
+  Result find_for_undone_failover() const {
+    return find_first({Group::decisive}, std::nullopt, 0, [&](const Change& change) {
+      return change.kind == Kind::release &&
+             violation_.nodes == std::vector{change.peer, change.node};
+    });
+  }
+
+  Result find_for_election() const {
+    const Result reuse = find_first({Group::decisive}, std::nullopt, 0, [&](const Change& change) {
+      return change.reason == Change::Reason::old_votes && change.node == violation_.nodes.at(0);
+    });
+    return reuse ? reuse : find_first({Group::election}, std::nullopt);
+  }
+
+  Result find_for_open_slot() const {
+    for (const Node* node : running_) {
+      if (!damage_ || (!violation_.nodes.empty() && violation_.nodes[0] != node->name)) continue;
+      const protocol::NodeLine& myself = node->view->myself();
+      for (const auto* slots : {&myself.importing, &myself.migrating}) {
+        const auto open = std::ranges::find(*slots, damage_->slot, &protocol::OpenSlot::slot);
+        if (open == slots->end()) continue;
+        return match_view(Group::open_slot, *node, history_.find_name(open->id), open->slot);
+      }
+    }
+    return {};
+  }
+
+  Result find_for_topology_reply() const {
+    const Node* const node = history_.find_node(violation_.nodes.at(0));
+    if (std::ranges::count(running_, node) == 0) return {};
+    if (const Result result = match_view(Group::topology, *node)) return result;
+    for (const protocol::NodeLine& owner : node->view->nodes) {
+      for (const protocol::NodeLine& other : node->view->nodes) {
+        if (owner.slots.empty()) break;
+        const Result result = match_view(Group::topology, *node, history_.find_name(other.id),
+                                         owner.slots.front().first);
+        if (result) return result;
+      }
+    }
+    return {};
+  }
+
+  Result find_for_failure_flag() const {
+    for (const Node* node : running_) {
+      for (const protocol::NodeLine& line : node->view->nodes) {
+        for (const Group group : {Group::address, Group::failure_flag}) {
+          if (const Result result = match_view(group, *node, history_.find_name(line.id)))
+            return result;
+        }
+      }
+    }
+    return {};
+  }
+
+  const History& history_;
+  const std::vector<Change>& changes_;
+  const properties::Violation& violation_;
+  const std::optional<Damage> damage_;
+  std::vector<const Node*> running_;  // those whose view is known
+};
+
+}  // namespace
+
+Explanation explain(const History& history, const properties::Violation& violation) {
+  const MechanismFinder finder(history, violation);
+  const std::optional<Match> main = finder.find();
+  if (!main) return {};
+  Explanation explanation{main->row, {{main->change.index, *main}}};
+  for (const Match& step : finder.find_context(*main)) {
+    explanation.steps.emplace(step.change.index, step);
+  }
+  return explanation;
+}
+
+std::string describe_steps(const Explanation& explanation) {
+  std::string text;
+  for (const auto& [index, step] : explanation.steps) {
+    text += (text.empty() ? "" : " ") + describe_mechanism(*step.row, step.change);
+  }
+  return text;
+}
+
+}  // namespace slotlab::cause

@@ -1,0 +1,81 @@
+#include "tools/analysis/cause/change.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "models/protocol/server_text.h"
+#include "sim/base/quantities.h"
+
+namespace slotlab::cause {
+namespace {
+
+// Returns "slot 7", "slots 0-5460, 5470" or "no slots".
+std::string describe_ranges(const protocol::SlotRanges& slots) {
+  constexpr std::size_t kMaxRanges = 4;
+  if (slots.empty()) return "no slots";
+  std::string text = slots.size() == 1 && slots[0].first == slots[0].last ? "slot " : "slots ";
+  for (std::size_t i = 0; i < std::min(slots.size(), kMaxRanges); ++i) {
+    text += (i == 0 ? "" : ", ") + protocol::format_slot_range(slots[i]);
+  }
+  return slots.size() > kMaxRanges ? text + " and more" : text;
+}
+
+const char* describe_reason(Change::Reason reason) {
+  using enum Change::Reason;
+  static const std::map<Change::Reason, const char*> kTexts = {
+      {election, " (automatic failover)"},
+      {manual, " (manual failover)"},
+      {forced, " (forced failover)"},
+      {takeover, " (takeover)"},
+      {old_votes, " (without a new election)"},
+      {import, " (end of an import)"},
+      {atomic, " (atomic migration)"},
+      {collision, " (epoch collision)"},
+      {fix, " (during fix)"},
+      {power_loss, " (not synced to disk)"}};
+  return kTexts.contains(reason) ? kTexts.at(reason) : "";
+}
+
+const char* find_action(Change::Kind kind) {
+  using enum Change::Kind;
+  static const std::map<Change::Kind, const char*> kTexts = {
+      {promotion, "replaces {peer} as the master of {slots}, with config epoch {epoch}"},
+      {detachment, "becomes an empty master"},
+      {follow, "becomes a replica of {peer}"},
+      {epoch, "changes its config epoch from {old_epoch} to {epoch}"},
+      {gain, "takes {slots}{from_peer}"},
+      {release, "gives up {slots}{to_peer}"},
+      {import, "imports {slots} from {peer}"},
+      {migration, "migrates {slots} to {peer}"},
+      {closure, "stops importing {slots}"},
+      {rollback, "stops migrating {slots}"},
+      {deletion, "no longer stores {keys}"},
+      {new_id, "has a new ID"},
+      {merge, "adds {peer} of another cluster"},
+      {full_sync, "completes a full sync"},
+      {partial_sync, "continues to replicate"},
+      {atomic_import, "starts an atomic import"}};
+  return kTexts.contains(kind) ? kTexts.at(kind) : nullptr;
+}
+
+}  // namespace
+
+std::string describe_change(const Change& change) {
+  if (!change.text.empty()) return change.node + " logs: " + change.text;
+  const char* const action = find_action(change.kind);
+  if (action == nullptr) return {};
+  std::string keys = change.keys.empty() ? "" : change.keys.front();
+  if (change.keys.size() > 1) keys += " and " + format_count(change.keys.size() - 1, "other key");
+  const auto get_epoch = [](const SharedView& view) { return view ? view->myself().epoch : 0; };
+  const std::string text = fmt::format(
+      fmt::runtime(action), fmt::arg("peer", change.peer), fmt::arg("keys", keys),
+      fmt::arg("from_peer", change.peer.empty() ? "" : " from " + change.peer),
+      fmt::arg("to_peer", change.peer.empty() ? "" : " to " + change.peer),
+      fmt::arg("slots", describe_ranges(change.slots)), fmt::arg("epoch", get_epoch(change.after)),
+      fmt::arg("old_epoch", get_epoch(change.before)));
+  return change.node + " " + text + describe_reason(change.reason);
+}
+
+}  // namespace slotlab::cause

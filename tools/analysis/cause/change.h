@@ -1,0 +1,118 @@
+// A change of a role, a config epoch, an owner or the stored keys, as a value. Runs of the model
+// and of server binaries are recorded as lists of these (history.h), and causes are found in the
+// list.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "models/properties/snapshot.h"
+#include "models/protocol/resp.h"
+#include "models/protocol/slot_ranges.h"
+#include "sim/time/instant.h"
+
+namespace slotlab::cause {
+
+using SharedView = std::shared_ptr<const properties::LocalView>;
+
+// Returns true if the view's own node claims the slot. `view` may be null.
+inline bool is_claimed(const SharedView& view, protocol::Slot slot) {
+  return view && contains_slot(view->myself().slots, slot);
+}
+
+struct Change {
+  enum class Kind : std::uint8_t {
+    promotion,         // `node` replaces its master `peer`, and claims `slots`
+    detachment,        // it leaves its master `peer` without a failover, as in CLUSTER RESET
+    follow,            // it becomes a replica of `peer`; `slots` are those that it was importing
+    epoch,             // the config epoch of a master changes
+    gain,              // it claims `slots`, which it had listed under `peer`
+    release,           // it no longer claims `slots`, and lists them under `peer`
+    import,            // it starts to import `slots` from `peer`
+    migration,         // it starts to migrate `slots` to `peer`
+    closure,           // it stops importing `slots` without claiming them
+    rollback,          // it stops migrating `slots` to `peer`, and still claims them
+    deletion,          // it no longer stores `keys`
+    start,             // it has restarted
+    new_id,            // it has a new ID; the old one claimed `slots`
+    request,           // an operator sends it `args`; `text` may name the operator's step
+    unprompted_claim,  // a heartbeat makes it complete an import
+    pause_timeout,     // it resumes writes during the handoff of an atomic migration
+    rejected_payload,  // it cannot load a key of a newer RDB version
+    // Only on binaries:
+    candidacy,      // it starts an election
+    vote,           // it votes in `epoch`
+    merge,          // it adds `peer`, a node of another cluster; both have owners for `slots`
+    edit,           // a script edits its nodes.conf
+    full_sync,      // it completes one
+    partial_sync,   // likewise
+    atomic_import,  // it starts one
+    log_line,       // it logs another line that a trace shows
+    // Only in the model, where every event is visible:
+    crash,         // it goes down while it claims `slots`
+    relisting,     // it moves `slots` from one other node to `peer` in its view
+    lost_vote,     // a crash makes it forget its last vote
+    leftover,      // it starts with keys of `slots`, which `peer` owns
+    stray_copy,    // it stores a key although the MIGRATE times out
+    write,         // it acknowledges a write, although `peer` claims the slot
+    missed_write,  // it serves a key without the last write, which `peer` has acknowledged
+    missed_key,    // it serves a key that `peer` stores with another value, or alone
+    redirection,   // it replies with the error in `args`, which may name `peer`
+    refusal,       // it replies to `args` with the error in `text`, which ends the procedure
+    block,         // in the end, it is blocked in a MIGRATE to `peer`
+    // Never recorded:
+    final_view,  // stands for the last view of a running node
+  };
+  enum class Reason : std::uint8_t {
+    other,  // gossip, or unknown
+    // Of a promotion:
+    election,
+    manual,
+    forced,
+    takeover,
+    old_votes,  // it did not start an election
+    // Of the other kinds:
+    import,     // the end of a migration with SETSLOT
+    atomic,     // the end of an atomic migration; for a block, its write pause
+    collision,  // of config epochs
+    fix,        // --cluster fix is running
+    command,    // of an operator; for a merge, CLUSTER MEET or a tool
+    power_loss,
+    restart,
+    // Only in the model:
+    unclaimed,    // it has seen the owner drop the slot, and so accepts any claim
+    replication,  // a replicated command
+    transaction,  // EXEC
+    retry,        // the client repeats a redirected command, and never uses another node
+  };
+  // Why a replica may lack its master's data.
+  enum class Sync : std::uint8_t { done, new_shard, restarted, demoted };
+
+  Kind kind = Kind::log_line;
+  std::string node = {}, peer = {};  // `peer` may be empty
+  protocol::SlotRanges slots = {};
+  Reason reason = Reason::other;
+  // For a promotion, the keys that only `peer` stores. For a release, a closure or a follow, those
+  // of `slots` that `node` has stored and `peer` does not; for a rollback, the reverse. For a
+  // request, those that it deletes.
+  std::vector<std::string> keys = {};
+  protocol::Args args = {};
+  protocol::Epoch epoch = 0;
+  std::string text = {};  // the line of the log that shows the change, if any; only for display
+  // At the time of the change:
+  sim::Instant time = {};
+  std::string sender = {};             // of the message that causes it; empty if unknown
+  SharedView before = {}, after = {};  // the views of `node`; null if they are unknown
+  SharedView peer_view = {};
+  bool is_peer_down = false;
+  unsigned shard = 0;  // of `node`; equal for a master, its replicas and its successors
+  Sync sync = Sync::done;
+};
+
+// For example "B takes slot 7 from A (end of an import)". Empty for a change that a trace of
+// binaries omits, because another event shows it.
+std::string describe_change(const Change& change);
+
+}  // namespace slotlab::cause

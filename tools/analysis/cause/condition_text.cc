@@ -1,0 +1,290 @@
+#include "tools/analysis/cause/condition_text.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "models/properties/view.h"
+#include "models/protocol/dialect.h"
+#include "sim/base/text.h"
+#include "tools/analysis/cause/mention.h"
+#include "tools/analysis/cause/procedure_difference.h"
+#include "tools/analysis/check/event_clause.h"
+
+namespace slotlab {
+namespace {
+
+struct StartedMigration {
+  protocol::SlotClass slot = 0;
+  std::string source = {}, destination = {};
+  bool is_atomic = false;
+  std::optional<std::size_t> op = {};  // nullopt if the slot is open from the start
+};
+
+// Returns the migration of `slot` to which the command at `position` belongs.
+std::optional<StartedMigration> parse_migration_command(const RunHistory& history,
+                                                        std::size_t position,
+                                                        protocol::SlotClass slot) {
+  const sim::EventLabel& label = history.event(position).label;
+  const auto op = history.find_operator(position), node = history.find_node(label.to);
+  if (!op || !node || history.is_fix(position)) return std::nullopt;
+  const auto words = split_whitespace(label.description);
+  const std::string number = std::to_string(history.target().roles->slots.range(slot).first);
+  if (std::ranges::count(words, number) == 0) return std::nullopt;
+  const std::string command = history.command_name(position), operand(words.back());
+  const std::string owner = history.name(history.state(position - 1, *node).config.owner[slot]);
+  if (command == "MIGRATION IMPORT") return {{slot, owner, label.to, true, op}};
+  if (!history.find_node(operand)) return std::nullopt;
+  if (command == "MIGRATESLOTS") return {{slot, label.to, operand, true, op}};
+  if (command == "SETSLOT MIGRATING") return {{slot, label.to, operand, false, op}};
+  if (command == "SETSLOT IMPORTING") return {{slot, operand, label.to, false, op}};
+  const oper::Plan& plan = history.target().scenario->operators[*op].steps;
+  const std::size_t index = history.event(position - 1).operators[*op].phase;
+  if (command != "SETSLOT NODE" || index >= plan.size() || !is_documented_step(plan, index) ||
+      owner == operand || !history.find_node(owner)) {
+    return std::nullopt;
+  }
+  return {{slot, owner, operand, false, op}};
+}
+
+// Returns the last atomic migration of history.slot(), or else its first one by SETSLOT.
+std::optional<StartedMigration> find_main_migration(const RunHistory& history) {
+  if (history.target().roles->slots.count() == 0) return std::nullopt;
+  const protocol::SlotClass slot = history.slot();
+  std::optional<StartedMigration> found;
+  for (std::size_t node = 0; !found && node < history.node_count(); ++node) {
+    const RunHistory::NodeState& state = history.state(0, node);
+    if (!state.is_master() || !state.is_open(slot)) continue;
+    const protocol::NodeId to = state.config.migrating_to[slot];
+    found = {slot, history.name(node), history.name(to)};
+    if (to == protocol::kNoNode) {
+      found = {slot, history.name(state.config.importing_from[slot]), history.name(node)};
+    }
+  }
+  for (std::size_t position = 1; position <= history.size(); ++position) {
+    const auto migration = parse_migration_command(history, position, slot);
+    if (migration && (migration->is_atomic || !found)) found = migration;
+  }
+  return found;
+}
+
+// Returns the number of promotions by CLUSTER FAILOVER in which the two nodes swap their roles.
+std::size_t count_role_swaps(const RunHistory& history, std::size_t a, std::size_t b) {
+  std::size_t swaps = 0;
+  bool is_requested = false;
+  for (std::size_t p = 1; p <= history.size(); ++p) {
+    const std::string& to = history.event(p).label.to;
+    if (history.find_operator(p) && history.command_name(p).starts_with("FAILOVER") &&
+        (to == history.name(a) || to == history.name(b))) {
+      is_requested = true;
+    }
+    if (history.find_replaced_master(p, a) == b || history.find_replaced_master(p, b) == a) {
+      if (std::exchange(is_requested, false)) ++swaps;
+    }
+  }
+  return swaps;
+}
+
+// Returns true for a command that moves no slot, key or role, and so marks no point of progress.
+bool is_auxiliary_command(const std::string& command) {
+  static const std::set<std::string> kReads = {"COUNTKEYSINSLOT", "GETKEYSINSLOT", "INFO",
+                                               "NODES",           "SAVECONFIG",    "SLOTS"};
+  const std::string name = abbreviate_command(command);
+  return name != "MIGRATE" && (!to_upper(command).starts_with("CLUSTER ") || kReads.contains(name));
+}
+
+// Words a command by which a master takes history.slot() outside a migration. Empty otherwise.
+std::string describe_forced_claim(const RunHistory& history, std::size_t position, std::size_t node,
+                                  const std::string& command) {
+  if (history.target().roles->slots.count() == 0 ||
+      history.find_new_claim(position, node) != position ||
+      !history.state(position - 1, node).is_master()) {
+    return {};
+  }
+  const std::size_t release = history.find_lost_claim(position, node);
+  if (release > 0 && history.find_operator(release)) {
+    return fmt::format("{} gives {} away and takes it back with {}", mention(history.name(node)),
+                       history.slot_name(), abbreviate_command(command));
+  }
+  for (std::size_t other = 0; other < history.node_count(); ++other) {
+    const RunHistory::NodeState& state = history.state(position, other);
+    if (other == node || !state.is_live() || !state.claims(history.slot())) continue;
+    return fmt::format("{} runs {} while {} owns the slot", mention(history.name(node)), command,
+                       mention(history.name(other)));
+  }
+  return {};
+}
+
+}  // namespace
+
+bool is_atomic_migration(const std::string& command) {
+  const std::string name = abbreviate_command(command);
+  return name == "MIGRATESLOTS" || name == "MIGRATION IMPORT";
+}
+
+std::string describe_setting(const RunHistory& history) {
+  const auto migration = find_main_migration(history);
+  if (!migration) return {};
+  return fmt::format("in {} migration from {} to {}, ", migration->is_atomic ? "an atomic" : "a",
+                     migration->source, migration->destination);
+}
+
+std::string describe_other_migration(const RunHistory& history, std::size_t first,
+                                     std::size_t second) {
+  const auto setting = find_main_migration(history);
+  const properties::ActorRoles& roles = *history.target().roles;
+  for (std::size_t position = 1; setting && position <= history.size(); ++position) {
+    const auto op = history.find_operator(position);
+    if ((op != first && op != second) || op == setting->op) continue;
+    for (std::size_t i = 0; i < roles.slots.count(); ++i) {
+      const auto other =
+          parse_migration_command(history, position, static_cast<protocol::SlotClass>(i));
+      if (!other) continue;
+      return fmt::format("{} moves {}from {} to {} at the same time",
+                         other->slot == setting->slot
+                             ? "the slot also"
+                             : properties::format_slot_class(roles, other->slot),
+                         other->is_atomic ? "atomically " : "", mention(other->source),
+                         mention(other->destination));
+    }
+  }
+  return {};
+}
+
+std::string describe_command(const RunHistory& history, std::size_t position,
+                             const std::string& command) {
+  const std::string& name = history.event(position).label.to;
+  if (abbreviate_command(command) == "SETSLOT STABLE")
+    return fmt::format("{} aborts the migration on {}", command, mention(name));
+  const auto node = history.find_node(name);
+  if (std::string claim = node ? describe_forced_claim(history, position, *node, command) : "";
+      !claim.empty()) {
+    return claim;
+  }
+  if (!node || !abbreviate_command(command).starts_with("FAILOVER") ||
+      history.state(position - 1, *node).self().master == protocol::kNoNode) {
+    return fmt::format("{} runs {}", mention(name), command);
+  }
+  const std::size_t master = history.to_node(history.state(position - 1, *node).self().master);
+  const node::NodeRecord& initial = history.state(0, *node).self();
+  if (const std::size_t swaps = count_role_swaps(history, *node, master); swaps > 1) {
+    return fmt::format("{} and its replica {} swap roles {} by {}",
+                       mention(history.name(initial.replica ? master : *node)),
+                       mention_without_role(history.name(initial.replica ? *node : master)),
+                       swaps == 2 ? "twice" : fmt::format("{} times", swaps), command);
+  }
+  const bool has_moved = !initial.replica || initial.master != history.state(0, master).config.me;
+  return fmt::format("{}{} runs {}", mention(name),
+                     has_moved ? ", now a replica of " + mention(history.name(master)) + "," : "",
+                     command);
+}
+
+std::string describe_next_step(const RunHistory& history, std::size_t position, std::size_t op) {
+  const std::string& label = history.event(position).operators[op].next_step;
+  const oper::Plan& plan = history.target().scenario->operators[op].steps;
+  const auto step =
+      std::ranges::find_if(plan, [&](const auto& s) { return s.label.value == label; });
+  if (step == plan.end()) return history.format_step(op, label);
+  return fmt::format("{} ({} on {})", history.format_step(op, label),
+                     step->send ? abbreviate_command(step->send->command_text.value) : "MIGRATE",
+                     mention(step->to.value));
+}
+
+std::string describe_timing(const RunHistory& history, std::size_t position) {
+  if (history.event(0).operators.size() != 1) return {};
+  const std::size_t last = RunHistory::find_last(position - 1, [&](std::size_t p) {
+    return history.find_operator(p) && !history.event(p).label.to.empty() &&
+           !is_auxiliary_command(history.event(p).label.description);
+  });
+  const RunHistory::OperatorState& now = history.event(position - 1).operators.front();
+  if (last == 0)
+    return now.next_step.empty() || describe_setting(history).empty() ? ""
+                                                                      : " before the first step";
+  const sim::EventLabel& label = history.event(last).label;
+  if (is_atomic_migration(label.description)) return {};
+  const std::string command =
+      fmt::format("{} on {}", history.command_name(last), mention(label.to));
+  if (history.event(last - 1).operators.front().phase == now.phase) return " during " + command;
+  const auto previous = read_number<unsigned>(now.previous_step);
+  const auto next = read_number<unsigned>(now.next_step);
+  const bool is_latest = history.event(last - 1).operators.front().next_step == now.previous_step;
+  if (!is_latest || !previous || !next || *next != *previous + 1) return " after " + command;
+  return fmt::format(" after step {} ({})", *previous, command);
+}
+
+std::string describe_rule(protocol::Rule rule, bool is_enabled) {
+  std::string_view text = protocol::rule_description(rule);
+  text = text.substr(0, text.find(". "));
+  if (text.ends_with('.')) text.remove_suffix(1);
+  const bool is_command = text[1] >= 'A' && text[1] <= 'Z';
+  return fmt::format(
+      "{} this: {}{}", is_enabled ? "the modification causes" : "unmodified servers avoid",
+      is_command ? std::string(text.substr(0, 1)) : to_lower(text.substr(0, 1)), text.substr(1));
+}
+
+std::string describe_versions(const RunHistory& history) {
+  const auto others = protocol::find_dialect(history.target().dialect);
+  std::vector<std::string> versions;
+  for (const scenario::NodeSpec& node : history.target().scenario->nodes) {
+    if (node.dialect.value.empty()) continue;
+    const auto own = protocol::find_dialect(node.dialect.value);
+    const bool is_older = own && others && own->rdb_version < others->rdb_version;
+    versions.push_back(fmt::format("{} runs {}{}", mention(node.name.value), node.dialect.value,
+                                   is_older ? " (too old to load the others' RDB files)" : ""));
+  }
+  if (versions.empty()) return {};
+  return versions.size() > 2 ? "the nodes run different versions" : join_with_and(versions);
+}
+
+std::string describe_initial_views(const RunHistory& history) {
+  std::optional<std::size_t> owner;  // the claimant with the highest config epoch
+  for (std::size_t node = 0; node < history.node_count(); ++node) {
+    const RunHistory::NodeState& state = history.state(0, node);
+    if (state.config.nodes.size() == 1)
+      return mention(history.name(node)) + " is a new, empty node";
+    if (history.target().roles->slots.count() > 0 && state.claims(history.slot()) &&
+        (!owner || state.self().config_epoch > history.state(0, *owner).self().config_epoch)) {
+      owner = node;
+    }
+  }
+  std::vector<std::string> names;
+  protocol::NodeId assumed = protocol::kNoNode;
+  for (std::size_t node = 0; owner && node < history.node_count(); ++node) {
+    const protocol::NodeId view = history.state(0, node).config.owner[history.slot()];
+    if (view == history.state(0, *owner).config.me) continue;
+    if (assumed == protocol::kNoNode) assumed = view;
+    if (view == assumed && view != protocol::kNoNode) names.push_back(mention(history.name(node)));
+  }
+  if (names.empty()) return "the nodes start with different views of the cluster";
+  return fmt::format(
+      "{} with a wrong view in which {}, not {}, owns {}",
+      names.size() == 1 ? names.front() + " starts" : fmt::format("{} nodes start", names.size()),
+      mention(history.name(assumed)), mention(history.name(*owner)), history.slot_name());
+}
+
+std::string introduce_nodes(const RunHistory& history, const std::string& text) {
+  std::set<std::string> known;
+  const auto migration = find_main_migration(history);
+  if (migration) known = {migration->source, migration->destination};
+  for (const std::string& end : std::set(known)) {
+    const auto node = history.find_node(end);
+    if (node) known.insert(history.name(history.state(0, *node).self().master));
+  }
+  bool has_third = false;
+  return resolve_mentions(text, [&](const std::string& name, bool starts_sentence) {
+    const auto node = history.find_node(name);
+    if (!node || known.contains(name)) return std::string();
+    const node::NodeRecord& self = history.state(0, *node).self();
+    if (self.master != protocol::kNoNode) return history.name(self.master) + "'s replica";
+    if (self.replica || !migration) return std::string();
+    return fmt::format("{} {}master", starts_sentence ? "The" : "the",
+                       std::exchange(has_third, true) ? "" : "third ");
+  });
+}
+
+}  // namespace slotlab

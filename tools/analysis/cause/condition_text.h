@@ -1,0 +1,47 @@
+// Words the conditions of a cause for a reader who knows neither the scenario nor the numbers of
+// its steps. The names of nodes are marked; see mention.h. Internal to tools/analysis/cause.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "models/protocol/rules.h"
+#include "tools/analysis/cause/run_history.h"
+
+namespace slotlab {
+
+bool is_atomic_migration(const std::string& command);
+
+// For example "in a migration from A to B, ", or "" if history.slot() does not migrate.
+std::string describe_setting(const RunHistory& history);
+
+// For example "slot 8 moves from C to A at the same time". Empty unless one of the two operators
+// starts a migration other than that of the setting.
+std::string describe_other_migration(const RunHistory& history, std::size_t first,
+                                     std::size_t second);
+
+// For example "A1 runs CLUSTER FAILOVER". REQUIRES: an operator sends `command` at `position`.
+std::string describe_command(const RunHistory& history, std::size_t position,
+                             const std::string& command);
+
+// For example "step 4 (SETSLOT NODE on B)". REQUIRES: `op` is unfinished at `position`.
+std::string describe_next_step(const RunHistory& history, std::size_t position, std::size_t op);
+
+// For example " after step 4 (SETSLOT NODE on B)". Empty unless there is exactly one
+// operator. REQUIRES: position > 0.
+std::string describe_timing(const RunHistory& history, std::size_t position);
+
+// Blames a rule in which the checked server differs from its release.
+std::string describe_rule(protocol::Rule rule, bool is_enabled);
+
+// For example "A runs redis-7.2.11". Empty if no node has a dialect of its own.
+std::string describe_versions(const RunHistory& history);
+
+// For example "C starts with a view in which B owns slot 7".
+std::string describe_initial_views(const RunHistory& history);
+
+// Resolves the mentions in `text`. The first of each node gets its initial role, as in "B's replica
+// B1" or "the third master C", unless it is an end of the migration.
+std::string introduce_nodes(const RunHistory& history, const std::string& text);
+
+}  // namespace slotlab

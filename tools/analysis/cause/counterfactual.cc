@@ -1,0 +1,172 @@
+#include "tools/analysis/cause/counterfactual.h"
+
+#include <algorithm>
+#include <array>
+#include <stdexcept>
+
+#include "models/properties/view.h"
+
+namespace slotlab {
+namespace {
+
+constexpr std::size_t kMaxInsertedCommands = 200;  // An operator may retry forever.
+
+class CounterfactualReplay {
+ public:
+  CounterfactualReplay(const RunHistory& history, Continuation& continuation,
+                       const std::vector<Delay>& delays, const Counterfactual& change)
+      : history_(history),
+        continuation_(continuation),
+        replay_(continuation),
+        delays_(delays),
+        change_(change) {}
+
+  sim::Run run(std::size_t events) {
+    for (std::size_t position = 1; position <= events; ++position) {
+      const std::optional<sim::Action> action = translate(history_.event(position).action);
+      if (!action) continue;
+      replay_.catch_up(delays_, position - 1, *action);
+      if (change_.omitted.contains(position)) continue;
+      const auto op = history_.find_operator(position);
+      if (op && has_changed_plan(*op)) {
+        follow_changed_plan(*op, position);
+      } else {
+        replay_.try_take(*action);
+      }
+    }
+    for (std::size_t op = 0; op < history_.event(0).operators.size(); ++op) {
+      const std::uint32_t phase = history_.event(events).operators[op].phase;
+      const bool was_omitted = std::ranges::any_of(change_.omitted, [&](std::size_t position) {
+        return history_.find_operator(position) == op;
+      });
+      if (change_.finishes_procedures && !was_omitted) {
+        advance(op, SIZE_MAX, events);
+      } else if (has_changed_plan(op) && change_.step_positions[phase] != PlanChange::kDropped) {
+        advance(op, change_.step_positions[phase], events);
+      }
+    }
+    return replay_.run();
+  }
+
+ private:
+  bool has_changed_plan(std::size_t op) const {
+    return op == change_.changed_operator && !change_.step_positions.empty();
+  }
+
+  // Another scenario may have other links.
+  std::optional<sim::Action> translate(sim::Action action) const {
+    if (action.kind() != sim::ActionKind::deliver || !change_.scenario) return action;
+    const sim::LinkSpec& link = history_.target().system->spec().links[action.a()];
+    const std::vector<sim::LinkSpec>& links = continuation_.system()->spec().links;
+    const auto same = std::ranges::find_if(links, [&](const sim::LinkSpec& other) {
+      return other.from == link.from && other.to == link.to && other.stream == link.stream;
+    });
+    if (same == links.end()) return std::nullopt;
+    return sim::Action::make(sim::ActionKind::deliver,
+                             static_cast<std::uint32_t>(same - links.begin()));
+  }
+
+  sim::ActorId actor(std::size_t op) const { return history_.target().roles->operators[op]; }
+
+  bool send_next_command(std::size_t op) {
+    using oper::Operator;
+    return std::ranges::any_of(
+        std::array{Operator::kNextCommand, Operator::kGiveUpWaiting, Operator::kPollDependency},
+        [&](sim::StepCode code) {
+          const auto id = static_cast<std::uint32_t>(sim::index(actor(op)));
+          return replay_.try_take(sim::Action::make(sim::ActionKind::step, id, code));
+        });
+  }
+
+  // Lets the operator run until it has finished `phase` steps. `index` selects the delays.
+  void advance(std::size_t op, std::size_t phase, std::size_t index) {
+    for (std::size_t i = 0; i < kMaxInsertedCommands && replay_.phase(actor(op)) < phase; ++i) {
+      if (!send_next_command(op)) return;
+      replay_.catch_up(delays_, index, {});
+    }
+  }
+
+  void follow_changed_plan(std::size_t op, std::size_t position) {
+    const std::size_t phase =
+        change_.step_positions[history_.event(position - 1).operators[op].phase];
+    if (phase == PlanChange::kDropped) return;
+    advance(op, phase, position - 1);
+    if (replay_.phase(actor(op)) == phase) send_next_command(op);
+  }
+
+  const RunHistory& history_;
+  Continuation& continuation_;
+  PromptReplay replay_;
+  const std::vector<Delay>& delays_;
+  const Counterfactual& change_;
+};
+
+// A procedure that ends early avoids a violation without addressing its cause.
+bool has_new_refusal(const RunHistory& history, Continuation& continuation) {
+  bool found = false;
+  continuation.space().visit_state(continuation.state().components, [&](const auto& view) {
+    const std::vector<sim::ActorId>& operators = history.target().roles->operators;
+    for (std::size_t op = 0; op < operators.size(); ++op) {
+      found = found || (properties::get_operator(view, operators[op]).is_refused() &&
+                        history.event(history.size()).operators[op].error.empty());
+    }
+  });
+  return found;
+}
+
+}  // namespace
+
+scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
+                               const PlanChange& change) {
+  scenario.servers.failure_detection = scenario::has_failure_detection(scenario);
+  scenario::OperatorSpec& spec = scenario.operators[op];
+  spec.steps = change.plan;
+  const auto find = [&](const std::optional<Sourced<std::string>>& label) {
+    return label ? std::ranges::find(spec.steps, *label, &oper::Step::label) : spec.steps.end();
+  };
+  for (scenario::FaultSpec& fault : scenario.faults) {
+    if (!fault.window || fault.window->operator_name != spec.name.value) continue;
+    scenario::WindowSpec& window = *fault.window;
+    if (find(window.after) == spec.steps.end()) window.after.reset();
+    if (find(window.before) == spec.steps.end()) window.before.reset();
+    if (window.after && find(window.after) > find(window.before)) {
+      std::swap(window.after, window.before);
+    }
+  }
+  return scenario;
+}
+
+bool removes_violation(const RunHistory& history, Classifier& classifier, std::size_t property,
+                       std::size_t events, const std::vector<Delay>& delays,
+                       const Counterfactual& change) {
+  std::optional<CheckTarget> changed;
+  std::optional<Classifier> own_classifier;
+  if (change.scenario) {
+    scenario::Scenario scenario = *change.scenario;
+    scenario.expects.clear();
+    for (scenario::FaultSpec& fault : scenario.faults) fault.window.reset();  // The run times them.
+    try {
+      changed = make_target(scenario);
+    } catch (const std::invalid_argument&) {
+      return false;  // Another step refers to one that was dropped.
+    }
+    const sim::Property& checked = history.target().properties[property];
+    const auto same = std::ranges::find(changed->properties, checked.name, &sim::Property::name);
+    if (same == changed->properties.end()) return false;
+    property = static_cast<std::size_t>(same - changed->properties.begin());
+    own_classifier.emplace(*changed);
+  }
+  Classifier& judge = own_classifier ? *own_classifier : classifier;
+  const sim::Run run =
+      CounterfactualReplay(history, judge.continuation(), delays, change).run(events);
+  const Classification outcome = judge.evaluate(property, run);
+  const Classification& original = history.run();
+  if (!change.step_positions.empty() && has_new_refusal(history, judge.continuation())) {
+    return false;
+  }
+  return !outcome.is_violation || outcome.severity < original.severity ||
+         (outcome.severity == original.severity && original.damage &&
+          outcome.damage != original.damage);
+}
+
+}  // namespace slotlab

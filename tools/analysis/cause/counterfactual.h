@@ -1,0 +1,36 @@
+// Tests whether a condition causes a counterexample: replays the run without that condition, lets
+// the cluster settle, and compares the outcome. Internal to tools/analysis/cause.
+// SOURCE: Lewis, "Causation", Journal of Philosophy 70, 1973.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "tools/analysis/cause/needed_delays.h"
+#include "tools/analysis/cause/procedure_difference.h"
+#include "tools/analysis/cause/run_history.h"
+
+namespace slotlab {
+
+struct Counterfactual {
+  std::optional<scenario::Scenario> scenario = {};  // replaces the target's; has the same actors
+  std::size_t changed_operator = 0;
+  std::vector<std::size_t> step_positions = {};  // of that operator: PlanChange::positions
+  std::set<std::size_t> omitted = {};            // positions of the events that do not happen
+  bool finishes_procedures = false;              // Operators go on after the run, even unfair ones.
+};
+
+// Returns the scenario in which operator `op` has the plan of `change`.
+scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
+                               const PlanChange& change);
+
+// Replays the first `events` events of `history` under `change`, with no delays but `delays`.
+// Returns true if the violation of target.properties[property] is gone, milder or of another kind,
+// and no operator is refused that was not before. `classifier` is that of the history's target.
+bool removes_violation(const RunHistory& history, Classifier& classifier, std::size_t property,
+                       std::size_t events, const std::vector<Delay>& delays,
+                       const Counterfactual& change);
+
+}  // namespace slotlab

@@ -1,0 +1,17 @@
+// States the outcome of a violating run in one clause.
+#pragma once
+
+#include <string>
+
+#include "tools/analysis/cause/run_history.h"
+
+namespace slotlab {
+
+// Like format_headline(), but leaves all reasons to the cause that follows it.
+std::string make_headline(const RunHistory& history, Classifier& classifier,
+                          const sim::Property& property);
+
+// Whether the outcome of `run` is a procedure that does not terminate.
+bool is_hang(const Classification& run, const sim::Property& property);
+
+}  // namespace slotlab

@@ -1,0 +1,325 @@
+#include "tools/analysis/cause/history.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "models/protocol/key_slot.h"
+#include "sim/base/text.h"
+
+namespace slotlab::cause {
+namespace {
+
+protocol::SlotRanges to_ranges(const std::vector<protocol::OpenSlot>& slots) {
+  protocol::SlotRanges ranges;
+  for (const protocol::OpenSlot& open : slots) ranges.push_back({open.slot, open.slot});
+  return ranges;
+}
+
+// Splits slots by the ID of their owner in a view. Unassigned slots have the empty ID.
+std::map<std::string, protocol::SlotRanges> group_by_owner(protocol::SlotRanges slots,
+                                                           const properties::LocalView& view) {
+  std::map<std::string, protocol::SlotRanges> groups;
+  for (const protocol::NodeLine& line : view.nodes) {
+    protocol::SlotRanges owned = intersect_ranges(slots, line.slots);
+    if (owned.empty()) continue;
+    slots = subtract_ranges(std::move(slots), owned);
+    groups[line.id] = std::move(owned);
+  }
+  if (!slots.empty()) groups[""] = std::move(slots);
+  return groups;
+}
+
+bool deletes_keys(const protocol::Args& args) {
+  const std::string command = to_upper(args[0]);
+  return command.starts_with("FLUSH") || command == "DEL" || command == "UNLINK";
+}
+
+bool is_cluster_command(const protocol::Args& args) {
+  return args.size() > 1 && equals_ignore_case(args[0], "CLUSTER");
+}
+
+}  // namespace
+
+const History::Node* History::find_node(const std::string& name) const {
+  const auto node = std::ranges::find(nodes_, name, &Node::name);
+  return node == nodes_.end() ? nullptr : &*node;
+}
+
+History::Node* History::find_mutable_node(const std::string& name) {
+  return const_cast<Node*>(find_node(name));
+}
+
+std::string History::find_name(const std::string& id) const {
+  return names_.contains(id) ? names_.at(id) : "";
+}
+
+std::optional<AcknowledgedWrite> History::find_write(const std::string& key,
+                                                     const std::string& element) const {
+  const auto write = writes_.find({key, element});
+  return write == writes_.end() ? std::nullopt : std::optional(write->second);
+}
+
+void History::add(const Node& node, Change change, const SharedView& before) {
+  change.node = node.name;
+  change.time = now();
+  change.sender = sender_;
+  change.before = before ? before : node.view;
+  change.after = node.view;
+  if (const Node* peer = find_node(change.peer)) {
+    change.peer_view = peer->view;
+    change.is_peer_down = !is_running(*peer);
+  }
+  change.shard = node.shard;
+  change.sync = node.sync;
+  changes_.push_back(std::move(change));
+}
+
+void History::record_request(const std::string& name, const protocol::Args& args,
+                             std::string step) {
+  Node& node = *find_mutable_node(name);
+  std::vector<std::string> deleted;
+  if (deletes_keys(args)) {
+    const bool is_flush = to_upper(args[0]).starts_with("FLUSH");
+    observe_keys(node, protocol::kEverySlot);
+    std::ranges::copy_if(node.keys, std::back_inserter(deleted), [&](const std::string& key) {
+      return is_flush || std::find(args.begin() + 1, args.end(), key) != args.end();
+    });
+  }
+  add(node,
+      {.kind = Change::Kind::request, .keys = deleted, .args = args, .text = std::move(step)});
+  if (is_cluster_command(args)) node.requests.push_back(to_upper(args[1]));
+}
+
+void History::record_reply(const std::string& name, const protocol::Args& args) {
+  Node& node = *find_mutable_node(name);
+  // Otherwise a later change of the slots would seem to have left these keys behind.
+  if (deletes_keys(args)) observe_keys(node, protocol::kEverySlot);
+  if (!is_cluster_command(args)) return;
+  const auto request = std::ranges::find(node.requests, to_upper(args[1]));
+  if (request != node.requests.end()) node.requests.erase(request);
+}
+
+void History::record_write(const std::string& name, const std::string& key,
+                           const std::string& element) {
+  writes_[{key, element}] = {name, now()};
+  find_mutable_node(name)->keys.insert(key);
+}
+
+void History::record_start(Node& node) {
+  node.sync = Change::Sync::restarted;
+  add(node, {.kind = Change::Kind::start});
+  observe_keys(node, protocol::kEverySlot, Change::Reason::restart);
+}
+
+SharedView History::set_view(Node& node, SharedView view) {
+  names_[view->myself().id] = node.name;
+  for (const protocol::NodeLine& line : view->nodes) {
+    if (node.never_owned.empty() || line.slots.empty()) continue;
+    node.never_owned = subtract_ranges(std::move(node.never_owned), line.slots);
+  }
+  if (!node.first_view) node.first_view = view;
+  return std::exchange(node.view, std::move(view));
+}
+
+void History::record_new_id(Node& node, const SharedView& before, const std::string& old_name) {
+  names_[before->myself().id] = old_name;
+  node.shard = next_group_++;
+  add(node, {.kind = Change::Kind::new_id, .slots = before->myself().slots}, before);
+}
+
+void History::record_differences(Node& node, const SharedView& before) {
+  if (before->myself().replica && node.view->myself().master) {
+    add_promotion(node, before);
+  } else {
+    add_epoch(node, before, add_gains(node, before));
+  }
+  add_releases(node, before);
+  add_open_slots(node, before);
+  add_follow(node, before);
+  node.has_collision = node.has_atomic_import = false;
+}
+
+// `commands` are the CLUSTER subcommands that can cause the change.
+Change::Reason History::find_reason(const Node& node,
+                                    std::initializer_list<const char*> commands) const {
+  if (node.reason) return *node.reason;
+  for (const char* command : commands) {
+    if (std::ranges::count(node.requests, command) > 0) return Change::Reason::command;
+  }
+  return running_fixes_ > 0 ? Change::Reason::fix : Change::Reason::other;
+}
+
+void History::add_promotion(Node& node, const SharedView& before) {
+  const protocol::NodeLine& myself = node.view->myself();
+  const std::string master = find_name(before->myself().master_id);
+  const std::optional<Change::Reason> failover = std::exchange(node.promotion, std::nullopt);
+  if (!failover && myself.slots.empty()) {
+    add(node, {.kind = Change::Kind::detachment, .peer = master}, before);
+    node.shard = next_group_++;
+  } else {
+    const Change::Reason reason = failover.value_or(find_reason(node, {}));
+    add(node, {Change::Kind::promotion, {}, master, myself.slots, reason}, before);
+    if (Node* const holder = find_mutable_node(master); holder != nullptr && holder->view) {
+      protocol::SlotRanges slots = to_ranges(holder->view->myself().importing);
+      for (const protocol::SlotRanges* own : {&holder->view->myself().slots, &myself.slots}) {
+        slots.insert(slots.end(), own->begin(), own->end());
+      }
+      compare_keys(*holder, &node, slots);
+    }
+  }
+  node.sync = Change::Sync::done;
+}
+
+// Returns the reason of the last gain.
+Change::Reason History::add_gains(Node& node, const SharedView& before) {
+  const protocol::SlotRanges gained =
+      subtract_ranges(node.view->myself().slots, before->myself().slots);
+  Change::Reason reason = Change::Reason::other;
+  if (gained.empty()) return reason;
+  for (const auto& [id, slots] : group_by_owner(gained, *before)) {
+    const auto& importing = before->myself().importing;
+    const auto open = std::ranges::find(importing, slots.front().first, &protocol::OpenSlot::slot);
+    const std::string source = find_name(open == importing.end() ? id : open->id);
+    reason = find_reason(node, {"SETSLOT", "ADDSLOTS", "ADDSLOTSRANGE"});
+    if (open != importing.end() && reason != Change::Reason::fix) reason = Change::Reason::import;
+    if (node.has_atomic_import) reason = Change::Reason::atomic;
+    add(node, {Change::Kind::gain, {}, source, slots, reason}, before);
+    observe_keys(node, slots);
+  }
+  return reason;
+}
+
+void History::add_epoch(Node& node, const SharedView& before, Change::Reason gain) {
+  const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
+  if (!old.master || !myself.master || old.epoch == myself.epoch) return;
+  Change::Reason reason = gain != Change::Reason::other ? gain : find_reason(node, {"BUMPEPOCH"});
+  // A master can be demoted and take over again between two saves.
+  if (node.promotion) reason = *std::exchange(node.promotion, std::nullopt);
+  // Redis 8 logs a collision only at the level verbose.
+  const auto has_old_epoch = [&](const protocol::NodeLine& line) {
+    return line.master && line.epoch == old.epoch;
+  };
+  if (reason == Change::Reason::other && std::ranges::any_of(node.view->nodes, has_old_epoch)) {
+    reason = Change::Reason::collision;
+  }
+  if (node.has_collision && gain == Change::Reason::other) reason = Change::Reason::collision;
+  add(node, {.kind = Change::Kind::epoch, .reason = reason}, before);
+}
+
+void History::add_releases(Node& node, const SharedView& before) {
+  const protocol::SlotRanges lost =
+      subtract_ranges(before->myself().slots, node.view->myself().slots);
+  if (lost.empty()) return;
+  for (const auto& [id, slots] : group_by_owner(lost, *node.view)) {
+    const std::string owner = find_name(id);
+    Node* const peer = find_mutable_node(owner);
+    if (peer != nullptr) catch_up(*peer);  // The claim must precede the release.
+    const Change::Reason reason =
+        find_reason(node, {"SETSLOT", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"});
+    add(node, {Change::Kind::release, {}, owner, slots, reason}, before);
+    compare_keys(node, peer, slots);
+  }
+}
+
+void History::add_open_slots(Node& node, const SharedView& before) {
+  const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
+  if (!myself.master) return;
+  const auto add_new = [&](Change::Kind kind, const auto& was, const auto& is) {
+    for (const protocol::OpenSlot& open : is) {
+      if (std::ranges::count(was, open) > 0) continue;
+      add(node, {kind, {}, find_name(open.id), {{open.slot, open.slot}}}, before);
+    }
+  };
+  add_new(Change::Kind::import, old.importing, myself.importing);
+  add_new(Change::Kind::migration, old.migrating, myself.migrating);
+  for (const protocol::OpenSlot& open : old.importing) {
+    if (contains_slot(myself.importing, open.slot) || is_claimed(node.view, open.slot)) continue;
+    add_closure(node, before, open);
+  }
+  // `fix` reopens and closes slots as it moves their keys, faster than binaries are observed.
+  const Change::Reason reason = find_reason(node, {"SETSLOT"});
+  if (reason == Change::Reason::fix && !is_complete()) return;
+  for (const protocol::OpenSlot& open : old.migrating) {
+    if (contains_slot(myself.migrating, open.slot) || !is_claimed(node.view, open.slot)) continue;
+    const protocol::SlotRanges slots = {{open.slot, open.slot}};
+    const std::string peer = find_name(open.id);
+    add(node, {Change::Kind::rollback, {}, peer, slots, reason}, before);
+    if (Node* const holder = find_mutable_node(peer)) compare_keys(*holder, &node, slots);
+  }
+}
+
+void History::add_closure(Node& node, const SharedView& before, const protocol::OpenSlot& open) {
+  const protocol::SlotRanges slots = {{open.slot, open.slot}};
+  const std::string source = find_name(open.id);
+  const Change::Reason reason = find_reason(node, {"SETSLOT"});
+  const auto last_setslot =
+      std::find_if(changes_.rbegin(), changes_.rend(), [&](const Change& each) {
+        return each.node == node.name && each.args.size() > 3 &&
+               equals_ignore_case(each.args[1], "SETSLOT") &&
+               protocol::parse_slot(each.args[2]) == open.slot;
+      });
+  const protocol::NodeLine* const owner = node.view->find_owner(open.slot);
+  // Valkey can take a slot and lose it again between two saves.
+  if (reason == Change::Reason::command && last_setslot != changes_.rend() &&
+      last_setslot->args.back() == node.view->myself().id && owner && owner->id == open.id) {
+    add(node, {Change::Kind::gain, {}, source, slots, Change::Reason::import}, before);
+    add(node, {Change::Kind::release, {}, source, slots}, before);
+  } else {
+    add(node, {Change::Kind::closure, {}, source, slots, reason}, before);
+  }
+  compare_keys(node, find_mutable_node(source), slots);
+}
+
+void History::add_follow(Node& node, const SharedView& before) {
+  const std::string& id = node.view->myself().master_id;
+  if (id.empty() || id == before->myself().master_id) return;
+  const std::string name = find_name(id);
+  Node* const master = find_mutable_node(name);
+  const bool is_new_shard = master != nullptr && master->shard != node.shard;
+  const protocol::SlotRanges importing =
+      is_new_shard ? to_ranges(before->myself().importing) : protocol::SlotRanges{};
+  add(node, {Change::Kind::follow, {}, name, importing, find_reason(node, {"REPLICATE"})}, before);
+  if (is_new_shard) {
+    if (before->myself().master) compare_keys(node, master, importing);
+    node.shard = master->shard;
+    node.sync = Change::Sync::new_shard;
+  } else if (before->myself().master) {
+    node.sync = Change::Sync::demoted;
+  }
+}
+
+void History::observe_keys(Node& node, const protocol::SlotRanges& slots, Change::Reason reason) {
+  std::vector<std::string> wanted, deleted;
+  for (const std::string& key : keys()) {
+    if (contains_slot(slots, protocol::key_slot(key))) wanted.push_back(key);
+  }
+  const std::optional<std::set<std::string>> stored = read_keys(node, wanted);
+  if (!stored) return;
+  for (const std::string& key : wanted) {
+    if (stored->contains(key)) {
+      node.keys.insert(key);
+    } else if (node.keys.erase(key) > 0) {
+      deleted.push_back(key);
+    }
+  }
+  if (deleted.empty()) return;
+  const protocol::Slot slot = protocol::key_slot(deleted.front());
+  add(node, {Change::Kind::deletion, {}, {}, {{slot, slot}}, reason, deleted});
+}
+
+void History::compare_keys(Node& holder, Node* other, const protocol::SlotRanges& slots) {
+  const std::size_t index = changes_.size() - 1;
+  std::set<std::string> held = holder.keys;
+  observe_keys(holder, slots);
+  // A replaced master has not deleted anything yet, so what it lacks was not left behind.
+  if (changes_[index].kind == Change::Kind::promotion) held.clear();
+  if (other != nullptr) observe_keys(*other, slots);
+  held.insert(holder.keys.begin(), holder.keys.end());
+  for (const std::string& key : held) {
+    if (!contains_slot(slots, protocol::key_slot(key))) continue;
+    if (other == nullptr || !other->keys.contains(key)) changes_[index].keys.push_back(key);
+  }
+}
+
+}  // namespace slotlab::cause

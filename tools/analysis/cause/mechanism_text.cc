@@ -1,0 +1,463 @@
+// The placeholders in the texts of the table of mechanisms. {name} is replaced with the result of
+// the function of that name, and {Name} also capitalizes it. A function may rely on the predicates
+// of the rows that use it.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
+#include "models/properties/violation_text.h"
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "tools/analysis/cause/mechanisms.h"
+#include "tools/analysis/cause/mention.h"
+#include "tools/analysis/check/event_clause.h"
+
+namespace slotlab::cause::phrases {
+namespace {
+
+using C = const Candidate&;
+using Kind = Change::Kind;
+using Reason = Change::Reason;
+using Text = std::string;
+
+// Replaces the placeholders of `text`.
+Text expand(C c, std::string_view text);
+
+Text name_id(C c, const std::string& id) { return mention(c.history->find_name(id)); }
+Text name_command(const Change& request) {
+  return printable(abbreviate_command(join_with_spaces(request.args)));
+}
+
+// The model knows the whole class of slots that `damage` stands for.
+Text name_slot(C c) {
+  const auto& slots = c.violation->slots;
+  if (c.history->is_complete() && slots && slots->first == c.damage.slot) {
+    return properties::format_slots(*c.violation);
+  }
+  return fmt::format("slot {}", c.damage.slot);
+}
+
+Text name_key(C c) {
+  return "the key " + printable(c.damage.key.empty() ? c.keys.at(0) : c.damage.key);
+}
+
+// The last command by which an operator has changed the slots of `node`.
+Text name_last_command(C c) {
+  const Change* const request = c.find_request(
+      c.node,
+      {"SETSLOT NODE", "SETSLOT STABLE", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"});
+  return request ? name_command(*request) : "a command";
+}
+
+// Config epochs.
+
+// For example "an epoch collision". Empty if it is unknown, or if `bump` is null.
+Text describe_origin(C c, const Change* bump) {
+  if (bump == nullptr) return {};
+  if (bump->kind == Kind::promotion) return "its promotion";
+  if (bump->reason == Reason::collision) return "an epoch collision";
+  if (bump->reason == Reason::fix) return "fix's BUMPEPOCH";
+  const Change* const gain = c.find_last([&](const Change& each) {
+    return each.kind == Kind::gain && each.node == bump->node && each.after == bump->after;
+  });
+  if (gain == nullptr) return bump->reason == Reason::command ? "BUMPEPOCH" : "";
+  return c.has_slot(*gain) ? "its import"
+                           : fmt::format("importing slot {}", gain->slots.front().first);
+}
+
+// For example " with a higher config epoch (4 > 3, from BUMPEPOCH)". Empty unless the epochs have
+// decided that `change` lists the slot under a new owner.
+Text compare_epochs(C c, const Change& change) {
+  const protocol::NodeLine* const loser = change.before->find_owner(c.damage.slot);
+  const protocol::NodeLine* const winner = change.after->find_owner(c.damage.slot);
+  if (!loser || !winner || loser->id == winner->id || winner->epoch <= loser->epoch) return {};
+  const Text origin = describe_origin(c, c.find_new_epoch(change.peer, winner->epoch));
+  return fmt::format(" with a higher config epoch ({} > {}{})", winner->epoch, loser->epoch,
+                     origin.empty() ? "" : ", from " + origin);
+}
+
+// Says why a node gets no new config epoch when it takes the slot. Empty if it gets one.
+// SOURCE: Redis 7.0.15, the SETSLOT NODE branch of clusterCommand in src/cluster.c.
+Text describe_missing_bump(C c, const Change* gain) {
+  if (gain == nullptr || is_after(c.find_new_epoch(gain->node), gain)) return {};
+  const Text name = mention(gain->node);
+  if (gain->reason != Reason::atomic && !c.is_importing(gain->before)) {
+    const bool was_importing = c.find_last_for_slot(gain->node, Kind::import) != nullptr;
+    return fmt::format("{} {}, so it takes the slot without a new config epoch. ", name,
+                       was_importing ? "is no longer importing" : "never got IMPORTING");
+  }
+  const auto is_not_higher = [&](const protocol::NodeLine& line) {
+    return line.epoch <= get_epoch(*gain);
+  };
+  const bool is_highest = get_epoch(*gain) >= gain->before->current_epoch &&
+                          std::ranges::all_of(gain->before->nodes, is_not_higher);
+  return name + (is_highest ? " sees no need for a new config epoch. "
+                            : " takes the slot without a new config epoch. ");
+}
+
+Text describe_epoch_origins(C c) {
+  return fmt::format("{} from {} and {} from {}", mention(c.peer),
+                     describe_origin(c, c.find_new_epoch(c.peer)), mention(c.node),
+                     describe_origin(c, c.find_new_epoch(c.node)));
+}
+
+// Releases.
+
+// Says how `node` has got the slot that it returns to the source, or returns "".
+Text describe_import(C c) {
+  const Change* const gain = c.find_undone_gain();
+  // If the source has bumped its epoch later, a new one for the destination would not have helped.
+  const bool has_decided = c.peer_claims() && !is_after(c.find_new_epoch(c.peer), gain);
+  const Text missing_bump = has_decided ? describe_missing_bump(c, gain) : "";
+  // A cause in the model begins with the migration.
+  if (!missing_bump.empty() || c.history->is_complete()) return missing_bump;
+  return expand(c, "{node} takes the slot from {peer}. ");
+}
+
+// For example "A still claims slot 7".
+Text describe_claim(C c) {
+  const Change *const claim = c.find_claim(c.peer), *const own = c.find_claim(c.node);
+  const bool is_stale = !c.peer_claims() || c.is_peer_down;
+  if (is_stale && !c.sender.empty() && c.sender != c.peer) {
+    return fmt::format(
+        "{} {}tells {} that {} {}owns {}", mention(c.sender),
+        own && !c.is_peer_down ? "has missed the change and " : "", mention(c.node),
+        c.is_peer_down ? "the dead master " + mention_without_role(c.peer) : mention(c.peer),
+        c.has_claimed(c.peer) ? "still " : "", name_slot(c));
+  }
+  if (!c.peer_claims()) {
+    return expand(c, c.sender.empty()
+                         ? "an outdated message tells {node} that {peer} owns {slot}"
+                         : "{peer} has given up {slot}, but its delayed heartbeat still claims it");
+  }
+  if (claim && claim->reason == Reason::fix) return expand(c, "the tool makes {peer} claim {slot}");
+  if (claim && claim->kind == Kind::promotion && claim->shard != c.shard) {
+    return expand(c, "unaware that {node} owns {slot}, {peer} claims it");
+  }
+  return expand(c, is_after(own, claim) ? "{peer} still claims {slot}" : "{peer} claims {slot}");
+}
+
+// Returns " too" if `peer` has already lost the slot.
+Text describe_other_loss(C c) {
+  const auto replaces_peer = [&](const Change& each) {
+    return each.kind == Kind::promotion && each.peer == c.peer;
+  };
+  const bool is_gone = c.is_peer_down && !c.find_next(replaces_peer);
+  return c.has_claimed(c.peer) && (!c.peer_claims() || is_gone) ? " too" : "";
+}
+
+// Says why `node` gives the slot to `peer`, and what that does to the slot or the key.
+Text describe_yield(C c) {
+  if (c.reason == Reason::unclaimed && c.find_claim(c.node)) {
+    return expand(
+        c,
+        "{node} yields {slot} to {peer}: it accepts any claim since it saw {source} drop the slot");
+  }
+  const Text text = c.is_command() ? expand(c, "{command} makes {node} give {slot} to {peer}")
+                                   : describe_claim(c) + compare_epochs(c, c) +
+                                         expand(c, ", so {node} gives it up");
+  if (c.damage.key.empty()) {
+    return text +
+           expand(c, c.has_ever_claimed(c.peer) ? "{too}" : ", although {peer} never claims it");
+  }
+  if (!c.has_key()) return text + expand(c, c.damage.write ? " with its last write of {key}" : "");
+  if (!c.deletes_key()) return text + expand(c, ", although {peer} lacks {key}");
+  return text + expand(c, " and deletes {key}, which {peer} ") +
+         (c.has_ever_stored(c.peer) ? "no longer has" : "lacks");
+}
+
+Text describe_drop(C c) {
+  return expand(c, c.is_command() ? "{command} makes {node} drop {slot}" : "{node} drops {slot}") +
+         (find_claimant(*c.history, c.damage.slot) ? "" : ", and no other node takes it");
+}
+
+// Says why `peer` has no claim although `node` has assigned the slot to it.
+Text describe_missing_claim(C c) {
+  if (c.has_claimed(c.peer)) return "no longer claims it";
+  Text reasons;
+  Candidate end = c;
+  end.index = c.history->changes().size();
+  const Change* const abort = end.find_last_for_slot(c.peer, Kind::closure);
+  const Change* const request = end.find_request(c.peer, {"SETSLOT STABLE", "SETSLOT NODE"});
+  if (abort && abort->reason == Reason::command && request) {
+    reasons += fmt::format("; {}{} has aborted the import", name_command(*request),
+                           request->text.empty() ? "" : " (" + request->text + ")");
+  }
+  const Change* const promotion = end.find_last(
+      [&](const Change& each) { return each.kind == Kind::promotion && each.peer == c.peer; });
+  if (promotion != nullptr) {
+    reasons +=
+        fmt::format("; {0} {1}, and {2} inherits only what {0} owned", mention(c.peer),
+                    promotion->is_peer_down ? "crashes" : "is replaced", mention(promotion->node));
+  }
+  return (c.is_peer_down ? "is down and has not taken it" : "has not taken it") +
+         (reasons.empty() ? ", so no node claims it" : reasons);
+}
+
+// Undone failovers.
+
+bool has_restarted_before_bump(C c) {
+  const Change* const start = c.find_last(c.peer, Kind::start);
+  return start != nullptr && start < c.find_winning_epoch();
+}
+
+Text describe_unaware_master(C c) {
+  if (has_restarted_before_bump(c)) {
+    const bool is_replaced = c.find_undone_promotion() < c.find_winning_epoch();
+    return expand(c, is_replaced ? "{peer} restarts. Unaware that its {replica} replaces it"
+                                 : "{peer} restarts. Just before its {replica} replaces it");
+  }
+  return expand(c, c.find_undone_promotion() < c.find_winning_epoch()
+                       ? "unaware that its {replica} replaces it"
+                       : "just before its {replica} replaces it");
+}
+
+Text describe_defeat(C c) {
+  const protocol::Epoch elected = get_epoch(*c.find_undone_promotion());
+  const bool restarts = is_after(c.find_last(c.peer, Kind::start), c.find_winning_epoch());
+  const Text restart = restarts ? mention(c.peer) + " restarts. " : "";
+  if (elected == get_epoch(*c.find_winning_epoch())) {
+    return restart + mention(c.node) + " has the same epoch, and loses the tie by node ID";
+  }
+  return fmt::format("{}{} has epoch {}, and loses its slots to {}", restart, mention(c.node),
+                     elected, mention(c.peer));
+}
+
+Text describe_too_low_epoch(C c) {
+  const protocol::Epoch rival = c.find_listed_owner()->epoch;
+  const Text origin = describe_origin(c, c.find_new_epoch(c.peer, rival));
+  return fmt::format(
+      "config epoch {0}, which does not beat {1}'s {2}{3}, so {1} takes its slots back",
+      get_epoch(*c.find_undone_promotion()), mention(c.peer), rival,
+      origin.empty() ? "" : " (from " + origin + ")");
+}
+
+Text name_old_master(C c) {
+  const std::string& sender = c.find_last(c.node, Kind::epoch)->sender;
+  const Change* const promotion = c.find_last(c.node, Kind::promotion);
+  if (sender.empty()) return "its old master";
+  return promotion && promotion->peer == sender ? "its old master " + mention_without_role(sender)
+                                                : mention(sender);
+}
+
+// Views.
+
+// Explains why `node` no longer lists the slot under `peer`. Empty if it never has.
+Text describe_reverted_view(C c) {
+  const Change* const change = c.find_last([&](const Change& each) {
+    if (each.kind != Kind::relisting || each.node != c.node || !c.has_slot(each)) return false;
+    const protocol::NodeLine* const former = each.before->find_owner(c.damage.slot);
+    return former != nullptr && c.history->find_name(former->id) == c.peer;
+  });
+  if (change == nullptr || change->peer.empty() || change->sender.empty()) return {};
+  return fmt::format("{} lists {} as the owner again after a {}message from {}{}", mention(c.node),
+                     mention(change->peer),
+                     is_claimed(change->peer_view, c.damage.slot) ? "" : "stale ",
+                     mention(change->sender), compare_epochs(c, *change));
+}
+
+// Empty unless `node` lists no owner because the last one has become a replica.
+// SOURCE: Redis 7.0.15, the role change in clusterProcessPacket in src/cluster.c.
+Text describe_unassignment(C c) {
+  const Change* const change = c.find_last_for_slot(c.node, Kind::relisting);
+  if (change == nullptr || !change->peer.empty()) return {};
+  const protocol::NodeLine* const former =
+      change->after->find_node(change->before->find_owner(c.damage.slot)->id);
+  if (former == nullptr || !former->replica) return {};
+  return fmt::format("{} hears that {} has become a replica, and unassigns its slots",
+                     mention(c.node), name_id(c, former->id));
+}
+
+Text describe_ignorance(C c) {
+  const Text reverted = describe_reverted_view(c);
+  return reverted.empty() ? expand(c, "{node} has not heard that {peer} owns {slot}") : reverted;
+}
+
+Text describe_takeover(C c) {
+  if (const Text text = describe_unassignment(c); !text.empty()) return text + ". ";
+  const Change* const claim = c.find_claim(c.peer);
+  return claim && claim->kind == Kind::promotion ? expand(c, "{peer} takes over, but ") : "";
+}
+
+// Says why `node` lists a rival of `peer` with an epoch that is at least as high, or returns "".
+Text describe_weak_claim(C c) {
+  const Change* const change = c.find_last_for_slot(c.node, Kind::relisting);
+  if (change && change->reason == Reason::command) {
+    return fmt::format("{} tells {} {}that {} owns the slot, but {} ends up with it. ",
+                       name_last_command(c), mention(c.node),
+                       is_claimed(change->peer_view, c.damage.slot) ? "" : "too early ",
+                       mention(change->peer), mention(c.peer));
+  }
+  if (change && change->reason == Reason::replication) {
+    return expand(c,
+                  "{node} applies a replicated SETSLOT NODE {listed}, but {peer} keeps the slot. ");
+  }
+  const Change* const claim = c.find_claim(c.peer);
+  return claim && claim->kind == Kind::gain ? describe_missing_bump(c, claim) : "";
+}
+
+Text describe_late_claim(C c) {
+  if (const Text text = describe_unassignment(c); !text.empty()) {
+    return text + expand(c, ", before the claim of {peer} arrives");
+  }
+  if (const Text text = describe_reverted_view(c); !text.empty()) {
+    return text + expand(c, ", and hears no more from {peer}");
+  }
+  return expand(c, "the claim of {peer}, the new owner, does not reach {node}");
+}
+
+Text describe_replica_owner(C c) {
+  const protocol::NodeLine* owner = c.find_listed_owner();
+  for (const protocol::NodeLine& line : c.after->nodes) {
+    if ((owner == nullptr || !owner->replica) && line.replica && !line.slots.empty()) owner = &line;
+  }
+  if (owner->myself)
+    return expand(c, "{node} has become a replica, but still lists slots under itself");
+  return fmt::format("{0} has learned that {1} is a replica, but still lists slots under {1}",
+                     mention(c.node), name_id(c, owner->id));
+}
+
+// Replicas and keys.
+
+Text describe_replica_migration(C c) {
+  const Change* const move = c.find_last(c.node, Kind::follow);
+  const protocol::NodeLine* const old_master =
+      move->after->find_node(move->before->myself().master_id);
+  const bool has_migrated =
+      move->reason == Reason::other && old_master && !old_master->slots.empty();
+  return has_migrated ? expand(c, "replica migration moves {node} to {peer}. ") : "";
+}
+
+Text describe_missing_failover(C c) {
+  return expand(c,
+                c.sync == Change::Sync::done
+                    ? "{peer} is gone, and its {replica} does not replace it"
+                    : "{peer} is gone, and its {replica} has not synced and does not replace it");
+}
+
+Text describe_voters(C c) {
+  const auto [running, total] = c.count_voters();
+  if (2 * running > total) return {};
+  if (running == 0) return ", as no master is left";
+  return fmt::format(", as only {} of {} {} left", running, total, running == 1 ? "is" : "are");
+}
+
+const Change* find_successor(C c) {
+  return c.find_last(
+      [&](const Change& each) { return each.kind == Kind::promotion && each.peer == c.node; });
+}
+
+Text describe_discard(C c) {
+  const std::string master = c.history->find_name(c.after->myself().master_id);
+  if (find_successor(c) && find_successor(c)->node == master) {
+    return fmt::format("replaced by its replica {}, {} discards its own data",
+                       mention_without_role(master), mention(c.node));
+  }
+  return fmt::format("{} becomes a replica of {} and discards its own data", mention(c.node),
+                     mention(master));
+}
+
+Text describe_deletion(C c) {
+  const Change* const request = c.find_last(c.node, Kind::request);
+  if (request && request->time == c.time)
+    return name_command(*request) + expand(c, " deletes {key} on {node}");
+  const Text text = expand(c, "{node} deletes {key}");
+  return c.sender.empty() ? text : text + " on a message from " + mention(c.sender);
+}
+
+const std::map<std::string, Text (*)(C)> kPhrases = {
+    // Nodes
+    {"node", [](C c) { return mention(c.node); }},
+    {"peer", [](C c) { return mention(c.peer); }},
+    {"replica", [](C c) { return "replica " + mention_without_role(c.node); }},
+    {"successor", [](C c) { return "replica " + mention_without_role(find_successor(c)->node); }},
+    {"source", [](C c) { return mention(c.find_claim(c.node)->peer); }},
+    {"peer_source", [](C c) { return mention(c.find_claim(c.peer)->peer); }},
+    {"target", [](C c) { return name_id(c, c.after->myself().migrating.front().id); }},
+    {"listed", [](C c) { return name_id(c, c.find_listed_owner()->id); }},
+    {"importers", [](C c) { return join_with_and(c.list_rival_importers()); }},
+    {"foreign_node", [](C c) { return mention(c.find_foreign_epoch()->name); }},
+    {"first_voter", [](C c) { return mention(c.find_other_vote()->node); }},
+    {"forgetful_voter",
+     [](C c) {
+       return mention(c.find_last([](const Change& e) { return e.kind == Kind::lost_vote; })->node);
+     }},
+    {"old_master", name_old_master},
+    // Values
+    {"slot", name_slot},
+    {"key", name_key},
+    {"command", name_last_command},
+    {"request", [](C c) { return name_command(c); }},
+    {"write", [](C c) { return Text(c.keys.empty() ? "deletion" : "write"); }},
+    {"open_state", [](C c) { return Text(c.is_importing(c.after) ? "importing" : "migrating"); }},
+    {"lost_state", [](C c) { return Text(c.kind == Kind::closure ? "importing" : "migrating"); }},
+    {"epoch", [](C c) { return std::to_string(get_epoch(c)); }},
+    {"old_epoch", [](C c) { return std::to_string(c.before->myself().epoch); }},
+    {"peer_epoch", [](C c) { return std::to_string(c.peer_view->myself().epoch); }},
+    {"listed_epoch", [](C c) { return std::to_string(c.find_listed_owner()->epoch); }},
+    {"winning_epoch", [](C c) { return std::to_string(get_epoch(*c.find_winning_epoch())); }},
+    {"vote_epoch", [](C c) { return std::to_string(c.epoch); }},
+    {"last_output", [](C c) { return printable(c.violation->values.at(1)); }},
+    {"last_changes",
+     [](C c) { return printable(fmt::format("{}", fmt::join(c.describe_last_changes(), "; "))); }},
+    // Clauses
+    {"bump",
+     [](C c) { return expand(c, "bumps its config epoch to {winning_epoch} without a vote"); }},
+    {"defeat", describe_defeat},
+    {"deletion", describe_deletion},
+    {"discard", describe_discard},
+    {"drop", describe_drop},
+    {"epoch_origins", describe_epoch_origins},
+    {"if_released",
+     [](C c) { return expand(c, c.kind == Kind::release && !c.peer.empty() ? " {Yield}." : ""); }},
+    {"if_retried",
+     [](C c) {
+       return expand(c,
+                     c.reason == Reason::retry ? " The client only ever retries on {node}." : "");
+     }},
+    {"ignorance", describe_ignorance},
+    {"import", describe_import},
+    {"late_claim", describe_late_claim},
+    {"missing_claim", describe_missing_claim},
+    {"no_failover", describe_missing_failover},
+    {"refusal",
+     [](C c) {
+       return expand(c, "the procedure stops because {request} on {node} fails: ") +
+              printable(c.text) + (c.text.back() == '.' ? "" : ".");
+     }},
+    {"replica_migration", describe_replica_migration},
+    {"replica_owner", describe_replica_owner},
+    {"takeover", describe_takeover},
+    {"too", describe_other_loss},
+    {"too_low_epoch", describe_too_low_epoch},
+    {"unaware", describe_unaware_master},
+    {"voters", describe_voters},
+    {"weak_claim", describe_weak_claim},
+    {"yield", describe_yield},
+};
+
+Text expand(C c, std::string_view text) {
+  Text out;
+  for (std::size_t open = text.find('{'); open != text.npos; open = text.find('{')) {
+    const std::size_t close = text.find('}');
+    const std::string name(text.substr(open + 1, close - open - 1));
+    Text phrase = kPhrases.at(to_lower(name))(c);
+    if (name != to_lower(name)) phrase.replace(0, 1, to_upper(phrase.substr(0, 1)));
+    out.append(text.substr(0, open)).append(phrase);
+    text.remove_prefix(close + 1);
+  }
+  return out.append(text);
+}
+
+}  // namespace
+}  // namespace slotlab::cause::phrases
+
+namespace slotlab::cause {
+
+std::string describe_mechanism(const Mechanism& mechanism, const Candidate& candidate) {
+  return phrases::expand(candidate, mechanism.text);
+}
+
+}  // namespace slotlab::cause

@@ -1,0 +1,459 @@
+#include "tools/analysis/cause/model_history.h"
+
+#include <algorithm>
+
+#include "models/properties/names.h"
+#include "models/properties/view.h"
+#include "models/properties/violation_kinds.h"
+#include "models/protocol/packet.h"
+#include "sim/base/text.h"
+#include "tools/analysis/cause/headline.h"
+
+namespace slotlab::cause {
+namespace {
+
+// The model has no clock. This is longer than kMaxReplyLatency, so no two events are simultaneous.
+constexpr sim::Duration kEventInterval = sim::milliseconds(100);
+
+// Returns the commands of a client's event. The first two arguments are "send" and the client.
+std::vector<protocol::Args> list_client_commands(const sim::EventId& id) {
+  std::vector<protocol::Args> commands(1);
+  for (std::size_t i = 2; i < id.args.size() && id.args[0] == "send"; ++i) {
+    if (id.args[i] == ";") {
+      commands.emplace_back();
+    } else {
+      commands.back().push_back(id.args[i]);
+    }
+  }
+  std::erase(commands, protocol::Args());
+  return commands;
+}
+
+bool has_reply(const RunHistory::Event& event, const std::string& caller) {
+  return std::ranges::count(event.replies, caller, &TimelineEvent::Reply::caller) > 0;
+}
+
+bool is_replication(const RunHistory& run, std::size_t position) {
+  const sim::Action action = run.event(position).action;
+  return action.kind() == sim::ActionKind::deliver &&
+         run.target().system->spec().links[action.a()].stream == protocol::kReplication;
+}
+
+bool has_migrate_timeout(const RunHistory& run) {
+  return RunHistory::find_last(run.size(), [&](std::size_t position) {
+           return std::ranges::any_of(run.event(position).replies, [](const auto& reply) {
+             return reply.text.starts_with("-IOERR");
+           });
+         }) > 0;
+}
+
+// Whether the live nodes list the slot under one node, which claims it.
+bool has_agreed_owner(const RunHistory& run, std::size_t position) {
+  std::set<protocol::NodeId> owners;
+  for (std::size_t node = 0; node < run.node_count(); ++node) {
+    const RunHistory::NodeState& state = run.state(position, node);
+    if (state.is_live()) owners.insert(state.config.owner[run.slot()]);
+  }
+  return owners.size() == 1 && run.has_owner(position, run.slot());
+}
+
+}  // namespace
+
+ModelHistory::ModelHistory(const RunHistory& run, const sim::Property& property) : run_(run) {
+  identify_violation(property);
+  if (has_lost_key()) {
+    read_ = find_wrong_read();
+    find_last_write();
+  }
+  record_initial_state();
+  for (const std::size_t end = find_end(); position_ < end;) {
+    ++position_;
+    record_event();
+  }
+  sender_.clear();
+  if (has_lost_key()) record_served_key();
+  record_stalls();
+}
+
+bool ModelHistory::has_automatic_failover() const {
+  return scenario::has_failure_detection(*run_.target().scenario);
+}
+
+sim::Instant ModelHistory::now() const { return {position_ * kEventInterval.us}; }
+
+const RunHistory::NodeState& ModelHistory::get_state(const Node& node) const {
+  return run_.state(position_, static_cast<std::size_t>(&node - nodes_.data()));
+}
+
+std::optional<std::string> ModelHistory::get_value(std::size_t position, std::size_t node) const {
+  const node::Keys& stored = run_.state(position, node).keys[run_.slot()];
+  const auto found = stored.find(run_.key());
+  return found == stored.end() ? std::nullopt : std::optional(found->second);
+}
+
+// A copy of the lost key counts only if it has the last write.
+std::optional<std::set<std::string>> ModelHistory::read_keys(const Node& node,
+                                                             const std::vector<std::string>& keys) {
+  if (!is_running(node)) return std::nullopt;
+  std::set<std::string> stored;
+  for (const auto& [key, value] : get_state(node).keys[run_.slot()]) {
+    const bool is_stale = write_ > 0 && key == run_.key() && value != get_value(write_, writer_);
+    if (!is_stale && std::ranges::count(keys, key) > 0) stored.insert(key);
+  }
+  return stored;
+}
+
+protocol::SlotRanges ModelHistory::get_slot() const {
+  return {run_.target().roles->slots.range(run_.slot())};
+}
+
+SharedView ModelHistory::make_view(const node::DurableState& config) const {
+  const properties::ActorRoles& roles = *run_.target().roles;
+  const auto get_id = [&](protocol::NodeId id) {
+    return id == protocol::kNoNode ? "" : roles.directory[id].id;
+  };
+  properties::LocalView view{.current_epoch = config.current_epoch};
+  for (const auto& [id, record] : config.nodes) {
+    protocol::NodeLine& line = view.nodes.emplace_back();
+    line.id = get_id(id);
+    line.myself = id == config.me;
+    line.replica = record.replica;
+    line.master = !record.replica;
+    line.master_id = get_id(record.master);
+    line.fail = record.fail;
+    line.no_addr = record.no_addr;
+    line.no_failover = record.no_failover;
+    line.epoch = record.config_epoch;
+    for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
+      const protocol::SlotRange range = roles.slots.range(slot);
+      if (config.owner[slot] == id) line.slots.push_back(range);
+      const std::string to = get_id(config.migrating_to[slot]);
+      const std::string from = get_id(config.importing_from[slot]);
+      if (line.myself && !to.empty()) line.migrating.push_back({range.first, to});
+      if (line.myself && !from.empty()) line.importing.push_back({range.first, from});
+    }
+  }
+  return std::make_shared<const properties::LocalView>(std::move(view));
+}
+
+// The damage that a run leaves matters more than the property that has led the search to it.
+void ModelHistory::identify_violation(const sim::Property& property) {
+  using DamageKind = properties::Damage::Kind;
+  const Classification& run = run_.run();
+  const properties::PropertyInfo* const row = properties::find_row(property);
+  const properties::Scope scope = row == nullptr ? properties::Scope::cluster : row->scope;
+  violation_.property = row == nullptr ? property.name : row->name;
+  violation_.severity = run.severity;
+  if (run.damage) violation_.property = run.outcome.row();
+  if (run.damage == DamageKind::undone_failover) violation_.nodes = run.outcome.nodes;
+  const auto is_about = [&](const char* name) { return violation_.property == name; };
+  const bool is_about_key =
+      run.damage == DamageKind::data || run.damage == DamageKind::documented_data ||
+      is_about(properties::kNoOrphanedKeys) || (!run.damage && scope == properties::Scope::data);
+  const bool is_about_progress =
+      is_hang(run, property) || (!run.damage && scope == properties::Scope::history);
+  const bool is_about_slot = run.damage || is_about(properties::kNoOpenSlots) ||
+                             is_about(properties::kMigrationPeersAreMasters) ||
+                             !has_agreed_owner(run_, run_.outcome_position());
+  if (is_about_key) violation_.key = run_.key();
+  if (is_about_key || (is_about_slot && !is_about_progress)) {
+    violation_ = properties::at_slot(*run_.target().roles, run_.slot(), violation_);
+  }
+}
+
+// Returns the first read of the key that a node answers after the violation, or 0.
+std::size_t ModelHistory::find_wrong_read() const {
+  const auto reads_key = [&](const protocol::Args& args) {
+    return to_upper(args[0]).ends_with("GET") &&
+           std::find(args.begin() + 1, args.end(), run_.key()) != args.end();
+  };
+  if (!run_.has_wrong_reply()) return 0;
+  for (std::size_t p = std::max<std::size_t>(run_.run().first_violation, 1); p <= run_.size();
+       ++p) {
+    const RunHistory::Event& event = run_.event(p);
+    if (!run_.is_client(p) || event.replies.empty()) continue;
+    const TimelineEvent::Reply& reply = event.replies.back();
+    const bool is_read = std::ranges::any_of(list_client_commands(event.label.id), reads_key);
+    if (is_read && !reply.text.starts_with('-')) return p;
+  }
+  return 0;
+}
+
+void ModelHistory::find_last_write() {
+  const sim::ActorId clients = run_.target().roles->clients;
+  if (clients == sim::kNoActor) return;
+  for (std::size_t p = read_ > 0 ? read_ : run_.run().first_violation; p > 0 && write_ == 0; --p) {
+    // A node can postpone a write.
+    if (!run_.is_client(p) && !has_reply(run_.event(p), run_.target().system->name(clients)))
+      continue;
+    for (std::size_t node = 0; node < run_.node_count(); ++node) {
+      if (get_value(p, node) != get_value(p - 1, node))
+        std::tie(write_, writer_) = std::pair(p, node);
+    }
+  }
+}
+
+std::size_t ModelHistory::find_end() const {
+  if (read_ > 0) return read_;
+  const std::size_t outcome = run_.outcome_position();
+  // The failover after a crash and the replies to a redirected command belong to the outcome.
+  const bool is_crash =
+      outcome > 0 && run_.is_restart(outcome) && !run_.has_owner(outcome, run_.slot());
+  return is_crash || !violation_.slots ? run_.size() : outcome;
+}
+
+void ModelHistory::record_initial_state() {
+  std::set<std::string> keys;
+  for (std::size_t index = 0; index < run_.node_count(); ++index) {
+    nodes_.push_back({.name = run_.name(index), .shard = next_group_++});
+    for (std::size_t p = 0; p <= run_.size(); ++p) {
+      for (const auto& entry : run_.state(p, index).keys[run_.slot()]) keys.insert(entry.first);
+    }
+  }
+  if (has_lost_key()) keys.insert(violation_.key);
+  keys_.assign(keys.begin(), keys.end());
+  for (const protocol::Identity& identity : run_.target().roles->directory.identities) {
+    if (sim::index(identity.actor) < nodes_.size())
+      names_[identity.id] = nodes_[sim::index(identity.actor)].name;
+  }
+  for (Node& node : nodes_) {
+    const State& state = get_state(node);
+    if (state.self().master != protocol::kNoNode)
+      node.shard = nodes_[run_.to_node(state.self().master)].shard;
+    set_view(node, make_view(state.config));
+    observe_keys(node, protocol::kEverySlot);
+  }
+  for (const Node& node : nodes_) {
+    const State& state = get_state(node);
+    const protocol::NodeId owner = state.config.owner[run_.slot()];
+    if (state.is_master() && !state.keys[run_.slot()].empty() && !state.is_open(run_.slot()) &&
+        owner != state.config.me && owner != protocol::kNoNode) {
+      add(node, {Kind::leftover, {}, run_.name(run_.to_node(owner)), get_slot()});
+    }
+  }
+}
+
+void ModelHistory::record_event() {
+  const RunHistory::Event& event = run_.event(position_);
+  const bool is_delivery = event.action.kind() == sim::ActionKind::deliver;
+  sender_ = is_delivery ? event.label.from : "";
+  const std::optional<std::size_t> op = run_.find_operator(position_);
+  if (op && requests_.contains(*op)) {  // The operator has given up waiting.
+    record_reply(requests_[*op].peer, requests_[*op].args);
+    requests_.erase(*op);
+  }
+  if (op && run_.find_node(event.label.to)) {
+    --position_;  // The request precedes its effect on the keys.
+    record_request(event.label.to, event.label.id.args, run_.format_step(position_ + 1));
+    ++position_;
+    requests_[*op] = event.label.id;
+  }
+  for (std::size_t index = 0; index < nodes_.size(); ++index) {
+    if (event.nodes[index] != run_.event(position_ - 1).nodes[index]) record_node(index);
+    if (has_lost_key()) record_key(index);
+  }
+  std::erase_if(requests_, [&](const auto& entry) {
+    const sim::EventId& request = entry.second;
+    if (has_reply(event, request.actor)) record_reply(request.peer, request.args);
+    return has_reply(event, request.actor);
+  });
+  record_redirections();
+}
+
+void ModelHistory::record_node(std::size_t index) {
+  Node& node = nodes_[index];
+  const State &old = run_.state(position_ - 1, index), &state = get_state(node);
+  if (old.is_live() && !state.is_live())
+    add(node, {Kind::crash, {}, {}, node.view->myself().slots});
+  if (!old.is_live() && state.is_live()) record_start(node);
+  if (state.config.last_vote_epoch < old.config.last_vote_epoch) add(node, {Kind::lost_vote});
+  const bool is_timer = run_.event(position_).action.kind() == sim::ActionKind::step &&
+                        run_.event(position_).label.from == node.name;
+  if (is_timer && old.pauses_writes && !state.pauses_writes) add(node, {Kind::pause_timeout});
+  if (state.config != old.config) {
+    note_reasons(index);
+    const SharedView before = set_view(node, make_view(state.config));
+    if (state.config.me != old.config.me) {
+      record_new_id(node, before, run_.name(old.config.me));
+    } else {
+      record_differences(node, before);
+      record_relisting(index, before);
+    }
+    node.reason.reset();
+  }
+  if (state.is_synced) node.sync = Change::Sync::done;
+  observe_keys(node, protocol::kEverySlot, old.has_job ? Reason::atomic : Reason::other);
+}
+
+// Notes what a server's log and the running tools would show about the present event.
+void ModelHistory::note_reasons(std::size_t index) {
+  Node& node = nodes_[index];
+  const State &old = run_.state(position_ - 1, index), &state = get_state(node);
+  const protocol::SlotClass slot = run_.slot();
+  const bool is_gossip = !sender_.empty() && std::ranges::count(node.requests, "SETSLOT") == 0;
+  if (run_.find_replaced_master(position_, index)) node.promotion = find_failover_kind(index);
+  node.has_collision = run_.resolves_collision(position_, index);
+  node.has_atomic_import = old.has_job && !run_.find_operator(position_);
+  if (run_.is_restart(position_)) node.reason = Reason::power_loss;
+  for (const auto& [op, request] : requests_) {
+    const auto& tool = run_.target().scenario->operators[op].tool;
+    if (request.peer == node.name && tool && tool->kind == oper::ToolKind::fix)
+      node.reason = Reason::fix;
+  }
+  if (!is_gossip) return;
+  if (old.config.importing_from[slot] != protocol::kNoNode && state.claims(slot) &&
+      old.is_master()) {
+    add(node, {Kind::unprompted_claim});
+  }
+  const auto winner = state.config.nodes.find(state.config.owner[slot]);
+  const bool is_outranked =
+      winner != state.config.nodes.end() && winner->second.config_epoch > old.self().config_epoch;
+  if (old.claims(slot) && !state.claims(slot) && old.unclaimed.has(slot) && !is_outranked) {
+    node.reason = Reason::unclaimed;
+  }
+}
+
+Change::Reason ModelHistory::find_failover_kind(std::size_t index) const {
+  if (run_.find_operator(position_)) return Reason::takeover;
+  const protocol::Epoch epoch = run_.state(position_, index).self().config_epoch;
+  Reason requested = Reason::manual;
+  for (const Change& change : changes()) {
+    if (change.node != nodes_[index].name) continue;
+    if (change.kind == Kind::promotion && change.after->myself().epoch == epoch)
+      return Reason::old_votes;
+    if (change.args.size() > 1 && equals_ignore_case(change.args[1], "FAILOVER")) {
+      requested = change.args.size() > 2 ? Reason::forced : Reason::manual;
+    }
+  }
+  return run_.state(position_ - 1, index).has_manual_failover ? requested : Reason::election;
+}
+
+void ModelHistory::record_relisting(std::size_t index, const SharedView& before) {
+  const node::DurableState& config = run_.state(position_, index).config;
+  const protocol::NodeId from = run_.state(position_ - 1, index).config.owner[run_.slot()];
+  const protocol::NodeId to = config.owner[run_.slot()];
+  if (from == to || from == config.me || to == config.me) return;
+  Reason reason = Reason::other;
+  if (run_.find_operator(position_)) reason = Reason::command;
+  if (is_replication(run_, position_)) reason = Reason::replication;
+  const std::string peer = to == protocol::kNoNode ? "" : run_.name(run_.to_node(to));
+  add(nodes_[index], {Kind::relisting, {}, peer, get_slot(), reason}, before);
+}
+
+// Records how the present event brings the lost key to a node, or fails to.
+void ModelHistory::record_key(std::size_t index) {
+  if (position_ == write_ && index == writer_) record_client_write(index);
+  const std::optional<std::size_t> sender = run_.find_node(sender_);
+  if (!sender || run_.event(position_).label.to != nodes_[index].name) return;
+  const State& state = run_.state(position_, index);
+  const bool has_key = get_value(position_, index).has_value();
+  if (state.is_master() && has_key && !get_value(position_ - 1, index)) {
+    payload_version_ = run_.state(position_, *sender).rdb_version;
+    if (has_migrate_timeout(run_)) add(nodes_[index], {Kind::stray_copy});
+  }
+  if (is_replication(run_, position_) && !state.is_master() && !has_key &&
+      get_value(position_, *sender) &&
+      !protocol::can_load_rdb(state.rdb_version, payload_version_)) {
+    add(nodes_[index], {Kind::rejected_payload});
+  }
+}
+
+void ModelHistory::record_client_write(std::size_t index) {
+  Node& node = nodes_[index];
+  record_write(node.name, run_.key(), "");
+  if (!get_value(position_, index)) node.keys.erase(run_.key());
+  const auto commands = list_client_commands(run_.event(position_).label.id);
+  const bool is_exec = !commands.empty() && equals_ignore_case(commands[0][0], "EXEC");
+  for (const Node& other : nodes_) {
+    if (&other == &node || !get_state(other).claims(run_.slot()) ||
+        get_state(node).is_open(run_.slot()))
+      continue;
+    return add(node,
+               {Kind::write, {}, other.name, {}, is_exec ? Reason::transaction : Reason::other});
+  }
+}
+
+void ModelHistory::record_redirections() {
+  const RunHistory::Event& event = run_.event(position_);
+  const Node* const node = find_node(event.label.to);
+  if (node == nullptr || violation_.slots || violation_.property != properties::kBoundedRedirects)
+    return;
+  std::size_t requests = 0, requests_to_node = 0;
+  for (std::size_t p = 1; p <= run_.size(); ++p) {
+    if (!run_.is_client(p) || run_.event(p).label.to.empty()) continue;
+    ++requests;
+    if (run_.event(p).label.to == node->name) ++requests_to_node;
+  }
+  const Reason reason =
+      requests > 1 && requests == requests_to_node ? Reason::retry : Reason::other;
+  for (const TimelineEvent::Reply& reply : event.replies) {
+    const auto words = split_whitespace(reply.text);  // "-MOVED 7 B"
+    if (words.empty()) continue;
+    if (words[0] == "-TRYAGAIN") {
+      add(*node, {.kind = Kind::redirection, .reason = reason, .args = {"TRYAGAIN"}});
+    } else if ((words[0] == "-ASK" || words[0] == "-MOVED") &&
+               position_ <= run_.run().first_violation) {
+      const protocol::Slot slot = protocol::parse_slot(words.at(1)).value();
+      add(*node, {Kind::redirection,
+                  {},
+                  std::string(words.at(2)),
+                  {{slot, slot}},
+                  reason,
+                  {},
+                  {std::string(words[0].substr(1))}});
+    }
+  }
+}
+
+// Compares the copy on the node that serves the key with those of the other masters.
+void ModelHistory::record_served_key() {
+  std::optional<std::size_t> server;
+  for (std::size_t index = nodes_.size(); index-- > 0;) {
+    const State& state = run_.state(position_, index);
+    if (state.is_live() && state.claims(run_.slot())) server = index;
+  }
+  if (read_ > 0) server = run_.find_node(run_.event(read_).label.to);
+  if (!server) return;
+  const std::optional<std::string> written = get_value(write_, writer_);
+  if (write_ > 0 && writer_ != *server && get_value(position_, writer_) == written) {
+    Change change{.kind = Kind::missed_write, .peer = nodes_[writer_].name};
+    if (written) change.keys = {run_.key()};
+    return add(nodes_[*server], change);
+  }
+  for (std::size_t index = 0; index < nodes_.size(); ++index) {
+    const State& state = run_.state(position_, index);
+    const std::optional<std::string> value = get_value(position_, index);
+    if (state.is_master() && state.status != sim::Status::permanently_down && value &&
+        value != get_value(position_, *server)) {
+      add(nodes_[*server], {Kind::missed_key, {}, nodes_[index].name});
+    }
+  }
+}
+
+// Records the nodes that are blocked in the end, and the commands that have ended a procedure.
+void ModelHistory::record_stalls() {
+  for (const Node& node : nodes_) {
+    const State& state = get_state(node);
+    if (!state.is_live() || !state.blocked_on || sim::index(*state.blocked_on) >= nodes_.size())
+      continue;
+    const Node& target = nodes_[sim::index(*state.blocked_on)];
+    const protocol::SlotRanges slots = {run_.target().roles->slots.range(state.blocked_slot)};
+    if (!is_running(target)) continue;
+    add(node, {Kind::block,
+               {},
+               target.name,
+               slots,
+               get_state(target).pauses_writes ? Reason::atomic : Reason::other});
+  }
+  const std::vector<RunHistory::OperatorState>& operators = run_.event(position_).operators;
+  for (std::size_t op = 0; op < operators.size(); ++op) {
+    const std::size_t last = RunHistory::find_last(
+        position_, [&](std::size_t p) { return run_.find_operator(p) == op; });
+    const sim::EventLabel& label = run_.event(last).label;
+    const Node* const node = find_node(label.to);
+    if (operators[op].error.empty() || node == nullptr) continue;
+    add(*node, {.kind = Kind::refusal, .args = label.id.args, .text = operators[op].error});
+  }
+}
+
+}  // namespace slotlab::cause

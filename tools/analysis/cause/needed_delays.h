@@ -1,0 +1,56 @@
+// Determines which delays a counterexample needs. Its events are replayed with all messages, gossip
+// and shorter timers handled promptly, except for a set of delays. That set starts as everything
+// and is reduced until any further reduction changes the outcome. Internal to
+// tools/analysis/cause.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "tools/analysis/check/continuation.h"
+
+namespace slotlab {
+
+struct Delay {
+  enum class Kind : std::uint8_t { bus, replication, connection, timers };
+  Kind kind = Kind::bus;
+  sim::ActorId from = sim::kNoActor, to = sim::kNoActor;  // Equal for timers.
+  // The delay is in effect before the events with an index in [first, end).
+  std::size_t first = 0, end = 0;
+};
+
+// Builds a run in which messages, gossip and shorter timers precede each given action.
+class PromptReplay {
+ public:
+  explicit PromptReplay(Continuation& continuation);
+
+  // Takes the actions that would precede `next`, the event with `index`, under those of the
+  // `active` delays that cover it.
+  void catch_up(std::vector<Delay> active, std::size_t index, sim::Action next);
+  bool try_take(sim::Action action);  // Returns false if the action is not enabled.
+  std::uint32_t phase(sim::ActorId actor) const;
+  const sim::Run& run() const { return run_; }
+
+ private:
+  void suspend_links(const std::vector<Delay>& active);
+  void suspend(sim::Suspension suspension);
+  bool fires_first(sim::Action timer, sim::Action next, const std::vector<Delay>& active) const;
+  const sim::EnabledStep* find_step(sim::Action action) const;
+  bool is_enabled(sim::Action action);
+  void take(sim::Action action);
+
+  const sim::SystemSpace& space_;
+  sim::DelayScheduler& scheduler_;
+  sim::ScheduledState state_;
+  sim::Run run_;
+  std::vector<sim::Choice> choices_;
+};
+
+// REQUIRES: `actions` is a path, and has_same_outcome() is true for it.
+std::vector<Delay> find_needed_delays(Continuation& continuation,
+                                      const std::vector<sim::Action>& actions,
+                                      const std::function<bool(const sim::Run&)>& has_same_outcome);
+
+}  // namespace slotlab

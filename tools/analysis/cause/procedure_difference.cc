@@ -1,0 +1,199 @@
+#include "tools/analysis/cause/procedure_difference.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <numeric>
+#include <optional>
+
+#include "sim/base/text.h"
+#include "tools/analysis/cause/mention.h"
+#include "tools/analysis/check/event_clause.h"
+
+namespace slotlab {
+namespace {
+
+// A step that opens a slot, moves its keys or assigns it. Unknown ends are empty.
+struct MigrationStep {
+  protocol::Slot slot = 0;
+  std::string action;  // "IMPORTING", "MIGRATING", "MIGRATE" or "NODE"
+  std::string source, destination;
+};
+
+std::optional<MigrationStep> parse_migration_step(const oper::Step& step) {
+  if (step.move) {
+    return MigrationStep{step.move->slot.value, "MIGRATE", step.move->from.value,
+                         step.move->to.value};
+  }
+  const std::vector<oper::CommandArg>& args = step.send->args;
+  if (step.send->slots.empty()) return std::nullopt;
+  const protocol::Slot slot = step.send->slots.front().first;
+  if (equals_ignore_case(args[0].text, "MIGRATE")) {
+    return MigrationStep{slot, "MIGRATE", step.to.value, args[1].text};
+  }
+  if (args.size() < 5 || !equals_ignore_case(args[1].text, "SETSLOT")) return std::nullopt;
+  const std::string action = to_upper(args[3].text);
+  if (action == "IMPORTING") return MigrationStep{slot, action, args[4].text, step.to.value};
+  if (action == "MIGRATING") return MigrationStep{slot, action, step.to.value, args[4].text};
+  return MigrationStep{slot, action, "", args[4].text};
+}
+
+PlanChange copy_plan(const oper::Plan& plan) {
+  PlanChange change{.difference = {},
+                    .advice = {},
+                    .plan = plan,
+                    .positions = std::vector<std::size_t>(plan.size() + 1)};
+  std::iota(change.positions.begin(), change.positions.end(), std::size_t{0});
+  return change;
+}
+
+class MigrationComparer {
+ public:
+  MigrationComparer(const scenario::Scenario& scenario, const oper::Plan& plan,
+                    const MigrationStep& first)
+      : plan_(plan), slot_(first.slot), source_(first.source), destination_(first.destination) {
+    for (const scenario::NodeSpec& node : scenario.nodes) {
+      for (const auto& range : node.slots) {
+        const bool owns = range.value.first <= slot_ && slot_ <= range.value.last;
+        if (owns && source_.empty()) source_ = node.name.value;
+      }
+    }
+    is_valid_ = scenario.node(source_) != nullptr && scenario.node(destination_) != nullptr &&
+                source_ != destination_;
+    for (std::size_t i = plan.size(); i-- > 0;) {
+      if (const std::size_t number = find_number(plan[i]); number > 0) indices_[number] = i;
+    }
+  }
+
+  void add_corrections(std::vector<PlanChange>& changes) const {
+    if (!is_valid_) return;
+    std::vector<std::size_t> missing;
+    for (std::size_t late = kSteps; late >= 1; --late) {
+      if (!indices_[late]) missing.insert(missing.begin(), late);
+      for (std::size_t early = late - 1; indices_[late] && early >= 1; --early) {
+        if (indices_[early] > indices_[late]) changes.push_back(reorder(early, late));
+      }
+    }
+    for (const std::size_t number : missing) changes.push_back(insert({number}));
+    if (missing.size() > 1) changes.push_back(insert(missing));
+  }
+
+ private:
+  static constexpr std::size_t kSteps = 5;
+
+  // Returns the number of the step in the documented procedure, or 0.
+  std::size_t find_number(const oper::Step& step) const {
+    const auto parsed = parse_migration_step(step);
+    if (!parsed || parsed->slot != slot_ || parsed->destination != destination_) return 0;
+    if (parsed->action == "IMPORTING") return 1;
+    if (parsed->action == "MIGRATING") return 2;
+    if (parsed->action == "MIGRATE") return 3;
+    return step.to.value == destination_ ? 4 : step.to.value == source_ ? 5 : 0;
+  }
+
+  oper::Step make_step(std::size_t number) const {
+    if (number == 1) return oper::make_setslot_step(destination_, slot_, "IMPORTING", source_);
+    if (number == 2) return oper::make_setslot_step(source_, slot_, "MIGRATING", destination_);
+    if (number == 3) return oper::make_migrate_step(slot_, source_, destination_);
+    return oper::make_setslot_step(number == 4 ? destination_ : source_, slot_, "NODE",
+                                   destination_);
+  }
+
+  // For example "SETSLOT NODE on B".
+  std::string format_command(std::size_t number) const {
+    static constexpr const char* kCommands[] = {"SETSLOT IMPORTING", "SETSLOT MIGRATING", "MIGRATE",
+                                                "SETSLOT NODE", "SETSLOT NODE"};
+    return fmt::format("{} on {}", kCommands[number - 1],
+                       mention(number == 1 || number == 4 ? destination_ : source_));
+  }
+
+  std::string format_step(std::size_t number) const {
+    return fmt::format("step {} ({})", number, format_command(number));
+  }
+
+  PlanChange reorder(std::size_t early, std::size_t late) const {
+    PlanChange change = copy_plan(plan_);
+    const auto at = [&](std::size_t number) {
+      return change.plan.begin() + static_cast<std::ptrdiff_t>(*indices_[number]);
+    };
+    change.line = at(late)->label.at.line;
+    std::rotate(at(late), at(early), at(early) + 1);
+    change.difference = fmt::format("{} runs before {}", format_step(late), format_step(early));
+    change.advice = fmt::format("send step {} before step {}", early, late);
+    return change;
+  }
+
+  PlanChange insert(const std::vector<std::size_t>& numbers) const {
+    PlanChange change = copy_plan(plan_);
+    std::vector<std::string> names, commands;
+    for (const std::size_t number : numbers) {
+      // After the documented steps that precede it; without any, at the start.
+      std::size_t index = 0;
+      for (std::size_t earlier = 1; earlier < number; ++earlier) {
+        if (indices_[earlier]) index = std::max(index, *indices_[earlier] + 1);
+      }
+      oper::Step step = make_step(number);
+      step.label.value = fmt::format("added {}", number);
+      change.plan.insert(change.plan.begin() + static_cast<std::ptrdiff_t>(change.positions[index]),
+                         step);
+      for (std::size_t i = index; i < change.positions.size(); ++i) ++change.positions[i];
+      change.line = plan_[std::min(index, plan_.size() - 1)].label.at.line;
+      commands.push_back(format_command(number));
+      names.push_back(numbers.size() == 1 ? format_step(number) : std::to_string(number));
+    }
+    const std::string steps = (numbers.size() == 1 ? "" : "steps ") + join_with_and(names);
+    change.difference =
+        numbers.size() == 1 ? steps + " is left out" : join_with_and(commands) + " are left out";
+    change.advice = "add " + resolve_mentions(steps);
+    change.is_unfinished =
+        std::none_of(indices_.begin() + static_cast<std::ptrdiff_t>(numbers.front()),
+                     indices_.end(), [](const auto& index) { return index.has_value(); });
+    return change;
+  }
+
+  const oper::Plan& plan_;
+  const protocol::Slot slot_;
+  std::string source_;
+  const std::string destination_;
+  bool is_valid_ = false;
+  std::array<std::optional<std::size_t>, kSteps + 1> indices_ = {};  // by number
+};
+
+}  // namespace
+
+std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
+                                         const oper::Plan& plan) {
+  std::map<protocol::Slot, MigrationStep> first_steps;
+  for (std::size_t index = 0; index < plan.size(); ++index) {
+    if (!is_documented_step(plan, index)) continue;
+    const MigrationStep step = *parse_migration_step(plan[index]);
+    first_steps.emplace(step.slot, step);
+  }
+  std::vector<PlanChange> changes;
+  for (const auto& [slot, first] : first_steps) {
+    MigrationComparer(scenario, plan, first).add_corrections(changes);
+  }
+  return changes;
+}
+
+bool is_documented_step(const oper::Plan& plan, std::size_t index) {
+  const auto step = parse_migration_step(plan[index]);
+  if (!step || step->action != "NODE") return step.has_value();
+  return std::ranges::any_of(plan, [&](const oper::Step& each) {
+    const auto other = &each == &plan[index] ? std::nullopt : parse_migration_step(each);
+    return other && other->slot == step->slot && other->destination == step->destination;
+  });
+}
+
+PlanChange drop_step(const oper::Plan& plan, std::size_t index) {
+  PlanChange change = copy_plan(plan);
+  change.line = plan[index].label.at.line;
+  change.plan.erase(change.plan.begin() + static_cast<std::ptrdiff_t>(index));
+  change.positions[index] = PlanChange::kDropped;
+  for (std::size_t i = index + 1; i < change.positions.size(); ++i) --change.positions[i];
+  return change;
+}
+
+}  // namespace slotlab

@@ -1,0 +1,496 @@
+#include "tools/analysis/cause/run_cause.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "models/protocol/rules.h"
+#include "sim/base/text.h"
+#include "tools/analysis/cause/condition_text.h"
+#include "tools/analysis/cause/counterfactual.h"
+#include "tools/analysis/cause/mention.h"
+#include "tools/analysis/check/event_clause.h"
+
+namespace slotlab {
+namespace {
+
+constexpr std::size_t kMaxNamedCommands = 2, kMaxTestedCommands = 8;
+constexpr std::size_t kMaxCauseSize = 275;  // three lines of a report
+constexpr const char* kDelayNames[] = {"gossip", "replication", "traffic"};  // by Delay::Kind
+
+std::string describe_policy(const client::Policy& policy) {
+  if (!policy.asking) return "does not send ASKING";
+  if (policy.map_on_ask) return "treats ASK like MOVED";
+  if (!policy.pipeline_asking) return "sends ASKING apart from its command";
+  if (!policy.follows_unknown) return "follows no redirection to a node outside its slot map";
+  if (policy.retries_lost_reply) return "resends a command whose reply is lost";
+  if (policy.sticky) return "sends each command to the node that it used last";
+  return policy.map_on_moved ? "" : "does not update its slot map on MOVED";
+}
+
+// Circumstances without which a run does not have its outcome.
+struct Conditions {
+  std::multimap<std::size_t, std::string> events;  // by position; 0 for the setup
+  std::vector<std::string> rules;
+};
+
+class ConditionFinder {
+ public:
+  ConditionFinder(const RunHistory& history, Classifier& classifier, std::size_t property,
+                  std::size_t events, const std::vector<Delay>& delays, const sim::Budget& budget,
+                  ViolationSummary& summary)
+      : history_(history),
+        classifier_(classifier),
+        property_(property),
+        events_(events),
+        delays_(delays),
+        budget_(budget),
+        summary_(summary),
+        scenario_(*history.target().scenario) {
+    scenario_.dialects = {{history.target().dialect, {}}};
+    scenario_.expects.clear();
+  }
+
+  Conditions find() {
+    // A change proves nothing unless the replay reproduces the violation without it.
+    if (removes({})) return {};
+    const bool is_idle = test_idle_operator();
+    finishes_procedures_ = !is_idle;
+    if (!is_idle) test_procedures();
+    test_epochs();
+    test_rules();
+    test_setup();
+    test_commands();
+    test_concurrency();
+    test_clients();
+    test_faults();
+    auto& events = conditions_.events;
+    if (events.empty() && conditions_.rules.empty()) test_last_command();
+    if (events.empty() && history_.run().first_violation == 0) {
+      events.emplace(0, "the scenario starts in this state");
+    }
+    // The setting and the headline imply the others.
+    const auto is_implied = [&](const auto& each) { return implied_.contains(each.second); };
+    if (!std::ranges::all_of(events, is_implied)) std::erase_if(events, is_implied);
+    return std::move(conditions_);
+  }
+
+ private:
+  bool removes(Counterfactual change) {
+    budget_.check();
+    change.finishes_procedures = change.finishes_procedures || finishes_procedures_;
+    return removes_violation(history_, classifier_, property_, events_, delays_, change);
+  }
+
+  // Records `condition` if the violation is gone without it. `advice` may be empty.
+  bool test(const std::string& condition, const Counterfactual& change, std::uint32_t line = 0,
+            const std::string& advice = {}, std::size_t position = 0) {
+    if (!removes(change)) return false;
+    conditions_.events.emplace(position, condition);
+    if (summary_.line == 0) summary_.line = line;
+    if (!advice.empty()) summary_.changes.push_back({advice, *change.scenario});
+    return true;
+  }
+
+  bool test_plan(std::size_t op, const PlanChange& change, std::size_t position = 0) {
+    const std::string owner =
+        scenario_.operators.size() == 1 ? "" : "in " + scenario_.operators[op].name.value + ", ";
+    if (change.is_unfinished) implied_.insert(change.difference);
+    return test(change.difference,
+                {.scenario = change_plan(scenario_, op, change),
+                 .changed_operator = op,
+                 .step_positions = change.positions},
+                change.line, change.advice.empty() ? "" : owner + change.advice, position);
+  }
+
+  bool test_idle_operator() {
+    const auto op = history_.find_unfinished_operator(events_);
+    if (!op) return removes({.finishes_procedures = true});
+    return test("the operator never sends " + describe_next_step(history_, events_, *op),
+                {.finishes_procedures = true});
+  }
+
+  void test_procedures() {
+    for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
+      for (const PlanChange& change : list_corrections(scenario_, scenario_.operators[op].steps)) {
+        if (test_plan(op, change)) break;
+      }
+    }
+  }
+
+  void test_epochs() {
+    std::multimap<protocol::Epoch, std::size_t> masters;
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      const RunHistory::NodeState& state = history_.state(0, node);
+      if (state.is_master()) masters.emplace(state.self().config_epoch, node);
+    }
+    const auto tie = std::ranges::adjacent_find(
+        masters, [](const auto& a, const auto& b) { return a.first == b.first; });
+    if (tie == masters.end()) return;
+    scenario::Scenario distinct = scenario_;
+    protocol::Epoch next = 1;
+    for (const auto& [epoch, node] : masters) {
+      next = std::max(next, epoch);
+      distinct.nodes[node].epoch = Sourced<protocol::Epoch>{next++, {}};
+    }
+    test(fmt::format("{} and {} start with the same config epoch",
+                     mention(history_.name(tie->second)),
+                     mention(history_.name(std::next(tie)->second))),
+         {.scenario = distinct}, scenario_.nodes[tie->second].name.at.line,
+         "wait until the masters have distinct config epochs");
+  }
+
+  // Tests each rule in which the scenario or its dialect differs from the release.
+  void test_rules() {
+    const std::string& name = history_.target().dialect;
+    const auto actual = protocol::find_dialect(name);
+    const auto release =
+        protocol::find_dialect(name.substr(0, name.find_first_of("+-", name.find('-') + 1)));
+    for (std::size_t i = 0; actual && release && i < protocol::kRuleCount; ++i) {
+      const auto rule = static_cast<protocol::Rule>(i);
+      const auto setting = std::ranges::find_if(
+          scenario_.rules, [&](const scenario::RuleSetting& s) { return s.rule.value == rule; });
+      const bool is_set = setting != scenario_.rules.end();
+      if ((is_set ? setting->enabled : actual->has(rule)) == release->has(rule)) continue;
+      scenario::Scenario other = scenario_;
+      std::erase_if(other.rules, [&](const auto& each) { return each.rule.value == rule; });
+      if (actual->has(rule) != release->has(rule)) {
+        other.dialects = {{actual->with(rule, release->has(rule)).name, {}}};
+      }
+      if (!removes({.scenario = other})) continue;
+      conditions_.rules.push_back(describe_rule(rule, !release->has(rule)));
+      if (is_set && summary_.line == 0) summary_.line = setting->rule.at.line;
+    }
+  }
+
+  void test_setup() {
+    scenario::Scenario other = scenario_;
+    for (scenario::NodeSpec& node : other.nodes) {
+      node.dialect = {};
+      node.upgrade = false;
+    }
+    if (const std::string versions = describe_versions(history_); !versions.empty()) {
+      test(versions, {.scenario = other}, 0, "run the same version on all nodes");
+    }
+    if (!scenario_.views.empty()) {
+      other = scenario_;
+      other.views.clear();
+      const bool is_open = std::ranges::any_of(scenario_.views, [](const scenario::ViewSpec& view) {
+        return !view.migrating.empty() || !view.importing.empty();
+      });
+      const std::string text =
+          is_open ? "the slot is open from the start" : describe_initial_views(history_);
+      if (is_open) implied_.insert(text);
+      test(text, {.scenario = other}, scenario_.views.front().node.at.line);
+    }
+    if (const auto& suppressed = scenario_.network.suppressed_heartbeats; !suppressed.empty()) {
+      other = scenario_;
+      other.network.suppressed_heartbeats.clear();
+      test(suppressed.size() == 1
+               ? mention(suppressed.front().from.value) + " sends no periodic heartbeats"
+               : "some nodes send no periodic heartbeats",
+           {.scenario = other}, suppressed.front().from.at.line);
+    }
+  }
+
+  struct ExecutedStep {
+    std::size_t op = 0, index = 0, position = 0;
+  };
+
+  // Returns the steps that have changed a node up to the outcome, the latest first.
+  std::vector<ExecutedStep> list_executed_steps() const {
+    std::vector<ExecutedStep> steps;
+    std::set<std::pair<std::size_t, std::size_t>> seen;
+    for (std::size_t position = history_.outcome_position(); position > 0; --position) {
+      const auto op = history_.find_operator(position);
+      if (!op || scenario_.operators[*op].tool || history_.event(position).label.to.empty()) {
+        continue;
+      }
+      const std::size_t index = history_.event(position - 1).operators[*op].phase;
+      const std::string& command = history_.event(position).label.description;
+      const bool only_reads = command.starts_with("CLUSTER NODES") ||
+                              command.starts_with("CLUSTER INFO") || command.starts_with("WAIT") ||
+                              command.starts_with("INFO");
+      if (!only_reads && seen.emplace(*op, index).second) steps.push_back({*op, index, position});
+    }
+    return steps;
+  }
+
+  bool test_command(const ExecutedStep& executed) {
+    const oper::Plan& plan = scenario_.operators[executed.op].steps;
+    const oper::Step& step = plan[executed.index];
+    PlanChange change = drop_step(plan, executed.index);
+    const std::string command = step.send ? step.send->command_text.value : "MIGRATE";
+    change.difference = describe_command(history_, executed.position, command);
+    if (is_atomic_migration(command)) implied_.insert(change.difference);
+    return test_plan(executed.op, change, executed.position);
+  }
+
+  // Tests the commands that are not part of the documented procedure.
+  void test_commands() {
+    std::size_t tested = 0, named = 0;
+    for (const ExecutedStep& step : list_executed_steps()) {
+      if (is_documented_step(scenario_.operators[step.op].steps, step.index)) continue;
+      if (++tested > kMaxTestedCommands || named == kMaxNamedCommands) break;
+      if (test_command(step)) ++named;
+    }
+    for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
+      const auto& tool = scenario_.operators[op].tool;
+      if (tool && tool->kind == oper::ToolKind::fix) test_tool(op);
+    }
+  }
+
+  void test_tool(std::size_t op) {
+    scenario::Scenario other = scenario_;
+    static constexpr const char* kTools[] = {"redis-cli --cluster reshard",
+                                             "redis-cli --cluster fix", "the controller",
+                                             "redis-cli --cluster rebalance"};  // by oper::ToolKind
+    const char* const tool = kTools[static_cast<std::size_t>(other.operators[op].tool->kind)];
+    other.operators[op].tool.reset();
+    test(fmt::format("{} runs", tool), {.scenario = other}, scenario_.operators[op].name.at.line);
+  }
+
+  std::set<std::size_t> find_events(sim::ActorId actor) const {
+    std::set<std::size_t> positions;
+    for (std::size_t position = 1; position <= events_; ++position) {
+      const sim::Action action = history_.event(position).action;
+      if (action.kind() == sim::ActionKind::step && action.a() == sim::index(actor)) {
+        positions.insert(position);
+      }
+    }
+    return positions;
+  }
+
+  void test_concurrency() {
+    const std::vector<sim::ActorId>& actors = history_.target().roles->operators;
+    for (std::size_t second = 1; second < actors.size(); ++second) {
+      for (std::size_t first = 0; first < second; ++first) {
+        const scenario::OperatorSpec &a = scenario_.operators[first],
+                                     &b = scenario_.operators[second];
+        const auto waits = [](const scenario::OperatorSpec& op) {
+          return op.wait_for || (!op.steps.empty() && op.steps.front().wait_for);
+        };
+        const std::set<std::size_t> later = find_events(actors[second]);
+        if (waits(a) || waits(b) || later.empty() || find_events(actors[first]).empty()) continue;
+        scenario::Scenario sequential = scenario_;
+        sequential.operators[second].wait_for = a.name;
+        std::string text = describe_other_migration(history_, first, second);
+        if (text.empty()) text = *implied_.insert("two procedures run at once").first;
+        if (test(text, {.scenario = sequential, .omitted = later}, b.name.at.line,
+                 fmt::format("start '{}' only when '{}' has finished", b.name.value,
+                             a.name.value))) {
+          return;
+        }
+      }
+    }
+  }
+
+  void test_clients() {
+    for (std::size_t i = 0; i < scenario_.clients.sessions.size(); ++i) {
+      const scenario::SessionSpec& session = scenario_.clients.sessions[i];
+      const std::string behaviour = describe_policy(session.policy);
+      scenario::Scenario careful = scenario_;
+      careful.clients.sessions[i].policy = {};
+      if (!behaviour.empty() && test("the client " + behaviour, {.scenario = careful},
+                                     session.name.at.line, "use the client policy 'careful'")) {
+        return;
+      }
+      careful = scenario_;
+      careful.clients.sessions[i].reads_from.clear();
+      if (!session.reads_from.empty() &&
+          test("the client reads from the replica " + mention_without_role(session.reads_from),
+               {.scenario = careful}, session.name.at.line, "read from masters")) {
+        return;
+      }
+    }
+    if (scenario_.clients.sessions.empty() || scenario_.operators.empty()) return;
+    const std::set<std::size_t> requests = find_events(history_.target().roles->clients);
+    if (requests.empty()) return;
+    const std::size_t last = std::min(*requests.rbegin(), history_.run().first_violation);
+    const std::string text =
+        "a client sends a command" + describe_timing(history_, std::max<std::size_t>(last, 1));
+    implied_.insert(text);
+    test(text, {.omitted = requests}, 0, {}, last);
+  }
+
+  const sim::FaultRule& get_rule(const RunHistory::Event& fault) const {
+    return history_.target().system->spec().faults[fault.action.rule()];
+  }
+
+  std::string describe_fault(const RunHistory::Event& event) const {
+    const sim::FaultRule& rule = get_rule(event);
+    const std::string actor = mention(event.label.id.actor), &peer = event.label.id.peer;
+    const std::string duration = rule.recovers ? "" : " permanently";
+    if (rule.kind == sim::FaultKind::abort) return "the operator stops";
+    if (rule.kind == sim::FaultKind::pause) return actor + " stalls";
+    if (rule.kind == sim::FaultKind::crash) {
+      return actor + (rule.crash == sim::CrashKind::power_loss ? " loses power" : " crashes") +
+             duration;
+    }
+    if (rule.kind != sim::FaultKind::partition) return event.label.text();
+    if (!rule.symmetric)
+      return fmt::format("the link from {} to {} is partitioned{}", actor, mention(peer), duration);
+    const std::size_t nodes = history_.node_count();
+    if (nodes > 2 && split(peer, '+').size() + 1 == nodes) return actor + " is cut off" + duration;
+    return fmt::format("the links between {} and {} are partitioned{}", actor, mention(peer),
+                       duration);
+  }
+
+  void test_faults() {
+    bool explains_delays = false;
+    for (std::size_t position = 1; position <= events_; ++position) {
+      const RunHistory::Event& event = history_.event(position);
+      if (!sim::is_fault(event.action.kind())) continue;
+      if (event.action.kind() == sim::ActionKind::drop_reply) {
+        test(fmt::format("the reply of {} to {} is lost", mention(event.label.to),
+                         event.label.description),
+             {.omitted = {position}}, 0, {}, position);
+        continue;
+      }
+      const bool is_abrupt = !delays_.empty() && std::ranges::all_of(delays_, [&](const Delay& d) {
+        const std::size_t node = sim::index(d.from);
+        return d.kind != Delay::Kind::timers && d.end <= position && node < history_.node_count() &&
+               history_.state(position - 1, node).is_live() &&
+               !history_.state(position, node).is_live();
+      });
+      const bool drops_gossip =
+          get_rule(event).kind == sim::FaultKind::partition && !get_rule(event).recovers &&
+          std::ranges::all_of(delays_, [](const Delay& d) { return d.kind == Delay::Kind::bus; });
+      const std::string text = describe_fault(event) + describe_timing(history_, position) +
+                               (is_abrupt ? ", before its last messages arrive" : "");
+      if (test(text, {.omitted = {position}}, 0, {}, position) && (is_abrupt || drops_gossip)) {
+        explains_delays = true;
+      }
+    }
+    // find_needed_delays() has shown that the outcome differs without them.
+    if (!delays_.empty() && !explains_delays)
+      conditions_.events.emplace(SIZE_MAX, summarize_delays());
+  }
+
+  std::string summarize_delays() const {
+    const Delay& first = delays_.front();
+    const auto all_share = [&](auto member) {
+      return std::ranges::all_of(delays_,
+                                 [&](const Delay& d) { return d.*member == first.*member; });
+    };
+    const sim::System& system = *history_.target().system;
+    if (!all_share(&Delay::kind)) return "messages are delayed";
+    if (first.kind == Delay::Kind::timers)
+      return "a timer of " + mention(system.name(first.to)) + " is late";
+    return fmt::format("{}{}{} is delayed", kDelayNames[static_cast<std::size_t>(first.kind)],
+                       all_share(&Delay::from) ? " from " + mention(system.name(first.from)) : "",
+                       all_share(&Delay::to) ? " to " + mention(system.name(first.to)) : "");
+  }
+
+  // Nothing deviates from the documentation, so a command itself has this effect.
+  void test_last_command() {
+    std::size_t tested = 0;
+    for (const ExecutedStep& step : list_executed_steps()) {
+      if (++tested > kMaxTestedCommands || test_command(step)) return;
+    }
+    for (std::size_t op = scenario_.operators.size(); conditions_.events.empty() && op-- > 0;) {
+      if (scenario_.operators[op].tool) test_tool(op);
+    }
+  }
+
+  const RunHistory& history_;
+  Classifier& classifier_;
+  const std::size_t property_, events_;
+  const std::vector<Delay>& delays_;
+  const sim::Budget& budget_;
+  ViolationSummary& summary_;
+  scenario::Scenario scenario_;  // in the checked dialect
+  bool finishes_procedures_ = false;
+  Conditions conditions_;
+  std::set<std::string> implied_;  // conditions that are named only if there is no other
+};
+
+}  // namespace
+
+void find_run_cause(const RunHistory& history, Classifier& classifier, std::size_t property,
+                    std::size_t events, const std::vector<Delay>& delays,
+                    const std::string& mechanism, const sim::Budget& budget,
+                    ViolationSummary& summary) {
+  const Conditions conditions =
+      ConditionFinder(history, classifier, property, events, delays, budget, summary).find();
+  if (conditions.events.empty() && conditions.rules.empty()) return;
+  std::vector<std::string> triggers;
+  for (const auto& [position, text] : conditions.events) {
+    if (std::ranges::count(triggers, text) == 0) triggers.push_back(text);
+  }
+  if (triggers.size() > 1) triggers.back().insert(0, "and ");
+  std::vector<std::string> sentences;
+  if (!triggers.empty()) {
+    sentences.push_back(
+        make_sentence(fmt::format("{}{}", describe_setting(history), fmt::join(triggers, ", "))));
+  } else if (const std::string setting = describe_setting(history);
+             !setting.empty() && !mechanism.empty()) {
+    sentences.push_back(make_sentence(setting + "the following happens"));
+  }
+  if (!mechanism.empty()) sentences.push_back(mechanism);
+  std::string text = introduce_nodes(history, join_with_spaces(sentences));
+  // A rule takes a long sentence, and a report lists the modified rules anyway.
+  for (const std::string& rule : conditions.rules) {
+    if (!triggers.empty() && text.size() + rule.size() >= kMaxCauseSize) continue;
+    text += (text.empty() ? "" : " ") + make_sentence(rule);
+  }
+  if (summary.finding)
+    text += fmt::format(" This is finding {} of docs/findings.md.", *summary.finding);
+  summary.cause = text;
+}
+
+std::string describe_event(const RunHistory& history, std::size_t position) {
+  const RunHistory::Event& event = history.event(position);
+  const sim::ActionKind kind = event.action.kind();
+  const properties::Milestone* milestone = nullptr;
+  for (const properties::Milestone& each : history.run().milestones) {
+    if (each.event == position && (milestone == nullptr || each.kind < milestone->kind)) {
+      milestone = &each;
+    }
+  }
+  if (milestone != nullptr && !sim::is_fault(kind) && kind != sim::ActionKind::recovery) {
+    return milestone->text +
+           (event.label.step.empty() ? "" : " (" + format_operator_step(event.label) + ")");
+  }
+  if (kind != sim::ActionKind::deliver) return format_event_clause(event.label, kind);
+  return fmt::format("{} receives a message from {}", event.label.to, event.label.from);
+}
+
+std::vector<std::string> describe_delays(const RunHistory& history,
+                                         const std::vector<Delay>& delays) {
+  const sim::System& system = *history.target().system;
+  std::map<std::pair<Delay::Kind, sim::ActorId>, std::vector<Delay>> groups;
+  for (const Delay& delay : delays) groups[{delay.kind, delay.from}].push_back(delay);
+  std::vector<std::string> clauses;
+  for (const auto& [key, group] : groups) {
+    std::vector<std::string> receivers;
+    std::size_t end = 0;
+    bool is_long = false;  // It lasts from a fault until a node detects that fault.
+    for (const Delay& delay : group) {
+      receivers.push_back(system.name(delay.to));
+      end = std::max(end, delay.end);
+      bool has_fault = false;
+      for (std::size_t position = delay.first + 1; position <= delay.end; ++position) {
+        const RunHistory::Event& event = history.event(position);
+        has_fault = has_fault || sim::is_fault(event.action.kind());
+        is_long = is_long || (has_fault && !event.label.id.args.empty() &&
+                              event.label.id.args.front() == "suspect");
+      }
+    }
+    const std::string& sender = system.name(key.second);
+    clauses.push_back(fmt::format(
+        "{}, until {}{}",
+        key.first == Delay::Kind::timers
+            ? "a timer of " + sender
+            : fmt::format("{} from {} to {}", kDelayNames[static_cast<std::size_t>(key.first)],
+                          sender, join_with_and(receivers)),
+        describe_event(history, end), is_long ? " (longer than the node timeout)" : ""));
+  }
+  return clauses;
+}
+
+}  // namespace slotlab

@@ -1,0 +1,125 @@
+// The state of every node after every event of a run. Causes and the table of a report are derived
+// from it. Internal to tools/analysis/cause.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "models/node/state.h"
+#include "tools/analysis/check/classifier.h"
+#include "tools/analysis/check/timeline.h"
+
+namespace slotlab {
+
+// A position is a number of events; 0 is the initial state. A node is its index in the scenario.
+class RunHistory {
+ public:
+  struct NodeState {
+    sim::Status status = sim::Status::up;
+    node::DurableState config;
+    std::vector<node::Keys> keys;  // by slot class
+    bool is_synced = false;        // a replica that receives its master's writes
+    bool has_manual_failover = false;
+    std::optional<sim::ActorId> blocked_on = {};  // the target of the MIGRATE that blocks it
+    protocol::SlotClass blocked_slot = 0;
+    std::uint8_t rdb_version = 0;
+    bool has_job = false;         // of an atomic slot migration
+    bool pauses_writes = false;   // for its handoff
+    protocol::SlotSet unclaimed;  // Any claim to these slots is accepted.
+    bool operator==(const NodeState&) const = default;
+
+    const node::NodeRecord& self() const { return config.nodes.at(config.me); }
+    bool is_master() const { return !self().replica; }
+    bool is_live() const { return status <= sim::Status::paused; }
+    bool claims(protocol::SlotClass slot) const { return config.owner[slot] == config.me; }
+    bool is_open(protocol::SlotClass slot) const;
+  };
+
+  struct OperatorState {
+    std::uint32_t phase = 0;    // finished steps
+    std::string previous_step;  // the label of the last finished step, or empty
+    std::string next_step;      // the label of the step that runs or was refused, or empty
+    std::string error;          // the reply that ended the procedure, or empty
+  };
+
+  struct Event {
+    sim::Action action;
+    sim::EventLabel label;
+    std::vector<TimelineEvent::Reply> replies;
+    std::vector<std::shared_ptr<const NodeState>> nodes;  // shared while a node is unchanged
+    std::vector<OperatorState> operators;
+  };
+
+  // `run` is a result of `classifier`, whose target is `target`. Both must outlive the history.
+  RunHistory(const CheckTarget& target, Classifier& classifier, const Classification& run);
+
+  const CheckTarget& target() const { return target_; }
+  const Classification& run() const { return run_; }
+  std::size_t size() const { return events_.size() - 1; }
+  std::size_t node_count() const { return events_.front().nodes.size(); }
+  const Event& event(std::size_t position) const { return events_[position]; }
+  const NodeState& state(std::size_t position, std::size_t node) const {
+    return *events_[position].nodes[node];
+  }
+  // The position at which the outcome is visible: the end, or the onset of a transient violation.
+  std::size_t outcome_position() const;
+  // The slot class that the violation, or else the procedure, is about.
+  protocol::SlotClass slot() const { return slot_; }
+  // A key of slot() that is lost or unreadable in the end, or else any of its keys, or "".
+  const std::string& key() const { return key_; }
+  // Whether a client gets a wrong reply for key().
+  bool has_wrong_reply() const { return has_wrong_reply_; }
+
+  const std::string& name(std::size_t node) const;
+  std::string name(protocol::NodeId id) const;  // "none" for kNoNode
+  std::string slot_name() const;                // "slot 7"
+  // The operator that acts in the event, as an index of Scenario::operators.
+  std::optional<std::size_t> find_operator(std::size_t position) const;
+  // An operator that has steps left after the event, and has not been refused.
+  std::optional<std::size_t> find_unfinished_operator(std::size_t position) const;
+  bool is_fix(std::size_t position) const;  // redis-cli --cluster fix acts in the event.
+  // For example "step 4", or "one's step 4" if there are several operators.
+  std::string format_step(std::size_t op, const std::string& label) const;
+  // The step of the event's operator. REQUIRES: find_operator(position) has a value.
+  std::string format_step(std::size_t position) const;
+  // If the event promotes `node`, returns its former master.
+  std::optional<std::size_t> find_replaced_master(std::size_t position, std::size_t node) const;
+  // Whether the event makes `node` take a new config epoch to resolve a collision.
+  // SOURCE: Redis 7.0.15, clusterHandleConfigEpochCollision in src/cluster.c.
+  bool resolves_collision(std::size_t position, std::size_t node) const;
+  bool has_owner(std::size_t position, protocol::SlotClass slot) const;
+  bool is_client(std::size_t position) const;   // A client acts in the event.
+  bool is_restart(std::size_t position) const;  // The event is a fault or its end.
+  // For example "SETSLOT NODE". REQUIRES: an operator or a client acts in the event.
+  std::string command_name(std::size_t position) const;
+  std::size_t to_node(protocol::NodeId id) const;  // REQUIRES: `id` is not kNoNode.
+  std::optional<std::size_t> find_node(const std::string& node_name) const;
+
+  // Returns the last position in [1, end] at which `test` is true, or 0.
+  template <class Test>
+  static std::size_t find_last(std::size_t end, const Test& test) {
+    while (end > 0 && !test(end)) --end;
+    return end;
+  }
+  // Each returns the last position up to `end` at which the node takes or loses slot(), or 0.
+  std::size_t find_new_claim(std::size_t end, std::size_t node) const;
+  std::size_t find_lost_claim(std::size_t end, std::size_t node) const;
+
+ private:
+  void record(const sim::World& world, Event event);
+  void select_subject(const sim::World& end);
+
+  const CheckTarget& target_;
+  const Classification& run_;
+  std::vector<Event> events_;
+  protocol::SlotClass slot_ = 0;
+  std::string key_;
+  bool has_wrong_reply_ = false;
+};
+
+}  // namespace slotlab

@@ -1,0 +1,148 @@
+#include "tools/analysis/cause/run_summary.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "tools/analysis/cause/cause.h"
+#include "tools/analysis/cause/headline.h"
+#include "tools/analysis/cause/model_history.h"
+#include "tools/analysis/cause/run_cause.h"
+#include "tools/analysis/cause/run_table.h"
+#include "tools/analysis/check/classifier.h"
+#include "tools/analysis/check/violation.h"
+
+namespace slotlab {
+namespace {
+
+// Each probe replays the run with all its gossip, so the cost grows with events times links.
+constexpr std::size_t kMaxProbedSize = 200'000;
+
+// Sets `mechanism` and `finding` of `summary`, and returns the sentences that describe them.
+std::string find_mechanism(const RunHistory& run, const sim::Property& property,
+                           ViolationSummary& summary) {
+  if (run.target().roles->slots.count() == 0) return {};
+  const cause::ModelHistory history(run, property);
+  const cause::Explanation explanation = cause::explain(history, history.violation());
+  if (explanation.mechanism == nullptr) return {};
+  summary.mechanism = explanation.mechanism->name;
+  if (explanation.mechanism->entry > 0) summary.finding = explanation.mechanism->entry;
+  return describe_steps(explanation);
+}
+
+// Describes one classified run. Positions count events; position 0 is the initial state.
+class RunDescriber {
+ public:
+  RunDescriber(const CheckTarget& target, std::size_t property, const sim::Run& run,
+               const sim::Budget& budget)
+      : target_(target),
+        classifier_(target),
+        property_(property),
+        budget_(budget),
+        result_(classifier_.evaluate(property, run)),
+        stem_(make_prefix(result_.actions, std::min(run.cycle_start, run.actions.size()))) {}
+
+  RunSummary describe() {
+    RunSummary summary;
+    if (!result_.is_violation) return summary;
+    summary.is_violation = true;
+    summary.severity = result_.severity;
+    summary.outcome = format_outcome(result_);
+    summary.violation = result_.outcome;
+    summary.decisive_event = result_.onset;
+    const RunHistory history(target_, classifier_, result_);
+    summary.headline = make_headline(history, classifier_, target_.properties[property_]);
+    if (result_.severity == sim::Severity::transient && result_.recovery) {
+      summary.outcome = fmt::format("the violation ends when {}, and nothing is lost",
+                                    describe_event(history, *result_.recovery));
+    }
+    mechanism_ = find_mechanism(history, target_.properties[property_], summary);
+    try {
+      if (stem_.actions.size() * target_.system->link_count() <= kMaxProbedSize) {
+        probe(history, summary);
+      } else {
+        summary.delays = {"not analyzed: the run is too long for a cluster of this size"};
+      }
+    } catch (const sim::BudgetExceeded&) {
+      summary.delays = {"not analyzed: a limit or an interrupt stopped the analysis"};
+    }
+    summary.table = make_run_table(history, summary.decisive_event);
+    return summary;
+  }
+
+ private:
+  bool has_same_outcome(const sim::Run& run) {
+    budget_.check();
+    return classifier_.evaluate(property_, run).has_same_outcome(result_);
+  }
+
+  // Finds the event from which on the default schedule leads to the outcome, the delays and the
+  // cause.
+  void probe(const RunHistory& history, RunSummary& summary) {
+    if (!has_same_outcome(stem_)) {
+      summary.delays = {"the order of events in the cycle must repeat forever"};
+      summary.cause = "Messages and timers keep occurring in one unfavourable order.";
+      return;
+    }
+    std::size_t fork = stem_.actions.size();
+    while (fork > 0 && has_same_outcome(make_prefix(stem_.actions, fork - 1))) --fork;
+    if (fork > 0) {
+      while (fork < result_.onset && !is_key_event(fork)) ++fork;
+      summary.decisive_event = fork;
+    }
+    const std::vector<Delay> delays =
+        find_needed_delays(classifier_.continuation(), stem_.actions,
+                           [&](const sim::Run& run) { return has_same_outcome(run); });
+    summary.delays = describe_delays(history, delays);
+    find_run_cause(history, classifier_, property_, stem_.actions.size(), delays, mechanism_,
+                   budget_, summary);
+  }
+
+  bool is_key_event(std::size_t position) const {
+    const sim::ActionKind kind = result_.actions[position - 1].kind();
+    return sim::is_fault(kind) || kind == sim::ActionKind::recovery ||
+           std::ranges::count(result_.milestones, position, &properties::Milestone::event) > 0;
+  }
+
+  const CheckTarget& target_;
+  Classifier classifier_;
+  const std::size_t property_;
+  const sim::Budget& budget_;
+  const Classification result_;
+  const sim::Run stem_;
+  std::string mechanism_;  // its sentences
+};
+
+}  // namespace
+
+void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result) {
+  for (std::size_t i = 0; i < result.violations.size(); ++i) {
+    if (!result.violations[i]) continue;
+    result.violations[i] =
+        RunDescriber(target, i, *result.search.properties[i].run, budget).describe();
+  }
+}
+
+RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run) {
+  Classifier classifier(target);
+  Classification continued = classifier.evaluate(property, run);
+  continued.is_violation = false;
+  continued.damage.reset();
+  return make_run_table(RunHistory(target, classifier, continued), 0);
+}
+
+RunSummary summarize_run(const CheckTarget& target, std::size_t property, const sim::Run& run) {
+  const sim::Budget unlimited;
+  return RunDescriber(target, property, run, unlimited).describe();
+}
+
+std::string name_mechanism(const CheckTarget& target, std::size_t property, const sim::Run& run) {
+  Classifier classifier(target);
+  const Classification outcome = classifier.evaluate(property, run);
+  if (!outcome.is_violation) return {};
+  ViolationSummary summary;
+  find_mechanism(RunHistory(target, classifier, outcome), target.properties[property], summary);
+  return summary.mechanism;
+}
+
+}  // namespace slotlab

@@ -1,0 +1,272 @@
+#include "tools/analysis/cause/run_table.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "models/protocol/packet.h"
+#include "sim/base/quantities.h"
+#include "sim/base/text.h"
+#include "tools/analysis/cause/run_history.h"
+#include "tools/analysis/check/event_clause.h"
+
+namespace slotlab {
+namespace {
+
+constexpr std::size_t kMaxNodeColumns = 4;
+
+class RunTableBuilder {
+ public:
+  RunTableBuilder(const RunHistory& history, std::size_t decisive)
+      : history_(history), slot_(history.slot()), decisive_(decisive) {
+    using Kind = properties::Damage::Kind;
+    const Classification& run = history.run();
+    const bool loses_data = run.damage == Kind::data || run.damage == Kind::documented_data;
+    shows_keys_ = !history.key().empty() && (loses_data || !run.is_violation ||
+                                             history.target().roles->clients != sim::kNoActor);
+    shows_epochs_ = run.damage == Kind::undone_failover;
+    for (std::size_t position = 1; position <= history.size(); ++position) {
+      for (std::size_t node = 0; node < history.node_count(); ++node) {
+        shows_epochs_ = shows_epochs_ || history.resolves_collision(position, node);
+      }
+    }
+  }
+
+  RunTable build() {
+    select_columns();
+    table_.heading =
+        fmt::format("{}owner of {} according to", shows_epochs_ ? "own config epoch, and " : "",
+                    history_.slot_name());
+    table_.rows.push_back({"start", "", format_cells(0)});
+    for (std::size_t position = 1; position <= history_.size(); ++position) add_event(position);
+    return std::move(table_);
+  }
+
+ private:
+  // Returns how much the node has to do with the outcome; 0 if nothing.
+  int rate_node(std::size_t node) const {
+    int score = 0;
+    for (std::size_t position = 0; position <= history_.size(); ++position) {
+      const RunHistory::NodeState& state = history_.state(position, node);
+      if (state.claims(slot_) || (state.is_master() && state.is_open(slot_))) return 4;
+      if (state.status != sim::Status::up) score = std::max(score, 2);
+      if (position == 0) continue;
+      if (history_.find_replaced_master(position, node) ||
+          history_.resolves_collision(position, node)) {
+        score = std::max(score, 3);
+      }
+      const sim::EventLabel& label = history_.event(position).label;
+      if (label.to == history_.name(node) && is_data_command(position)) score = std::max(score, 2);
+    }
+    const std::size_t end = history_.outcome_position();
+    const protocol::NodeId owner = history_.state(end, node).config.owner[slot_];
+    for (std::size_t other = 0; other < history_.node_count(); ++other) {
+      const RunHistory::NodeState& state = history_.state(end, other);
+      if (history_.run().damage == properties::Damage::Kind::views && state.is_live() &&
+          state.claims(slot_) && state.config.me != owner) {
+        score = std::max(score, 1);
+      }
+    }
+    return score;
+  }
+
+  void select_columns() {
+    std::vector<std::pair<int, std::size_t>> ranked;
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      ranked.emplace_back(-rate_node(node), node);
+    }
+    std::ranges::sort(ranked);
+    for (const auto& [score, node] : ranked) {
+      if (columns_.size() < (score < 0 ? kMaxNodeColumns : 2)) columns_.push_back(node);
+    }
+    std::ranges::sort(columns_);
+    for (const std::size_t node : columns_) table_.nodes.push_back(history_.name(node));
+  }
+
+  std::vector<std::string> format_cells(std::size_t position) const {
+    std::vector<std::string> cells;
+    for (const std::size_t node : columns_) {
+      const RunHistory::NodeState& state = history_.state(position, node);
+      std::string& cell = cells.emplace_back(state.is_live() ? "" : "down");
+      if (!state.is_live()) continue;
+      if (shows_epochs_) {
+        cell = state.is_master() ? fmt::format("{} ", state.self().config_epoch) : "- ";
+      }
+      cell += history_.name(state.config.owner[slot_]);
+      if (state.config.migrating_to[slot_] != protocol::kNoNode) cell += " migrating";
+      if (state.config.importing_from[slot_] != protocol::kNoNode) cell += " importing";
+      if (shows_keys_ && !state.keys[slot_].empty()) {
+        cell += ", " + format_count(state.keys[slot_].size(), "key");
+      }
+    }
+    return cells;
+  }
+
+  bool is_data_command(std::size_t position) const {
+    if (!history_.is_client(position) && !history_.find_operator(position)) return false;
+    const std::string command = to_upper(history_.event(position).label.description);
+    return std::ranges::any_of(std::array{"GET ", "MGET ", "SET ", "MSET ", "DEL ", "ASKING"},
+                               [&](const char* name) { return command.starts_with(name); });
+  }
+
+  // Returns the replies that a reader needs: errors, and those to reads and writes.
+  std::string format_replies(std::size_t position) const {
+    std::vector<std::string> texts;
+    for (const TimelineEvent::Reply& reply : history_.event(position).replies) {
+      const bool is_error = reply.text.starts_with('-');
+      if (!is_error && !(is_data_command(position) || reply.caller == "clients")) continue;
+      if (reply.text.find('\n') != std::string::npos) continue;
+      if (!is_error && history_.command_name(position) == "SLOTS") continue;
+      std::string text = reply.text.substr(is_error || reply.text.starts_with('+') ? 1 : 0);
+      if (text.starts_with("TRYAGAIN") || text.starts_with("CLUSTERDOWN")) {
+        text.resize(std::min(text.size(), text.find(' ')));
+      }
+      texts.push_back(std::move(text));
+    }
+    if (history_.event(position).action.kind() == sim::ActionKind::drop_reply) {
+      texts = {"the reply is lost"};
+    }
+    return texts.empty() ? "" : fmt::format(" -> {}", fmt::join(texts, ", "));
+  }
+
+  // Returns the command as typed into redis-cli, or "" if it only reads the topology.
+  std::string format_command(std::size_t position) const {
+    const sim::EventLabel& label = history_.event(position).label;
+    if (label.to.empty()) return label.description.starts_with("checks") ? "" : label.description;
+    const std::string replies = format_replies(position);
+    const std::string upper = to_upper(label.description);
+    const auto reads = {"CLUSTER NODES",
+                        "CLUSTER INFO",
+                        "CLUSTER COUNTKEYS",
+                        "CLUSTER GETKEYS",
+                        "CLUSTER GETSLOT",
+                        "CLUSTER SLOTS",
+                        "INFO",
+                        "ROLE",
+                        "PING"};
+    if (replies.empty() &&
+        std::ranges::any_of(reads, [&](const char* name) { return upper.starts_with(name); })) {
+      return {};
+    }
+    std::string text = label.description.substr(upper.starts_with("CLUSTER ") ? 8 : 0);
+    const auto words = split_whitespace(label.description);
+    if (const std::size_t keys = text.find(" KEYS ");
+        upper.starts_with("MIGRATE ") && keys != std::string::npos) {
+      text = fmt::format("MIGRATE {} to {}", text.substr(keys + 6), words[1]);
+    }
+    return label.to + "> " + text + replies;
+  }
+
+  std::string format_kind(std::size_t position, std::size_t op) const {
+    const auto& operators = history_.target().scenario->operators;
+    const std::string& label = history_.event(position - 1).operators[op].next_step;
+    if (operators.size() > 1) return operators[op].name.value;
+    const bool is_numbered = !label.empty() && label[0] >= '0' && label[0] <= '9';
+    return is_numbered ? "step " + label.substr(0, label.find(" (")) : label;
+  }
+
+  // Returns the change of role or config epoch that the event causes, or "".
+  std::string describe_role_change(std::size_t position) const {
+    for (std::size_t node = 0; node < history_.node_count(); ++node) {
+      const std::string& name = history_.name(node);
+      const node::NodeRecord& self = history_.state(position, node).self();
+      if (const auto master = history_.find_replaced_master(position, node)) {
+        return fmt::format("{} is promoted in place of {}", name, history_.name(*master));
+      }
+      if (self.replica && history_.state(position - 1, node).is_master()) {
+        return fmt::format("{} becomes a replica of {}", name, history_.name(self.master));
+      }
+      if (history_.resolves_collision(position, node)) {
+        return fmt::format("{} collides with {} and takes epoch {}", name,
+                           history_.event(position).label.from, self.config_epoch);
+      }
+    }
+    return {};
+  }
+
+  void add_row(std::size_t position, std::string kind, std::string event) {
+    table_.rows.push_back({std::move(kind), std::move(event), format_cells(position)});
+    senders_.clear();
+    receivers_.clear();
+    update_row(position);
+  }
+
+  void update_row(std::size_t position) {
+    table_.rows.back().cells = format_cells(position);
+    // A decisive event without a row of its own takes effect in the next one.
+    if (decisive_ == 0 || position < decisive_) return;
+    table_.rows.back().is_decisive = true;
+    decisive_ = 0;
+  }
+
+  void add_delivery(std::size_t position) {
+    const RunHistory::Event& event = history_.event(position);
+    const std::uint8_t stream = history_.target().system->spec().links[event.action.a()].stream;
+    const bool is_migrate = stream == protocol::kData || stream == protocol::kDataReplies;
+    const RunTable::Row& last = table_.rows.back();
+    if (is_migrate && last.event.find("> MIGRATE ") != std::string::npos) {
+      return update_row(position);
+    }
+    const char* const kind = stream <= protocol::kReplies       ? "gossip"
+                             : stream == protocol::kReplication ? "sync"
+                                                                : "data";
+    if (last.kind != kind || receivers_.empty() || last.is_decisive || position == decisive_ ||
+        std::ranges::count(receivers_, event.label.to) > 0) {
+      add_row(position, kind, "");
+    }
+    if (std::ranges::count(senders_, event.label.from) == 0) senders_.push_back(event.label.from);
+    receivers_.push_back(event.label.to);
+    table_.rows.back().event =
+        fmt::format("{} {}{} from {}", join_with_and(receivers_),
+                    stream <= protocol::kReplies ? "hear" : "receive",
+                    receivers_.size() == 1 ? "s" : "", join_with_and(senders_));
+    if (receivers_.size() > 1 && std::ranges::is_permutation(receivers_, senders_)) {
+      table_.rows.back().event = join_with_and(receivers_) + " hear from each other";
+    }
+    update_row(position);
+  }
+
+  void add_event(std::size_t position) {
+    const RunHistory::Event& event = history_.event(position);
+    const sim::ActionKind kind = event.action.kind();
+    const bool changes_cells = format_cells(position) != table_.rows.back().cells;
+    const auto op = history_.find_operator(position);
+    if (op || history_.is_client(position)) {
+      const std::string text = format_command(position);
+      if (text.empty() && !changes_cells) return;
+      return add_row(position, op ? format_kind(position, *op) : event.label.instance,
+                     text.empty() ? event.label.description : text);
+    }
+    if (kind == sim::ActionKind::fault || kind == sim::ActionKind::recovery) {
+      return add_row(position, kind == sim::ActionKind::fault ? "fault" : "later",
+                     event.label.text());
+    }
+    if (std::string change = describe_role_change(position); !change.empty()) {
+      return add_row(position, "later", std::move(change));
+    }
+    if (const std::string replies = format_replies(position); !replies.empty()) {
+      return add_row(position, "reply", "to " + event.replies.front().caller + replies);
+    }
+    if (!changes_cells) return;
+    if (kind == sim::ActionKind::deliver) return add_delivery(position);
+    add_row(position, "later", format_event_clause(event.label, kind));
+  }
+
+  const RunHistory& history_;
+  const protocol::SlotClass slot_;
+  std::size_t decisive_;  // 0 once it is marked
+  bool shows_keys_ = false, shows_epochs_ = false;
+  std::vector<std::size_t> columns_;
+  std::vector<std::string> senders_, receivers_;  // of the last row, if it has deliveries
+  RunTable table_;
+};
+
+}  // namespace
+
+RunTable make_run_table(const RunHistory& history, std::size_t decisive) {
+  if (history.target().roles->slots.count() == 0) return {};
+  return RunTableBuilder(history, decisive).build();
+}
+
+}  // namespace slotlab

@@ -1,0 +1,45 @@
+#include "tools/analysis/fuzz/server/run_violation.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <set>
+
+#include "tools/analysis/cause/cause.h"
+#include "tools/analysis/cause/mention.h"
+
+namespace slotlab::fuzz::server {
+
+Cause find_server_cause(const cause::History& history, const properties::Violation& violation) {
+  const cause::Explanation explanation = cause::explain(history, violation);
+  if (explanation.mechanism == nullptr) return {};
+  Cause found{resolve_mentions(describe_steps(explanation)), explanation.mechanism->name};
+  const int entry = explanation.mechanism->entry;
+  if (entry == cause::kCampaign) found.entry = "docs/campaign.md";
+  if (entry > 0) found.entry = fmt::format("docs/findings.md, finding {}", entry);
+  std::set<std::string> edited;
+  for (const cause::Change& change : history.changes()) {
+    if (change.kind == cause::Change::Kind::edit) edited.insert(change.node);
+  }
+  if (!edited.empty()) {
+    found.text += fmt::format(" The script has edited nodes.conf on {}.", fmt::join(edited, ", "));
+  }
+  return found;
+}
+
+std::string describe_failure(const RunViolation& violation, bool is_from_file) {
+  std::vector<std::string> parts = {format_defect(violation), violation.cause.signature};
+  if (is_from_file && !violation.other_checks.empty()) {
+    parts.push_back(fmt::format("also violates {}", fmt::join(violation.other_checks, ", ")));
+  }
+  std::erase(parts, "");
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+std::string format_cause(const Cause& cause) {
+  if (cause.text.empty()) return "unknown";
+  if (cause.entry.empty()) return cause.text + " (New: the findings do not list this.)";
+  return fmt::format("{} (Known: {}.)", cause.text, cause.entry);
+}
+
+}  // namespace slotlab::fuzz::server

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::size_t kMaxInsertedCommands = 200;  // An operator may retry forever.
 
+// Repeats the events of a run in the changed scenario. An event that is no longer possible is
+// skipped, and an operator with a changed plan keeps the pace of the original one.
 class CounterfactualReplay {
  public:
   CounterfactualReplay(const RunHistory& history, Continuation& continuation,
@@ -22,38 +24,43 @@ class CounterfactualReplay {
         change_(change) {}
 
   sim::Run run(std::size_t events) {
-    for (std::size_t position = 1; position <= events; ++position) {
-      const std::optional<sim::Action> action = translate(history_.event(position).action);
-      if (!action) continue;
-      replay_.catch_up(delays_, position - 1, *action);
-      if (change_.omitted.contains(position)) continue;
-      const auto op = history_.find_operator(position);
-      if (op && has_changed_plan(*op)) {
-        follow_changed_plan(*op, position);
-      } else {
-        replay_.try_take(*action);
-      }
-    }
-    for (std::size_t op = 0; op < history_.event(0).operators.size(); ++op) {
-      const std::uint32_t phase = history_.event(events).operators[op].phase;
-      const bool was_omitted = std::ranges::any_of(change_.omitted, [&](std::size_t position) {
-        return history_.find_operator(position) == op;
-      });
-      if (change_.finishes_procedures && !was_omitted) {
-        advance(op, SIZE_MAX, events);
-      } else if (has_changed_plan(op) && change_.step_positions[phase] != PlanChange::kDropped) {
-        advance(op, change_.step_positions[phase], events);
-      }
-    }
+    for (std::size_t position = 1; position <= events; ++position) repeat_event(position);
+    for (std::size_t op = 0; op < history_.event(0).operators.size(); ++op)
+      finish_operator(op, events);
     return replay_.run();
   }
 
  private:
+  void repeat_event(std::size_t position) {
+    const std::optional<sim::Action> action = translate(history_.event(position).action);
+    if (!action) return;
+    replay_.catch_up(delays_, position - 1, *action);
+    if (change_.omitted.contains(position)) return;
+    const auto op = history_.find_operator(position);
+    if (op && has_changed_plan(*op)) {
+      follow_changed_plan(*op, position);
+    } else {
+      replay_.try_take(*action);
+    }
+  }
+
+  // Runs the steps that the operator still lacks after the last of `events` events.
+  void finish_operator(std::size_t op, std::size_t events) {
+    const bool was_omitted = std::ranges::any_of(change_.omitted, [&](std::size_t position) {
+      return history_.find_operator(position) == op;
+    });
+    if (change_.finishes_procedures && !was_omitted) return advance(op, SIZE_MAX, events);
+    if (!has_changed_plan(op)) return;
+    const std::size_t phase = change_.step_positions[history_.event(events).operators[op].phase];
+    if (phase != PlanChange::kDropped) advance(op, phase, events);
+  }
+
   bool has_changed_plan(std::size_t op) const {
     return op == change_.changed_operator && !change_.step_positions.empty();
   }
 
-  // Another scenario may have other links.
+  // Returns the same action in the changed scenario, whose links may have other indices or be
+  // absent.
   std::optional<sim::Action> translate(sim::Action action) const {
     if (action.kind() != sim::ActionKind::deliver || !change_.scenario) return action;
     const sim::LinkSpec& link = history_.target().system->spec().links[action.a()];
@@ -86,6 +93,7 @@ class CounterfactualReplay {
     }
   }
 
+  // Runs the added steps that are due, then the one that corresponds to the event at `position`.
   void follow_changed_plan(std::size_t op, std::size_t position) {
     const std::size_t phase =
         change_.step_positions[history_.event(position - 1).operators[op].phase];
@@ -114,6 +122,23 @@ bool has_new_refusal(const RunHistory& history, Continuation& continuation) {
   return found;
 }
 
+// Returns nullopt if the scenario is invalid, because a step refers to one that was dropped.
+std::optional<CheckTarget> make_changed_target(scenario::Scenario scenario) {
+  scenario.expects.clear();
+  for (scenario::FaultSpec& fault : scenario.faults) fault.window.reset();  // The run times them.
+  try {
+    return make_target(scenario);
+  } catch (const std::invalid_argument&) {
+    return std::nullopt;
+  }
+}
+
+bool is_gone_or_different(const Classification& outcome, const Classification& original) {
+  if (!outcome.is_violation || outcome.severity < original.severity) return true;
+  return outcome.severity == original.severity && original.damage &&
+         outcome.damage != original.damage;
+}
+
 }  // namespace
 
 scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
@@ -139,34 +164,22 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
 bool removes_violation(const RunHistory& history, Classifier& classifier, std::size_t property,
                        std::size_t events, const std::vector<Delay>& delays,
                        const Counterfactual& change) {
-  std::optional<CheckTarget> changed;
-  std::optional<Classifier> own_classifier;
-  if (change.scenario) {
-    scenario::Scenario scenario = *change.scenario;
-    scenario.expects.clear();
-    for (scenario::FaultSpec& fault : scenario.faults) fault.window.reset();  // The run times them.
-    try {
-      changed = make_target(scenario);
-    } catch (const std::invalid_argument&) {
-      return false;  // Another step refers to one that was dropped.
-    }
-    const sim::Property& checked = history.target().properties[property];
-    const auto same = std::ranges::find(changed->properties, checked.name, &sim::Property::name);
-    if (same == changed->properties.end()) return false;
-    property = static_cast<std::size_t>(same - changed->properties.begin());
-    own_classifier.emplace(*changed);
-  }
-  Classifier& judge = own_classifier ? *own_classifier : classifier;
-  const sim::Run run =
-      CounterfactualReplay(history, judge.continuation(), delays, change).run(events);
-  const Classification outcome = judge.evaluate(property, run);
-  const Classification& original = history.run();
-  if (!change.step_positions.empty() && has_new_refusal(history, judge.continuation())) {
-    return false;
-  }
-  return !outcome.is_violation || outcome.severity < original.severity ||
-         (outcome.severity == original.severity && original.damage &&
-          outcome.damage != original.damage);
+  const auto replay = [&](Classifier& judge, std::size_t index) {
+    const sim::Run run =
+        CounterfactualReplay(history, judge.continuation(), delays, change).run(events);
+    const Classification outcome = judge.evaluate(index, run);
+    const bool ends_early =
+        !change.step_positions.empty() && has_new_refusal(history, judge.continuation());
+    return !ends_early && is_gone_or_different(outcome, history.run());
+  };
+  if (!change.scenario) return replay(classifier, property);
+  const std::optional<CheckTarget> changed = make_changed_target(*change.scenario);
+  if (!changed) return false;
+  const std::string& name = history.target().properties[property].name;
+  const auto same = std::ranges::find(changed->properties, name, &sim::Property::name);
+  if (same == changed->properties.end()) return false;
+  Classifier judge(*changed);
+  return replay(judge, static_cast<std::size_t>(same - changed->properties.begin()));
 }
 
 }  // namespace slotlab

@@ -295,8 +295,7 @@ const std::vector<Mechanism> kMechanisms = {
     {"A node is promoted without the migrating state", kCampaign, risk, {promotion},
      misses_migration,
      "{node} is promoted without the migrating state of {peer}, so it replies nil instead of ASK "
-     "for "
-     "the keys that have moved."},
+     "for the keys that have moved."},
     {kMissedSlot, kCampaign, risk, {promotion},
      [](C c) { return misses_slot(c) && is_about_key(c) && c.deletes_key(); },
      "{Ignorance}, so it deletes the key when it is promoted."},
@@ -332,8 +331,7 @@ const std::vector<Mechanism> kMechanisms = {
     {"A node is listed with the epoch of another cluster", kCampaign, decisive, {release},
      [](C c) { return c.find_foreign_epoch() != nullptr; },
      "{node} lists {peer} with config epoch {listed_epoch}, which is that of {foreign_node}, a "
-     "node "
-     "of another cluster. An old claim of {peer} then wins, and {node} gives up {slot}."},
+     "node of another cluster. An old claim of {peer} then wins, and {node} gives up {slot}."},
     {kPowerLoss, kCampaign, decisive, {release}, [](C c) { return c.reason == Reason::power_loss; },
      "{node} forgets that it owns {slot}, because it has not synced nodes.conf to disk."},
     {kPowerLoss, kCampaign, decisive, {closure, rollback},
@@ -421,13 +419,11 @@ const std::vector<Mechanism> kMechanisms = {
     {kFixUnderTraffic, 5, risk, {closure},
      [](C c) { return c.reason == Reason::fix && c.has_key() && strands_key(c); },
      "fix closes {slot} before it has moved the keys from {node} to {peer}. In between, clients "
-     "use "
-     "{peer}, which lacks them."},
+     "use {peer}, which lacks them."},
     {kFixUnderTraffic, 5, risk, {rollback},
      [](C c) { return c.reason == Reason::fix && c.has_key() && keeps_key(c, c.peer); },
      "{Command} clears the migrating state of {node} while {key} is on {peer}, so {node} replies "
-     "nil "
-     "instead of ASK."},
+     "nil instead of ASK."},
 
     // The handoff of an atomic migration.
     {kAtomicDeadlock, 12, decisive, {release},
@@ -435,23 +431,20 @@ const std::vector<Mechanism> kMechanisms = {
        return has_write_after_timeout(c) && !c.find_new_claim()->before->myself().migrating.empty();
      },
      "{node} pauses writes to hand {slot} to {peer}, which is blocked in a MIGRATE. The pause "
-     "times "
-     "out, and {peer} takes the slot without later writes."},
+     "times out, and {peer} takes the slot without later writes."},
     {kAtomicDeadlock, 12, decisive, {block}, [](C c) { return c.reason == Reason::atomic; },
      "{peer} has paused writes until {node} completes an atomic migration, but {node} is blocked "
      "until {peer} stores the key."},
     {kPauseTimeout, kCampaign, decisive, {release}, has_write_after_timeout,
      "{node} pauses writes to hand {slot} to {peer}. The pause times out, and {peer} takes the "
-     "slot "
-     "without later writes."},
+     "slot without later writes."},
     {kPauseTimeout, kCampaign, symptom, {missed_write},
      [](C c) {
        return c.find_last(c.peer, pause_timeout) &&
               has_reason(c.find_claim(c.node), Reason::atomic);
      },
      "{peer} ends its write pause and acknowledges a write, but {node} completes the import "
-     "without "
-     "it."},
+     "without it."},
     {"An atomic migration is cancelled after the handoff", kCampaign, decisive, {release},
      has_write_after_cancellation,
      "{node} has already granted {slot} when the migration is cancelled. {Yield}."},
@@ -482,8 +475,7 @@ const std::vector<Mechanism> kMechanisms = {
               is_after(c.find_last(c.peer, unprompted_claim), c.find_last(c.peer, import));
      },
      "{peer} ends its import without SETSLOT NODE, because a heartbeat of the source does not "
-     "claim "
-     "the slot. {Yield}."},
+     "claim the slot. {Yield}."},
     {"An open import takes a slot that has moved to a third node", kUnlisted, decisive, {release},
      [](C c) {
        const Change *const claim = c.find_new_claim(), *const own = c.find_claim(c.node);
@@ -560,8 +552,7 @@ const std::vector<Mechanism> kMechanisms = {
               !c.is_importing(c.after);
      },
      "{node} deletes {key} at startup, because its nodes.conf shows it neither owning nor "
-     "importing "
-     "{slot}."},
+     "importing {slot}."},
     {kVolatileKey, kUnlisted, risk, {deletion},
      [](C c) { return c.reason == Reason::restart && has_lost_key(c); },
      "{node} restarts without {key}."},
@@ -691,9 +682,8 @@ const std::vector<Mechanism> kMechanisms = {
        return is_in_peers_cluster(c) && c.find_listed_owner() && lists_other_owner(c) &&
               c.find_listed_owner()->epoch >= c.peer_view->myself().epoch;
      },
-     "{Weak_claim}{node} ignores the claim of {peer}, whose config epoch {peer_epoch} "
-     "does "
-     "not beat {listed}'s {listed_epoch}."},
+     "{Weak_claim}{node} ignores the claim of {peer}, whose config epoch {peer_epoch} does not "
+     "beat {listed}'s {listed_epoch}."},
     {kForgottenOwner, kCampaign, departure, {final_view},
      [](C c) { return is_in_peers_cluster(c) && !c.find_listed_peer(); },
      "{node} has forgotten or never met {peer}, the owner of {slot}, and ignores its messages."},
@@ -721,8 +711,7 @@ const std::vector<Mechanism> kMechanisms = {
     {"A node marks the slot of its leftover keys as importing", kUnlisted, open_slot, {final_view},
      is_opened_at_start,
      "At startup, {node} finds its keys of a slot that {peer} owns, marks the slot as importing, "
-     "and "
-     "never clears that."},
+     "and never clears that."},
     {kUnfinished, kUnlisted, open_slot, {final_view},
      [](C c) { return c.peer_view && c.peer_view->myself().replica; },
      "The {open_state} state on {node} does not follow the failover of {peer}."},
@@ -738,8 +727,7 @@ const std::vector<Mechanism> kMechanisms = {
     // Redirections. SOURCE: Redis 7.0.15, getNodeByQuery.
     {kRedirected, kUnlisted, symptom, {redirection}, [](C c) { return has_error(c, "TRYAGAIN"); },
      "{node} has only some keys of the multi-key command and replies TRYAGAIN, so the client "
-     "starts "
-     "over.{If_retried}"},
+     "starts over.{If_retried}"},
     {kRedirected, kUnlisted, symptom, {redirection}, [](C c) { return has_error(c, "ASK"); },
      "{node} lacks the key and sends the client to {peer} with ASK.{If_retried}"},
     {kRedirected, kUnlisted, symptom, {redirection},
@@ -762,12 +750,10 @@ const std::vector<Mechanism> kMechanisms = {
     {"MEET joins two clusters", kUnlisted, joined_clusters, {merge},
      [](C c) { return c.reason == Reason::command; },
      "{node} meets {peer}, which claims the same slots in another cluster. The greater config "
-     "epoch "
-     "takes them."},
+     "epoch takes them."},
     {"A reused address merges two clusters", kCampaign, joined_clusters, {merge}, always,
      "{node} and {peer} belong to different clusters. One receives a MEET for the previous holder "
-     "of "
-     "its address, and the clusters merge."},
+     "of its address, and the clusters merge."},
 
     // Invalid elections.
     {"A shard votes twice in one epoch", kUnlisted, election, {vote},

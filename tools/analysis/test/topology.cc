@@ -7,7 +7,7 @@
 
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
-#include "tools/cluster/monitor/monitor.h"
+#include "models/protocol/slot_ranges.h"
 
 namespace slotlab::test {
 namespace {
@@ -31,7 +31,7 @@ std::optional<protocol::Slot> find_exclusive_slot(const NodeSnapshot& owner,
     if (!node.view) return std::nullopt;
     std::ranges::copy(node.view->myself().slots, std::back_inserter(served));
   }
-  const auto exclusive = cluster::subtract_ranges(owner.view->myself().slots, served);
+  const auto exclusive = protocol::subtract_ranges(owner.view->myself().slots, served);
   return exclusive.empty() ? std::nullopt : std::optional(exclusive.front().first);
 }
 

@@ -76,6 +76,8 @@ PROPERTY_KEYS = [
     "severity_search",
     "outcome",
     "cause",
+    "mechanism",
+    "finding",
     "delays",
     "trace",
     "cycle_start",

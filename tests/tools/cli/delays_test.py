@@ -116,7 +116,8 @@ def test_scenario_key_requests_a_bound_and_the_option_overrides_it(slotlab, writ
 def test_missing_expected_violation_is_inconclusive(slotlab, write_file, tmp_path):
     junit = tmp_path / "results.xml"
     path = write_file(FAILOVER.replace("holds", "violated"))
-    slotlab.expect(3, "(EXPECTED: violated)", "check", path, "--delays", 0, "--junit", junit)
+    message = "not violated within the bound; expected: violated"
+    slotlab.expect(3, message, "check", path, "--delays", 0, "--junit", junit)
     assert "is bounded: no violation with 0 delays" in junit.read_text()
 
 

@@ -52,8 +52,8 @@ STATUSES = {
     "serve serve/three-nodes --manual-clock --port 7000": 0,
     # The cluster is healthy.
     "diagnose --from 10.0.0.1:6379": 0,
-    "diagnose nodes-*.txt --keys 10.0.0.1:6379=4": 0,
-    "repair --from 10.0.0.1:6379 --dry-run": 0,
+    "diagnose nodes-*.txt --scenario incident.yaml": 0,
+    "repair --from 10.0.0.1:6379": 0,
     "repair --from 10.0.0.1:6379 --yes --journal repair.jsonl": 0,
     "route user:1 user:2 '{user:1}:cart' --by slot": 0,
     "route user:1 user:2 --from 10.0.0.1:6379": 0,

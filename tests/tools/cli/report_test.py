@@ -18,12 +18,12 @@ OWNER = "slot-has-owner"
         (["check", RIGHT_ORDER], 0, None),
         (["check", WRONG_ORDER], 0, OWNER),  # expected
         (["check", WRONG_ORDER, "--crash", "B"], 1, OWNER),
-        (["check", RIGHT_ORDER, "--max-states", 2], 3, None),
+        (["check", RIGHT_ORDER, "--max-depth", 2], 3, None),
         (["check", WRONG_ORDER, "--all-orders"], 0, OWNER),
-        (["check", WRONG_ORDER, "--all-orders", "--max-states", 2], 3, None),
+        (["check", WRONG_ORDER, "--all-orders", "--max-depth", 2], 3, None),
         (["check", RIGHT_ORDER, WRONG_ORDER], 0, None),
         (["check", RIGHT_ORDER, WRONG_ORDER, "--dialect", "redis-7.0-bump-on-import"], 1, OWNER),
-        (["check", RIGHT_ORDER, WRONG_ORDER, "--max-states", 2], 3, None),
+        (["check", RIGHT_ORDER, WRONG_ORDER, "--max-depth", 2], 3, None),
         (["fuzz", WRONG_ORDER, "--runs", 200], 1, OWNER),
         (["crash-points", WRONG_ORDER, "--process", "B", "--repair", "none"], 0, OWNER),
         (["crash-points", WRONG_ORDER, "--process", "B", "--max-states", 2], 3, None),
@@ -76,7 +76,7 @@ def test_goal_is_reached(slotlab, tmp_path):
 def test_goal_is_unreachable_only_after_a_complete_search(slotlab, write_file):
     assert decide_goal(slotlab, 1, RIGHT_ORDER, "unowned") == ("violated", None, True)
     slotlab.expect(1, "unowned is unreachable", "check", RIGHT_ORDER, "--goal", "unowned")
-    for limit in (["--max-states", 2], ["--delays", 1]):
+    for limit in (["--max-depth", 2], ["--delays", 1]):
         assert decide_goal(slotlab, 3, RIGHT_ORDER, "unowned", *limit)[0] == "inconclusive"
     slotlab.expect(3, "no run reaches", "check", write_file(UNREACHABLE_FAULT), "--goal", "unowned")
 

@@ -263,6 +263,20 @@ def test_cause(slotlab, name, cause):
     assert_readable(text, 36)
 
 
+@pytest.mark.parametrize(
+    "options, cause",
+    [
+        # The manual's reason for the order of steps 4 and 5.
+        ("--order 1,2,3,5,4,6 --crash B --between 5,4 --delays 0", "but B has not taken it"),
+        # B1 has imported the slot, and has even applied SETSLOT NODE.
+        ("--dialect valkey-9 --crash B --between 3,4", "B1 lists A as the owner again"),
+    ],
+)
+def test_importing_state_is_not_blamed(slotlab, options, cause):
+    (finding,) = slotlab.json("check", *options.split(), status=1)["findings"]
+    assert cause in finding["cause"] and "finding 11" not in finding["cause"]
+
+
 def test_modified_server_is_explained(slotlab):
     text = flatten(slotlab.output("check", "rules/vote-persisted", "--dialect", MODIFIED))
     assert "modified Redis 7.0" in text and "A forgets its vote in the crash" in text

@@ -38,8 +38,22 @@ bool strands_key(C c) {
 // Predicates on a promotion.
 
 bool lacks_first_sync(C c) { return c.sync == Sync::new_shard && c.has_key(); }
-bool misses_import(C c) { return c.is_importing(c.peer_view) && !c.is_importing(c.after); }
-bool misses_slot(C c) { return c.peer_claims() && !c.has_slot(); }
+
+// On Valkey, a replica applies SETSLOT NODE before its master does.
+bool has_listed_master(C c) {
+  return c.find_last([&](const Change& each) {
+    return each.kind == relisting && each.node == c.node && each.peer == c.peer && c.has_slot(each);
+  });
+}
+
+bool misses_slot(C c) { return (c.peer_claims() || has_listed_master(c)) && !c.has_slot(); }
+
+// The importing state protects keys. It would not have given the slot an owner.
+bool misses_import(C c) {
+  const bool is_unowned = !is_about_key(c) && violates(c, properties::kSlotHasOwner);
+  return c.is_importing(c.peer_view) && !c.is_importing(c.after) && !has_listed_master(c) &&
+         !is_unowned;
+}
 
 bool misses_migration(C c) {
   const bool may_be_read = c.damage.write || (is_about_key(c) && c.history->is_complete());
@@ -99,8 +113,8 @@ const Change* find_cancellation(C c) {
 }
 
 bool has_write_after_timeout(C c) {
-  const Change *const timeout = c.find_last(c.node, pause_timeout), *const cancel =
-                                                                        find_cancellation(c);
+  const Change* const timeout = c.find_last(c.node, pause_timeout);
+  const Change* const cancel = find_cancellation(c);
   if (!has_late_write(c) || !is_after(timeout, c.find_claim(c.node))) return false;
   // Valkey logs a cancellation as it does a timeout.
   const bool is_cancelled = cancel && cancel->time + sim::seconds(1) >= timeout->time;
@@ -235,15 +249,15 @@ bool has_old_address(C c) {
 bool has_majority(C c) { return 2 * c.count_voters().first > c.count_voters().second; }
 
 bool shares_shard_id(C c) {
-  const protocol::NodeLine *const owner = c.find_listed_owner(), *const other =
-                                                                     c.find_listed_peer();
+  const protocol::NodeLine* const owner = c.find_listed_owner();
+  const protocol::NodeLine* const other = c.find_listed_peer();
   return owner && other && owner != other && owner->master && other->master &&
          !owner->shard_id.empty() && owner->shard_id == other->shard_id;
 }
 
 bool is_opened_at_start(C c) {
-  const Change *const opening = c.find_last_for_slot(c.node, import), *const restart = c.find_last(
-                                                                          c.node, start);
+  const Change* const opening = c.find_last_for_slot(c.node, import);
+  const Change* const restart = c.find_last(c.node, start);
   return opening && restart && restart < opening &&
          opening->time <= restart->time + kMaxReplyLatency &&
          !c.history->find_node(c.node)->keys.empty();
@@ -707,7 +721,7 @@ const std::vector<Mechanism> kMechanisms = {
      }, "Nothing clears the {open_state} state of {node}."},
     {"A replica keeps the open slot of its master", kUnlisted, open_slot, {final_view},
      [](C c) { return c.after->myself().replica; },
-     "{node} copies the {open_state} state from its master, but not the end of it."},
+     "{node} copies the {open_state} state from its master, and nothing clears it afterwards."},
     {"A node marks the slot of its leftover keys as importing", kUnlisted, open_slot, {final_view},
      is_opened_at_start,
      "At startup, {node} finds its keys of a slot that {peer} owns, marks the slot as importing, "

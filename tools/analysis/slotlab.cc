@@ -122,7 +122,7 @@ Report make_report(const CheckTarget& target, const CheckResult& result) {
   report.complete = result.search.complete;
   if (result.bounded) {
     const auto levels = static_cast<std::uint32_t>(result.bounded->level_states.size());
-    if (levels > 0) report.completed_delays = levels - 1;
+    if (levels > 0) report.completed_delays = levels - 1;  // Level 0 has the runs without delays.
     report.walks = result.bounded->walks;
   }
   return report;

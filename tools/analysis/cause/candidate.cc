@@ -173,6 +173,7 @@ const Change* Candidate::find_undone_promotion() const {
   const Change* const own = find_last(node, Kind::promotion);
   const bool has_peer_changed_role = is_after(find_last(peer, Kind::promotion), own) ||
                                      is_after(find_last(peer, Kind::follow), own);
+  // `node` had replaced `peer`, and is now a replica again while `peer` has kept its role.
   if (own && own->peer == peer && after->myself().replica && !has_peer_changed_role) return own;
   const Change* const claim = find_claim(node);
   const bool is_undone = claim && !peer.empty() && claim->peer == peer && !find_new_claim();
@@ -236,6 +237,7 @@ std::vector<std::string> Candidate::list_rival_importers() const {
   const Change* const second = find_last(opens);
   const Change* const first =
       find_last([&](const Change& each) { return opens(each) && &each != second; });
+  // The last two imports must be by different shards, from one source that still owns the slot.
   if (first == nullptr || first->shard == second->shard || first->peer != second->peer ||
       !is_claimed(second->peer_view, damage.slot)) {
     return {};
@@ -255,13 +257,14 @@ const Change* Candidate::find_other_vote() const {
 }
 
 std::vector<std::string> Candidate::describe_last_changes() const {
-  const bool has_failed = violation->property != properties::kScriptAssertion;
+  // The violation is a failed assertion of a script, or else a crash or hang of `node`.
+  const bool has_node_failed = violation->property != properties::kScriptAssertion;
   std::vector<std::string> events;
   for (const Change& each : std::views::reverse(history->changes())) {
-    if (has_failed && each.node != node) continue;
+    if (has_node_failed && each.node != node) continue;
     std::string event = describe_change(each);
     while (event.ends_with('.')) event.pop_back();
-    if (has_failed && each.kind == Kind::request) {
+    if (has_node_failed && each.kind == Kind::request) {
       event = node + " receives " + join_with_spaces(each.args);
     }
     if (!event.empty()) events.insert(events.begin(), event);

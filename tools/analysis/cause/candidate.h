@@ -17,14 +17,14 @@ namespace slotlab::cause {
 // The reply to a write can arrive this much later than the change that loses it.
 inline constexpr sim::Duration kMaxReplyLatency = sim::milliseconds(60);
 
-// The object of a violation, as far as it is known.
+// What a violation has damaged, as far as that is known.
 struct Damage {
   protocol::Slot slot = 0;
   std::string key = {};                         // may be empty
   std::optional<AcknowledgedWrite> write = {};  // a lost one, of `key`
 };
 
-// Both may be null, or else belong to one history. Null precedes every change.
+// Whether `a` is later than `b`, which belong to one history. Null precedes every change.
 inline bool is_after(const Change* a, const Change* b) {
   return a != nullptr && (b == nullptr || a > b);
 }
@@ -41,24 +41,24 @@ struct Candidate : Change {
   const History* history = nullptr;
   const properties::Violation* violation = nullptr;
   Damage damage = {};
-  std::size_t index = 0;  // in History::changes(); their number for a final view
+  std::size_t index = 0;  // in History::changes(); one past the end for Kind::final_view
 
   // The change itself.
   bool has_slot(const Change& change) const { return contains_slot(change.slots, damage.slot); }
   bool has_slot() const { return has_slot(*this); }
-  // Whether `keys` has the key, or if there is none, any key of the slot.
+  // Whether `keys` has the key. If `damage` names no key, any key of the slot counts.
   bool has_key() const;
-  bool is_command() const;                          // A known request of an operator causes it.
+  bool is_command() const;                          // An operator's request causes the change.
   bool is_importing(const SharedView& view) const;  // `view` may be null
   bool is_migrating(const SharedView& view) const;
   bool peer_claims() const { return is_claimed(peer_view, damage.slot); }
   // The entries of `after` for the owner of the slot and for `peer`. Null if there is none.
   const protocol::NodeLine* find_listed_owner() const { return after->find_owner(damage.slot); }
   const protocol::NodeLine* find_listed_peer() const;
-  // Returns how many of the owners of slots in `after` are running, and their total number.
+  // Returns how many of the masters with slots in `after` are running, and how many there are.
   std::pair<int, int> count_voters() const;
 
-  // The last earlier change of some kind, and the first later one.
+  // These search backwards from this change, and find_next() forwards. `name` is that of a node.
   const Change* find_last(const Test& test) const;
   const Change* find_last(const std::string& name, Kind wanted) const;
   const Change* find_last_for_slot(const std::string& name, Kind wanted) const;
@@ -69,7 +69,7 @@ struct Candidate : Change {
   // The change by which a node has last come to claim the slot.
   const Change* find_claim(const std::string& name) const;
   const Change* find_last_gain() const;  // of the slot, by any node
-  // The change by which a node has last got a config epoch, or this one.
+  // The last change that gave a node a new config epoch; if `wanted` is set, exactly that epoch.
   const Change* find_new_epoch(const std::string& name,
                                std::optional<protocol::Epoch> wanted = {}) const;
   bool has_claimed(const std::string& name) const;       // before this change
@@ -78,16 +78,17 @@ struct Candidate : Change {
   // The key and its write, in the whole run.
   bool has_ever_stored(const std::string& name) const;
   bool deletes_key() const;  // `node` deletes it at the time of this change.
-  // Whether the node acknowledged the lost write, and did so before it got the slot again.
+  // Whether the node acknowledged the lost write before it next imported or claimed the slot.
   bool has_acknowledged(const std::string& name) const;
 
-  // For a release. The claim of `peer`, if it is more recent than that of `node`.
+  // For a release, in which `node` gives up the slot to `peer`.
+  // The claim of `peer`, if it is more recent than that of `node`.
   const Change* find_new_claim() const;
   // The promotion or the gain by which `node` had taken the slot from `peer`, which now prevails.
   const Change* find_undone_promotion() const;
   const Change* find_undone_gain() const;
-  // The change that gave `peer` a config epoch at least as great as that of either of these. For a
-  // gain, an epoch collision is the last choice.
+  // The change that gave `peer` a config epoch at least as great as that of the undone promotion or
+  // gain. For a gain, returns an epoch collision only if no other change qualifies.
   const Change* find_winning_epoch() const;
   // The promotion of `peer`, if the slot has been migrated to the shard of `node` from another.
   const Change* find_source_promotion() const;

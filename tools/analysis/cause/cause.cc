@@ -39,7 +39,8 @@ class MechanismFinder {
     }
     const auto merge = std::ranges::find(changes_, Kind::merge, &Change::kind);
     if (merge == changes_.end()) return find_for_property();
-    // A merge explains the slots that both clusters had, and whatever has no other explanation.
+    // Two clusters have merged. That explains damage to the slots that both had, and any violation
+    // that has no other explanation.
     Result other;
     if (violates(properties::kScriptAssertion)) {
       other = find_any_damage(merge->slots);
@@ -50,7 +51,7 @@ class MechanismFinder {
     return other ? other : find_first({Group::joined_clusters}, std::nullopt);
   }
 
-  // Returns the matches that add a sentence to `main`: the last one of each kind of change.
+  // Returns the matches that add a sentence to `main`, at most one (the last) per kind of change.
   std::vector<Match> find_context(const Match& main) const {
     if (main.change.kind == Kind::redirection) return find_other_redirection(main.change);
     std::map<Kind, Match> last;
@@ -93,6 +94,7 @@ class MechanismFinder {
     return match(group, {change, &history_, &violation_, damage.value_or(own), index});
   }
 
+  // Matches the last view of `node`, which the table sees as a change of the kind final_view.
   Result match_view(Group group, const Node& node, const std::string& peer = {},
                     protocol::Slot slot = 0) const {
     const Node* const other = history_.find_node(peer);
@@ -123,8 +125,8 @@ class MechanismFinder {
   Result find_last(std::initializer_list<Group> groups, const Damage& damage,
                    const Candidate::Test& filter = {}) const {
     for (std::size_t i = changes_.size(); i-- > 0;) {
+      if (filter && !filter(changes_[i])) continue;
       for (const Group group : groups) {
-        if (filter && !filter(changes_[i])) break;
         if (const Result result = match(group, i, damage)) return result;
       }
     }
@@ -135,7 +137,7 @@ class MechanismFinder {
     return find_first({Group::decisive, Group::risk}, damage, start);
   }
 
-  // A refused command only explains a violation that has no other symptom.
+  // Skips refused commands, which find_for_stalled_progress() tries as a last resort.
   Result find_symptom(const Damage& damage) const {
     return find_last({Group::symptom}, damage,
                      [](const Change& change) { return change.kind != Kind::refusal; });
@@ -143,8 +145,8 @@ class MechanismFinder {
 
   // Tests each running node against the owner of the slot.
   Result find_in_views(Group group, const Node* owner, protocol::Slot slot) const {
+    if (owner == nullptr) return {};
     for (const Node* node : running_) {
-      if (owner == nullptr) break;
       if (const Result result = match_view(group, *node, owner->name, slot)) return result;
     }
     return {};
@@ -192,10 +194,12 @@ class MechanismFinder {
     return result;
   }
 
+  // Tries the explanations from the most specific to the least, and returns the first that matches.
   Result find_for_slot(protocol::Slot slot) const {
     const Node* const claimant = find_claimant(history_, slot);
     if (const Result result = find_for_final_owner(slot)) return result;
-    // The slot had an owner after its last claim, unless that claim is itself at fault.
+    // A claim gives the slot an owner, so the cause is most likely the last claim or a later
+    // change.
     std::size_t last_claim = 0;
     for (std::size_t i = 0; i < changes_.size(); ++i) {
       const bool is_claim = changes_[i].kind == Kind::gain || changes_[i].kind == Kind::promotion;
@@ -242,7 +246,7 @@ class MechanismFinder {
     return {};
   }
 
-  // For a violation that names no slot and no key.
+  // For a violation that names no slot and no key. Skips the changes of the `ignored` slots.
   Result find_any_damage(const protocol::SlotRanges& ignored = {}) const {
     return find_first({Group::decisive, Group::risk}, std::nullopt, 0, [&](const Change& change) {
       if (!change.keys.empty()) return !contains_slot(ignored, protocol::key_slot(change.keys[0]));
@@ -314,8 +318,8 @@ class MechanismFinder {
     if (std::ranges::count(running_, node) == 0) return {};
     if (const Result result = match_view(Group::topology, *node)) return result;
     for (const protocol::NodeLine& owner : node->view->nodes) {
+      if (owner.slots.empty()) continue;
       for (const protocol::NodeLine& other : node->view->nodes) {
-        if (owner.slots.empty()) break;
         const Result result = match_view(Group::topology, *node, history_.find_name(other.id),
                                          owner.slots.front().first);
         if (result) return result;

@@ -46,9 +46,9 @@ struct Change {
     vote,           // it votes in `epoch`
     merge,          // it adds `peer`, a node of another cluster; both have owners for `slots`
     edit,           // a script edits its nodes.conf
-    full_sync,      // it completes one
-    partial_sync,   // likewise
-    atomic_import,  // it starts one
+    full_sync,      // it completes a full synchronization with its master
+    partial_sync,   // it completes a partial resynchronization
+    atomic_import,  // it starts the import of an atomic slot migration
     log_line,       // it logs another line that a trace shows
     // Only in the model, where every event is visible:
     crash,         // it goes down while it claims `slots`
@@ -58,7 +58,7 @@ struct Change {
     stray_copy,    // it stores a key although the MIGRATE times out
     write,         // it acknowledges a write, although `peer` claims the slot
     missed_write,  // it serves a key without the last write, which `peer` has acknowledged
-    missed_key,    // it serves a key that `peer` stores with another value, or alone
+    missed_key,    // it serves a key, but lacks the value that `peer` stores
     redirection,   // it replies with the error in `args`, which may name `peer`
     refusal,       // it replies to `args` with the error in `text`, which ends the procedure
     block,         // in the end, it is blocked in a MIGRATE to `peer`
@@ -94,9 +94,9 @@ struct Change {
   std::string node = {}, peer = {};  // `peer` may be empty
   protocol::SlotRanges slots = {};
   Reason reason = Reason::other;
-  // For a promotion, the keys that only `peer` stores. For a release, a closure or a follow, those
-  // of `slots` that `node` has stored and `peer` does not; for a rollback, the reverse. For a
-  // request, those that it deletes.
+  // The keys that the change puts at risk. Promotion: those that only `peer` stores. Release,
+  // closure, follow: those of `slots` that `node` has stored and `peer` lacks. Rollback: those that
+  // `peer` has stored and `node` lacks. Request: those that the command deletes.
   std::vector<std::string> keys = {};
   protocol::Args args = {};
   protocol::Epoch epoch = 0;

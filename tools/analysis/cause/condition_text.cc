@@ -45,6 +45,7 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   if (command == "SETSLOT IMPORTING") return {{slot, operand, label.to, false, op}};
   const oper::Plan& plan = history.target().scenario->operators[*op].steps;
   const std::size_t index = history.event(position - 1).operators[*op].phase;
+  // SETSLOT NODE counts only as a step of the documented procedure that names a new owner.
   if (command != "SETSLOT NODE" || index >= plan.size() || !is_documented_step(plan, index) ||
       owner == operand || !history.find_node(owner)) {
     return std::nullopt;
@@ -162,14 +163,13 @@ std::string describe_command(const RunHistory& history, std::size_t position,
   if (abbreviate_command(command) == "SETSLOT STABLE")
     return fmt::format("{} aborts the migration on {}", command, mention(name));
   const auto node = history.find_node(name);
-  if (std::string claim = node ? describe_forced_claim(history, position, *node, command) : "";
-      !claim.empty()) {
-    return claim;
-  }
+  const std::string claim = node ? describe_forced_claim(history, position, *node, command) : "";
+  if (!claim.empty()) return claim;
   if (!node || !abbreviate_command(command).starts_with("FAILOVER") ||
       history.state(position - 1, *node).self().master == protocol::kNoNode) {
     return fmt::format("{} runs {}", mention(name), command);
   }
+  // The command is a CLUSTER FAILOVER on a replica.
   const std::size_t master = history.to_node(history.state(position - 1, *node).self().master);
   const node::NodeRecord& initial = history.state(0, *node).self();
   if (const std::size_t swaps = count_role_swaps(history, *node, master); swaps > 1) {
@@ -209,7 +209,9 @@ std::string describe_timing(const RunHistory& history, std::size_t position) {
   if (is_atomic_migration(label.description)) return {};
   const std::string command =
       fmt::format("{} on {}", history.command_name(last), mention(label.to));
+  // The operator is still in the step that sent the command.
   if (history.event(last - 1).operators.front().phase == now.phase) return " during " + command;
+  // A step number is given only if the steps before and after the event are consecutive.
   const auto previous = read_number<unsigned>(now.previous_step);
   const auto next = read_number<unsigned>(now.next_step);
   const bool is_latest = history.event(last - 1).operators.front().next_step == now.previous_step;
@@ -221,7 +223,7 @@ std::string describe_rule(protocol::Rule rule, bool is_enabled) {
   std::string_view text = protocol::rule_description(rule);
   text = text.substr(0, text.find(". "));
   if (text.ends_with('.')) text.remove_suffix(1);
-  const bool is_command = text[1] >= 'A' && text[1] <= 'Z';
+  const bool is_command = text[1] >= 'A' && text[1] <= 'Z';  // "SETSLOT ..." keeps its case.
   return fmt::format(
       "{} this: {}{}", is_enabled ? "the modification causes" : "unmodified servers avoid",
       is_command ? std::string(text.substr(0, 1)) : to_lower(text.substr(0, 1)), text.substr(1));
@@ -268,14 +270,14 @@ std::string describe_initial_views(const RunHistory& history) {
 }
 
 std::string introduce_nodes(const RunHistory& history, const std::string& text) {
-  std::set<std::string> known;
+  std::set<std::string> known;  // need no introduction: source, destination and their masters
   const auto migration = find_main_migration(history);
   if (migration) known = {migration->source, migration->destination};
   for (const std::string& end : std::set(known)) {
     const auto node = history.find_node(end);
     if (node) known.insert(history.name(history.state(0, *node).self().master));
   }
-  bool has_third = false;
+  bool has_named_third_master = false;
   return resolve_mentions(text, [&](const std::string& name, bool starts_sentence) {
     const auto node = history.find_node(name);
     if (!node || known.contains(name)) return std::string();
@@ -283,7 +285,7 @@ std::string introduce_nodes(const RunHistory& history, const std::string& text) 
     if (self.master != protocol::kNoNode) return history.name(self.master) + "'s replica";
     if (self.replica || !migration) return std::string();
     return fmt::format("{} {}master", starts_sentence ? "The" : "the",
-                       std::exchange(has_third, true) ? "" : "third ");
+                       std::exchange(has_named_third_master, true) ? "" : "third ");
   });
 }
 

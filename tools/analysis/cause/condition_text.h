@@ -1,5 +1,7 @@
-// Words the conditions of a cause for a reader who knows neither the scenario nor the numbers of
-// its steps. The names of nodes are marked; see mention.h. Internal to tools/analysis/cause.
+// Phrases for the conditions under which a violation occurs. They are written for a reader who
+// knows neither the scenario nor the numbers of its steps. A `position` counts the events of the
+// run, and `op` is the index of an operator. The names of nodes are marked, so that
+// introduce_nodes() can add their roles; see mention.h. Internal to tools/analysis/cause.
 #pragma once
 
 #include <cstddef>
@@ -15,8 +17,8 @@ bool is_atomic_migration(const std::string& command);
 // For example "in a migration from A to B, ", or "" if history.slot() does not migrate.
 std::string describe_setting(const RunHistory& history);
 
-// For example "slot 8 moves from C to A at the same time". Empty unless one of the two operators
-// starts a migration other than that of the setting.
+// For example "slot 8 moves from C to A at the same time". Empty unless the operator `first` or
+// `second` starts a migration other than the one that describe_setting() names.
 std::string describe_other_migration(const RunHistory& history, std::size_t first,
                                      std::size_t second);
 
@@ -31,7 +33,8 @@ std::string describe_next_step(const RunHistory& history, std::size_t position, 
 // operator. REQUIRES: position > 0.
 std::string describe_timing(const RunHistory& history, std::size_t position);
 
-// Blames a rule in which the checked server differs from its release.
+// Names as the cause a rule that the checked server has (`is_enabled`) or lacks, unlike its
+// release.
 std::string describe_rule(protocol::Rule rule, bool is_enabled);
 
 // For example "A runs redis-7.2.11". Empty if no node has a dialect of its own.
@@ -40,8 +43,8 @@ std::string describe_versions(const RunHistory& history);
 // For example "C starts with a view in which B owns slot 7".
 std::string describe_initial_views(const RunHistory& history);
 
-// Resolves the mentions in `text`. The first of each node gets its initial role, as in "B's replica
-// B1" or "the third master C", unless it is an end of the migration.
+// Removes the marks from `text`. The first mention of each node gets its initial role, as in "B's
+// replica B1" or "the third master C", except for the source and destination of the migration.
 std::string introduce_nodes(const RunHistory& history, const std::string& text);
 
 }  // namespace slotlab

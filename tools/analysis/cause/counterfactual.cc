@@ -85,7 +85,8 @@ class CounterfactualReplay {
         });
   }
 
-  // Lets the operator run until it has finished `phase` steps. `index` selects the delays.
+  // Runs the operator until it has finished `phase` steps, under the delays of the event at
+  // `index`.
   void advance(std::size_t op, std::size_t phase, std::size_t index) {
     for (std::size_t i = 0; i < kMaxInsertedCommands && replay_.phase(actor(op)) < phase; ++i) {
       if (!send_next_command(op)) return;

@@ -67,6 +67,7 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
                           const sim::Property& property) {
   const Classification& run = history.run();
   if (is_hang(run, property)) return describe_hang(history);
+  // The violation persists, and at most a documented loss of a slot remains besides it.
   const bool is_lasting = run.severity != sim::Severity::transient &&
                           (!run.damage || run.damage == DamageKind::documented_slot);
   const bool is_about_views = properties::has_row(property, properties::kViewsAgree);

@@ -60,6 +60,8 @@ std::optional<AcknowledgedWrite> History::find_write(const std::string& key,
   return write == writes_.end() ? std::nullopt : std::optional(write->second);
 }
 
+// Callers often give the members of `change` in order: kind, node (left empty), peer, slots,
+// reason.
 void History::add(const Node& node, Change change, const SharedView& before) {
   change.node = node.name;
   change.time = now();
@@ -93,7 +95,7 @@ void History::record_request(const std::string& name, const protocol::Args& args
 
 void History::record_reply(const std::string& name, const protocol::Args& args) {
   Node& node = *find_mutable_node(name);
-  // Otherwise a later change of the slots would seem to have left these keys behind.
+  // Notes the deletion now, or a later change of the slots would be blamed for the missing keys.
   if (deletes_keys(args)) observe_keys(node, protocol::kEverySlot);
   if (!is_cluster_command(args)) return;
   const auto request = std::ranges::find(node.requests, to_upper(args[1]));
@@ -194,9 +196,9 @@ void History::add_epoch(Node& node, const SharedView& before, Change::Reason gai
   const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
   if (!old.master || !myself.master || old.epoch == myself.epoch) return;
   Change::Reason reason = gain != Change::Reason::other ? gain : find_reason(node, {"BUMPEPOCH"});
-  // A master can be demoted and take over again between two saves.
+  // A master can be demoted and promoted again between two observed views (saves of nodes.conf).
   if (node.promotion) reason = *std::exchange(node.promotion, std::nullopt);
-  // Redis 8 logs a collision only at the level verbose.
+  // Redis 8 logs a collision only at the level verbose, so it is inferred from the equal epochs.
   const auto has_old_epoch = [&](const protocol::NodeLine& line) {
     return line.master && line.epoch == old.epoch;
   };
@@ -260,7 +262,8 @@ void History::add_closure(Node& node, const SharedView& before, const protocol::
                protocol::parse_slot(each.args[2]) == open.slot;
       });
   const protocol::NodeLine* const owner = node.view->find_owner(open.slot);
-  // Valkey can take a slot and lose it again between two saves.
+  // After SETSLOT NODE for itself, a Valkey node can take the slot and lose it to the source again
+  // between two observed views. That is recorded as a gain and a release.
   if (reason == Change::Reason::command && last_setslot != changes_.rend() &&
       last_setslot->args.back() == node.view->myself().id && owner && owner->id == open.id) {
     add(node, {Change::Kind::gain, {}, source, slots, Change::Reason::import}, before);
@@ -310,9 +313,9 @@ void History::observe_keys(Node& node, const protocol::SlotRanges& slots, Change
 
 void History::compare_keys(Node& holder, Node* other, const protocol::SlotRanges& slots) {
   const std::size_t index = changes_.size() - 1;
-  std::set<std::string> held = holder.keys;
+  std::set<std::string> held = holder.keys;  // includes the keys that the change has deleted
   observe_keys(holder, slots);
-  // A replaced master has not deleted anything yet, so what it lacks was not left behind.
+  // A promotion deletes nothing on the old master, so only the keys that it has now count.
   if (changes_[index].kind == Change::Kind::promotion) held.clear();
   if (other != nullptr) observe_keys(*other, slots);
   held.insert(holder.keys.begin(), holder.keys.end());

@@ -28,7 +28,7 @@ class History {
     Change::Sync sync = Change::Sync::done;
     unsigned shard = 0;
     unsigned cluster = 0;  // equal for nodes that an operator has asked to meet, or that have met
-    protocol::SlotRanges never_owned = protocol::kEverySlot;  // without an owner in all its views
+    protocol::SlotRanges never_owned = protocol::kEverySlot;  // no view has listed an owner
 
     // A view does not show why it has changed, so the backend notes that here beforehand.
     std::vector<std::string> requests = {};  // the CLUSTER subcommands that await a reply
@@ -39,8 +39,10 @@ class History {
 
   virtual ~History() = default;
 
+  // An operator sends `args` to `node`, or gets the reply. `step` names the operator's step.
   void record_request(const std::string& node, const protocol::Args& args, std::string step = {});
   void record_reply(const std::string& node, const protocol::Args& args);
+  // `node` acknowledges a write. `element` identifies the write among those to `key`, or is empty.
   void record_write(const std::string& node, const std::string& key, const std::string& element);
 
   const std::vector<Change>& changes() const { return changes_; }  // oldest first
@@ -69,11 +71,12 @@ class History {
   virtual void catch_up(Node& /*node*/) {}
 
   Node* find_mutable_node(const std::string& name);
-  // Completes the change with the present state, and appends it.
+  // Fills in the node, time, sender and views of `change`, and appends it.
   void add(const Node& node, Change change, const SharedView& before = {});
   // Replaces the node's view, and returns the previous one. Records no change.
   SharedView set_view(Node& node, SharedView view);
-  // Each records how the node's view differs from `before`, which is not null.
+  // Each appends the changes from `before`, the previous view (not null), to the node's present
+  // one.
   void record_differences(Node& node, const SharedView& before);
   void record_new_id(Node& node, const SharedView& before, const std::string& old_name);
   void record_start(Node& node);

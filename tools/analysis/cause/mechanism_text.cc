@@ -30,7 +30,7 @@ Text name_command(const Change& request) {
   return printable(abbreviate_command(join_with_spaces(request.args)));
 }
 
-// The model knows the whole class of slots that `damage` stands for.
+// In the model, damage.slot represents a range of slots that behave alike, so this names them all.
 Text name_slot(C c) {
   const auto& slots = c.violation->slots;
   if (c.history->is_complete() && slots && slots->first == c.damage.slot) {
@@ -53,7 +53,7 @@ Text name_last_command(C c) {
 
 // Config epochs.
 
-// For example "an epoch collision". Empty if it is unknown, or if `bump` is null.
+// Says why a node got the config epoch of `bump`: "an epoch collision". Empty if null or unknown.
 Text describe_origin(C c, const Change* bump) {
   if (bump == nullptr) return {};
   if (bump->kind == Kind::promotion) return "its promotion";
@@ -111,7 +111,7 @@ Text describe_import(C c) {
   // If the source has bumped its epoch later, a new one for the destination would not have helped.
   const bool has_decided = c.peer_claims() && !is_after(c.find_new_epoch(c.peer), gain);
   const Text missing_bump = has_decided ? describe_missing_bump(c, gain) : "";
-  // A cause in the model begins with the migration.
+  // A cause in the model already begins with "In a migration from A to B", so it needs no sentence.
   if (!missing_bump.empty() || c.history->is_complete()) return missing_bump;
   return expand(c, "{node} takes the slot from {peer}. ");
 }

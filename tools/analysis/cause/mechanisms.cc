@@ -1,5 +1,7 @@
-// Within a group, the first row that matches wins. A row may therefore rely on the failure of those
-// above it.
+// The predicates come first, and then the table, kMechanisms. Each predicate takes a Candidate `c`:
+// a change of the node `c.node`, with `c.peer` as change.h defines it for each kind. "The slot" and
+// "the key" are the damaged ones. Within a group, the first row that matches wins, so a row may
+// assume that those above it do not match.
 #include "tools/analysis/cause/mechanisms.h"
 
 #include <algorithm>
@@ -48,7 +50,7 @@ bool has_listed_master(C c) {
 
 bool misses_slot(C c) { return (c.peer_claims() || has_listed_master(c)) && !c.has_slot(); }
 
-// The importing state protects keys. It would not have given the slot an owner.
+// A missed importing state can lose keys, but it does not explain a slot without an owner.
 bool misses_import(C c) {
   const bool is_unowned = !is_about_key(c) && violates(c, properties::kSlotHasOwner);
   return c.is_importing(c.peer_view) && !c.is_importing(c.after) && !has_listed_master(c) &&
@@ -60,6 +62,7 @@ bool misses_migration(C c) {
   return may_be_read && c.is_migrating(c.peer_view) && !c.is_migrating(c.after);
 }
 
+// Whether the old master had acknowledged the lost write. A manual failover waits for such writes.
 bool misses_write(C c) {
   const bool has_waited = c.reason == Reason::manual && c.sync == Sync::done;
   return c.has_acknowledged(c.peer) && c.damage.write->time <= c.time && !has_waited;
@@ -86,6 +89,7 @@ bool is_outranked_at_once(C c) {
   return own && (bump == nullptr || (bump < own && own->reason == Reason::takeover));
 }
 
+// Whether the replaced master restarts, and then completes an import without SETSLOT NODE.
 bool completes_import_after_restart(C c) {
   const Change *const bump = c.find_winning_epoch(), *const restart = c.find_last(c.peer, start);
   const bool is_prompted = c.history->is_complete() && !c.find_last(c.peer, unprompted_claim);
@@ -129,7 +133,8 @@ bool has_write_after_claim(C c) {
 bool has_write_after_cancellation(C c) {
   const Change* const cancel = find_cancellation(c);
   if (!has_late_write(c) || !is_after(cancel, c.find_claim(c.node))) return false;
-  // A much later claim belongs to another migration.
+  // A much later claim belongs to another migration. A write after the claim is further evidence,
+  // so it allows a longer window.
   const sim::Duration window = sim::milliseconds(has_write_after_claim(c) ? 60'000 : 600);
   return cancel->time <= c.damage.write->time && c.find_new_claim()->time <= cancel->time + window;
 }
@@ -206,6 +211,7 @@ bool migrates_both_ways(C c) {
   });
 }
 
+// Whether a restarted node claims unowned slots, and then meets a cluster that has owners for them.
 // SOURCE: Redis 8.8.0, verifyClusterConfigWithData.
 bool claims_at_start(C c) {
   const auto is_merge = [](const Change& each) { return each.kind == merge; };
@@ -218,7 +224,7 @@ bool claims_at_start(C c) {
 // Predicates on a final view.
 
 bool lists_replica(C c) {
-  // A complete history shows how it came to that.
+  // In the model, other rows give a better reason if the slot has no owner or is being imported.
   const bool has_other_reason =
       c.history->is_complete() && (c.peer.empty() || c.is_importing(c.after));
   return c.find_listed_owner() && c.find_listed_owner()->replica && !has_other_reason;
@@ -806,7 +812,7 @@ const std::vector<Mechanism> kMechanisms = {
      "{node} has missed the FAIL message about {peer}. Gossip omits a disconnected node without "
      "slots, so it collects no failure reports."},
 
-    // An assertion is arbitrary, and the message of a server identifies its failure.
+    // A script's assertion fails, or a server crashes or hangs. Only the last changes are shown.
     {"", kUnlisted, summary, {final_view},
      [](C c) {
        return violates(c, properties::kScriptAssertion) && c.describe_last_changes().empty();

@@ -10,11 +10,12 @@
 
 namespace slotlab::cause {
 
-// cause.cc decides in which order it tries the groups, and on which changes.
+// The role of a row. In the comments, "it" is the change or the node that the row matches. cause.cc
+// decides in which order it tries the groups, and on which changes.
 enum class Group : std::uint8_t {
   // On any change:
-  decisive,  // It is the decisive step of a mechanism that does such damage.
-  risk,      // It can do such damage, but also occurs in harmless runs.
+  decisive,  // It is the decisive step of a known mechanism.
+  risk,      // It can do the damage, but also occurs in harmless runs.
   symptom,   // It shows how the damage appears. This needs a complete history.
   context,   // It adds a sentence to another mechanism. These rows have no name.
   // On the changes that concern one property:
@@ -22,18 +23,19 @@ enum class Group : std::uint8_t {
   payload,
   election,
   // On the final view of a node, where `peer` is the owner of the slot or the node in question:
-  view,      // It does not list the slot under its owner.
-  rival,     // Likewise, unless a change explains that.
-  address,   // It lacks the address of `peer`.
-  failover,  // It is a replica of `peer`, which is down.
-  departure,
+  view,       // It does not list the slot under its owner.
+  rival,      // It lists another owner, with a config epoch that is at least as great.
+  address,    // It lacks the address of `peer`.
+  failover,   // It is a replica of `peer`, which is down.
+  departure,  // The owner has been forgotten, or (on a change) has a new ID.
   open_slot,
   topology,
   failure_flag,
   summary,  // No mechanism is known. These rows have no name.
 };
 
-// Where the documentation lists a mechanism: one of these, or a number of docs/findings.md.
+// Values of Mechanism::entry: not documented, or listed in docs/campaign.md. A positive value is
+// the number of a finding in docs/findings.md.
 inline constexpr int kUnlisted = 0, kCampaign = -1;
 
 struct Mechanism {

@@ -183,16 +183,18 @@ void ModelHistory::find_last_write() {
   const sim::ActorId clients = run_.target().roles->clients;
   if (clients == sim::kNoActor) return;
   for (std::size_t p = read_ > 0 ? read_ : run_.run().first_violation; p > 0 && write_ == 0; --p) {
-    // A node can postpone a write.
+    // A node can postpone a write, so any event that replies to a client may have executed one.
     if (!run_.is_client(p) && !has_reply(run_.event(p), run_.target().system->name(clients)))
       continue;
     for (std::size_t node = 0; node < run_.node_count(); ++node) {
-      if (get_value(p, node) != get_value(p - 1, node))
-        std::tie(write_, writer_) = std::pair(p, node);
+      if (get_value(p, node) == get_value(p - 1, node)) continue;
+      write_ = p;
+      writer_ = node;
     }
   }
 }
 
+// Returns the position of the last event to record.
 std::size_t ModelHistory::find_end() const {
   if (read_ > 0) return read_;
   const std::size_t outcome = run_.outcome_position();
@@ -226,6 +228,7 @@ void ModelHistory::record_initial_state() {
   for (const Node& node : nodes_) {
     const State& state = get_state(node);
     const protocol::NodeId owner = state.config.owner[run_.slot()];
+    // A master starts with keys of a slot that another node owns and that is not open.
     if (state.is_master() && !state.keys[run_.slot()].empty() && !state.is_open(run_.slot()) &&
         owner != state.config.me && owner != protocol::kNoNode) {
       add(node, {Kind::leftover, {}, run_.name(run_.to_node(owner)), get_slot()});
@@ -314,6 +317,7 @@ void ModelHistory::note_reasons(std::size_t index) {
 }
 
 Change::Reason ModelHistory::find_failover_kind(std::size_t index) const {
+  // Only FAILOVER TAKEOVER promotes a node in the event of the command itself.
   if (run_.find_operator(position_)) return Reason::takeover;
   const protocol::Epoch epoch = run_.state(position_, index).self().config_epoch;
   Reason requested = Reason::manual;
@@ -351,6 +355,7 @@ void ModelHistory::record_key(std::size_t index) {
     payload_version_ = run_.state(position_, *sender).rdb_version;
     if (has_migrate_timeout(run_)) add(nodes_[index], {Kind::stray_copy});
   }
+  // A replica does not get its master's key, because it cannot load the payload of the MIGRATE.
   if (is_replication(run_, position_) && !state.is_master() && !has_key &&
       get_value(position_, *sender) &&
       !protocol::can_load_rdb(state.rdb_version, payload_version_)) {
@@ -378,6 +383,7 @@ void ModelHistory::record_redirections() {
   const Node* const node = find_node(event.label.to);
   if (node == nullptr || violation_.slots || violation_.property != properties::kBoundedRedirects)
     return;
+  // Reason::retry applies if the client sends all its requests to this one node.
   std::size_t requests = 0, requests_to_node = 0;
   for (std::size_t p = 1; p <= run_.size(); ++p) {
     if (!run_.is_client(p) || run_.event(p).label.to.empty()) continue;
@@ -394,13 +400,11 @@ void ModelHistory::record_redirections() {
     } else if ((words[0] == "-ASK" || words[0] == "-MOVED") &&
                position_ <= run_.run().first_violation) {
       const protocol::Slot slot = protocol::parse_slot(words.at(1)).value();
-      add(*node, {Kind::redirection,
-                  {},
-                  std::string(words.at(2)),
-                  {{slot, slot}},
-                  reason,
-                  {},
-                  {std::string(words[0].substr(1))}});
+      add(*node, {.kind = Kind::redirection,
+                  .peer = std::string(words.at(2)),
+                  .slots = {{slot, slot}},
+                  .reason = reason,
+                  .args = {std::string(words[0].substr(1))}});
     }
   }
 }
@@ -439,11 +443,8 @@ void ModelHistory::record_stalls() {
     const Node& target = nodes_[sim::index(*state.blocked_on)];
     const protocol::SlotRanges slots = {run_.target().roles->slots.range(state.blocked_slot)};
     if (!is_running(target)) continue;
-    add(node, {Kind::block,
-               {},
-               target.name,
-               slots,
-               get_state(target).pauses_writes ? Reason::atomic : Reason::other});
+    const Reason reason = get_state(target).pauses_writes ? Reason::atomic : Reason::other;
+    add(node, {.kind = Kind::block, .peer = target.name, .slots = slots, .reason = reason});
   }
   const std::vector<RunHistory::OperatorState>& operators = run_.event(position_).operators;
   for (std::size_t op = 0; op < operators.size(); ++op) {

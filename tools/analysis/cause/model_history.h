@@ -15,7 +15,8 @@ namespace slotlab::cause {
 
 class ModelHistory : public History {
  public:
-  // Records the events up to the outcome. REQUIRES: `run` violates `property`, and outlives this.
+  // Records the events until the violation's outcome is visible. "The slot" and "the key" below are
+  // run.slot() and run.key(). REQUIRES: `run` violates `property`, and outlives this object.
   ModelHistory(const RunHistory& run, const sim::Property& property);
 
   // The violation to explain. It names the slot or the key only if that is damaged.
@@ -63,7 +64,7 @@ class ModelHistory : public History {
   std::vector<std::string> keys_;       // of the slot
   std::size_t position_ = 0;            // of the event that is being recorded
   std::size_t read_ = 0;                // the position of the wrong read of the key, or 0
-  std::size_t write_ = 0, writer_ = 0;  // likewise for its last write, and the node
+  std::size_t write_ = 0, writer_ = 0;  // the position of its last write (or 0), and the node
   std::uint8_t payload_version_ = 0;    // the RDB version with which MIGRATE has last sent it
   std::map<std::size_t, sim::EventId> requests_;  // those that await a reply, by operator
 };

@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kMaxPromptEvents = 2000;  // Between two events of the counterexample.
 
 Delay::Kind classify_link(const sim::LinkSpec& link) {
-  if (link.stream <= protocol::kReplies) return Delay::Kind::bus;
+  if (link.stream <= protocol::kReplies) return Delay::Kind::bus;  // either stream of the bus
   return link.stream == protocol::kReplication ? Delay::Kind::replication : Delay::Kind::connection;
 }
 
@@ -165,7 +165,8 @@ void PromptReplay::suspend(sim::Suspension suspension) {
   state_.suspended.insert(std::ranges::lower_bound(state_.suspended, suspension), suspension);
 }
 
-// Commands and faults take no time, so only a longer timer lets another one fire.
+// Whether `timer` expires before `next` and is not delayed. Commands and faults take no time, so
+// this is only possible if `next` is a longer timer.
 bool PromptReplay::fires_first(sim::Action timer, sim::Action next,
                                const std::vector<Delay>& active) const {
   const sim::EnabledStep* const later = find_step(next);

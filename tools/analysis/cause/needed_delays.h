@@ -21,16 +21,17 @@ struct Delay {
   std::size_t first = 0, end = 0;
 };
 
-// Builds a run in which messages, gossip and shorter timers precede each given action.
+// Builds a run without unnecessary delays. For each event of the original run, call catch_up(),
+// which handles the pending messages, gossip and shorter timers, and then try_take().
 class PromptReplay {
  public:
   explicit PromptReplay(Continuation& continuation);
 
-  // Takes the actions that would precede `next`, the event with `index`, under those of the
-  // `active` delays that cover it.
+  // Takes the actions that would precede `next`, the event at `index` of the original run. Those of
+  // the `active` delays that are in effect at `index` hold back their links and timers.
   void catch_up(std::vector<Delay> active, std::size_t index, sim::Action next);
-  bool try_take(sim::Action action);  // Returns false if the action is not enabled.
-  std::uint32_t phase(sim::ActorId actor) const;
+  bool try_take(sim::Action action);              // Returns false if the action is not enabled.
+  std::uint32_t phase(sim::ActorId actor) const;  // An operator's number of finished steps.
   const sim::Run& run() const { return run_; }
 
  private:
@@ -48,7 +49,7 @@ class PromptReplay {
   std::vector<sim::Choice> choices_;
 };
 
-// REQUIRES: `actions` is a path, and has_same_outcome() is true for it.
+// Returns the reduced set. REQUIRES: `actions` is a path, and has_same_outcome() is true for it.
 std::vector<Delay> find_needed_delays(Continuation& continuation,
                                       const std::vector<sim::Action>& actions,
                                       const std::function<bool(const sim::Run&)>& has_same_outcome);

@@ -73,6 +73,7 @@ class MigrationComparer {
     for (std::size_t late = kSteps; late >= 1; --late) {
       if (!indices_[late]) missing.insert(missing.begin(), late);
       for (std::size_t early = late - 1; indices_[late] && early >= 1; --early) {
+        // A missing step is nullopt, which is less than any index.
         if (indices_[early] > indices_[late]) changes.push_back(reorder(early, late));
       }
     }
@@ -90,7 +91,8 @@ class MigrationComparer {
     if (parsed->action == "IMPORTING") return 1;
     if (parsed->action == "MIGRATING") return 2;
     if (parsed->action == "MIGRATE") return 3;
-    return step.to.value == destination_ ? 4 : step.to.value == source_ ? 5 : 0;
+    if (step.to.value == destination_) return 4;
+    return step.to.value == source_ ? 5 : 0;
   }
 
   oper::Step make_step(std::size_t number) const {
@@ -158,7 +160,7 @@ class MigrationComparer {
   std::string source_;
   const std::string destination_;
   bool is_valid_ = false;
-  std::array<std::optional<std::size_t>, kSteps + 1> indices_ = {};  // by number
+  std::array<std::optional<std::size_t>, kSteps + 1> indices_ = {};  // in plan_, by step number
 };
 
 }  // namespace

@@ -1,5 +1,7 @@
 // Compares an operator's steps with the documented migration procedure. Internal to
 // tools/analysis/cause.
+// Its steps: 1 IMPORTING, 2 MIGRATING, 3 MIGRATE, then NODE on 4 the destination, 5 the source and
+// 6 the other masters.
 // SOURCE: the documentation of CLUSTER SETSLOT, "Redis Cluster live resharding explained".
 #pragma once
 

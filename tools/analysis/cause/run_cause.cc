@@ -38,6 +38,8 @@ struct Conditions {
   std::vector<std::string> rules;
 };
 
+// Each test_*() function changes one circumstance of the scenario or the run, and replays the run.
+// If the violation is then gone, that circumstance is a condition of it.
 class ConditionFinder {
  public:
   ConditionFinder(const RunHistory& history, Classifier& classifier, std::size_t property,
@@ -56,7 +58,7 @@ class ConditionFinder {
   }
 
   Conditions find() {
-    // A change proves nothing unless the replay reproduces the violation without it.
+    // The tests prove nothing if the violation is already gone in a replay without any change.
     if (removes({})) return {};
     const bool is_idle = test_idle_operator();
     finishes_procedures_ = !is_idle;
@@ -73,7 +75,7 @@ class ConditionFinder {
     if (events.empty() && history_.run().first_violation == 0) {
       events.emplace(0, "the scenario starts in this state");
     }
-    // The setting and the headline imply the others.
+    // The report already implies some conditions, so they are kept only if there is no other.
     const auto is_implied = [&](const auto& each) { return implied_.contains(each.second); };
     if (!std::ranges::all_of(events, is_implied)) std::erase_if(events, is_implied);
     return std::move(conditions_);
@@ -107,6 +109,7 @@ class ConditionFinder {
                 change.line, change.advice.empty() ? "" : owner + change.advice, position);
   }
 
+  // Returns true if the violation is gone once the operators finish their procedures.
   bool test_idle_operator() {
     const auto op = history_.find_unfinished_operator(events_);
     if (!op) return removes({.finishes_procedures = true});
@@ -148,8 +151,10 @@ class ConditionFinder {
   void test_rules() {
     const std::string& name = history_.target().dialect;
     const auto actual = protocol::find_dialect(name);
-    const auto release =
-        protocol::find_dialect(name.substr(0, name.find_first_of("+-", name.find('-') + 1)));
+    // The name of a dialect is that of a release ("redis-7.0"), then any switches ("+rule",
+    // "-rule").
+    const std::size_t first_switch = name.find_first_of("+-", name.find('-') + 1);
+    const auto release = protocol::find_dialect(name.substr(0, first_switch));
     for (std::size_t i = 0; actual && release && i < protocol::kRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
       const auto setting = std::ranges::find_if(
@@ -279,7 +284,10 @@ class ConditionFinder {
         scenario::Scenario sequential = scenario_;
         sequential.operators[second].wait_for = a.name;
         std::string text = describe_other_migration(history_, first, second);
-        if (text.empty()) text = *implied_.insert("two procedures run at once").first;
+        if (text.empty()) {
+          text = "two procedures run at once";
+          implied_.insert(text);
+        }
         if (test(text, {.scenario = sequential, .omitted = later}, b.name.at.line,
                  fmt::format("start '{}' only when '{}' has finished", b.name.value,
                              a.name.value))) {
@@ -351,6 +359,8 @@ class ConditionFinder {
              {.omitted = {position}}, 0, {}, position);
         continue;
       }
+      // The fault explains the delays if they only hold back the last messages of a node that it
+      // stops, or if it is a permanent partition and only gossip is delayed.
       const bool is_abrupt = !delays_.empty() && std::ranges::all_of(delays_, [&](const Delay& d) {
         const std::size_t node = sim::index(d.from);
         return d.kind != Delay::Kind::timers && d.end <= position && node < history_.node_count() &&
@@ -366,7 +376,7 @@ class ConditionFinder {
         explains_delays = true;
       }
     }
-    // find_needed_delays() has shown that the outcome differs without them.
+    // The delays need no test: find_needed_delays() has shown that the outcome depends on them.
     if (!delays_.empty() && !explains_delays)
       conditions_.events.emplace(SIZE_MAX, summarize_delays());
   }
@@ -386,7 +396,7 @@ class ConditionFinder {
                        all_share(&Delay::to) ? " to " + mention(system.name(first.to)) : "");
   }
 
-  // Nothing deviates from the documentation, so a command itself has this effect.
+  // The last resort if no other condition is found: tests the latest commands, then the tools.
   void test_last_command() {
     std::size_t tested = 0;
     for (const ExecutedStep& step : list_executed_steps()) {

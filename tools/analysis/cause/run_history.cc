@@ -35,7 +35,8 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
       at_violation = properties::inspect_keys(*target.roles, world);
   }
   select_subject(world);
-  // A key can be readable again in the end.
+  // A key can be readable again in the end, so the keys at the first violation may be a better
+  // choice.
   for (const properties::KeyStatus& key : at_violation) {
     if (key.slot != slot_ || has_wrong_reply_) continue;
     if (target.roles->clients != sim::kNoActor) {
@@ -80,6 +81,7 @@ void RunHistory::record(const sim::World& world, Event event) {
   events_.push_back(std::move(event));
 }
 
+// Sets slot_ to the slot class that is most involved in the outcome, and key_ to one of its keys.
 void RunHistory::select_subject(const sim::World& end) {
   const properties::ActorRoles& roles = *target_.roles;
   const std::size_t position = outcome_position();
@@ -107,6 +109,7 @@ void RunHistory::select_subject(const sim::World& end) {
     });
     using Kind = properties::Damage::Kind;
     const bool loses_data = run_.damage == Kind::data || run_.damage == Kind::documented_data;
+    // The criteria, most important first. An anchor slot exists only so that a master has a slot.
     return std::tuple(loses_data && has_lost_key, roles.anchor_owner[slot] == sim::kNoActor,
                       !has_owner(position, slot), run_.damage == Kind::views && is_disputed,
                       on_any_node(position, [&](const auto& node) { return node.is_open(slot); }),

@@ -16,7 +16,8 @@
 
 namespace slotlab {
 
-// A position is a number of events; 0 is the initial state. A node is its index in the scenario.
+// Position N is the Nth event and the state after it; 0 is the initial state. A node is its index
+// in the scenario. A slot class is a range of slots that the model treats as one.
 class RunHistory {
  public:
   struct NodeState {
@@ -28,8 +29,8 @@ class RunHistory {
     std::optional<sim::ActorId> blocked_on = {};  // the target of the MIGRATE that blocks it
     protocol::SlotClass blocked_slot = 0;
     std::uint8_t rdb_version = 0;
-    bool has_job = false;         // of an atomic slot migration
-    bool pauses_writes = false;   // for its handoff
+    bool has_job = false;         // It takes part in an atomic slot migration.
+    bool pauses_writes = false;   // for the handoff of that migration
     protocol::SlotSet unclaimed;  // Any claim to these slots is accepted.
     bool operator==(const NodeState&) const = default;
 
@@ -66,7 +67,8 @@ class RunHistory {
   const NodeState& state(std::size_t position, std::size_t node) const {
     return *events_[position].nodes[node];
   }
-  // The position at which the outcome is visible: the end, or the onset of a transient violation.
+  // The position at which the outcome is visible: the end of the run, or for a violation that ends
+  // without damage, the position at which it last began.
   std::size_t outcome_position() const;
   // The slot class that the violation, or else the procedure, is about.
   protocol::SlotClass slot() const { return slot_; }
@@ -94,7 +96,7 @@ class RunHistory {
   bool resolves_collision(std::size_t position, std::size_t node) const;
   bool has_owner(std::size_t position, protocol::SlotClass slot) const;
   bool is_client(std::size_t position) const;   // A client acts in the event.
-  bool is_restart(std::size_t position) const;  // The event is a fault or its end.
+  bool is_restart(std::size_t position) const;  // The event is any fault or recovery.
   // For example "SETSLOT NODE". REQUIRES: an operator or a client acts in the event.
   std::string command_name(std::size_t position) const;
   std::size_t to_node(protocol::NodeId id) const;  // REQUIRES: `id` is not kNoNode.

@@ -15,7 +15,7 @@
 namespace slotlab {
 namespace {
 
-// Each probe replays the run with all its gossip, so the cost grows with events times links.
+// Limits events times links for probe(), which replays the run many times with all its gossip.
 constexpr std::size_t kMaxProbedSize = 200'000;
 
 // Sets `mechanism` and `finding` of `summary`, and returns the sentences that describe them.
@@ -84,6 +84,8 @@ class RunDescriber {
       summary.cause = "Messages and timers keep occurring in one unfavourable order.";
       return;
     }
+    // `fork` is the shortest prefix with the outcome, extended to an event that a reader would
+    // notice.
     std::size_t fork = stem_.actions.size();
     while (fork > 0 && has_same_outcome(make_prefix(stem_.actions, fork - 1))) --fork;
     if (fork > 0) {
@@ -109,7 +111,7 @@ class RunDescriber {
   const std::size_t property_;
   const sim::Budget& budget_;
   const Classification result_;
-  const sim::Run stem_;
+  const sim::Run stem_;    // the counterexample without its cycle and its continuation
   std::string mechanism_;  // its sentences
 };
 
@@ -126,6 +128,7 @@ void explain_violations(const CheckTarget& target, const sim::Budget& budget, Ch
 RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run) {
   Classifier classifier(target);
   Classification continued = classifier.evaluate(property, run);
+  // A witness is no violation, so the table must not be chosen for any damage.
   continued.is_violation = false;
   continued.damage.reset();
   return make_run_table(RunHistory(target, classifier, continued), 0);

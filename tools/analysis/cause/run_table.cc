@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <string_view>
 
 #include "models/protocol/packet.h"
 #include "sim/base/quantities.h"
@@ -14,7 +15,7 @@
 namespace slotlab {
 namespace {
 
-constexpr std::size_t kMaxNodeColumns = 4;
+constexpr std::size_t kMinNodeColumns = 2, kMaxNodeColumns = 4;
 
 class RunTableBuilder {
  public:
@@ -44,7 +45,9 @@ class RunTableBuilder {
   }
 
  private:
-  // Returns how much the node has to do with the outcome; 0 if nothing.
+  // Returns how much the node has to do with the outcome. 4: it owns or moves the slot; 3: it is
+  // promoted or resolves an epoch collision; 2: it has a fault or gets a data command; 1: it lists
+  // a wrong owner; 0: none of these.
   int rate_node(std::size_t node) const {
     int score = 0;
     for (std::size_t position = 0; position <= history_.size(); ++position) {
@@ -77,8 +80,10 @@ class RunTableBuilder {
       ranked.emplace_back(-rate_node(node), node);
     }
     std::ranges::sort(ranked);
-    for (const auto& [score, node] : ranked) {
-      if (columns_.size() < (score < 0 ? kMaxNodeColumns : 2)) columns_.push_back(node);
+    for (const auto& [negated_score, node] : ranked) {
+      const bool is_involved = negated_score < 0;
+      if (columns_.size() < (is_involved ? kMaxNodeColumns : kMinNodeColumns))
+        columns_.push_back(node);
     }
     std::ranges::sort(columns_);
     for (const std::size_t node : columns_) table_.nodes.push_back(history_.name(node));
@@ -133,6 +138,7 @@ class RunTableBuilder {
   // Returns the command as typed into redis-cli, or "" if it only reads the topology.
   std::string format_command(std::size_t position) const {
     const sim::EventLabel& label = history_.event(position).label;
+    // An event without a receiver is local to the operator. Its checks of a condition get no row.
     if (label.to.empty()) return label.description.starts_with("checks") ? "" : label.description;
     const std::string replies = format_replies(position);
     const std::string upper = to_upper(label.description);
@@ -149,11 +155,12 @@ class RunTableBuilder {
         std::ranges::any_of(reads, [&](const char* name) { return upper.starts_with(name); })) {
       return {};
     }
-    std::string text = label.description.substr(upper.starts_with("CLUSTER ") ? 8 : 0);
+    constexpr std::string_view kCluster = "CLUSTER ", kKeys = " KEYS ";
+    std::string text = label.description.substr(upper.starts_with(kCluster) ? kCluster.size() : 0);
     const auto words = split_whitespace(label.description);
-    if (const std::size_t keys = text.find(" KEYS ");
+    if (const std::size_t keys = text.find(kKeys);
         upper.starts_with("MIGRATE ") && keys != std::string::npos) {
-      text = fmt::format("MIGRATE {} to {}", text.substr(keys + 6), words[1]);
+      text = fmt::format("MIGRATE {} to {}", text.substr(keys + kKeys.size()), words[1]);
     }
     return label.to + "> " + text + replies;
   }
@@ -205,12 +212,14 @@ class RunTableBuilder {
     const std::uint8_t stream = history_.target().system->spec().links[event.action.a()].stream;
     const bool is_migrate = stream == protocol::kData || stream == protocol::kDataReplies;
     const RunTable::Row& last = table_.rows.back();
+    // The transfer of the keys only updates the row of its MIGRATE command.
     if (is_migrate && last.event.find("> MIGRATE ") != std::string::npos) {
       return update_row(position);
     }
     const char* const kind = stream <= protocol::kReplies       ? "gossip"
                              : stream == protocol::kReplication ? "sync"
                                                                 : "data";
+    // Deliveries of one kind to different nodes share a row, unless one of them is decisive.
     if (last.kind != kind || receivers_.empty() || last.is_decisive || position == decisive_ ||
         std::ranges::count(receivers_, event.label.to) > 0) {
       add_row(position, kind, "");

@@ -61,8 +61,8 @@ void compare_with_expected(const CheckTarget& target, CheckResult& result) {
   const auto& properties = result.search.properties;
   for (std::size_t i = 0; i < properties.size(); ++i) {
     if (meets_expectation(target, result, i)) continue;
-    // An expected violation may need more delays, so `bounded` does not contradict it.
-    // Nor does a milder one, unless the search has covered all runs that were asked for.
+    // An expected violation may need more delays, so `bounded` does not contradict it. Neither does
+    // a violation that is milder than expected, unless the search has covered all requested runs.
     const bool may_be_worse =
         properties[i].severity && properties[i].severity < target.expected_severity[i] &&
         !result.search.complete && result.search.stopped_by != sim::StopCause::delays;
@@ -115,7 +115,7 @@ std::optional<CheckResult> validate_reduced_result(const CheckTarget& target, Ch
   return result;
 }
 
-// Returns the target's assumptions, except for the budgets that have excluded no run.
+// Returns the target's assumptions, except for limits (as on elections) that no run has reached.
 std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
                                                      const sim::ExploreResult& result) {
   std::vector<scenario::Assumption> list = target.assumptions;
@@ -162,7 +162,7 @@ void tolerate_mild_violations(const CheckTarget& target, CheckResult& result) {
     const properties::Violation violation = summarize_outcome(target, i, property);
     if (violation.severity == sim::Severity::permanent) continue;
     result.tolerated.push_back(violation);
-    std::string gap = result.unchecked();
+    std::string gap = result.unchecked();  // why a permanent violation may have been missed
     if (gap.empty() && i < result.gaps.size()) gap = result.gaps[i];
     if (gap.empty() && levels <= result.max_delays.value_or(0)) {
       gap = "the search for a permanent violation is incomplete";
@@ -218,7 +218,8 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   }
   CheckResult result = search(target, request, context);
   if (choose_stop_severity(target)) tolerate_mild_violations(target, result);
-  // Ranks would see a budget run out at different points, and then disagree about the runs.
+  // Under MPI there is no budget here: the ranks would exhaust it at different points, and then
+  // report different runs.
   summarize_violations(target, context.communicator ? sim::Budget{} : options.budget, result);
   result.assumptions = select_assumptions(target, result.search);
   std::ranges::move(find_restrictions(target, result), std::back_inserter(result.assumptions));

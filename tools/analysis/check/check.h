@@ -40,13 +40,14 @@ struct ViolationSummary {
 
 struct CheckResult {
   sim::ExploreResult search;  // Its bounds include the limits from SearchOptions.
-  // The requested delay bound. If set, `search` has the counts of the delay-bounded levels, and
-  // otherwise those of the exhaustive search.
+  // The requested delay bound. A delay is one deviation from the default schedule, and level N has
+  // the runs with up to N delays. If set, `search` has the counts of the levels, and otherwise
+  // those of the exhaustive search.
   std::optional<std::uint32_t> max_delays;
   std::optional<sim::BoundedSummary> bounded;  // Set if delay-bounded levels were searched.
   sim::WalkStatistics walks;                   // Of a BoundedSearch.
-  std::vector<std::string> gaps;               // Of a BoundedSearch; see sim::BoundedResult.
-  std::string unhonoured;                      // See describe_unhonoured().
+  std::vector<std::string> gaps;               // See sim::BoundedResult::gaps.
+  std::string unhonoured;                      // What the model ignores in the scenario, or "".
   std::string unreached_step;                  // "no run completes step 2", or empty.
   sim::Verdict verdict = sim::Verdict::inconclusive;
   // nullopt if the target has no expectations: a textbook model, or a dialect that the scenario
@@ -56,15 +57,16 @@ struct CheckResult {
   std::vector<bool> unexpected;  // Per property: conclusive, but not the expected verdict.
   std::vector<std::optional<Timeline>> timelines;  // Per property: counterexample or witness.
   std::vector<std::optional<ViolationSummary>> violations;  // Per property: set with a severity.
-  // The violations of default properties that are no failure, for format_headline(). Their
-  // properties have the verdict of the search for a permanent violation.
+  // A scenario without `check` has the default properties, which fail only on a permanent
+  // violation. These are their milder violations. In `search`, each such property has the verdict
+  // of the search for a permanent one: bounded or inconclusive.
   std::vector<properties::Violation> tolerated;
   // The target's assumptions, followed by the restrictions that arose during the search.
   std::vector<scenario::Assumption> assumptions;
   std::size_t initial_states = 1;
   std::optional<std::size_t> selected_property;  // Set by the caller to choose the reported trace.
 
-  // Returns why the absence of a run proves nothing, however far the search went, or "".
+  // Returns why even a complete search without a counterexample would prove nothing, or "".
   const std::string& unchecked() const { return unhonoured.empty() ? search.omission : unhonoured; }
 };
 

@@ -43,7 +43,8 @@ Violation find_lasting_violation(const sim::Property& property, const sim::Syste
   return {.property = property.name, .kind = Violation::Kind::still_violated};
 }
 
-// A run in which a master stays down is not convincing until its replica has been promoted.
+// Returns the position of the last promotion if a node stays down, or else 0. A counterexample must
+// include it, or a reader would expect the failover to repair the damage.
 std::size_t find_last_promotion(const Classification& result, const sim::SystemView& end) {
   if (std::ranges::count(end.environment().status, sim::Status::permanently_down) == 0) return 0;
   std::size_t event = 0;
@@ -100,12 +101,13 @@ std::optional<Damage> Classifier::select_damage(const sim::Property& property,
   const bool is_documented_loss =
       find_scope(property) == properties::Scope::data &&
       std::ranges::count(list, Damage::Kind::documented_data, &Damage::kind) > 0;
-  // An ownership problem does not make such a loss worse if it has a verdict of its own.
+  // A documented loss of data stays documented if another property reports the ownership problem.
   const auto is_reported_by = [&](const char* name) {
     return is_documented_loss && std::ranges::any_of(target_.properties, [&](const auto& other) {
              return other.name == name && other.modality != sim::Modality::sometimes;
            });
   };
+  // Also ignores initial damage, and views that may differ because heartbeats are suppressed.
   std::erase_if(list, [&](const Damage& damage) {
     if (std::ranges::count(initial_damage_, damage.violation, &Damage::violation) > 0) return true;
     if (damage.kind == Damage::Kind::unowned_slot) return is_reported_by(properties::kSlotHasOwner);
@@ -120,7 +122,8 @@ std::optional<Damage> Classifier::select_damage(const sim::Property& property,
 void Classifier::decide(const sim::Property& property, const properties::DamageMonitor& monitor,
                         const sim::SystemView& end, Classification& result) const {
   const properties::Scope scope = find_scope(property);
-  // A record of too many redirections never recovers, so its cause decides whether it persists.
+  // A property about the clients' history (too many redirections) never becomes true again. Its
+  // violation counts as persistent only if the nodes still redirect in a loop.
   const bool is_history = scope == properties::Scope::history;
   const std::optional<Violation> loop =
       is_history ? properties::find_redirection_loop(*target_.roles, end) : std::nullopt;
@@ -130,6 +133,7 @@ void Classifier::decide(const sim::Property& property, const properties::DamageM
   const bool is_data = scope == properties::Scope::data;
   const bool is_permanent = damage && damage->violation.severity == sim::Severity::permanent;
   const bool is_excused_loss = damage && is_data && damage->kind == Damage::Kind::documented_data;
+  // The outcome is the remaining damage, or else the recovery, or else the lasting violation.
   if (is_permanent || is_excused_loss || (damage && !persists)) {
     result.damage = damage->kind;
     result.outcome = damage->violation;

@@ -14,17 +14,17 @@
 
 namespace slotlab {
 
-// Positions are numbers of events of `actions`.
+// The std::size_t members are positions: N is the state after the first N of `actions`.
 struct Classification {
   bool is_violation = false;  // If false, only `actions` and `milestones` are valid.
   sim::Severity severity = sim::Severity::permanent;
   std::optional<properties::Damage::Kind> damage = {};  // The damage that decides the severity.
   properties::Violation outcome = {};                   // How the run ends, with `severity`.
 
-  std::vector<sim::Action> actions = {};  // The run and its continuation.
-  std::vector<properties::Milestone> milestones = {};
+  std::vector<sim::Action> actions = {};               // The run, continued until it is quiescent.
+  std::vector<properties::Milestone> milestones = {};  // Notable events, such as promotions.
   std::size_t first_violation = 0;
-  std::size_t onset = 0;                     // The predicate becomes false for the last time.
+  std::size_t onset = 0;                     // The property last becomes false.
   std::optional<std::size_t> recovery = {};  // It then becomes true again.
   std::size_t evidence = 0;                  // The shortest prefix that shows the outcome.
 

@@ -1,5 +1,6 @@
-// Executes a run and continues it under the default scheduler of sim/bounded, without further
-// faults. Internal to tools/analysis/check.
+// Executes a run and continues it without further faults, to see whether the cluster recovers. It
+// uses the default scheduler of sim/bounded, which delays nothing. Internal to
+// tools/analysis/check.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +26,7 @@ class Continuation {
   sim::DelayScheduler& scheduler() { return scheduler_; }
   const sim::ScheduledState& state() const { return state_; }
 
-  void restart();
+  void restart();  // Returns to the initial state.
   void take(sim::Action action) { scheduler_.stepper().take(state_, action); }
   // Returns the next action, or nullopt if the cluster is quiescent or only repeats its states.
   // Nodes go first, then recoveries, then operators and clients. Unless `is_fair_only` is set, an

@@ -41,6 +41,7 @@ std::string join_with_and(std::vector<std::string> parts) {
 }
 
 std::string make_sentence(std::string clause) {
+  // Only these first words are capitalized. Any other may be the name of a node, key or command.
   static const std::set<std::string> kWords = {
       "a",          "an",     "add",     "two",  "clients",     "nothing", "neither",
       "its",        "every",  "gossip",  "in",   "messages",    "no",      "operator",

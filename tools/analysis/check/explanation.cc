@@ -57,6 +57,7 @@ std::string describe_violating_state(const CheckTarget& target, const Explanatio
       sim::states_along(*target.space, edges_to_run(report.graph, report.explanation->run));
   const bool leads_to = target.space->property_modality(property) == sim::Modality::leads_to;
   for (std::size_t i = states.size(); i-- > 0;) {
+    // Bit N of check() is the value of property N. No single state decides a leads-to property.
     const bool holds = !leads_to && (target.space->check(states[i]) >> property & 1) != 0;
     if (holds) continue;
     std::string text = target.space->explain(property, states[i]);

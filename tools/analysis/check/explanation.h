@@ -34,8 +34,8 @@ struct ExplainOptions {
   sim::Budget budget = {};
 };
 
-// Explains the selected or reported property of `result` without repeating the search. If the
-// bystander reduction was applied, the explanation refers to the reduced cluster.
+// Explains the selected or reported property of `result` without repeating the search. If
+// uninvolved nodes were pruned (prune_bystanders()), the explanation refers to the smaller cluster.
 // REQUIRES: `result` is from check_target(target). With options.trace, target.reduced is null.
 ExplanationReport explain_result(const CheckTarget& target, const CheckResult& result,
                                  const ExplainOptions& options,

@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint64_t kMaxFixStates = 150'000, kMaxReversedStates = 50'000;
 constexpr const char* kNewestValkey = "valkey-9";
 
-// Returns whether a violation of the property with at least `severity` remains.
+// Checks a changed scenario. It passes if no violation as severe as `violated` remains.
 Status check_change(scenario::Scenario scenario, const sim::PropertyResult& violated,
                     const SearchOptions& options) {
   scenario.expects.clear();
@@ -30,6 +30,7 @@ Status check_change(scenario::Scenario scenario, const sim::PropertyResult& viol
     return property.severity && property.severity < violated.severity;
   });
   if (!is_milder) return result.status;
+  // Only milder violations were found. That is a pass if all runs within the delay bound were seen.
   const bool is_complete = result.search.stopped_by == sim::StopCause::delays;
   return is_complete && result.unchecked().empty() ? Status::passed : Status::inconclusive;
 }
@@ -60,13 +61,14 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
   for (const ViolationSummary::Change& change : result.violations[property]->changes) {
     if (options.budget.exhausted()) return fixes;
     const Status status = check_change(change.scenario, violated, options);
-    fixes.push_back(make_sentence(change.advice) +
-                    (status == Status::passed ? " The same check then finds no such failure."
-                     : status == Status::failed
-                         ? " That prevents this run, but not every failure."
-                         : " That prevents this run; not all others were checked."));
-    if (status == Status::passed) return {fixes.back()};
+    const std::string advice = make_sentence(change.advice);
+    if (status == Status::passed) return {advice + " The same check then finds no such failure."};
+    fixes.push_back(advice + (status == Status::failed
+                                  ? " That prevents this run, but not every failure."
+                                  : " That prevents this run; not all others were checked."));
   }
+  // No change is a proven fix. For a permanent violation in a delay-bounded check, tries an
+  // upgrade.
   const auto newest = protocol::find_dialect(kNewestValkey);
   if (!result.max_delays || violated.severity != sim::Severity::permanent ||
       protocol::find_dialect(target.dialect)->release == newest->release ||

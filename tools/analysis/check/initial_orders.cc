@@ -51,7 +51,7 @@ std::uint64_t count_permutations(std::span<const T> values) {
   std::uint64_t count = 1;
   std::map<T, std::uint64_t> seen;
   for (std::size_t i = 0; i < values.size() && count <= kMaxInitialOrders; ++i) {
-    count = count * (i + 1) / ++seen[values[i]];
+    count = count * (i + 1) / ++seen[values[i]];  // n! / (k1! k2! ...) for repeated values
   }
   return count;
 }
@@ -113,7 +113,8 @@ class InitialOrderChecker {
   }
 
  private:
-  // Ranks the examples: has a selected, unexpected or violating run; severity; is inconclusive.
+  // Ranks the candidates for the example. In order: has a run for the selected property, has an
+  // unexpected run, has a counterexample, its severity, is inconclusive.
   using Importance = std::tuple<bool, bool, bool, std::optional<sim::Severity>, bool>;
 
   std::span<std::string> initial_ids() {
@@ -220,6 +221,7 @@ class InitialOrderChecker {
     const bool has_other_severity =
         property.expected_severity && property.severity != property.expected_severity;
     if (property.verdict == expected && !has_other_severity) return;
+    // `bounded` counts as `holds` if a delay bound was requested.
     if (is_bounded && expected == sim::Verdict::holds && result_.example.max_delays) return;
     if (!is_bounded && property.verdict != sim::Verdict::inconclusive) {
       result_.status = Status::failed;

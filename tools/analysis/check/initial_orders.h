@@ -32,17 +32,18 @@ struct InitialOrdersResult {
   std::uint64_t orders = 0;
   std::uint64_t checked_orders = 0;  // less than `orders` if the budget was exhausted
   std::uint64_t searches = 0;
-  bool permutes_epochs = true;  // false if 'views' depends on the epochs
+  bool permutes_epochs = true;  // false if the scenario's initial 'views' depend on the epochs
   std::vector<PropertyOverOrders> properties;
   Status status = Status::inconclusive;
-  // The first order with the most important result. Its target has no expectations.
+  // The order to show in a report: the first with the worst result. Its target has no expectations.
   InitialOrder example_order;
   CheckTarget example_target;
   CheckResult example;
 };
 
-// Permutes the masters' epochs and all node ids, without pruning nodes. One search covers all
-// orders that agree on the ids that it compared. The example prefers a run for `property`, if set.
+// Permutes the masters' epochs and all node ids, without pruning nodes. A search records which
+// pairs of ids the nodes compare, and also covers every order that agrees on those pairs. The
+// example prefers a run for `property`, if set.
 // ERRORS: throws InputError for a textbook model, a step that contains a literal node id, more than
 // kMaxInitialOrders orders, or MPI.
 InitialOrdersResult check_initial_orders(const CheckTarget& target, const SearchOptions& options,

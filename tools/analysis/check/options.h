@@ -26,7 +26,8 @@ struct SearchOptions {
   std::optional<std::uint32_t> max_depth;  // In events from the initial state.
   std::optional<std::uint64_t> max_states;
   sim::Budget budget;  // Shared by all searches that use these options.
-  // Lets check_target() use delay-bounded levels and guided walks, and return Verdict::bounded.
+  // Lets check_target() also use incomplete searches, and return Verdict::bounded: a search of the
+  // runs with few deviations ("delays") from a default schedule, and guided random walks.
   bool allow_bounded = false;
   // Overrides the scenario's `max-delays`; 0 to sim::kMaxDelays. Requires `allow_bounded`.
   std::optional<std::uint32_t> max_delays;

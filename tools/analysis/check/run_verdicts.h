@@ -27,8 +27,8 @@ struct RunVerdict {
   std::optional<sim::Severity> severity = {};  // Of a violation, if the caller has classified it.
 };
 
-// Evaluates properties incrementally, one state at a time. A lasso violates `eventually-always P`
-// if P is false in any state of its cycle.
+// Evaluates properties incrementally, one state at a time. A lasso is a run that ends in a cycle,
+// which repeats forever. It violates `eventually-always P` if P is false in any state of the cycle.
 class RunMonitor {
  public:
   explicit RunMonitor(const std::vector<sim::Property>& properties);
@@ -38,7 +38,7 @@ class RunMonitor {
                std::size_t events);
   void observe(const sim::Space& space, const std::vector<std::uint32_t>& state,
                std::size_t events);
-  // Returns one verdict per property. For a lasso, `cycle_start` is the length of its stem.
+  // Returns one verdict per property. For a lasso, `cycle_start` events precede the cycle.
   std::vector<RunVerdict> finish(std::optional<std::size_t> cycle_start = {}) const;
 
  private:

@@ -52,7 +52,8 @@ class StageRunner {
     const auto first_limit =
         has_deep_failover(target_) ? kFirstStageStatesWithFailover : kFirstStageStates;
     explore(std::min(options_.max_states, first_limit));
-    // An explicit limit may be meant for an explanation, which needs the complete state graph.
+    // Continues at once if the search is likely to finish. With an explicit state limit, it does so
+    // even if all is decided, because --explain needs a complete search.
     if (can_explore_more() && is_converging(search()) && (!is_decided() || limits_.max_states)) {
       for (const sim::PropertyResult& property : search().properties) announce(property);
       explore(options_.max_states);
@@ -64,7 +65,8 @@ class StageRunner {
   }
 
  private:
-  sim::ExploreResult& search() { return result_.search; }
+  sim::ExploreResult& search() { return result_.search; }  // the merged result of the stages so far
+  // Whether a violation was found that is severe enough to end the whole search.
   bool has_stopped() {
     const auto severity = choose_stop_severity(target_);
     return severity &&
@@ -77,7 +79,9 @@ class StageRunner {
 
   // Runs the exhaustive search from the start, and keeps what earlier stages add to its result.
   void explore(std::uint64_t max_states) {
-    if (std::exchange(explored_limit_, max_states) != 0) {
+    const bool is_repeated = explored_limit_ != 0;
+    explored_limit_ = max_states;
+    if (is_repeated) {
       // The inert-message reduction learns during a search. A new space makes the result equal to
       // that of a single exhaustive search.
       target_.space = std::make_unique<sim::SystemSpace>(
@@ -91,7 +95,7 @@ class StageRunner {
       if (result_.bounded || has_run(earlier.properties[i])) merge(i, earlier.properties[i]);
     }
     if (result_.bounded) merge_bounds(earlier);
-    search().omission = std::max(search().omission, earlier.omission);
+    search().omission = std::max(search().omission, earlier.omission);  // keeps a non-empty text
   }
 
   void classify_counterexamples() {
@@ -157,7 +161,8 @@ class StageRunner {
       options.max_level_work = kLevelWork;
       options.max_total_work = uses_all_time ? UINT64_MAX : kLevelAndWalkWork;
     }
-    // A large limit is then meant for a proof, which the other stages must not postpone for long.
+    // Without a deep failover the exhaustive search may finish, so this stage must not delay it
+    // long.
     if (!has_deep_failover(target_)) {
       options.max_level_work = std::min(options.max_level_work, kLevelWork / 2);
       options.max_total_work = std::min(options.max_total_work, kLevelAndWalkWork / 2);
@@ -172,8 +177,8 @@ class StageRunner {
     context_.on_violation(property);
   }
 
-  // A run replaces a milder one. Any other result replaces only an inconclusive verdict that does
-  // not come from an approximation.
+  // Merges the result of another stage. A run replaces no run or a milder one. A result without a
+  // run replaces only an inconclusive verdict, and not that of an approximated property.
   void merge(std::size_t index, const sim::PropertyResult& other) {
     sim::PropertyResult& property = search().properties[index];
     if (other.run) {

@@ -6,7 +6,7 @@
 //   - no run injects one of the faults or completes one of the steps. The latter is accepted if a
 //     property reports it (procedure-done, command-refused).
 //
-// A counterexample that overflows a link is withdrawn.
+// A counterexample that overflows a link also becomes inconclusive, since TCP drops no messages.
 #pragma once
 
 #include <variant>
@@ -28,11 +28,12 @@ struct GraphSearch {
   sim::Space* space = nullptr;  // of the target's actors; null selects target.space
 };
 
-// Searches delay-bounded levels and guided walks. REQUIRES: the target is a scenario.
+// Searches level by level, where level N has the runs with up to N deviations ("delays") from a
+// default schedule, and then runs guided random walks. REQUIRES: the target is a scenario.
 struct BoundedSearch {
   sim::BoundedOptions options;
-  std::vector<std::size_t> properties = {};  // the indices of those in the result; empty: all
-  bool is_bound_requested = false;           // `bounded` then needs all levels to be complete
+  std::vector<std::size_t> properties = {};  // indices of the properties to check; empty: all
+  bool is_bound_requested = false;           // if set, an incomplete level is inconclusive
 };
 
 // Runs a small exhaustive search, then the levels and the walks, then the exhaustive search up to

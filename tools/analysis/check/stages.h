@@ -1,5 +1,6 @@
-// Chooses the searches of a check and their limits: the exhaustive search, delay-bounded levels
-// and guided walks. See docs/internals/search.md.
+// Chooses the searches of a check and their limits. Besides the exhaustive search there are levels
+// (level N has the runs with up to N deviations, or "delays", from a default schedule) and guided
+// random walks. See docs/internals/search.md.
 #pragma once
 
 #include "sim/bounded/bounded_search.h"
@@ -14,12 +15,12 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target);
 // Gives levels and walks about as much work as an exhaustive search of `max_states` states takes.
 void limit_by_states(std::uint64_t max_states, sim::BoundedOptions& options);
 
-// Whether a check combines the searches. The unreduced search and a delay bound each
-// select a single one. ERRORS: see find_requested_delays().
+// Whether a check combines all three searches. It does not with SearchKind::full or a requested
+// delay bound, for example. ERRORS: see find_requested_delays().
 bool uses_stages(const CheckTarget& target, const SearchOptions& options);
 
-// Returns the state limit that applies if `options` has none. Any other limit lifts it,
-// unless the exhaustive search has no prospect of finishing.
+// Returns the state limit that applies if `options` has none. It is UINT64_MAX if `options` limits
+// the depth, time or memory, except in a staged check with has_deep_failover().
 std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options);
 
 // Returns the delay bound that `options` or the scenario asks for, if any.
@@ -31,10 +32,11 @@ std::optional<std::uint32_t> find_requested_delays(const CheckTarget& target,
 sim::BoundedOptions make_bounded_options(const sim::ExploreOptions& options,
                                          const AnalysisContext& context);
 
-// Returns the severity that ends the search, which is set only for the default properties.
+// Returns the severity at which a violation ends the search; nullopt if the scenario has `check`.
 std::optional<sim::Severity> choose_stop_severity(const CheckTarget& target);
 
-// With automatic failover on five or more nodes, the exhaustive search does not reach a promotion.
+// Whether the scenario has automatic failover on five or more nodes. A promotion then takes more
+// events than the exhaustive search can reach.
 bool has_deep_failover(const CheckTarget& target);
 
 }  // namespace slotlab

@@ -44,7 +44,7 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
       if (!step.send) continue;
       protocol::Command command;
       command.args = binding.resolve(step.send->args);
-      // Only the owner of a key's slot gets past the redirection, and the slot may move.
+      // A command with a key is tried on all nodes, since only the slot's owner executes it.
       const bool is_routed = std::ranges::count(step.send->args, oper::CommandArg::Kind::key,
                                                 &oper::CommandArg::kind) > 0;
       for (const sim::ActorId node : target.roles->nodes) {

@@ -34,7 +34,7 @@ struct CheckTarget {
   // textbook models only report them.
   bool must_reach = true;
   std::vector<sim::Verdict> expected;  // Per property; valid if has_expectations.
-  std::vector<std::optional<sim::Severity>> expected_severity;  // Likewise; unset accepts any.
+  std::vector<std::optional<sim::Severity>> expected_severity;  // Per property; unset accepts any.
   // For a release that the scenario does not list: the listed dialect that `expected` is from.
   std::string expected_dialect;
   // Model settings in display order, such as {"heartbeats", "merged"}.
@@ -48,8 +48,9 @@ struct CheckTarget {
   std::string pruned_description;         // "D to T (represented by C)"
 };
 
-// Returns the verdict to compare with `found`, that of the property at `index`. It is `holds`
-// without expectations, and if an unlisted release does not have the expected violation.
+// Returns the expected verdict of the property at `index`, whose actual verdict is `found`. This is
+// `holds` if the target has no expectations. A release that the scenario does not list may have
+// fixed the expected violation, so there it is also `holds` unless `found` is a violation.
 sim::Verdict find_expected_verdict(const CheckTarget& target, std::size_t index,
                                    sim::Verdict found);
 
@@ -64,14 +65,15 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
 // scenario can be pruned. Has no effect on a full search or a textbook model.
 void prune_bystanders(CheckTarget& target);
 
-// Replaces a scenario's properties, and its state space with a reduced one that evaluates them.
+// Replaces a scenario's properties, and rebuilds `space` for them without inert messages.
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target);
 
 // Replaces a scenario's properties and expectations with a `sometimes` property that is named
 // `goal`. The grammar is in models/properties/goal.h.
 // ERRORS: throws InputError for an invalid goal or a textbook model.
 void set_reachability_goal(const std::string& goal, CheckTarget& target);
-inline constexpr const char* kGoal = "goal";  // Names an invariant that has no severity.
+// Names an invariant whose counterexample is only a way to reach a state, and has no severity.
+inline constexpr const char* kGoal = "goal";
 
 // Loads a scenario file or textbook:SPEC. `search` defaults to exact for scenarios, and to full for
 // textbook models so that their state counts match the published ones.

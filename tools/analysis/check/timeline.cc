@@ -181,7 +181,7 @@ std::string format_timeline(const Timeline& timeline) {
         used = 0;
       }
       text += fmt::format("{:{}}   {}", "", left_columns - used, line);
-      used = left_columns + 1;
+      used = left_columns + 1;  // Forces a new row for the next line.
     }
     text += '\n';
   }

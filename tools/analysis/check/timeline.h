@@ -32,7 +32,7 @@ struct TimelineEvent {
 
 struct Timeline {
   std::vector<TimelineEvent> events;
-  std::optional<std::size_t> cycle_start;  // Index of the first event of a lasso's cycle.
+  std::optional<std::size_t> cycle_start;  // The events from this index on repeat forever.
 };
 
 // Builds a timeline without notes and replies.

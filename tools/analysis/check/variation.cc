@@ -54,6 +54,7 @@ scenario::Scenario make_default_scenario(const Variation& variation) {
   const std::uint32_t replicas = variation.replicas.value_or(1);
   const std::string cluster = fmt::format("dialect: {}\ncluster: {{masters: {}, replicas: {}}}\n",
                                           protocol::kDefaultDialect, masters, replicas);
+  // Loads the cluster alone, with a dummy title, to find out which masters own the slots.
   std::vector<std::string> sources, others;
   for (const scenario::NodeSpec& node : scenario::load_text("title: t\n" + cluster, "").nodes) {
     if (node.replica_of) continue;
@@ -76,7 +77,7 @@ scenario::Scenario make_default_scenario(const Variation& variation) {
       kDefaultName);
 }
 
-// Masters are named A to Z, then M26 and so on. The replicas of the master `prefix` are numbered.
+// With an empty `prefix`, names a master: A to Z, then M26 and so on. Otherwise a replica: A1, A2.
 std::string find_unused_name(const scenario::Scenario& scenario, const std::string& prefix) {
   for (int i = 0;; ++i) {
     std::string name =
@@ -86,7 +87,8 @@ std::string find_unused_name(const scenario::Scenario& scenario, const std::stri
   }
 }
 
-// A new master gets an anchor slot, or the last slot of the longest range if none is free.
+// A new master takes the last slot of the longest range, unless the scenario uses that slot. If no
+// range can spare one, it gets an anchor slot, which exists only so that the master has a slot.
 void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
   const auto is_master = [](const scenario::NodeSpec& node) { return !node.replica_of; };
   auto count = static_cast<std::uint32_t>(std::ranges::count_if(scenario.nodes, is_master));
@@ -125,7 +127,8 @@ void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
 }
 
 void add_replicas(std::uint32_t wanted, scenario::Scenario& scenario) {
-  for (const scenario::NodeSpec& master : std::vector(scenario.nodes)) {
+  const std::vector<scenario::NodeSpec> original_nodes = scenario.nodes;  // The loop appends.
+  for (const scenario::NodeSpec& master : original_nodes) {
     if (master.replica_of || !master.joined) continue;
     auto count = static_cast<std::uint32_t>(std::ranges::count_if(
         scenario.nodes, [&](const auto& node) { return node.replica_of == master.name; }));
@@ -225,7 +228,7 @@ void restrict_faults(const std::string& list, scenario::Scenario& scenario) {
   for (scenario::FaultSpec& fault : scenario.faults) {
     fault.window = window.after || window.before ? std::optional(window) : std::nullopt;
   }
-  // A file with a range lists a fault once for each slot.
+  // A file that moves several slots repeats a fault for each, and those copies are now equal.
   scenario.faults.erase(std::unique(scenario.faults.begin(), scenario.faults.end()),
                         scenario.faults.end());
   scenario::repeat_fault_windows(scenario);
@@ -286,7 +289,7 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
   replace_faults(variation, scenario);
   if (variation.between) restrict_faults(*variation.between, scenario);
   if (variation.order) validate_windows(scenario);
-  // The bound in a file was chosen for other faults. One delay lets a fault overtake a message.
+  // The file's bound was chosen for other faults. A fault needs one delay to overtake a message.
   if (needs_delay_bound(scenario))
     scenario.max_delays = std::max(scenario.max_delays.value_or(1), 1u);
   // The loader rejects what an option may have broken, such as an 'if' on a step that is gone.

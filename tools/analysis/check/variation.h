@@ -17,7 +17,7 @@ struct Variation {
   std::vector<std::string> crash = {}, restart = {}, pause = {};
   std::vector<std::string> partition = {};  // "B" (from all other nodes), "A,B" or "any"
   bool abort = false;
-  std::optional<std::string> between = {};  // two steps, or "start" and "end"; for all faults
+  std::optional<std::string> between = {};  // "4,5" or "start,2": when the faults may occur
   std::optional<std::string> order = {};    // the steps to run
   std::optional<std::uint32_t> masters = {}, replicas = {};  // replicas per master
   std::optional<std::string> slots = {};                     // "7" or "0-99"; only without a file

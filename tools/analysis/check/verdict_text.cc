@@ -78,6 +78,7 @@ std::string describe_verdict(const CheckTarget& target, const CheckResult& resul
       text += " (not expected: the file lists other rules)";
     return text;
   }
+  // The scenario does not list this release, and the violation that it expects was not found.
   if (target.expected[index] != find_expected_verdict(target, index, property.verdict)) {
     if (property.verdict == sim::Verdict::inconclusive) return text;
     return fmt::format("{} (unlike in {})", text, target.expected_dialect);

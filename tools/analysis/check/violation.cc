@@ -45,6 +45,7 @@ sim::Run postpone_fault(const CheckTarget& target, sim::Run run,
     if (!fits_scenario(target, next) || !keeps_outcome(next)) return run;
     sim::World world(target.system);
     const auto steps = sim::execute_actions(world, {next.actions.begin(), fault + 1});
+    // After the rotation, `fault` points to the moved command, so that is the last step.
     if (!steps.back().event.sent_on.empty()) return run;
   }
 }
@@ -54,7 +55,7 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
                           const sim::PropertyResult& result, const sim::Budget& budget) {
   sim::Run run = *result.run;
   const Classification original = classifier.evaluate(property, run);
-  bool shows_outcome = false;
+  bool shows_outcome = false;  // whether `run` is long enough to show it, which shrinking must keep
   if (result.modality == sim::Modality::always && original.evidence <= run.actions.size()) {
     shows_outcome = true;
   } else if (result.modality == sim::Modality::always) {
@@ -62,6 +63,7 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
     shows_outcome = fits_scenario(target, extended);
     if (shows_outcome) run = extended;
   }
+  // A run of the breadth-first search is already the shortest.
   if (result.found_by == sim::SearchStage::exhaustive && run == *result.run) return run;
   const auto keeps_outcome = [&](const sim::Run& candidate) {
     const Classification found = classifier.evaluate(property, candidate);
@@ -75,7 +77,7 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
   return shows_outcome ? postpone_fault(target, run, keeps_outcome) : run;
 }
 
-// A new role implies the changes in a node's election and replication state.
+// If a node changes its role, hides the implied changes of its election and replication state.
 void hide_role_details(TimelineEvent& event) {
   if (std::ranges::count(event.gained, "role", &sim::Fact::subject) == 0) return;
   for (std::vector<sim::Fact>* const facts : {&event.gained, &event.lost}) {

@@ -1,5 +1,6 @@
 // Prepares a counterexample for a report: its severity, and a short run that shows the outcome.
-// Both derive from the run, not from a state graph. tools/analysis/cause adds the cause.
+// The outcome is what remains when the run is continued without faults; see classifier.h.
+// tools/analysis/cause adds the cause.
 #pragma once
 
 #include <cstddef>
@@ -47,7 +48,8 @@ bool needs_delay_bound(const scenario::Scenario& scenario);
 
 // Sets TimelineEvent::routine_activity for gossip, failure detection and elections, unless the
 // event changes a role, a key, a node's own epoch or the owner of a migrating slot. The event at
-// the 1-based position `keep` is never routine. Also removes all mention of anchor slots.
+// the 1-based position `keep` is never routine. Also removes all mention of anchor slots, which
+// exist only so that each master has a slot.
 void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& timeline);
 
 }  // namespace slotlab

@@ -16,10 +16,12 @@ namespace {
 
 // A patch that draws one more random number changes gossip and election delays. A mismatch counts
 // only if the old side has the same value with all seeds, and the new side with none of them. For a
-// random value, the probability of that is at most 4^-seeds. A replay leaves little to chance.
+// random value, the probability of that is at most 4^-seeds. A replay needs fewer seeds, because
+// the model chooses its timers and messages.
 constexpr std::uint64_t kTimedSeeds = 8, kReplaySeeds = 5;
-constexpr std::uint64_t kSeedsAfterFailure = 3;  // they cannot change the exit status
-// The number of candidates that shrinking executes for the first changes.
+// Once the comparison has failed, further changes cannot affect the exit status.
+constexpr std::uint64_t kSeedsAfterFailure = 3;
+// How many shorter runs shrinking may execute for the first, second and third change.
 constexpr std::size_t kShrinkBudgets[] = {24, 8, 8};
 
 }  // namespace
@@ -66,8 +68,9 @@ void ChangeFinder::attribute_runs(std::span<const TestRunPtr> runs,
   });
 }
 
-// Whatever follows a run's first difference is taken for its consequence, except a crash. A field
-// that differs from the start is ignored, because it would hide all others.
+// Only the first mismatch of a run counts, and any crash: later mismatches are probably its
+// consequences. A mismatch in the initial state is the exception, because it would hide all others
+// in every run. It counts, but only later mismatches with the same subject are skipped.
 void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& result,
                                  ClusterCache& cache) {
   const std::string group = run->name.substr(0, run->name.find('/'));
@@ -117,8 +120,9 @@ bool ChangeFinder::attribute_mismatch(const TestRunPtr& run, const Mismatch& mis
   return true;
 }
 
-// Sides of different kinds do not support the same events, so that is no change. Returns the reason
-// that the side which has stopped gives.
+// A binary, the model and a recording do not support the same events. If the sides are of different
+// kinds, an event that one cannot execute is therefore no change, and this returns that side's
+// reason. Returns nullopt for any other mismatch.
 std::optional<std::string> ChangeFinder::find_unsupported_event(const Mismatch& mismatch) const {
   if (mismatch.field != kImpossibleField) return std::nullopt;
   if (result_.has_recordings()) {
@@ -128,11 +132,13 @@ std::optional<std::string> ChangeFinder::find_unsupported_event(const Mismatch& 
   return result_.old_side.binary ? mismatch.old_value : mismatch.new_value;
 }
 
-// Returns a changed rule that makes the model differ at the same event.
+// Returns the changed rule that explains the mismatch: toggling it in the model causes a difference
+// at the same event. Failing that, returns a rule that causes one at an earlier event.
 std::optional<protocol::Rule> ChangeFinder::find_cause(const TestRun& run,
                                                        const Mismatch& mismatch) const {
   if (changed_rules_.empty() || mismatch.subject() == "crash") return std::nullopt;
-  // A probe is made to depend on its rule. Two binaries may also differ in it for other reasons.
+  // A probe run is designed to depend on its rule, so the rule explains its mismatch. The exception
+  // is an observation that does not end the run: binaries may differ in those for other reasons.
   const bool can_trust_probe =
       mismatch.event > 0 && (mismatch.ends_run || !result_.old_side.binary);
   for (const protocol::Rule rule : changed_rules_) {
@@ -148,7 +154,8 @@ std::optional<protocol::Rule> ChangeFinder::find_cause(const TestRun& run,
     const Record other = run.execute_model(dialect.with(rule, !dialect.has(rule)).name, execution);
     for (const Mismatch& each : compare_records(original, other).mismatches) {
       if (each.event == mismatch.event) return rule;
-      // The model does not show all that a binary does, and its timers have other lengths.
+      // An earlier difference in the model may appear only later on a binary, because the model
+      // does not record everything that a binary shows, and its timers have other lengths.
       const bool may_show_later = each.event > 0 && (each.ends_run || run.is_timed());
       if (!earlier && may_show_later) earlier = rule;
     }
@@ -156,7 +163,8 @@ std::optional<protocol::Rule> ChangeFinder::find_cause(const TestRun& run,
   return earlier;
 }
 
-// After a wait, the event that caused a mismatch is unknown, so it joins any change of its subject.
+// Returns the name of the change for a mismatch that no rule explains. After a wait in a timed run,
+// the event that caused it is unknown, so it joins an existing change with the same subject.
 std::string ChangeFinder::select_name(const Mismatch& mismatch) const {
   if (mismatch.event_kind != "timed") return mismatch.name();
   for (const Change& change : result_.changes) {
@@ -167,8 +175,9 @@ std::string ChangeFinder::select_name(const Mismatch& mismatch) const {
 
 // Returns the number of seeds with which a mismatch must occur.
 std::uint64_t ChangeFinder::count_seeds(const TestRun& run) const {
-  // In a replay, the model determines every value. It must match a recording with any seed.
+  // If a side of a replay is the model, no value depends on the seed.
   if (!run.is_timed() && result_.count_binaries() < 2) return 1;
+  // The model must match a recording with every seed, so one mismatch is enough.
   if (result_.has_recordings() && result_.count_binaries() == 0) return 1;
   if (result_.has_failed()) return kSeedsAfterFailure;
   return run.is_timed() ? kTimedSeeds : kReplaySeeds;
@@ -184,7 +193,8 @@ bool ChangeFinder::is_repeatable(const TestRun& run, const Mismatch& mismatch,
   for (std::uint64_t i = 1; i < count_seeds(run); ++i) {
     context_.on_progress("repeating " + run.name);
     if (!repetitions.contains(i) || repetitions[i].last_event < mismatch.event) {
-      const std::uint64_t seed = options_.seed + 100 * i;  // a replay may try those after its own
+      // The seeds are far apart, because replay_on_servers() may also try the next few.
+      const std::uint64_t seed = options_.seed + 100 * i;
       const RecordPair records = runner_.execute(run, seed, mismatch.event, cache);
       repetitions[i] = {mismatch.event, records.compare().mismatches};
     }

@@ -1,6 +1,10 @@
-// Reduces the mismatches of many runs to a few changes. A mismatch belongs to the version rule that
-// explains it, or else to its kind of event and field. It counts only if it repeats with other
-// seeds. Each change gets one shrunk example.
+// Reduces the mismatches of many runs to a few changes. A mismatch is one value in which the two
+// sides differ in one run. Mismatches form one change if the same version rule explains them, or
+// else if they have the same kind of event and field. A change is reported only if its first
+// mismatch repeats with other seeds. Each change gets one shrunk example.
+//
+// Call find_changed_rules() once both dialects are known, attribute_runs() for each batch of runs,
+// and describe_changes() at the end.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +25,7 @@ class ChangeFinder {
                const AnalysisContext& context)
       : result_(result), runner_(runner), options_(options), context_(context) {}
 
-  // Makes the rules in which the dialects of the two sides differ the possible causes.
+  // Finds the rules in which the dialects of the two sides differ. Only these can explain a change.
   void find_changed_rules();
   bool is_changed(protocol::Rule rule) const;
 
@@ -35,7 +39,8 @@ class ChangeFinder {
   // Whether CompareOptions::stops_early applies by now.
   bool should_stop() const { return options_.stops_early && result_.has_failed(); }
 
-  // Sorts the changes, and shrinks and describes their examples. REQUIRES: the thread is pinned.
+  // Sorts the changes, and shrinks and describes their examples.
+  // REQUIRES: the caller runs inside os::run_pinned_workers().
   void describe_changes();
 
  private:
@@ -44,7 +49,7 @@ class ChangeFinder {
     std::size_t last_event = 0;
     std::vector<Mismatch> mismatches;
   };
-  using Repetitions = std::map<std::uint64_t, Repetition>;  // by their number
+  using Repetitions = std::map<std::uint64_t, Repetition>;  // by the number of the attempt, from 1
 
   void attribute_run(const TestRunPtr& run, const RunComparison& result, ClusterCache& cache);
   bool attribute_mismatch(const TestRunPtr& run, const Mismatch& mismatch, Repetitions& repetitions,

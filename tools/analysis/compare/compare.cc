@@ -156,6 +156,7 @@ class SideComparer {
     }
     Side& server = old_.binary ? old_ : new_;
     Side& model = old_.binary ? new_ : old_;
+    // Measuring takes seconds. Walks against a given dialect do not need the measured rules.
     if (model.dialect.empty() || options_.only != "walk") {
       measure_rules(server);
     } else {
@@ -172,7 +173,7 @@ class SideComparer {
     runner_.check_interrupt();
   }
 
-  // Where a probe was equal, the new binary has the rule of the old one.
+  // Measures only the rules whose probe differed. In the others, the new binary equals the old one.
   void measure_new_binary(const std::set<protocol::Rule>& equal_probes) {
     std::set<protocol::Rule> suspects;
     for (const replay::Probe& probe : replay::list_probes()) {

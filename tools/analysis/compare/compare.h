@@ -31,19 +31,21 @@ struct Side {
 struct CompareOptions {
   Side old_side, new_side;
   std::set<std::string> accepted = {};  // names of intended changes
-  std::string only = {};                // see SuiteOptions
+  std::string only = {};                // `only`, `walks` and `seed`: see SuiteOptions
   std::optional<std::size_t> walks = {};
   std::uint64_t seed = 1;
   bool stops_early = false;  // soon after the first change that is not accepted
   unsigned threads = 1;      // ignored under MPI
   const std::atomic<bool>* interrupt = nullptr;
-  // If set, the first change is executed again on the new binary, which stops before its event.
+  // If set, the example of the first change is executed again on the new binary. This is called
+  // before the event that differs, so that a debugger can attach.
   std::function<void(std::size_t event, const std::string& label,
                      const std::vector<replay::DebugTarget>&)>
       on_stop = {};
 };
 
-// The runs that differ first in the same kind of event and field, or because of the same rule.
+// One difference in behaviour between the sides. It groups the runs whose first mismatch has the
+// same kind of event and field, or is explained by the same version rule.
 struct Change {
   std::string name;  // Mismatch::name(), or the name of the rule
   std::optional<protocol::Rule> rule = {};
@@ -68,8 +70,8 @@ struct Comparison {
   std::map<std::string, std::size_t> runs = {};  // that were executed, by group
   std::size_t events = 0;
   std::size_t replies_and_views = 0;  // that timed runs have compared
-  // Why a run was not compared to its end, by its name. The result is inconclusive with more than
-  // 10 % of these, or with any of a recording.
+  // By the name of a run: why it could not be compared to its end. The result is inconclusive if
+  // more than 10 % of the runs are lost, or if any is lost and a side is recorded.
   std::map<std::string, std::string> lost = {};
   std::size_t unstable_runs = 0;  // with a mismatch that depends on the servers' random numbers
   bool is_interrupted = false;
@@ -78,11 +80,11 @@ struct Comparison {
   std::size_t count_runs() const;
   int count_binaries() const { return (old_side.binary ? 1 : 0) + (new_side.binary ? 1 : 0); }
   bool has_recordings() const { return old_side.is_recorded() || new_side.is_recorded(); }
-  bool has_failed() const;  // a change is not accepted
+  bool has_failed() const;  // whether any change is not accepted
 };
 
-// REQUIRES: at most one side is recorded. A model has a valid dialect, or none if the other side
-// is not a model.
+// REQUIRES: at most one side is recorded. A model side names a valid dialect. It may name none
+// if the other side is not a model, and then takes that side's dialect.
 // ERRORS: throws InputError if a binary cannot be simulated, a recorded server has no dialect, or
 // `options.only` selects no run.
 Comparison compare_sides(const CompareOptions& options, const AnalysisContext& context = {});

@@ -8,6 +8,7 @@ namespace slotlab::compare {
 namespace directed {
 namespace {
 
+// Clusters, and lines to append to them. The slot "anchor" only keeps a master from becoming empty.
 const std::string kPair = R"(cluster:
   A: {epoch: 1, slots: [3300, 7365], keys: {3300: ["{b}1", "{b}2"]}}
   B: {epoch: 2, slots: [8, anchor]}

@@ -10,7 +10,7 @@ namespace slotlab::compare {
 namespace {
 
 constexpr sim::Duration kHandoffTimeout = sim::seconds(40);
-constexpr std::uint8_t kQueryConnection = 255;
+constexpr std::uint8_t kQueryConnection = 255;  // a transcript's connections count from 0
 
 // Returns a field of a map encoded as a flat array, or "" if the field is missing.
 std::string find_reply_field(const protocol::Reply& map, std::string_view name) {
@@ -86,6 +86,7 @@ void MigrationSteps::hold(const HoldStep& step) {
       {{"handoff", "PREVENT-PAUSE"},
        {"snapshot", "PREVENT-SNAPSHOT"},
        {"trimming", "PREVENT-TRIM"}}};
+  // A hold sets the flag of its point. A release clears all flags.
   for (const auto& [point, arg] : kPoints) {
     if (!step.before.empty() && step.before != point) continue;
     query(step.node, {"DEBUG", "SLOTMIGRATION", std::string(arg), step.before.empty() ? "0" : "1"});

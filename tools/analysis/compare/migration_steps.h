@@ -17,9 +17,10 @@ class MigrationSteps {
   MigrationSteps(cluster::SimulatedCluster& cluster, NameMap& names)
       : cluster_(cluster), names_(names) {}
 
+  // Makes the node's migration stop before the phase `step.before`, or releases it if that is "".
   void hold(const HoldStep& step);
-  // Releases a suspended migration source and runs until it has sent the handoff, stopping before
-  // the target receives it.
+  // Releases a suspended migration source, and runs until it has paused writes to hand the slots
+  // over. The target has not received the source's last message yet.
   void run_until_handoff(const std::string& node);
   Json find_stored_keys(const StoredKeysStep& step);
   bool is_satisfied(const Condition& condition) const;  // REQUIRES: a job or task condition

@@ -14,7 +14,8 @@ namespace {
 
 using replay::Observation;
 
-// By the start of a field's name. A difference in an earlier row explains those in later rows.
+// Maps the start of a field's name to its subject. The mismatches of one event are sorted in this
+// order, because a difference in an earlier row usually causes those in later rows.
 constexpr std::pair<std::string_view, std::string_view> kSubjects[] = {
     {"process", "crash"},
     {"child process", "crash"},
@@ -44,7 +45,7 @@ std::size_t find_subject_row(const std::string& field) {
   return static_cast<std::size_t>(std::ranges::find_if(kSubjects, matches) - std::begin(kSubjects));
 }
 
-// Such a field exists only in the event that produces it.
+// Whether the field is an output, which has a value only in the event that produces it.
 bool is_output_field(const std::string& field) {
   return field.starts_with("reply") || field.starts_with("packet") || field.starts_with("message");
 }
@@ -90,14 +91,16 @@ void compare_observations(const Record& old_record, const Record& new_record, st
   }
 }
 
-// The text of a crash or an error may contain a line number or a path.
+// Whether two records end alike. The text of a crash or an error is ignored, because it may contain
+// a line number or a path.
 bool is_same_end(const Observation& a, const Observation& b) {
   const bool ignores_value = a.field.ends_with("process") || a.field == kImpossibleField;
   return a.event == b.event && a.node == b.node && a.field == b.field &&
          (ignores_value || a.value == b.value);
 }
 
-// Names the mismatch after the end of the new side, unless it has none or the old side has crashed.
+// Returns the mismatch for two records that end differently. It takes its node and field from the
+// end of the new record, or of the old one if only that ends here or its server has crashed.
 // REQUIRES: at least one record has an end at `event`, and none has an earlier one.
 Mismatch describe_ends(const Record& old_record, const Record& new_record, std::size_t event) {
   const auto ends = [&](const Record& record) { return record.end && record.end->event == event; };
@@ -106,6 +109,7 @@ Mismatch describe_ends(const Record& old_record, const Record& new_record, std::
   const Record& shown = shows_new ? new_record : old_record;
   const Record& other = shows_new ? old_record : new_record;
   const Observation& stop = *shown.end;
+  // Filled in as if `shown` were the new side; the values are swapped below if it is not.
   Mismatch mismatch{event,          {},         stop.node,        stop.field,
                     shown.expected, stop.value, /*ends_run=*/true};
   if (ends(other)) {
@@ -233,7 +237,8 @@ std::vector<std::string> list_server_functions(const Mismatch& mismatch,
                                                const cluster::ServerBinary& binary) {
   const std::string subject = mismatch.subject();
   const bool is_valkey = binary.product == "valkey" && binary.is_at_least(8, 0);
-  const bool takes_first_match = !mismatch.name().ends_with("/" + subject);  // it has no event
+  // A name without an event kind does not depend on the event, so only its subject's row applies.
+  const bool takes_first_match = !mismatch.name().ends_with("/" + subject);
   std::string text;
   for (const FunctionRow& row : kFunctions) {
     if (!row.event_kind.empty() && row.event_kind != mismatch.event_kind) continue;

@@ -9,7 +9,8 @@
 
 namespace slotlab::compare {
 
-// The texts are untrusted.
+// One value that differs between the sides after an event. Its texts may come from a server, and
+// are untrusted.
 struct Mismatch {
   std::size_t event = 0;  // 0 denotes the initial state
   std::string event_kind = {}, node = {}, field = {};
@@ -18,8 +19,8 @@ struct Mismatch {
 
   // Returns the kind of field: "epoch", "open-slot", "nodes-conf", "routing", "crash" and so on.
   std::string subject() const;
-  // Returns "cluster-setslot/nodes-conf". The name of a reply that the comparison has requested,
-  // such as "cluster-shards", has no event.
+  // Returns "EVENT-KIND/SUBJECT", such as "cluster-setslot/nodes-conf". For routing, and for the
+  // CLUSTER queries that the comparison itself sends, it is only the subject: "cluster-shards".
   std::string name() const;
   auto members() {
     return std::tie(event, event_kind, node, field, old_value, new_value, ends_run);
@@ -39,8 +40,8 @@ RunComparison compare_records(const Record& old_record, const Record& new_record
 const std::vector<RecordedEvent>& select_longer_events(const Record& old_record,
                                                        const Record& new_record);
 
-// Returns the server functions that the model cites for such an event and field, as `binary` names
-// them. The first is the most likely cause.
+// Returns the server functions that handle this kind of event and field, with the names that they
+// have in the version of `binary`. The first is the most likely cause.
 std::vector<std::string> list_server_functions(const Mismatch& mismatch,
                                                const cluster::ServerBinary& binary);
 

@@ -61,6 +61,7 @@ std::string NameMap::normalize(std::string text) const {
   for (const auto& [id, alias] : ids_) replace_all(text, id, "@" + alias);
   for (const Node& node : nodes_) {
     const std::string address = fmt::format("{}:{}", kIp, node.port);
+    // CLUSTER NODES appends the bus port, which is the client port plus 10000.
     replace_all(text, fmt::format("{}@{}", address, node.port + 10000), "%" + node.name);
     replace_all(text, address, "%" + node.name);
   }

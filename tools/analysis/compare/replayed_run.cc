@@ -24,11 +24,13 @@ namespace {
 
 using replay::Activation;
 
+// Whether an operator or client sends a command: only such a step names a peer.
 bool is_command_event(const sim::EventId& id) {
   const bool is_step = id.kind == sim::EventKind::step || id.kind == sim::EventKind::drop_reply;
   return is_step && !id.peer.empty();
 }
 
+// Returns the RecordedEvent::kind of an event. Related steps and messages share one kind.
 std::string classify_label(const sim::EventLabel& label) {
   const sim::EventId& id = label.id;
   const std::vector<std::string_view> words = split_whitespace(label.description);
@@ -40,6 +42,7 @@ std::string classify_label(const sim::EventLabel& label) {
   std::string kind = to_lower(id.args.front());
   std::ranges::replace(kind, '_', '-');
   if (kind == "ping" || kind == "pong" || kind.starts_with("heartbeat")) return "heartbeat";
+  // Replies and SELECT travel between nodes only as a part of MIGRATE.
   if (kind == "status" || kind == "error" || kind == "select") return "migrate";
   if (kind == "full-sync" || kind == "load-snapshot" || kind.starts_with("sync-")) return "sync";
   for (const char* family : {"suspect", "election", "job", "restore"}) {
@@ -50,7 +53,7 @@ std::string classify_label(const sim::EventLabel& label) {
 
 RecordedEvent record_label(const sim::EventLabel& label) {
   std::string text = label.text();
-  // The operator of a script is named after its receiver.
+  // The operators of a script have names such as "to-A", which a report shows as "client".
   if (text.starts_with("to-")) text.replace(0, text.find(' '), "client");
   return {text, classify_label(label)};
 }
@@ -193,7 +196,8 @@ Record ReplayedRun::execute_model(const std::string& model_dialect,
     original.take(action, sim::TraceLevel::none);
     record.events.push_back(record_label(label));
     const std::size_t event = record.events.size();
-    // The same event can be another action in this dialect. The original action is tried first.
+    // Actions are numbered per dialect, so the event is looked up by its identity. The original
+    // action usually matches, and is tried first.
     std::vector<sim::Action> enabled = model.world().enabled_actions();
     std::ranges::stable_partition(enabled, [&](sim::Action each) { return each == action; });
     const auto same = std::ranges::find_if(
@@ -219,10 +223,11 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
   auto best = std::make_shared<ReplayedRun>(*this);
   if (event < actions_.size()) {
     best->actions_.resize(event);
-    if (!accept(*best)) best->actions_ = actions_;  // the clocks depend on the later events
+    if (!accept(*best)) best->actions_ = actions_;  // later events affect the ClockPlan
   }
   if (best->actions_.empty()) return best;
-  // Most candidates lose the last event, which is cheaper to see than a replay.
+  // A candidate is useful only if it still has an event like the last one. Checking that on the
+  // model is much cheaper than `accept`, so try_run() does it first, and cuts the run there.
   const auto describe_actions = [](const ReplayedRun& run) {
     std::vector<std::string> kinds;
     sim::World world(run.system_);
@@ -245,7 +250,8 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
     best = std::make_shared<ReplayedRun>(std::move(candidate));
     return true;
   };
-  // An operator cannot skip a command, so these are removed from the script.
+  // An operator cannot skip a command, so commands are removed from the script instead of from the
+  // actions. The loop first drops the lines that come after the last remaining action.
   scenario::Scenario cluster = scenario_;
   cluster.operators.clear();
   replay::EventScript script = script_;
@@ -260,7 +266,8 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
     script.pop_back();
   }
   remove_items(script, try_script);
-  // Every run violates this invariant, so only `accept` decides.
+  // sim::shrink() keeps a run that violates a property. Every run violates this one, so that only
+  // `accept` decides.
   const ReplayedRun start = *best;
   const sim::SystemSpace space(
       start.system_,
@@ -282,7 +289,7 @@ std::vector<std::size_t> ReplayedRun::list_idle_events() const {
   for (std::size_t i = 0; i < actions_.size(); ++i) {
     const bool is_command = is_command_event(model.world().identify(actions_[i]));
     const auto is_idle = [](const Activation& each) {
-      return each.before == each.after && each.outputs.size() <= 1;
+      return each.before == each.after && each.outputs.size() <= 1;  // at most the reply
     };
     if (std::ranges::all_of(model.take(actions_[i]), is_idle) && is_command) idle.push_back(i + 1);
   }

@@ -53,8 +53,9 @@ class TranscriptRunner {
   Json execute(const CommandStep& step) {
     protocol::Args args;
     for (const std::string& arg : step.args) args.push_back(names_.expand(arg));
-    const auto unused = static_cast<std::uint32_t>(connections_.size());
-    const std::uint32_t connection = connections_.emplace(step.connection, unused).first->second;
+    const auto next_number = static_cast<std::uint32_t>(connections_.size());
+    const std::uint32_t connection =
+        connections_.emplace(step.connection, next_number).first->second;
     if (!step.task.empty() || step.record == RecordMode::status) require_model();
     Json result;
     if (!step.deferred_name.empty()) {
@@ -74,7 +75,8 @@ class TranscriptRunner {
       has_timed_out_ = !cluster_.wait_until_stable(limit);
     } else if (cluster_.advance(limit, [&] { return is_satisfied(step.condition); })) {
       cluster_.advance(kPollLatency);
-      // The recorder numbered the jobs that it saw while polling.
+      // Jobs are numbered in the order in which they are first seen. The program that recorded the
+      // transcript saw them while it polled, so this query numbers them at the same point.
       if (step.condition.kind == Condition::Kind::job_is) {
         require_model().query_jobs(step.condition.node);
       }

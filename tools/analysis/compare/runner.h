@@ -17,7 +17,8 @@ struct StepResult {
   bool has_timed_out = false;  // the condition of a wait was not met
 };
 
-// Returns the watched slots and the slots referenced by the transcript's commands, keys and waits.
+// Returns the transcript's watched slots, and the slots that its commands, keys and waits mention.
+// The model must represent each of them individually.
 std::vector<protocol::SlotRange> find_referenced_slots(const Transcript& transcript);
 
 // Reduces a reply to the part that `record` selects for comparison. Idempotent.

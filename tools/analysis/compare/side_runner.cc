@@ -12,7 +12,7 @@ namespace slotlab::compare {
 
 struct SideRunner::TaskOutput {
   std::vector<RunComparison> runs;
-  std::string error;  // a value, so that all ranks stop together
+  std::string error;  // not thrown in the task, so that all MPI ranks stop together
   bool is_interrupted = false;
   auto members() { return std::tie(runs, error, is_interrupted); }
 };
@@ -32,7 +32,8 @@ RecordPair SideRunner::execute(const TestRun& run, std::uint64_t seed, std::size
   const auto execute_side = [&](const Side& side) {
     if (side.binary) return run.execute(*side.binary, execution, cache);
     if (side.is_recorded()) return run.read_recording(execution);
-    // A replay has already compared the binary with the model.
+    // This side is the model. A replay on the other side's binary compares it with the model by
+    // itself, and ends at a difference, so the model needs no record of its own.
     if (!run.is_timed() && comparison_.count_binaries() > 0) return Record();
     return run.execute_model(side.dialect.empty() ? run.dialect : side.dialect, execution);
   };

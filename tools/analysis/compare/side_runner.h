@@ -19,12 +19,13 @@ struct RecordPair {
 // throw InputError if a side cannot be simulated.
 class SideRunner {
  public:
-  // Takes the sides from `comparison`, where their dialects may still change.
+  // Keeps a reference to `comparison`, because the dialects of its sides are set later.
   SideRunner(const Comparison& comparison, const CompareOptions& options,
              const AnalysisContext& context)
       : comparison_(comparison), options_(options), context_(context) {}
 
-  // Executes `run` up to `last_event`. REQUIRES: the calling thread is pinned and owns `cache`.
+  // Executes `run` on both sides, up to `last_event`.
+  // REQUIRES: the caller is a pinned worker (os::run_pinned_workers()), and has created `cache`.
   RecordPair execute(const TestRun& run, std::uint64_t seed, std::size_t last_event,
                      ClusterCache& cache) const;
   // Executes complete runs in parallel, and returns one result for each.

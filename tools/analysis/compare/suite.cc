@@ -49,7 +49,7 @@ void describe_view(const scenario::ViewSpec& view, std::vector<std::string>& par
   add_nodes(view.unknown, "does not know");
 }
 
-// Ignores the settings that only the model has.
+// Whether both runs start the same servers. Settings that only the model has are ignored.
 bool has_same_cluster(const TestRun& a, const TestRun& b) {
   const auto describe = [](const scenario::Scenario& each) {
     const scenario::ServerSpec& servers = each.servers;
@@ -66,7 +66,8 @@ void insert_by_cluster(std::vector<TestRunPtr>& runs, TestRunPtr run) {
   runs.insert(similar == runs.rend() ? runs.end() : similar.base(), std::move(run));
 }
 
-// The runs of a product's latest release serve all its releases. The others add to those.
+// Whether to use a run that was generated for another dialect. Those for the latest release of
+// Redis or Valkey are used for all its releases; the others only for their own release.
 bool suits_dialect(const std::string& generated_for, const protocol::Dialect& dialect) {
   using enum protocol::Release;
   const protocol::Release release = protocol::find_dialect(generated_for)->release;
@@ -189,7 +190,7 @@ std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
 std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
                                         const std::vector<TestRunPtr>& others) {
   if (options.only.starts_with("walk/")) {
-    const auto seed = read_number<std::uint64_t>(options.only.substr(5));
+    const auto seed = read_number<std::uint64_t>(options.only.substr(options.only.find('/') + 1));
     return seed ? std::vector{*seed} : std::vector<std::uint64_t>();
   }
   if (!options.selects("walk")) return {};

@@ -16,16 +16,16 @@ struct SuiteOptions {
   std::string dialect;
   std::string only = {};   // a group or a run; empty: all
   std::uint64_t seed = 1;  // of the first walk
-  // The number of consecutive walks. By default, those with the most transitions that the other
-  // runs lack are selected from many.
+  // How many random walks to run, with consecutive seeds. If unset, 20 are generated, and the two
+  // that add the most kinds of transition to the other runs are selected.
   std::optional<std::size_t> walks = {};
-  bool has_only_binaries = true;  // the model cannot execute the group "timed"
+  bool has_only_binaries = true;  // if false, omits the group "timed", which the model cannot run
 
   bool selects(const std::string& name) const;
 };
 
 // Partitions the indices of the runs into small groups that can share one start of their servers.
-// In the following lists, such runs are adjacent.
+// The probe, directed and timed runs below are ordered so that such runs are adjacent.
 std::vector<std::vector<std::size_t>> group_by_cluster(std::span<const TestRunPtr> runs);
 
 // Returns "probe/bump-on-import".
@@ -40,7 +40,7 @@ std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options);
 std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options);
 // Returns a run "SERVER/FILE" for each server of each transcript, such as "redis-7.0.15/meet.json".
 // Without `options.dialect`, a run has the dialect of its server.
-// ERRORS: throws InputError if that is unknown.
+// ERRORS: throws InputError if the server matches no dialect.
 std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
                                            const std::vector<Transcript>& transcripts);
 // Returns the seeds of the walks. `others` are the replayed runs of the suite.

@@ -1,4 +1,5 @@
 // One run of `slotlab compare`. Executing it on each side gives two records, which are compared.
+// A run is either replayed (ReplayedRun), or timed: the steps of a transcript in virtual time.
 #pragma once
 
 #include <atomic>
@@ -25,15 +26,16 @@ struct RecordedEvent {
   std::string kind;  // without nodes, slots and keys: "cluster-setslot", "heartbeat", "suspect"
 };
 
-// The field of Record::end if a side cannot execute an event.
+// The value of `Record::end->field` if a side cannot execute an event.
 inline constexpr const char* kImpossibleField = "run";
 
+// What one side did in one run.
 struct Record {
   std::vector<RecordedEvent> events = {};  // those that were started; the first has number 1
   std::vector<replay::Observation> observations = {}, logs = {};  // by ascending event
   // Why the run could not continue: a crash, a timeout, or a value that the model does not predict.
   std::optional<replay::Observation> end = {};
-  std::string expected = {};          // the value with which it would have continued
+  std::string expected = {};          // the value of `end->field` that would not have ended it
   std::size_t replies_and_views = 0;  // of a timed run: one per command, and per inspected node
 };
 
@@ -51,6 +53,7 @@ struct ClusterCache {
   replay::ServerCache replayed;
 };
 
+// The options for executing a run on one side.
 struct Execution {
   std::uint64_t seed = 1;
   bool observes = false;  // also record what only another binary can be compared with
@@ -70,8 +73,8 @@ class TestRun {
       : name(std::move(run_name)), dialect(std::move(run_dialect)) {}
   virtual ~TestRun() = default;
 
-  // Whether the servers choose their own timers and messages. Otherwise the model does, and a
-  // binary's record is empty except for its observations and its end.
+  // Whether the servers choose their own timers and messages. Otherwise the model does, and the
+  // replay ends where a binary differs from the model; Record::end then has the difference.
   virtual bool is_timed() const = 0;
   virtual const scenario::Scenario& scenario() const = 0;
   // ERRORS: throws SimulationError or os::Interrupted.

@@ -15,7 +15,8 @@
 namespace slotlab::compare {
 namespace {
 
-// The names that a replay has for the parts of a view.
+// Maps the keys of a transcript's view to field names like those of a replay, so that
+// Mismatch::subject() classifies both alike.
 const std::map<std::string, std::string> kViewFields = {
     {"state", "cluster state"},
     {"currentEpoch", "current epoch"},
@@ -43,7 +44,8 @@ std::string format_json_reply(const Json& reply) {
   return "[" + text + "]";
 }
 
-// Unlike the two above, this keeps the types. Only the order of an object's keys is lost.
+// Formats a value with its JSON types. nlohmann::json sorts the keys of objects, so that their
+// order does not count as a difference.
 std::string format_exact_json(const Json& value) {
   const nlohmann::json sorted(value);
   return format_json_line(Json(sorted));
@@ -161,7 +163,8 @@ class StepRecorder {
               execution_.is_exact ? format_exact_json(reply) : format_json_reply(reply)});
   }
 
-  // That the model lacks a recorded command is no difference, but nothing later can be compared.
+  // Ends the record if the model does not know a command that the recorded server knew. That is not
+  // reported as a change, but nothing after it can be compared.
   void stop_at_missing_command(const CommandStep& command, const Json& reply) {
     if (!execution_.is_exact || servers_ != nullptr) return;
     if (!is_unknown_command_error(reply) || is_unknown_command_error(command.reply)) return;
@@ -187,16 +190,17 @@ class StepRecorder {
     };
     const auto name_of = [&](const std::string& id) {
       const std::string name = names.find_name(id);
-      return name.starts_with('?') ? id : name;
+      return name.starts_with('?') ? id : name;  // '?' marks an unknown ID
     };
-    // A recorded transcript has its own reads, and a further one could delete an expired key.
+    // Only the runs of timed_table.cc, which name no server, get reads of their two keys. A
+    // recorded transcript has its own reads, and a further one could delete an expired key.
     std::vector<std::string> keys;
     if (transcript_.servers.empty()) keys = {"{b}1", "{b}2"};
     log_.update(record_.events.size(), node, "replies",
                 replay::inspect_server({.query = query, .name_of = name_of, .keys = keys}));
   }
 
-  // Records new output and crashes.
+  // Records crashes and new log output. With null `names`, the output so far is skipped.
   void read_servers(const NameMap* names) {
     if (servers_ == nullptr) return;
     for (const cluster::Endpoint& node : servers_->endpoints()) {
@@ -366,8 +370,8 @@ Transcript make_timed_transcript(const SuiteEntry& entry) {
   transcript.file = transcript.name = entry.name;
   transcript.cluster = replay::load_script_cluster(entry.cluster);
   transcript.options = transcript.cluster.servers.options;
-  transcript.watched_slots = {3300};
-  char digit = '1';
+  transcript.watched_slots = {3300};  // the slot of {b}
+  char digit = '1';                   // the IDs are 111..., 222... and so on
   for (scenario::NodeSpec& node : transcript.cluster.nodes) {
     node.id.emplace().value = std::string(40, digit++);
   }

@@ -26,7 +26,8 @@ const std::string kAssignSlot =
 const std::string kSlotStats = "A: CLUSTER SLOT-STATS SLOTSRANGE 3300 3300; ";
 const std::string kLastLogged = "A: EVAL return(redis.call('slowlog','get',1)[1][4]) 0; ";
 
-// The following functions return events of a run.
+// The following functions return events of a run. The notation splits at spaces, so their Lua
+// scripts contain none.
 
 std::string restore_key(const std::string& ttl, const std::string& options) {
   return "A: EVAL return(redis.pcall('restore',KEYS[2],ARGV[1],redis.call('dump',KEYS[1]),"
@@ -43,6 +44,7 @@ std::string count_packets(const std::string& node, const std::string& type) {
          "_received:[0-9]+')) 0; ";
 }
 
+// Sends both Redis's and Valkey's command. A server rejects the one that it does not know.
 std::string move_atomically(const std::string& from, const std::string& to) {
   return to + ": CLUSTER MIGRATION IMPORT 3300 3301; " + from +
          ": CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3301 NODE @" + to + "; sleep 2500; ";
@@ -61,6 +63,7 @@ std::string fill_collections() {
   std::string events = "A: EXPIRE {b}1 9000; ";
   for (const std::string size : kCollectionSizes) {
     for (const auto& [command, element] : kCollectionTypes) {
+      // gsub() calls the function for each i from 1 to `size`: a loop that needs no spaces.
       events += "A: EVAL string.rep('x'," + size + "):gsub('().',function(i)redis.call('" +
                 command + "',KEYS[1]," + element + ")end) 1 {b}" + command + size + "; ";
     }
@@ -68,7 +71,7 @@ std::string fill_collections() {
   return events + "A: HEXPIRE {b}hset600 9000 FIELDS 1 1; A: XGROUP CREATE {b}xadd600 g 0; ";
 }
 
-// Each key follows a space.
+// Returns the keys of fill_collections(), each preceded by a space.
 std::string list_collection_keys() {
   std::string keys;
   for (const char* size : kCollectionSizes) {

@@ -63,6 +63,8 @@ void parse_config(const Value& value, Transcript& transcript) {
   };
   number("cluster-node-timeout", 100, servers.node_timeout_ms);
   number("cluster-slot-migration-write-pause-timeout", 1, servers.write_pause_timeout_ms);
+  // The model has one setting for the pause of writes: Redis's option above, or twice Valkey's
+  // manual failover timeout.
   std::uint32_t failover_ms = servers.write_pause_timeout_ms / 2, repl_timeout_s = 60;
   number("cluster-manual-failover-timeout", 1, failover_ms);
   number("repl-timeout", 1, repl_timeout_s);
@@ -222,6 +224,7 @@ WaitStep parse_wait(const Transcript& transcript, const Value& value) {
         "'A job 100 is failed', '#T1 at A is failed' or '#T1 at A was retried'");
   }
   step.condition = *condition;
+  // In the job and task conditions, which are the last kinds, `other` is a state and not a node.
   const bool is_migration_condition = condition->kind >= Condition::Kind::job_is;
   for (const std::string& name :
        {condition->node, is_migration_condition ? std::string() : condition->other}) {

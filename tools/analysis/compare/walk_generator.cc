@@ -35,6 +35,7 @@ void add_replicas(scenario::Scenario& scenario, sim::Random& random) {
 
 // Where SETSLOT is replicated, a replica that is in sync has the open slots of its master.
 void copy_open_slots(scenario::Scenario& scenario) {
+  // Iterates over a copy, because the loop appends to the views.
   for (scenario::ViewSpec view : std::vector(scenario.views)) {
     const Sourced<std::string> master = view.node;
     for (const scenario::NodeSpec& node : scenario.nodes) {
@@ -74,7 +75,7 @@ oper::Step make_arbitrary_step(const scenario::Scenario& scenario, sim::Random& 
   const std::vector<std::string> nodes = scenario.node_names();
   const std::string to = pick_one(nodes, random);
   const oper::CommandArg peer = oper::id_arg(pick_one(nodes, random));
-  // Slots with keys and procedures, if there are any.
+  // Commands about a slot use one that has keys, because the procedures move those.
   std::vector<scenario::KeysInSlot> used;
   for (const scenario::NodeSpec& node : scenario.nodes) {
     used.insert(used.end(), node.keys.begin(), node.keys.end());
@@ -119,7 +120,8 @@ scenario::Scenario make_walk_scenario(std::uint64_t seed, const std::string& dia
   for (oper::Step& step : admin.steps) step = make_arbitrary_step(scenario, random);
   oper::number_steps(admin.steps);
   if (!admin.steps.empty()) scenario.operators.push_back(std::move(admin));
-  // A scenario needs a check. With this one, no saved walk is taken for a counterexample.
+  // A scenario needs a check. A `sometimes` property cannot be violated by a single run, so a saved
+  // walk is never taken for a counterexample.
   scenario.checks.clear();
   scenario.expects.clear();
   add_check(scenario, sim::Modality::sometimes, "procedure-done");
@@ -178,6 +180,7 @@ class SwarmChooser final : public sim::Chooser {
  private:
   // Faults, recoveries and timeouts are rarer, so that elections and migrations can complete.
   std::size_t find_weight(const std::string& kind, sim::Action action) const {
+    // The stream depends only on the seed and `kind`, so the weight is constant during a walk.
     sim::Random random = random_.stream(kind);
     const bool is_rare =
         (action.kind() != sim::ActionKind::step && action.kind() != sim::ActionKind::deliver) ||

@@ -95,7 +95,9 @@ CheckTarget compile_with_crash(const CrashTarget& target, const CrashSpec& crash
   return make_target(with_crash, target.dialect);
 }
 
-// Maps each state that is reachable without faults to its position in the procedure.
+// Maps each state that is reachable without faults to its position in the procedure. The operator's
+// phase is the index of its current step. The phase does not show whether that step has sent a
+// command yet, so the constructor propagates this along the edges, as flags.
 class CrashPointIndex {
  public:
   CrashPointIndex(const QuiescenceSearch& search, sim::ActorId op, std::size_t steps)
@@ -141,6 +143,7 @@ class CrashPointIndex {
   }
 
   std::uint32_t find_phase(std::uint32_t state) {
+    // A state is a tuple: the environment, then the local state of each actor, then the links.
     const std::uint32_t local = graph_.state(state)[1 + index(op_)];
     const auto [entry, inserted] = phases_.try_emplace(local, 0);
     if (inserted) {
@@ -244,7 +247,8 @@ CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
   for (const sim::ActorId op : compiled.roles->operators) {
     out.completed_steps.push_back(search.space().max_phase(op));
   }
-  // As in `check`, a delay bound need not cover the runs in which delays defeat every election.
+  // Under a positive delay bound, delays can defeat every permitted election. As in `check`, such
+  // runs do not make the result incomplete.
   out.has_blocked_states =
       search.has_blocked_states() &&
       (max_delays.value_or(0) == 0 || scenario::compute_max_elections(*compiled.scenario) == 0);
@@ -307,7 +311,7 @@ std::vector<std::string> list_unchecked(const scenario::Scenario& original,
                                         const std::vector<CrashResult>& results) {
   using enum scenario::Feature;
   std::vector<std::string> unchecked;
-  // search() reports what the model lacks in the remaining scenario.
+  // These features stay in the scenario, so search() itself reports any that the model lacks.
   const scenario::Feature honoured[] = {server_options, client_access, full_sync};
   const sim::FaultKind faults[] = {sim::FaultKind::crash, sim::FaultKind::abort};
   if (const auto ignored = scenario::list_unhonoured(original, honoured, faults);
@@ -349,6 +353,7 @@ std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& targ
                                                          const std::vector<CrashSpec>& crashes) {
   scenario::Scenario scenario = add_any_crash(target.scenario, crashes);
   if (target.runs_fix) scenario.operators.emplace_back().tool.emplace().kind = oper::ToolKind::fix;
+  // Of the assumptions that the default checks add, only the one on keys is reported.
   auto list = scenario::assumptions(scenario, target.dialect);
   scenario.checks = scenario::make_default_checks(scenario);
   for (const scenario::Assumption& each : scenario::assumptions(scenario, target.dialect)) {

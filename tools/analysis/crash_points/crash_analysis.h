@@ -27,7 +27,7 @@ constexpr const char* crash_kind_name(CrashKind kind) {
   return kNames[static_cast<std::size_t>(kind)];
 }
 
-// The part of a process in the procedure. A bystander is a master that moves no keys.
+// The role of a process in the procedure. A bystander is a master that moves no keys.
 enum class CrashRole : std::uint8_t { procedure_operator, source, destination, bystander, replica };
 
 struct CrashSpec {
@@ -63,7 +63,7 @@ struct CrashOutcome {
   properties::ClusterSummary summary;       // Excludes operators.
   std::set<std::string> operator_statuses;  // The operator statuses that occur with this state.
   std::vector<std::string> violated;
-  std::optional<sim::Severity> severity;  // See QuiescentState.
+  std::optional<sim::Severity> severity;  // nullopt without a violation or damage.
   std::optional<properties::Violation> undone_failover;
   EndResult result = EndResult::ok;
   std::set<RepairedState> repaired;  // Empty for RepairKind::none.
@@ -82,10 +82,10 @@ struct CrashResult {
   CrashSpec crash;
   CrashRows rows;
   bool complete = false;            // If false, a search stopped early and `rows` is empty.
-  bool has_blocked_states = false;  // See QuiescenceSearch.
-  std::string unchecked = {};       // Likewise.
+  bool has_blocked_states = false;  // Some runs need more elections or timeouts than allowed.
+  std::string unchecked = {};       // The part of the scenario that the search did not test.
   std::optional<std::uint32_t> max_delays = {};     // nullopt if all interleavings were searched.
-  std::vector<std::uint32_t> completed_steps = {};  // By operator: the most in any run.
+  std::vector<std::uint32_t> completed_steps = {};  // By operator: the maximum over all runs.
   // With CrashOptions::records_runs: a run with the worst result of each point, and its scenario.
   std::map<CrashPoint, CrashRun> worst_runs = {};
   std::string scenario_text = {};
@@ -94,15 +94,16 @@ struct CrashResult {
 struct CrashOptions {
   RepairKind repair = RepairKind::fix;
   std::optional<std::string> process = {};  // The process to crash; if unset, each in turn.
-  // One delay multiplies the runs with a restart by several hundred.
+  // Searches restarts with a delay bound of 0, because one delay multiplies their runs by several
+  // hundred. A delay is one deviation from the default order of events; see sim/bounded.
   bool restarts_without_delays = false;
   bool records_runs = false;  // Requires a delay bound.
   SearchOptions search = {};  // The depth and state limits apply to each search separately.
 };
 
 struct CrashAnalysis {
-  // Passed if all searches completed, even with data loss, under no delay bound or a requested one,
-  // and nothing is unchecked.
+  // Whether the analysis is complete, not whether the procedure is safe. Passed if all searches
+  // ended, `unchecked` is empty, and any delay bound was requested by the user.
   Status status = Status::inconclusive;
   std::optional<std::uint32_t> max_delays;  // nullopt if all interleavings were searched.
   bool is_bound_requested = false;
@@ -115,8 +116,8 @@ struct CrashAnalysis {
   std::vector<scenario::Assumption> assumptions;
 };
 
-// Analyzes the first operator's procedure. Its own crashes and properties replace those of the
-// scenario. Other faults and clients make the result inconclusive.
+// Analyzes the first operator's procedure. The analysis uses its own crashes and properties, not
+// the scenario's. Other kinds of faults, and clients, make the result inconclusive.
 // REQUIRES: `target` is a scenario, not a textbook model.
 // ERRORS: throws InputError if there is no operator, a tool has no fixed plan, options.process is
 // unknown, or the repair is a takeover and the scenario allows MIGRATE timeouts.

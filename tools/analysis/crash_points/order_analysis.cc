@@ -128,6 +128,7 @@ void check_with_delay_bound(CheckTarget target, const sim::ExploreOptions& limit
   result.states = check.search.states;
   result.complete = check.search.stopped_by == sim::StopCause::delays ||
                     check.search.stopped_by == sim::StopCause::decided;
+  // Only a search that covered its whole delay bound shows that a step is unreachable.
   if (check.search.stopped_by != sim::StopCause::delays) return;
   result.blocked_reason = describe_unreached_step(*target.scenario, [&](std::size_t i) {
     return check.bounded->coverage.max_phase[sim::index(target.roles->operators[i])];
@@ -217,7 +218,8 @@ OrderSafety classify_order(const scenario::Scenario& scenario, const OrderResult
     if (result.verdicts[i] == sim::Verdict::violated) return OrderSafety::unsafe;
     undecided = undecided || result.verdicts[i] == sim::Verdict::inconclusive;
   }
-  // check_target() makes the verdicts of a blocked order inconclusive.
+  // Under a delay bound, check_target() makes the verdicts of a blocked order inconclusive. Such an
+  // order counts as blocked, not as unknown.
   const bool is_blocked = !result.blocked_reason.empty();
   if (undecided && !(is_blocked && scenario.max_delays)) return OrderSafety::unknown;
   return is_blocked ? OrderSafety::blocked : OrderSafety::safe;

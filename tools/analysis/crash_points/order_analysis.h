@@ -26,14 +26,15 @@ struct OrderResult {
   std::vector<std::string> steps;  // Labels, in execution order.
   OrderSafety safety = OrderSafety::unknown;
   std::vector<sim::Verdict> verdicts;  // Indexed like Scenario::checks.
-  // Under a delay bound, the severity of the worst violation. There are no end states then.
+  // The severity of the worst violation. Set only under a delay bound, where the search does not
+  // compute the end states below.
   std::optional<sim::Severity> severity;
   std::uint64_t states = 0;
   bool complete = false;  // If false, a limit stopped the search and there are no end states.
   std::set<properties::ClusterSummary> end_states;              // Reachable without faults.
   std::set<properties::ClusterSummary> end_states_with_faults;  // With zero or more faults.
   std::string blocked_reason;                // "no run completes step 2", or empty.
-  std::string unchecked;                     // See CheckResult::unchecked().
+  std::string unchecked;                     // What the search did not test, or empty.
   std::set<std::string> unreachable_faults;  // Faults that no run of this order injects.
 };
 

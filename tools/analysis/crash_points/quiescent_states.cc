@@ -43,7 +43,8 @@ sim::ExploreOptions make_worker_options(const SearchOptions& options) {
 
 std::vector<std::uint32_t> find_quiescent_states(const sim::EventGraph& graph,
                                                  const sim::LabelMask& allowed) {
-  // Safe and violating states are treated alike, so the choice of property is arbitrary.
+  // compute_outcome() marks each quiescent state as safe or violating for one property. Both marks
+  // count here, so any property will do, and this passes the first.
   const sim::Outcome outcome =
       sim::compute_outcome(graph, 0, sim::ViolationKind::permanent, allowed);
   std::vector<std::uint32_t> states;
@@ -89,7 +90,8 @@ void QuiescenceSearch::mark_end_states() {
     is_end_state_[state] = 1;
     if (has_empty_channels(state)) drained.push_back(state);
   }
-  // A quiescent state reaches exactly the states of its own component.
+  // If a component has states without messages in flight, keep only those. A quiescent state
+  // reaches exactly the states of its own component.
   for (const std::uint32_t state : find_reachable(drained)) {
     if (!has_empty_channels(state)) is_end_state_[state] = 0;
   }
@@ -102,6 +104,7 @@ void QuiescenceSearch::mark_end_states() {
 
 bool QuiescenceSearch::has_empty_channels(std::uint32_t state) const {
   const auto tuple = system_state(state);
+  // The tuple has the environment, the actors and then the links. 0 stands for an empty link.
   const std::size_t first_link = 1 + space_.system().actor_count();
   return std::all_of(tuple.begin() + static_cast<std::ptrdiff_t>(first_link), tuple.end(),
                      [](std::uint32_t channel) { return channel == 0; });
@@ -136,6 +139,7 @@ void QuiescenceSearch::classify(std::uint32_t state, QuiescentState& out) const 
 void QuiescenceSearch::classify(const properties::DamageMonitor& monitor,
                                 const sim::SystemView& end, QuiescentState& out) const {
   using Kind = properties::Damage::Kind;
+  // The violations that no documented loss accounts for.
   std::vector<std::string> unexplained = out.violated;
   if (std::ranges::count(out.violated, properties::kNoOpenSlots) > 0) {
     out.result = properties::procedure_done(*roles_, end) ? EndResult::left_open : EndResult::open;
@@ -154,7 +158,8 @@ void QuiescenceSearch::classify(const properties::DamageMonitor& monitor,
     const sim::Severity severity = monitor.rate_lasting_violation(property, end).severity;
     out.severity = std::max(out.severity, std::optional(severity));
   }
-  // For example, all nodes agree but refuse clients.
+  // Any other violation that affects clients is shown as "damaged". For example, all nodes agree
+  // but refuse clients.
   const auto is_damage = [](const std::string& name) {
     return properties::find_property(name)->affects_clients;
   };
@@ -233,6 +238,7 @@ std::vector<std::uint32_t> QuiescenceSearch::find_path(const std::vector<std::ui
   std::uint32_t state = to;
   do {
     path.push_back(last_edge[state]);
+    // Edges are sorted by source, so a binary search in first_edge finds the edge's source.
     const auto next = std::ranges::upper_bound(graph_.first_edge, path.back());
     state = static_cast<std::uint32_t>(next - graph_.first_edge.begin() - 1);
   } while (std::ranges::count(via, path.back()) == 0);
@@ -255,7 +261,9 @@ std::vector<sim::EventId> QuiescenceSearch::find_run(const std::vector<std::uint
   sim::World world(system_);
   std::vector<sim::EventId> events;
   for (const std::uint32_t edge : find_path(via, to)) {
-    // An edge omits the stale heartbeat that may precede its action.
+    // The scheduler may send a heartbeat just before an edge's action, and the edge does not record
+    // that. So try the action alone, then after each step of a node, until the target state
+    // results.
     std::vector<std::vector<sim::Action>> candidates = {{graph_.action[edge]}};
     for (const sim::ActorId node : roles_->nodes) {
       for (const sim::EnabledAction& step : stepper.list_steps(state, node)) {

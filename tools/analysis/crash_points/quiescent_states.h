@@ -23,7 +23,7 @@ namespace slotlab::crash_points {
 enum class EndResult : std::uint8_t {
   ok,
   open,             // The procedure is unfinished, and a slot is open.
-  documented_loss,  // Keys or slots are lost, or views differ, as documented.
+  documented_loss,  // Lost keys or slots, or differing views, that Redis documents as possible.
   left_open,        // The procedure has finished, but a slot is open.
   split,            // The nodes disagree on an owner.
   undone_failover,
@@ -43,11 +43,11 @@ struct QuiescentState {
   std::vector<std::shared_ptr<const sim::Actor>> actors;
   sim::Environment environment;
   properties::ClusterSummary summary;
-  std::vector<std::string> violated;      // Of the default checks of `crash-points`.
+  std::vector<std::string> violated;      // The default checks that this state violates.
   std::optional<sim::Severity> severity;  // nullopt if there is no violation and no damage.
   std::optional<properties::Violation> undone_failover;
   EndResult result = EndResult::ok;
-  std::uint32_t number = 0;  // In the graph of the search that found it.
+  std::uint32_t number = 0;  // The index of the state in QuiescenceSearch::graph().
 };
 
 // Returns the options for one of many searches that run in parallel: one thread, and by default at
@@ -66,7 +66,7 @@ class QuiescenceSearch {
   // Builds the graph. Returns false if a limit was reached or the search was interrupted.
   // `target` is the scenario that the actors come from.
   bool run(const CheckTarget& target, const sim::ExploreOptions& options);
-  const std::string& unchecked() const { return unchecked_; }  // See CheckResult::unchecked().
+  const std::string& unchecked() const { return unchecked_; }  // What run() did not test.
 
   const sim::EventGraph& graph() const { return graph_; }
   const sim::SystemSpace& space() const { return space_; }
@@ -101,7 +101,7 @@ class QuiescenceSearch {
   sim::SystemSpace space_;
   std::unique_ptr<sim::Space> scheduled_;  // Null without a delay bound.
   sim::EventGraph graph_;
-  std::vector<std::uint32_t> parent_;  // Indexed by state.
+  std::vector<std::uint32_t> parent_;  // By state: its predecessor on a shortest path.
   std::string unchecked_;
   bool has_blocked_states_ = false;
   std::vector<std::uint8_t> is_end_state_;  // Indexed by state.

@@ -140,6 +140,7 @@ std::vector<QuiescentState> RepairSimulator::run_operator(
   spec.initial_status.resize(existing_actors, sim::Status::up);
   spec.initial_status.push_back(sim::Status::up);
   for (std::size_t a = 0; a < existing_actors; ++a) spec.actors[a] = end.actors[a];
+  // Step budgets limit events such as elections. The repair gets what the run so far has left.
   const std::size_t budgets = std::min(spec.step_budgets.size(), end.environment.steps_used.size());
   for (std::size_t b = 0; b < budgets; ++b) {
     spec.step_budgets[b].max_count -= end.environment.steps_used[b];
@@ -168,7 +169,7 @@ const std::set<RepairedState>& RepairSimulator::simulate(const QuiescentState& e
     std::map<std::string, QuiescentState> next;
     for (const QuiescentState& state : end_states) {
       std::vector<QuiescentState> after = run_operator(state, repair, options);
-      if (after.empty()) return entry->second;
+      if (after.empty()) return entry->second;  // Incomplete search; the entry is still empty.
       for (QuiescentState& result : after)
         next.emplace(encode_quiescent_state(result, SIZE_MAX), std::move(result));
     }

@@ -29,7 +29,8 @@ constexpr const char* repair_name(RepairKind kind) {
   return kRepairNames[static_cast<std::size_t>(kind)];
 }
 
-// The cluster state after a repair. If it covers several slots, the status is that of the last.
+// The cluster state after a repair. If the repair covers several slots, `status` and `finished`
+// describe the last one.
 struct RepairedState {
   std::string status;                  // For display: "done", "step 10 refused: ...".
   bool finished = false;               // The repair executed all of its steps.

@@ -28,7 +28,7 @@ constexpr std::uint64_t kScenariosPerWorker = 32;  // in one batch
 
 struct ViolatingRun {
   std::string property = {};
-  sim::Modality modality = sim::Modality::always;  // a scenario may check a name in several
+  sim::Modality modality = sim::Modality::always;  // one property may be checked in several
   sim::Severity severity = sim::Severity::permanent;
   sim::Run run = {};           // empty if the violation is tolerated
   std::uint64_t seed = 0;      // of the generated scenario, or else of the runs
@@ -91,7 +91,8 @@ Sample summarize_walks(const CheckResult& walked, const RunOptions& options) {
                        .unsettled_runs = walked.walks.unsettled,
                        .events = walked.walks.events};
   const std::optional<sim::StopCause> cause = walked.search.stopped_by;
-  if (cause != sim::StopCause::states) sample.stopped_by = cause;  // the levels had no budget
+  // search_walks() gives the levels of the bounded search no budget, so `states` is no early stop.
+  if (cause != sim::StopCause::states) sample.stopped_by = cause;
   for (std::size_t i = 0; i < walked.search.properties.size(); ++i) {
     const sim::PropertyResult& property = walked.search.properties[i];
     if (property.modality == sim::Modality::sometimes) continue;

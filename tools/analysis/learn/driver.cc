@@ -110,6 +110,7 @@ bool differs_visibly(const node::NodeState& a, const node::NodeState& b) {
   if (!a.memory.election.sent && b.memory.election.sent) return true;
   if (a.memory.election.votes < b.memory.election.votes) return true;
   if (a.memory.migration.has_value() != b.memory.migration.has_value()) return true;
+  // Only a master's PFAIL flags count towards a failure, so those of a replica are not shown.
   const bool can_report = !b.config.nodes.at(b.config.me).replica;
   for (const auto& [id, before] : a.config.nodes) {
     const auto found = b.config.nodes.find(id);
@@ -210,7 +211,7 @@ void Driver::run(const Line& line, const RedisCommand& command) {
     event.gained = sim::find_new_facts(before, after);
     event.lost = sim::find_new_facts(after, before);
   }
-  // The label of the operator's step that sends this command.
+  // Label the event like an operator's step, so that an exported trace can replay it.
   const std::string& name = world_.system().name(console);
   event.label = {.from = name,
                  .to = command.node,
@@ -237,7 +238,7 @@ void Driver::run(const Line&, const LinkCommand& command) {
   if (command.kind == LinkCommand::Kind::hold) {
     if (!held_.insert(pair).second) throw InputError("the messages " + route + " are already held");
     for (const PendingMessage& each : messages) {
-      if (each.heartbeat) take(*each.heartbeat);  // so that it can become stale
+      if (each.heartbeat) take(*each.heartbeat);  // send it now, to be held while it goes stale
     }
     return;
   }
@@ -248,7 +249,8 @@ void Driver::run(const Line&, const LinkCommand& command) {
   if (!world_.is_enabled(delivery)) {
     throw InputError(command.to + " cannot receive it now: it is paused, blocked or partitioned");
   }
-  // A heartbeat that equals the last message is not queued again.
+  // Deliver the message and those ahead of it. The link may run empty earlier, because a heartbeat
+  // that equals the last queued message is not queued again.
   for (std::size_t i = 0; i <= message.position && world_.is_enabled(delivery); ++i) take(delivery);
 }
 
@@ -258,7 +260,8 @@ void Driver::run(const Line&, const TakeEvent& request) {
   if (!action) action = find_event_by_keywords(world_, request.query);
   if (action->kind() == sim::ActionKind::step) {
     for (const sim::EnabledStep& step : world_.enabled_steps(sim::ActorId(action->a()))) {
-      // A heartbeat may be sent at any time, but other timers take their time.
+      // Advance the clock to the deadline of the step's timer. A heartbeat, whose guard needs link
+      // capacity, may be sent at any time and leaves the clock as it is.
       if (step.code != action->b() || sim::needs_capacity(step.guard)) continue;
       const auto known = deadlines_.find(*action);
       now_ = std::max(now_, known == deadlines_.end() ? now_ + step.delay_min : known->second);
@@ -459,7 +462,8 @@ void Driver::run(const Line&, const serve::Settle&) {
   while (now_ <= end && event_count_ < limit) {
     const sim::Instant changed = now_;
     if (pass_time(end - now_, true)) continue;
-    // The timers after the last change only moved the clock, so the user's clock stops at it.
+    // Nothing visible happened after `changed`, so set the clock back to it. The deadlines move
+    // back too, which keeps the remaining time of each timer.
     const sim::Duration idle = now_ - changed;
     for (auto& [action, at] : deadlines_) at.us -= std::min(at.us, idle.us);
     now_ = changed;
@@ -479,6 +483,7 @@ std::optional<PendingMessage> Driver::find_queued_message(sim::LinkId link) cons
   if (queue.empty()) return std::nullopt;
   const sim::LinkSpec& spec = world_.system().spec().links[link];
   const node::Node& receiver = get_node(spec.to);
+  // Messages to a blocked node and migration traffic are always shown. Others are tried on a copy.
   if (receiver.is_blocked() || spec.stream > protocol::kReplication) {
     return PendingMessage{link, queue.front()};
   }
@@ -516,7 +521,7 @@ std::vector<PendingMessage> Driver::list_messages() {
   return messages;
 }
 
-// The user cannot see such messages, so they must not fill a link or hide a later one.
+// Delivers the messages without a visible effect, which would otherwise fill the links unseen.
 void Driver::deliver_routine_messages() {
   for (sim::LinkId link = 0; link < world_.system().link_count(); ++link) {
     while (can_flow(link) && !find_queued_message(link)) take(make_delivery(link));

@@ -1,4 +1,5 @@
-// The state of a session, as a value: a World, a clock, and the links that the user holds.
+// The state of a session, as a value: a World, a clock, and the links on which the user holds back
+// messages with `hold`.
 //
 // Time passes only on request. Messages in flight then arrive first, and each timer fires after its
 // shortest delay. A heartbeat is sent only if it has an effect, so a cluster can settle.
@@ -26,8 +27,8 @@ struct Answer {
 
 struct EventRecord {
   sim::World::Event event;
-  // A command, a fault, or a change of a node's slots, keys, role, epochs, failure flags, election
-  // or atomic migrations.
+  // Whether the user is shown the event: a command, a fault, or a change of a node's slots, keys,
+  // role, epochs, failure flags, election or atomic migrations. Other events are called routine.
   bool is_visible = false;
   std::vector<Answer> answers = {};
 };
@@ -55,7 +56,7 @@ class Driver {
 
   explicit Driver(std::shared_ptr<const Model> model);
 
-  // Returns the replies that arrived meanwhile, also to earlier commands.
+  // Executes the line. Returns the replies that arrived, including those to earlier commands.
   // REQUIRES: the model was built with the line's Redis command, if any.
   // ERRORS: throws InputError if the line is not possible now. The state is then unspecified.
   std::vector<Answer> execute(const Line& line, const Observer& observer);
@@ -78,6 +79,7 @@ class Driver {
 
  private:
   enum class Effect : std::uint8_t { none, routine, visible };
+  // The predicted effect of sending a heartbeat on a link; see `versions_`.
   struct Heartbeat {
     std::size_t sender_version = 0, receiver_version = 0;
     Effect effect = Effect::none;
@@ -88,8 +90,8 @@ class Driver {
     sim::Instant at;
   };
   struct Call {
-    std::string line = {};  // empty: the console is free
-    std::size_t replies = 0;
+    std::string line = {};    // empty: the console is free
+    std::size_t replies = 0;  // Console::reply_count() when the command was sent
   };
 
   void run(const Line& line, const RedisCommand& command);

@@ -24,7 +24,7 @@ std::vector<Value> read_items(const MapReader& map, std::string_view key) {
   const auto value = map.find(key);
   if (!value) return {};
   std::vector<Value> items = value->list_or_one("an item");
-  if (items.size() > 32) value->fail("expected at most 32 items");
+  if (items.size() > 32) value->fail("expected at most 32 items");  // Progress has 32 bits
   return items;
 }
 
@@ -71,7 +71,7 @@ class HintSearch {
   }
 
   Hint run(const Progress& progress, bool uses_deliveries) {
-    // By goals reached, then length, then age.
+    // The key is (-goals reached, lines), so the most goals come first, then the fewest lines.
     std::multimap<std::pair<int, std::size_t>, State> frontier;
     std::set<std::string> visited;
     frontier.emplace(std::pair(0, 0), State{session_.driver(), progress, {}});
@@ -291,8 +291,9 @@ Hint find_hint(const Level& level, Session session, const Progress& progress,
   session.prepare(lines);
   // Single deliveries multiply the states, and few solutions need them.
   HintSearch search(level, session, max_events);
-  const Hint coarse = search.run(progress, false);
-  return coarse.result == Hint::Result::unreachable ? search.run(progress, true) : coarse;
+  const Hint coarse = search.run(progress, /*uses_deliveries=*/false);
+  if (coarse.result != Hint::Result::unreachable) return coarse;
+  return search.run(progress, /*uses_deliveries=*/true);
 }
 
 }  // namespace slotlab::learn

@@ -15,10 +15,11 @@ namespace slotlab::learn {
 struct Condition {
   std::string text = {};                // for the learner
   std::string state = {};               // a goal expression; see models/properties/goal.h
-  std::vector<std::string> sent = {};   // parts of a command that was just answered, in any case
-  std::vector<std::string> reply = {};  // parts of its reply
-  bool settled = false;
-  std::size_t before = 0;  // unless 0, holds only until the goal with this number is reached
+  std::vector<std::string> sent = {};   // substrings of a command just answered; ignores case
+  std::vector<std::string> reply = {};  // substrings of that command's reply
+  bool settled = false;                 // requires that no node will change any more
+  // For a mistake: it applies only until the goal with this number, from 1, is reached. 0: always.
+  std::size_t before = 0;
 };
 
 struct LevelStep {
@@ -37,7 +38,7 @@ struct Level {
   std::vector<std::string> moves;   // the lines that a hint may use besides the steps
   std::vector<std::string> solution;
   std::vector<std::string> hidden;     // parts of the page that the level does not need
-  std::vector<std::string> crash_map;  // the processes that it shows; see map_crashes()
+  std::vector<std::string> crash_map;  // the processes whose crash outcomes are shown
   std::string procedure;               // if set, the learner edits this text; see check_procedure()
   std::string node;                    // the console's initial node
   std::optional<protocol::Slot> slot;
@@ -66,7 +67,8 @@ class Referee {
 
   // ERRORS: throws InputError with the reason if the level does not allow the line.
   void require_allowed(const Line& line, const Progress& progress) const;
-  // Account for a line that has left `driver` in its state and has received `answers`.
+  // Both update `progress` after a line that has left `driver` in its state and received `answers`.
+  // update_steps() marks only the completed steps; update() also marks goals and mistakes.
   void update_steps(const Driver& driver, const std::vector<Answer>& answers,
                     Progress& progress) const;
   void update(const Driver& driver, const std::vector<Answer>& answers, Progress& progress) const;

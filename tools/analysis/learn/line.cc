@@ -45,6 +45,7 @@ Line parse_redis_command(const std::string& target, std::string_view text,
     throw InputError(fmt::format("the model does not have {}; its only data type is the string",
                                  to_upper(name)));
   }
+  // Reuse the parser of scenario files. Its errors are rethrown without their file position.
   scenario::Tree tree;
   tree.kind = scenario::Tree::Kind::scalar;
   tree.text = text;
@@ -77,6 +78,7 @@ Request parse_control(const protocol::Args& args, const std::vector<std::string>
     if (args.size() > 1) throw InputError("'next' takes no argument");
     return NextChange{};
   }
+  // The other commands are those of `slotlab serve`, whose parser needs only the nodes' names.
   std::vector<cluster::Endpoint> endpoints;
   for (const std::string& name : nodes) endpoints.push_back({name, "", 0});
   const auto action = std::get<serve::Action>(serve::parse_control_request(args, endpoints));

@@ -42,7 +42,7 @@ using Request = std::variant<RedisCommand, LinkCommand, NextChange, TakeEvent, s
                              serve::StepOperator, serve::Advance, serve::Settle>;
 
 struct Line {
-  std::string text;  // parses to the same request without a default node: "A> GET k", "crash B"
+  std::string text;  // the canonical form, which always names the node: "A> GET k", "crash B"
   Request request;
 };
 

@@ -1,6 +1,7 @@
 #include "tools/analysis/learn/model.h"
 
 #include <algorithm>
+#include <cstdint>
 
 #include "models/scenario/build.h"
 #include "sim/base/assert.h"
@@ -10,6 +11,7 @@ namespace slotlab::learn {
 namespace {
 
 constexpr std::size_t kConsoles = 4;
+constexpr std::uint8_t kPracticallyUnlimited = 254;  // for counts that are stored in a byte
 
 // Whether the two commands need the same model. The number of arguments bounds a MIGRATE's keys.
 bool is_same_kind(const oper::Command& a, const oper::Command& b) {
@@ -21,7 +23,7 @@ bool is_same_kind(const oper::Command& a, const oper::Command& b) {
   return true;
 }
 
-// An exported session already has an operator named "console".
+// Skips names in use: a scenario that was exported from a session has an operator "console".
 std::vector<std::string> choose_console_names(const scenario::Scenario& scenario) {
   std::vector<std::string> used = scenario.node_names(), names;
   for (const scenario::OperatorSpec& each : scenario.operators) used.push_back(each.name.value);
@@ -53,7 +55,7 @@ bool Extensions::add(const RedisCommand& command) {
 
 void allow_many_elections(scenario::Scenario& scenario) {
   if (scenario::has_failure_detection(scenario) && !scenario.servers.max_elections) {
-    scenario.servers.max_elections = 254;
+    scenario.servers.max_elections = kPracticallyUnlimited;
   }
 }
 
@@ -76,9 +78,10 @@ std::shared_ptr<const Model> build_model(scenario::Scenario scenario, const std:
     scenario::FaultSpec& fault = scenario.faults.emplace_back();
     fault.kind = kind;
     fault.any = true;
-    fault.max_count = 254;
+    fault.max_count = kPracticallyUnlimited;
   }
-  // The settings of the nodes follow from this operator's steps. A Console then replaces it.
+  // scenario::build() derives what the nodes track from the operators' steps. So the typed commands
+  // are declared as an operator, whose actor is then replaced by the first Console.
   const std::vector<std::string> names = choose_console_names(scenario);
   scenario::OperatorSpec& declared = scenario.operators.emplace_back();
   declared.name.value = names.front();

@@ -14,7 +14,8 @@
 
 namespace slotlab::learn {
 
-// Takes no steps, and keeps the last reply. The reply is not part of the system's state.
+// The sender of typed commands. The driver sends on its behalf, so it takes no steps. It keeps the
+// last reply, which is not part of the system's state.
 class Console final : public sim::Actor {
  public:
   std::size_t reply_count() const { return reply_count_; }
@@ -33,12 +34,13 @@ class Console final : public sim::Actor {
   protocol::Reply last_reply_;
 };
 
-// The additions to a scenario. The model tracks only what its commands and faults can observe.
+// What a session adds to its scenario. A model tracks only the state that its declared commands and
+// faults can observe, so a new kind of command or fault needs a new model.
 struct Extensions {
   std::vector<RedisCommand> commands = {};
   bool has_all_faults = false;  // any node may crash or pause, and any two may be partitioned
 
-  // Returns false if an earlier command has the same name and slots.
+  // Adds the command and returns true, unless the model already covers one of the same kind.
   bool add(const RedisCommand& command);
 };
 
@@ -47,7 +49,7 @@ struct Model {
   properties::ActorRolesPtr roles;  // without the consoles
   std::vector<sim::Property> properties;
   std::vector<sim::ActorId> consoles;    // a command that waits for its reply occupies one
-  std::size_t scenario_fault_rules = 0;  // the rules of Extensions::has_all_faults follow
+  std::size_t scenario_fault_rules = 0;  // how many fault rules precede those of Extensions
   std::string dialect;
 };
 

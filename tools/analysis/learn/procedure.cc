@@ -29,7 +29,7 @@ struct ProcedureStage {
   std::uint32_t extra_delays;
 };
 constexpr ProcedureStage kProcedureStages[] = {{false, 0}, {true, 0}, {false, 1}};
-constexpr std::size_t kQuickProcedureStages = 2;
+constexpr std::size_t kQuickProcedureStages = 2;  // the stages that rate an edit for a hint
 
 bool is_comment_or_blank(std::string_view row) {
   const std::vector<std::string_view> words = split_whitespace(row);
@@ -242,6 +242,8 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
   try {
     scenario = scenario::load_text(yaml, "procedure");
   } catch (const InputError& error) {
+    // Each step is one line of the YAML text. An error before the steps wraps around and is
+    // rethrown.
     const std::size_t step = error.at().line - first_line;
     if (step >= numbers.size()) throw;
     throw InputError(fmt::format("line {}: {}", numbers[step], error.message()));
@@ -260,8 +262,8 @@ ProcedureHint find_procedure_hint(const Level& level, const std::string& text,
   std::vector<std::string> rows;
   for (const std::string_view row : split(text, '\n')) rows.emplace_back(row);
   if (rows.size() > kMaxProcedureRows) throw InputError("expected at most 100 lines");
-  // Returns the result and a score: 0 for an invalid procedure, and 2 more for being valid and for
-  // each stage that passes. That leaves room for one point if an edit changes the reason.
+  // Returns the result and a score: 0 for an invalid procedure, else 2 plus 2 for each stage that
+  // passes. Scores are even, so that an edit that fails for a new reason can win a tie with 1 more.
   const auto evaluate = [&](const std::string& procedure, std::size_t stages) {
     try {
       auto [result, passed] = run_procedure_stages(level, procedure, stages, context);

@@ -22,9 +22,10 @@ struct ProcedureResult {
   sim::Trace trace = {};  // the counterexample; has no events if there is none
 };
 
-// Searches the runs with the level's faults within its `max-delays`, and those without faults with
-// one more delay. No run may reach a mistake of the level. A run without faults must also keep the
-// scenario's properties, never make clients loop, and finish with the level's goals.
+// Searches the runs with the level's faults within the scenario's `max-delays` (see sim/bounded),
+// and the runs without faults with one more delay. No run may meet a condition of Level::mistakes.
+// A run without faults must also keep the scenario's properties, never redirect clients in a loop,
+// and finish with the level's goals.
 // ERRORS: as compile_procedure().
 ProcedureResult check_procedure(const Level& level, const std::string& text,
                                 const AnalysisContext& context);

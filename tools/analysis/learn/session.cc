@@ -20,6 +20,7 @@ void require_known_slots(const scenario::Scenario& scenario, const oper::Command
   std::vector<protocol::SlotRange> known = scenario::named_slots(scenario);
   std::ranges::sort(known);
   for (const protocol::SlotRange range : command.slots) {
+    // Advance to the first slot of the range that the sorted, known ranges do not cover.
     std::uint32_t missing = range.first;
     for (const protocol::SlotRange each : known) {
       if (each.first <= missing && missing <= each.last) missing = each.last + 1U;
@@ -52,6 +53,13 @@ void add_injected_fault(std::vector<scenario::FaultSpec>& faults, const sim::Wor
     return;
   }
   faults.push_back(std::move(fault));
+}
+
+// Replaces the scenario's only dialect, unless an expectation names a dialect and so depends on it.
+void replace_single_dialect(scenario::Scenario& scenario, const std::string& dialect) {
+  const auto names_dialect = [](const auto& expect) { return !expect.dialect.empty(); };
+  if (scenario.dialects.size() != 1 || std::ranges::any_of(scenario.expects, names_dialect)) return;
+  scenario.dialects.front().value = dialect;
 }
 
 }  // namespace
@@ -125,6 +133,7 @@ void Session::undo_to(std::size_t count) {
 }
 
 sim::Trace Session::export_trace() const {
+  // Run the lines again to collect the events, and the commands and faults that the scenario lacks.
   scenario::Scenario extended = *scenario_;
   std::vector<scenario::FaultSpec> faults;
   std::vector<sim::TraceEvent> events;
@@ -134,7 +143,9 @@ sim::Trace Session::export_trace() const {
     const auto on_event = [&](Driver&, const EventRecord& record) {
       const sim::World::Event& event = record.event;
       events.push_back(sim::make_trace_event(event.label));
-      if (std::ranges::count(model.consoles, rerun.find_actor(event.label.from)) > 0) {
+      const sim::ActorId sender = rerun.find_actor(event.label.from);
+      const bool is_typed_command = std::ranges::count(model.consoles, sender) > 0;
+      if (is_typed_command) {
         add_console_step(extended, event.label.from, std::get<RedisCommand>(line.request));
       } else if (event.action.kind() == sim::ActionKind::fault &&
                  event.action.rule() >= model.scenario_fault_rules) {
@@ -144,12 +155,10 @@ sim::Trace Session::export_trace() const {
     rerun.execute(line, {sim::TraceLevel::notes, on_event});
   }
   extended.faults.insert(extended.faults.end(), faults.begin(), faults.end());
-  if (!setup_.dialect.empty() && extended.dialects.size() == 1 &&
-      std::ranges::all_of(extended.expects, [](const auto& e) { return e.dialect.empty(); })) {
-    extended.dialects.front().value = model.dialect;
-  }
+  if (!setup_.dialect.empty()) replace_single_dialect(extended, model.dialect);
 
-  // Prefer the scenario that differs least from the original.
+  // The trace gets the first of three scenarios that can replay the events: the original, the
+  // extended one, and one that also lifts the bound on elections, as the session's model does.
   std::vector<std::string> texts = {setup_.text, scenario::to_yaml(extended)};
   allow_many_elections(extended);
   texts.push_back(scenario::to_yaml(extended));

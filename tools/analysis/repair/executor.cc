@@ -127,7 +127,7 @@ class Executor {
     }
   }
 
-  // Counting keys is the expensive part, so it waits for the node tables.
+  // Counting keys is expensive, so the full probe runs only after the node tables have converged.
   void diagnose_again() {
     await_convergence();
     const Topology previous = topology();
@@ -207,7 +207,7 @@ class Executor {
     if (in_grace_period) return true;
     const RepairPlans& plans = last_.plans;
     if (!plans.unmet.empty()) return std::ranges::all_of(plans.unmet, &UnmetCondition::temporary);
-    // Without a finding, a replica still reports cluster_state:fail.
+    // If there is no finding, the only problem is a node that still reports cluster_state:fail.
     return plans.repairs.empty() || std::ranges::any_of(plans.repairs, &Repair::waits);
   }
 
@@ -285,8 +285,8 @@ class Executor {
       verify_replicas(environment_, start_, topology(), receivers_);
   }
 
-  // A failed node that the precondition tolerates does not turn a repair into a failure. But it is
-  // never a reason to report that there is nothing to repair.
+  // A failed node that the precondition tolerates does not prevent `verified` after a repair. If no
+  // command was needed, however, that node is the only problem, and the outcome is `refused`.
   RepairOutcome classify_final_state() const {
     const Diagnosis& diagnosis = last_.diagnosis;
     const bool failed = diagnosis.status() == Status::failed;

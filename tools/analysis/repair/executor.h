@@ -13,8 +13,8 @@
 
 namespace slotlab::repair {
 
-// The copy of a duplicate key that is about to be deleted, or a key that MIGRATE has sent to a
-// server outside the cluster or to a master that fails to replicate it.
+// A backup of a key that the repair may destroy: the copy of a duplicate key that is about to be
+// deleted, or a key that MIGRATE has sent to a wrong server or to a master that fails to replicate.
 struct LosingCopy {
   std::string node;
   std::uint32_t database = 0;
@@ -23,8 +23,8 @@ struct LosingCopy {
   std::string payload = {};  // the reply to DUMP
 };
 
-// No argument contains a password. A function that throws InputError stops the repair before its
-// next command, and the exception propagates.
+// Confirms and records the actions of a repair. No argument of these functions contains a password.
+// If one throws InputError, the repair stops before its next command and the exception propagates.
 class RepairObserver {
  public:
   virtual ~RepairObserver() = default;
@@ -65,16 +65,16 @@ enum class RepairOutcome : std::uint8_t {
 struct RepairResult {
   RepairOutcome outcome = RepairOutcome::unverified;
   std::string reason = {};       // printable, without a final period; may be empty
-  Assessment last = {};          // see has_final_state()
-  std::uint64_t commands = 0;    // sent that can change a node
-  std::uint64_t duplicates = 0;  // copies saved
-  SlotSet slots = {};            // for which a plan was started
+  Assessment last = {};          // the most recent diagnosis; see has_final_state()
+  std::uint64_t commands = 0;    // the number of commands sent that can change a node
+  std::uint64_t duplicates = 0;  // the number of duplicate keys that were backed up
+  SlotSet slots = {};            // the slots for which a plan was started
   // The keys of `slots` on all masters and in all databases. Clients and expiry also change them.
   std::uint64_t keys_before = 0;
   std::optional<std::uint64_t> keys_after = {};
 
   Status status() const;
-  // Whether `last` describes the cluster after the last command.
+  // Whether `last` describes the cluster after the last command: true for the first four outcomes.
   bool has_final_state() const { return outcome <= RepairOutcome::refused; }
 };
 

@@ -20,7 +20,7 @@ std::uint64_t count_keys_in(const NodeKeys& keys, const SlotSet& slots) {
   return count;
 }
 
-// Counts the keys in the databases that `master` uses.
+// Counts the keys on `node` for each slot in `slots`, over the databases that `master` uses.
 SlotCounts count_slot_keys(Sessions& sessions, const std::string& node, const Member& master,
                            const SlotCounts& slots) {
   SlotCounts counts;
@@ -41,8 +41,9 @@ SlotCounts count_slot_keys(Sessions& sessions, const std::string& node, const Me
   return counts;
 }
 
-// Returns the executions of all commands that may have deleted a key on a client's request: those
-// that are not known to be sent by servers, by the repair or by monitoring, or to keep their keys.
+// Returns how many commands were executed that may have deleted a key for a client. The list has
+// the other commands: first those of servers, the repair and monitoring, then some that delete no
+// key.
 std::uint64_t count_client_calls(const Statistics& statistics) {
   static const std::vector<std::string_view> known = split_whitespace(
       "acl asking auth bgsave client cluster command config dbsize debug dump exec exists get "
@@ -65,8 +66,9 @@ bool was_reset(const Statistics& before, const Statistics& now) {
          });
 }
 
-// Clients keep changing the counts. A replica that is read between two reads of its master passes
-// with the lower of them, and has further attempts.
+// Requires each replica to have as many keys in `slots` as its master. Clients keep changing the
+// counts, so the master is read before and after the replica, and the lower count applies. A slot
+// that falls short is read again.
 void verify_replica_keys(const RepairEnvironment& environment, const Topology& topology,
                          const Member& master, const SlotSet& slots) {
   constexpr int kAttempts = 20;

@@ -71,6 +71,7 @@ std::optional<LosingCopy> read_copy(Transport& transport, const Topology& topolo
     commands.insert(commands.begin(), Args{"SELECT", std::to_string(copy.database)});
   std::vector<Reply> replies = Sessions(transport, topology).call_all(copy.node, commands);
   if (replies.back().type != Reply::Type::bulk) return std::nullopt;
+  // The last three replies are to PTTL, ASKING and DUMP.
   const Reply& pttl = replies[replies.size() - 3];
   copy.ttl_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(pttl.number, 0));
   copy.payload = std::move(replies.back().text);
@@ -222,8 +223,9 @@ void PlanRunner::sync_slot_states(const oper::Plan& plan) {
   }
 }
 
-// A long migration repeats the checks of views that precede it. It does so for each batch if the
-// target can be failed over, because a replaced master loses the keys that it still accepts.
+// Repeats the CLUSTER NODES checks that precede the migration step, every kBatchesPerViewCheck
+// batches. If the target has replicas, they run before each batch, because a master that has been
+// failed over loses the keys that it still accepts.
 void PlanRunner::before_batch(const oper::Operator& op) {
   const oper::MigrateKeys& move = *current_step(op).move;
   sync_slot_states(op.plan());
@@ -274,8 +276,10 @@ Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
   return reply;
 }
 
-// The source connects to the target's announced address, at which another server may listen. The
-// checks cannot show that if they reach the target at another address, or from another network.
+// Migrates one key and verifies that the target received it, by its count of RESTORE commands. The
+// source connects to the target's announced address, at which another server may listen; the plan's
+// checks miss that if they reach the target by another route. So the key is read first, as a
+// backup.
 Reply PlanRunner::migrate_first_key(const oper::Operator& op, const oper::Request& request,
                                     const Args& args) {
   const Member& target = topology_.at(current_step(op).move->to.value);

@@ -34,7 +34,7 @@ class Backoff {
 
 class PlanRunner {
  public:
-  // The plans to run may name no other nodes than `plan`.
+  // `plan` determines the nodes: a plan that is passed to run() may name only these.
   PlanRunner(const RepairEnvironment& environment, const Topology& topology, Sessions& sessions,
              const oper::Plan& plan);
 
@@ -70,7 +70,7 @@ class PlanRunner {
   std::uint64_t ttl_ms_ = 0;       // of the losing copy that is being read
   protocol::Reply last_key_list_;  // to detect a migration without progress
   unsigned repeated_key_lists_ = 0;
-  std::uint64_t dropped_ = 0;              // the last result of await_replicas()
+  std::uint64_t dropped_ = 0;  // commands rejected and keys evicted by the target's replicas
   std::optional<std::string> dumped_key_;  // the last losing copy that was saved or found missing
   std::optional<LosingCopy> first_key_;    // moved, and not yet known to be on the replicas
 };

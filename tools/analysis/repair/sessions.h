@@ -17,7 +17,8 @@ struct RepairStop {
   bool retry = false;  // the cause is likely to be temporary
 };
 
-// All functions throw RepairStop if a reply is missing. Only disconnect() reopens connections.
+// One connection to each node, opened on first use, and again only after disconnect().
+// ERRORS: all functions throw RepairStop if a reply is missing.
 class Sessions {
  public:
   Sessions(Transport& transport, const Topology& topology)
@@ -47,7 +48,7 @@ class Sessions {
  private:
   struct Peer {
     std::unique_ptr<Session> session;
-    std::optional<std::uint64_t> expected_calls;
+    std::optional<std::uint64_t> expected_calls;  // of MIGRATE and SETSLOT, if no other tool runs
   };
 
   std::string query(const std::string& node, const protocol::Args& args);
@@ -63,7 +64,7 @@ void require_no_flush(const Member& member, const Statistics& now);
 // Describes an error reply, and decides whether it is temporary.
 RepairStop make_error_stop(const std::string& node, const protocol::Args& args,
                            const std::string& error);
-// Likewise for an error reply or any other reply that was not expected.
+// Like make_error_stop(), but also accepts an unexpected reply that is not an error.
 RepairStop make_reply_stop(const std::string& node, const protocol::Args& args,
                            const protocol::Reply& reply);
 

@@ -49,7 +49,7 @@ constexpr std::uint64_t kForgottenNodeExtension = 2, kBlacklistTtlSeconds = 60;
 
 constexpr std::uint64_t kPausedFlag = 1, kForceAckFlag = 2, kExtensionsFlag = 4;
 constexpr std::uint64_t kPfailOrFailFlags = 4 | 8, kNoFailoverFlag = 512;
-constexpr std::uint64_t kCapabilityFlags = 0x1c00;
+constexpr std::uint64_t kCapabilityFlags = 0x1c00;  // see BusPacket::capabilities
 constexpr std::uint64_t kPingCode = 0, kPongCode = 1, kPublishCode = 4;
 constexpr std::pair<std::uint64_t, PacketType> kTypeCodes[] = {
     {kPingCode, PacketType::ping}, {kPongCode, PacketType::pong}, {2, PacketType::meet},
@@ -141,7 +141,8 @@ std::string make_packet(std::uint64_t type_code, const std::string& sender, std:
 
 std::vector<BusPacket> take_bus_packets(std::string& input) {
   std::vector<BusPacket> packets;
-  while (input.size() >= kVersion.offset && input.size() >= read_integer(input, kLength)) {
+  const std::size_t length_end = kLength.offset + kLength.size;
+  while (input.size() >= length_end && input.size() >= read_integer(input, kLength)) {
     const std::string bytes = input.substr(0, read_integer(input, kLength));
     input.erase(0, bytes.size());
     for (const auto& [code, type] : kTypeCodes) {
@@ -189,6 +190,7 @@ std::string format_bus_packet(const BusPacket& packet, const protocol::Directory
 }
 
 std::string make_probe_packet() {
+  // An arbitrary ID that no node has.
   return make_packet(kPingCode, "5107ab5107ab5107ab5107ab5107ab5107ab5107", 0);
 }
 

@@ -45,13 +45,14 @@ std::string format_bus_packet(const BusPacket& packet, const protocol::Directory
 // Returns a PING from an unknown node. A server replies with a PONG and otherwise ignores it.
 std::string make_probe_packet();
 
-// Returns a PING with only its type changed.
+// Returns the bytes of `ping` with the type changed to PONG.
 std::string convert_to_pong(std::string ping);
 // Returns `heartbeat` with the gossip section of `sample`.
 BusPacket replace_gossip(BusPacket heartbeat, const BusPacket& sample);
 // Removes the sender's NOFAILOVER flag from the header.
 void clear_no_failover(std::string& packet);
-// Gives each forgotten node the full blacklist time, as in the model, instead of the remaining one.
+// Sets the TTL in each forgotten-node extension to the full 60 s. A server sends the remaining
+// time, but the model's receiver starts the blacklist time from the beginning.
 void reset_blacklist_ttls(std::string& heartbeat);
 
 // Returns an empty PUBLISH from `sender_id`. It counts as traffic from that node, and raises its

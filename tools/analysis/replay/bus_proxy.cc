@@ -18,7 +18,8 @@ bool is_heartbeat(PacketType type) {
          type == PacketType::heartbeat;
 }
 
-// A merged heartbeat is a PONG, except that a master replies to MFSTART with a PING.
+// With node::Heartbeats::merged, the model has one packet type for PING and PONG. It matches a
+// server's PONG, or the PING with the paused flag with which a master replies to MFSTART.
 bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
   if (wanted.type != PacketType::heartbeat) return sent.type == wanted.type;
   return sent.type == PacketType::pong || (sent.type == PacketType::ping && sent.fields.paused);
@@ -182,8 +183,9 @@ BusPacket BusProxy::take_sent(ActorId from, ActorId to, const BusPacket& wanted)
   throw make_divergence(from, to, &wanted, similar);
 }
 
-// Returns a heartbeat with the server's current header. A probe takes no time, but yields a PONG,
-// which some versions send without extensions.
+// Returns a heartbeat with the server's current header. Where a PONG will do, this sends a probe
+// (make_probe_packet()), which needs no tick. Some versions send that PONG without extensions; if
+// those are wanted, this makes the server reconnect and send a PING.
 BusPacket BusProxy::request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted) {
   const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
   if (wanted.type == PacketType::pong || (is_merged && wanted.type != PacketType::ping)) {
@@ -205,8 +207,9 @@ BusPacket BusProxy::request_ping(ActorId from, ActorId to, const BusPacket& want
   return unpaired.back();
 }
 
-// Returns 0 if the two gossip sections have the same effect on the receiver, and otherwise a number
-// that grows with the difference.
+// Counts the nodes whose presence in the gossip of `sent` would affect the receiver differently
+// from `wanted`. Only two kinds matter: the `learnable` ones, which gossip would add to the
+// receiver, and those that the sender has ever reported as failing.
 std::size_t BusProxy::measure_gossip_distance(ActorId from, ActorId to, const BusPacket& wanted,
                                               const BusPacket& sent,
                                               const protocol::NodeSet& learnable) {
@@ -250,7 +253,8 @@ BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output
   };
   std::ranges::for_each(earlier_samples_, consider);
   for (int samples = 0; best_distance > 0 && samples < kMaxSamples; ++samples) {
-    // The samples for a probe can depend on the hash table so much that they never contain a node.
+    // Replies to probes may never mention some node, because of the order of the server's hash
+    // table. The second half of the attempts therefore uses PINGs on the real link.
     const bool uses_link =
         samples >= kMaxSamples / 2 && servers_.is_open(links_[{from, to}].outbound);
     // Only the gossip of a sample is used, so it needs no extensions, and no link to the receiver.
@@ -321,7 +325,8 @@ void BusProxy::drop_packets(ActorId node) {
 void BusProxy::deliver(const Activation& activation, const protocol::Packet& packet) {
   const node::NodeSettings& settings = model_.settings();
   const protocol::NodeId sender = packet.header.sender;
-  // The reply to a PING can gossip about a node that the same PING makes the server forget.
+  // The reply to a PING can gossip about a node that the same PING makes the server forget. Gossip
+  // about that node cannot be requested afterwards, so pair_packet() needs samples from before.
   if (packet.header.type == PacketType::ping &&
       activation.after.memory.blacklist != activation.before.memory.blacklist) {
     const BusPacket any_pong{.type = PacketType::pong};
@@ -329,8 +334,8 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
       earlier_samples_.push_back(request_heartbeat(activation.node, activation.from, any_pong));
     }
   }
-  // The model repeats MEET during a handshake, and then treats it as a heartbeat. A server sends it
-  // once.
+  // The model repeats MEET during a handshake, but a server sends it once. A receiver that does not
+  // know the sender yet gets that one MEET; any other gets the paired heartbeat.
   const std::optional<BusPacket>& meet = links_[{activation.from, activation.node}].last_meet;
   const bool is_repeated = activation.before.config.nodes.contains(sender);
   const BusPacket& sent = in_flight_.at({activation.message, activation.node});

@@ -1,6 +1,7 @@
 // Carries cluster bus packets between the servers. Each packet that a model node sends is paired
 // with an equal one from its server, which is delivered when the model delivers its own.
 // The servers' other PINGs and PONGs are dropped; any other unpaired packet is a divergence.
+// An activation is one call of a model node's handler (model_run.h).
 #pragma once
 
 #include <map>
@@ -19,6 +20,7 @@ class BusProxy {
  public:
   BusProxy(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
 
+  // Notes which packets will be delivered, and which nodes their receivers do not know by then.
   // Call this for each activation of the run before the replay starts.
   void anticipate(const Activation& activation);
   // Pairs the packets of an activation that the server has executed, and returns their number.
@@ -33,8 +35,8 @@ class BusProxy {
   // Delivers the counterpart of the packet that the model node receives.
   void deliver(const Activation& activation, const protocol::Packet& packet);
 
-  // Ends the server's handshakes with the nodes that the activation has added by gossip. The model
-  // keeps one record of such a node, and a server two until the node replies.
+  // If gossip adds a node with which a handshake is in progress, the model merges the two records.
+  // A server keeps both until that node replies, so this sends the reply in the node's place.
   void end_redundant_handshakes(const Activation& activation);
 
   // Lets the server connect to each node in `state` to which it has no link.
@@ -79,11 +81,11 @@ class BusProxy {
   const ModelRun& model_;
   ServerGroup& servers_;
   std::map<std::pair<ActorId, ActorId>, Link> links_;  // by server and peer
-  std::map<ActorId, Socket> probes_;
+  std::map<ActorId, Socket> probes_;  // by server: the connection for make_probe_packet()
   DroppedPackets dropped_;
   std::map<MessageKey, BusPacket> in_flight_;
   std::vector<BusPacket> earlier_samples_;  // heartbeats from before the current activation
-  // A packet's sender's Activation::number, and its index in the outputs.
+  // Identifies a packet: the number of the activation that sends it, and its index in the outputs.
   using Origin = std::pair<std::size_t, std::size_t>;
   std::map<MessageKey, Origin> anticipated_;
   // For each packet that will be delivered, the nodes that its gossip would add to the receiver.

@@ -1,5 +1,8 @@
 // Sends the commands of the model's operators and clients to the servers. A server must reply in
 // the same event as its model node, and with an equivalent value.
+//
+// For each activation (one call of a model node's handler, see model_run.h), call
+// withdraw_migrate(), then enqueue() if the input is a command, then flush() and collect().
 #pragma once
 
 #include <deque>
@@ -17,9 +20,10 @@ class ClientProxy {
 
   // Queues the command that the model node receives.
   void enqueue(const Activation& activation, const protocol::Command& command);
-  // If the activation starts a MIGRATE that a pause has postponed, takes it and the commands behind
-  // it back into the queue, and returns true. The server would otherwise block before it has
-  // written the output of the commands that precede it.
+  // Handles an activation that ends a pause of writes and so starts a postponed MIGRATE. The server
+  // would block in MIGRATE before it has written the output of the preceding commands. So this
+  // reopens the connections of the MIGRATE and of the commands that still wait, and queues their
+  // unanswered commands for flush(). Returns false, and does nothing, for any other activation.
   bool withdraw_migrate(const Activation& activation);
   // Sends the queued commands, except those that wait for a MIGRATE to end. A server would read
   // these in the order of its sockets, not in the order of their arrival.

@@ -65,7 +65,7 @@ std::optional<WallTime> find_duration(const sim::EnabledStep& step) {
     case StepKind::unpause:
     case StepKind::job_pause_timeout:
       return static_cast<WallTime>(step.delay_min.us / 1000);
-    case StepKind::report_timeout:
+    case StepKind::report_timeout:  // it has no deadline; see Timer
       return 0;
     default:
       return std::nullopt;
@@ -154,13 +154,15 @@ std::optional<bool> has_packet_timer_elapsed(const Activation& activation) {
       activation.settings->dialect.has(protocol::Rule::votes_rate_limited)) {
     return !node::peer_state(activation.before, sender->second.master).voted_recently;
   }
-  // Only a heartbeat clears the flag. A short timeout would expire the election that a vote is for.
+  // A vote does not clear the sender's FAIL flag, as only a heartbeat does. It must not get the
+  // short node timeout, which would expire the election that the vote is for.
   if (!sender->second.fail || packet->header.type == protocol::PacketType::auth_ack)
     return std::nullopt;
   return node::peer_state(activation.before, sender->first).fail_undo_elapsed;
 }
 
-// Moves the clock past the timer's deadline, and the timer's start so that this is a short step.
+// Moves the clock past the timer's deadline. If the timer's start can still be moved, it is set so
+// early that the clock moves as little as possible, and other timers do not expire.
 void ClockPlan::expire(Clock& clock, sim::StepCode code) {
   if (!clock.timers.contains(code)) return;
   const Timer timer = clock.timers.extract(code).mapped();
@@ -181,7 +183,8 @@ void ClockPlan::expire(Clock& clock, sim::StepCode code) {
 void ClockPlan::keep_running(const Timer& timer, WallTime until) {
   Entry& entry = entries_[timer.started_in];
   if (entry.setslot) {
-    // A start in the future would expire other timers. resolve_conflicts() avoids the need.
+    // A start in the future would expire other timers, so the start stays at or before `now`.
+    // resolve_conflicts() gives the SETSLOT a longer TIMEOUT instead.
     entry.setslot->outlasts.push_back(entries_.size() - 1);
     until = std::min(until, entry.timing.now + timer.duration - kMargin);
   }
@@ -209,7 +212,7 @@ void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
     if (record.handshake || activation.after.config.nodes.contains(id)) continue;
     clock.timers.erase(node::make_step(StepKind::membership_timeout, id, node::kBlacklist));
   }
-  // See TimerDriver::prepare_election().
+  // To retry an election, TimerDriver::prepare_election() starts the manual failover again.
   if (entries_.back().timing.retries_election && activation.before.memory.manual.can_start) {
     clock.timers.erase(kManualFailoverTimer);
   }
@@ -217,6 +220,7 @@ void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
   for (const sim::EnabledStep& step : enabled) {
     const std::optional<WallTime> duration = find_duration(step);
     if (!duration) continue;
+    // A timer that already runs keeps its start: the emplace() below then has no effect.
     running.insert(clock.timers.extract(step.code));
     const bool is_report = node::step_kind(step.code) == StepKind::report_timeout;
     const bool is_new =

@@ -1,9 +1,13 @@
-// Decides what each server's wall clock shows in each activation of a replay.
+// Decides what each server's wall clock shows in each activation of a replay. An activation is one
+// call of a model node's handler: a step, a received message, a crash or a restart (model_run.h).
 //
 // The model's timers fire in any order, but a server derives all its deadlines from one clock. That
 // clock is therefore paused, and moves only when a timer must fire. The activation that starts a
 // timer runs at an earlier or later time, chosen so that the deadline passes exactly when the model
 // fires it. This needs the whole run in advance.
+//
+// Example: a 5000 ms timer starts while the clock shows 2000, and the model fires it next. Its
+// input is delivered with the clock set back to -2999, so that the deadline is 2001.
 #pragma once
 
 #include <map>
@@ -25,11 +29,13 @@ inline constexpr WallTime kLongTimeout{86'400'000};
 inline constexpr sim::StepCode kManualFailoverTimer =
     node::make_step(node::StepKind::manual_failover_timeout);
 
+// The clock readings of one activation: before <= now <= end. `start` equals `now`, unless it was
+// moved in either direction to place a deadline.
 struct Timing {
   WallTime before{};              // the clock when the activation begins
   WallTime now{};                 // when its timer fires; equals `before` if there is none
   WallTime start{};               // when the server receives an input that starts timers
-  WallTime end{};                 // later than `now` if the rejoin delay follows
+  WallTime end{};                 // when it ends; after `now` only for a rejoin delay
   bool retries_election = false;  // it schedules an election after one has timed out
   // The TIMEOUT that its SETSLOT needs, if the default would expire while the model still waits.
   std::optional<WallTime> setslot_timeout = {};
@@ -39,8 +45,9 @@ struct Timing {
 bool ends_manual_failover(const Activation& activation);
 // Whether the node schedules an election. It may request votes in the same activation.
 bool schedules_election(const Activation& activation);
-// Whether the sender's FAIL flag or a vote cooldown makes the node timeout relevant to a packet. If
-// so, returns whether that time has elapsed in the model.
+// The handling of a packet depends on the node timeout if its sender is flagged FAIL, or if it
+// requests a vote that a cooldown may forbid. Returns whether that waiting time has elapsed in the
+// model, or nullopt for any other input.
 std::optional<bool> has_packet_timer_elapsed(const Activation& activation);
 
 class ClockPlan {
@@ -48,8 +55,9 @@ class ClockPlan {
   // Adds the next activation of the run. This may change the `start` of earlier ones.
   // ERRORS: throws UnsupportedEvent if it fires a timer that is longer than kLongTimeout.
   void append(const Activation& activation);
-  // Adapts rejoin delays and SETSLOT timeouts to the starts that were postponed. Call it once,
-  // after the run's last activation.
+  // Lengthens rejoin delays and SETSLOT timeouts that a postponed `start` would make too short. The
+  // rejoin delay is the time for which a master stays in cluster state FAIL after it has regained
+  // the majority. Call this once, after the run's last activation.
   void resolve_conflicts();
   std::size_t size() const { return entries_.size(); }
   // REQUIRES: the activation has been appended.
@@ -58,24 +66,28 @@ class ClockPlan {
   }
 
  private:
-  // The wait of a SETSLOT that is the input of its activation.
+  // The time for which a SETSLOT waits for replicas. Activations are given by their numbers.
   struct SetslotWait {
     WallTime duration;
-    std::vector<std::size_t> outlasts = {};  // the activations during which it must not expire
-    std::optional<std::size_t> expires_in = {};
+    std::vector<std::size_t> outlasts = {};      // the activations during which it must not expire
+    std::optional<std::size_t> expires_in = {};  // the activation in which the model times out
   };
+  // The plan of one activation. While its timers must keep running, keep_running() raises
+  // `earliest_start` and `timing.start`. When the first one fires, expire() chooses the final
+  // start, no earlier than `earliest_start`, and sets `is_fixed`.
   struct Entry {
     Timing timing;
     WallTime earliest_start = INT64_MIN;  // keeps its timers from firing too soon
-    bool is_fixed = false;                // a timer of it has fired, or it starts an election
+    bool is_fixed = false;                // `timing.start` is final
     std::optional<SetslotWait> setslot = {};
-    std::vector<std::size_t> outage = {};  // the activations in cluster state FAIL that it ends
+    std::vector<std::size_t> outage = {};  // if it has a rejoin delay: the Clock::outage it ends
   };
   struct Timer {
     std::size_t started_in;  // Activation::number
     WallTime duration;
     bool has_deadline = true;  // otherwise a failure report, which expires when it is counted
   };
+  // The state of one node after the activations that have been appended.
   struct Clock {
     WallTime now{};
     std::map<sim::StepCode, Timer> timers = {};

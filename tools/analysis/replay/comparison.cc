@@ -160,6 +160,8 @@ std::optional<Divergence> Comparator::compare_cluster_state(ActorId node,
   return compare_state_field(node, state, servers_.execute(node, {"CLUSTER", "INFO"}));
 }
 
+// Returns a field for each key of `state`. Also remembers the digest of each value, with and
+// without an expiry, so that compare_keys() can show a server's digest as a value.
 Fields Comparator::register_keys(const node::NodeState& state) {
   Fields fields;
   for (const node::Keys& slot : state.keys) {
@@ -215,7 +217,7 @@ std::string Comparator::format_comparable(const Args& command, Reply reply) {
     std::ranges::sort(reply.items, {}, [](const Reply& entry) { return entry.items[0].number; });
   } else if (name == "CLUSTER GETKEYSINSLOT" &&
              command.back() == std::to_string(reply.items.size())) {
-    return command.back() + " keys";  // an arbitrary subset
+    return command.back() + " keys";  // the limit was reached, so the subset is arbitrary
   } else if (name == "CLUSTER GETKEYSINSLOT" || name == "KEYS") {
     std::ranges::sort(reply.items, {}, &Reply::text);
   }

@@ -18,16 +18,18 @@ using NodeNamer = std::function<std::string(const std::string& id)>;
 // Returns the open slots, and the role, config epoch, port, failure flag and slots of each node.
 Fields describe_node_table(const std::vector<protocol::NodeLine>& lines, const NodeNamer& name_of);
 
+// Each compare function returns the first difference, or nullopt if the server agrees.
+// REQUIRES: except for compare_replies(), the server is neither down nor blocked in MIGRATE.
 class Comparator {
  public:
   Comparator(const ModelRun& model, ServerGroup& servers);
 
   // Compares the current epoch, the open slots, and the role, config epoch, failure flags and slots
-  // of every known node. REQUIRES (all three): the server is neither down nor blocked.
+  // of every known node. With `includes_state`, also compares the cluster state (ok or fail).
   std::optional<Divergence> compare_view(ActorId node, const node::NodeState& state,
-                                         bool includes_state = false);  // the cluster state
+                                         bool includes_state = false);
   std::optional<Divergence> compare_cluster_state(ActorId node, const node::NodeState& state);
-  // Compares the keys, including hidden ones, with their values and whether they have an expiry.
+  // Compares the keys, even in slots of other nodes: their values and whether they have an expiry.
   std::optional<Divergence> compare_keys(ActorId node, const node::NodeState& state);
 
   // Compares the replies to `command`, ignoring what the protocol leaves open, such as key order.

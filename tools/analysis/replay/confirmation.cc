@@ -85,7 +85,8 @@ TraceConfirmation confirm_trace(const CheckTarget& target, const sim::Trace& tra
   const std::optional<std::size_t> property = find_trace_property(*space, run, trace, path);
   const bool is_counterexample =
       property && target.properties[*property].modality != sim::Modality::sometimes;
-  if (is_counterexample) find_violated_property(*space, run, trace, path);  // throws unless it is
+  // Called only for its check: it throws if the run does not violate the property.
+  if (is_counterexample) find_violated_property(*space, run, trace, path);
   TraceConfirmation result{confirm_run(target, run, binary, options)};
   if (!is_counterexample) return result;
   result.confirmation.property = space->property_name(*property);

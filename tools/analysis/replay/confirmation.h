@@ -20,9 +20,11 @@ struct Confirmation {
 // ERRORS: throws InputError if the target is a textbook model, or names a binary but no dialect.
 void require_replayable(const CheckTarget& target);
 
-// Replays each counterexample, and the witness of `result.selected_property`, in the order of the
-// properties. `options.stop_at` applies only to the run of find_reported_property().
-// ERRORS: throws InputError as above, as replay_on_servers() does, or if there is no such event.
+// Replays each counterexample, in the order of the properties. If `result.selected_property` has a
+// witness (a run that reaches the wanted state), replays that too. `options.stop_at` applies only
+// to the run of find_reported_property().
+// ERRORS: throws InputError as require_replayable() and replay_on_servers() do, or if that run
+// has no event `options.stop_at`.
 std::vector<Confirmation> confirm_counterexamples(const CheckTarget& target,
                                                   const CheckResult& result,
                                                   const cluster::ServerBinary& binary,
@@ -35,7 +37,8 @@ struct TraceConfirmation {
 
 // Replays a trace in the dialect that it records. `path` is used in error messages.
 // REQUIRES: `target` is from load_trace_target().
-// ERRORS: throws InputError as above, or if the trace is not the run that it declares.
+// ERRORS: throws InputError as confirm_counterexamples() does, or if the trace cannot be executed
+// or does not violate the property that it names.
 TraceConfirmation confirm_trace(const CheckTarget& target, const sim::Trace& trace,
                                 const std::string& path, const cluster::ServerBinary& binary,
                                 const ReplayOptions& options = {});

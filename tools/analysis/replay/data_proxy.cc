@@ -178,8 +178,9 @@ void DataProxy::forget_remainder(ActorId replica) {
   }
 }
 
-// A master counts a replica for SETSLOT from the tick after it has sent the snapshot, and the model
-// from the acknowledgement. It never counts an old version.
+// Sets whether SETSLOT on the master waits for this replica. A server waits for it from the tick
+// after the snapshot was sent, but the model only from the acknowledgement. A server never waits
+// for a replica older than 8.0, so the proxy announces a version in the replica's name.
 void DataProxy::count_for_setslot(ActorId replica, ActorId master, bool counts) {
   Connection* link = find_replication(replica, master);
   if (link == nullptr) return;
@@ -189,8 +190,8 @@ void DataProxy::count_for_setslot(ActorId replica, ActorId master, bool counts) 
   servers_.send(link->acceptor, request);
 }
 
-// Distributes the sender's output over `messages`. If it has too few parts, the last message gets
-// them all. Surplus parts go to the first message.
+// Splits the sender's output with split_effects(), and gives each of `messages` one part. If there
+// are fewer parts than messages, the last message gets them all. Surplus parts go to the first one.
 void DataProxy::assign(Connection& connection, ActorId sender, const Messages& messages) {
   std::vector<std::string> parts =
       split_effects(std::exchange(servers_.receive(connection.end_at(sender)), {}),
@@ -338,13 +339,14 @@ void DataProxy::request_snapshot(ActorId replica, ActorId master) {
     if (!forward(link->initiator, link->acceptor)) break;
     forward(link->acceptor, link->initiator);
   }
+  // Where the model does a full sync, replace the replica's PSYNC with one that requests it.
   if (is_ahead_[replica] || !model_.settings().partial_resync) {
     link->initiator.input.clear();
     protocol::append_request(link->initiator.input, {"PSYNC", "?", "-1"});
   }
   forward(link->initiator, link->acceptor);
-  // The master needs ticks only if it waits for an earlier child. A later one puts the replica
-  // online.
+  // The master needs ticks only if it waits for an earlier child process. It must get no more than
+  // that, because a tick after the snapshot puts the replica online.
   const auto has_accepted = [&] {
     servers_.advance(master, sim::milliseconds(1));  // lets its child run
     return servers_.receive(link->acceptor).find('+') != std::string::npos;
@@ -465,7 +467,7 @@ void DataProxy::drop_early_replies(Connection& connection) {
 }
 
 void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId peer) {
-  // Attempt numbers wrap around.
+  // Attempt numbers wrap around, so an old connection may have this one's job and attempt.
   for (Connection* earlier : find_job_connections(message, initiator, peer)) earlier->job = {};
   // Redis retries an import in any tenth tick, and may have tried the previous owner of the slots.
   for (Connection& each : connections_) {
@@ -558,7 +560,8 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
       // The initiator would have stopped at an error.
       if (socket.input.starts_with('-')) break;
       if (is_rejected && find_handshake_reply(frame.args).empty()) break;
-      // Redis nodes agree on a secret through heartbeats, which the run need not contain.
+      // AUTH uses a secret that Redis nodes share through heartbeats, which the run need not
+      // contain. The DEBUG command has the same effect without the secret.
       servers_.send(socket,
                     frame.args[0] == "AUTH" ? "DEBUG MARK-INTERNAL-CLIENT\r\n" : frame.bytes);
       drop_early_replies(*connection);

@@ -1,6 +1,7 @@
 // Carries the traffic between the servers' client ports: replication, MIGRATE and atomic slot
-// migration. Each message of the model owns the bytes that its server wrote in the same event. They
-// are delivered with that message, or lost with it.
+// migration (a "job"). The bytes that a server writes in an activation (one call of its model
+// node's handler) are assigned to the messages that the model node sends in it. They are delivered
+// when the model delivers that message, and never if the model loses it.
 #pragma once
 
 #include <deque>
@@ -34,13 +35,14 @@ class DataProxy {
   // applies at once. Their keys differ until the last part is delivered.
   bool awaits_remainder(ActorId node) const;
 
-  // The three phases of a sync. First, the replica connects and its master writes the snapshot.
+  // A full sync is request_snapshot(), load_snapshot() and acknowledge_snapshot(), in this order.
+  // In the first, the replica connects and its master writes the snapshot.
   void request_snapshot(ActorId replica, ActorId master);
   // The replica loads the snapshot.
   void load_snapshot(ActorId replica, ActorId master);
-  // The replica receives a snapshot whose RDB version it cannot load, and closes the link.
+  // Replaces all three if the replica cannot load the snapshot's RDB version, and closes the link.
   void reject_snapshot(ActorId replica, ActorId master);
-  // The master learns that the replica has loaded it.
+  // The master learns that the replica has loaded the snapshot.
   void acknowledge_snapshot(ActorId replica, ActorId master);
   // A partial resync. The servers fall back to a full sync if their streams differ in commands that
   // belong to no message; the comparison then shows whether that matters.
@@ -105,7 +107,8 @@ class DataProxy {
   std::map<MessageKey, Transfer> in_flight_;
   // The links for which awaits_remainder() holds, as receiver, sender and stream.
   std::set<std::tuple<ActorId, ActorId, std::uint8_t>> awaiting_remainder_;
-  // By replica: whether its last request was refused for periodic PINGs, which the replay disables.
+  // By replica: whether the model has refused its last partial resync because periodic PINGs put it
+  // ahead of its master. The servers send no such PINGs, so the proxy must force the full sync.
   std::map<ActorId, bool> is_ahead_;
 };
 

@@ -111,6 +111,7 @@ bool ScriptPlayer::take(const std::string& prefix) {
 void ScriptPlayer::play(const ScriptEvent& event) {
   if (event[0] == "gossip") {
     const std::string delivery = fmt::format("deliver {} -> {}:", event[1], event[2]);
+    // Deliver the packets in flight, then send and deliver a new heartbeat.
     while (take(delivery)) {
     }
     take(fmt::format("step {}: heartbeat {}", event[1], event[2]));

@@ -26,11 +26,11 @@ EventScript split_script(const std::string& text);
 
 // Returns the connection of a command, such as "A" or "A/2", or "" for any other event.
 std::string find_connection(const ScriptEvent& event);
-std::string find_receiver(const ScriptEvent& event);  // "A" in both cases
+std::string find_receiver(const ScriptEvent& event);  // "A" for both "A" and "A/2"
 
 // Loads a scenario that has no title, operators or checks. ERRORS: throws InputError.
 scenario::Scenario load_script_cluster(const std::string& yaml);
-// Adds one operator for each connection.
+// Adds one operator for each connection of the script, which sends that connection's commands.
 scenario::Scenario add_script_commands(scenario::Scenario scenario, const EventScript& script);
 
 // Executes a script one event at a time.

@@ -79,6 +79,7 @@ class ModelRun::RecordingNode final : public sim::Process {
 };
 
 ModelRun::ModelRun(const sim::System& system) {
+  // Copy the system, with an additional budget from which every node may take MIGRATE timeouts.
   sim::SystemSpec spec = system.spec();
   const auto budget = static_cast<std::uint8_t>(spec.step_budgets.size());
   const auto allow_timeouts = [&](node::NodeSettings settings) {
@@ -97,7 +98,7 @@ ModelRun::ModelRun(const sim::System& system) {
         std::make_unique<RecordingNode>(*this, ids_.back(), node::Node(settings, initial->state()));
     nodes_.push_back(&process->contained());
     processes.push_back(std::move(process));
-    actor = nullptr;
+    actor = nullptr;  // the RecordingNode takes its place
   }
   SIM_ASSERT(!nodes_.empty());
   world_ = std::make_unique<sim::World>(std::make_shared<const sim::System>(std::move(spec)),

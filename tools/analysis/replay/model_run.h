@@ -12,8 +12,8 @@ namespace slotlab::replay {
 
 using sim::ActorId;
 
-// One call of a node's handler. An event has none, such as a partition, or several, such as a full
-// sync or a pipeline of commands.
+// One call of a node's handler. An event may cause none (a partition), one, or several (a full sync
+// or a pipeline of commands). A field that is marked with a Kind is set only for that kind.
 struct Activation {
   enum class Kind : std::uint8_t { step, receive, crash, restart };
   Kind kind = Kind::step;

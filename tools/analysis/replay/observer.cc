@@ -28,7 +28,8 @@ void describe_slots_reply(const Reply& reply, const Inspection& inspection, Fiel
   for (const Reply& entry : reply.items) {
     if (entry.items.size() < 3) continue;
     std::vector<std::string> nodes;
-    // Which replicas are listed depends on their offsets, which a replay does not report.
+    // An entry is: first slot, last slot, master, replicas. A replay omits the replicas, because
+    // which of them are listed depends on their offsets, which its packets do not report.
     const std::size_t end = inspection.histories != nullptr ? 3 : entry.items.size();
     for (std::size_t i = 2; i < end; ++i) {
       const std::vector<Reply>& node = entry.items[i].items;
@@ -49,6 +50,7 @@ void describe_shards_reply(const Reply& reply, const Inspection& inspection, Fie
       const std::string name = inspection.name_of(find_map_value(node, "id").text);
       if (name.size() == kNodeIdLength) continue;  // a handshake has a random ID
       std::string health = find_map_value(node, "health").text;
+      // A replica counts as loading while its reported offset is 0, which is arbitrary in a replay.
       if (inspection.histories != nullptr && health == "loading") health = "online";
       members[name] =
           fmt::format("{}, {}, {}:{}", find_map_value(node, "role").text, health,
@@ -245,7 +247,8 @@ Fields inspect_server(const Inspection& inspection) {
   return fields;
 }
 
-// Returns the first keys that any node has had. A read would delete one that has expired.
+// Returns the first few keys that any node has had, except those that have expired on `node`,
+// because reading such a key would delete it.
 std::vector<std::string> ReplayObserver::select_keys(ActorId node) {
   for (const ActorId each : model_.nodes()) {
     for (const node::Keys& slot : model_.state(each).keys) {

@@ -16,7 +16,8 @@ namespace slotlab::replay {
 // Keeps the values that have changed since the last event.
 class ObservationLog {
  public:
-  // Replaces the fields of one `group` of a node, which is any label.
+  // Logs the fields that differ from the last call with this node and `group`. The group is any
+  // label that separates sources of fields. A field that has disappeared is logged as "none".
   void update(std::size_t event, const std::string& node, const std::string& group, Fields fields);
   void add(Observation observation) { observations_.push_back(std::move(observation)); }
   std::vector<Observation> take() { return std::move(observations_); }
@@ -30,14 +31,16 @@ class ObservationLog {
 Fields describe_nodes_conf(const std::string& text, const std::string& prefix,
                            const NodeNamer& name_of);
 
+// The arguments of inspect_server().
 struct Inspection {
   // Returns one reply for each command, which it sends on one connection.
   std::function<std::vector<Reply>(const std::vector<Args>&)> query;
   NodeNamer name_of;
   std::vector<std::string> keys = {};      // to read, with and without ASKING and READONLY
   std::vector<std::string> peer_ids = {};  // whose failure reports to count
-  // If set, time is stopped: offsets and histories repeat, but peers do not report theirs. The map
-  // numbers the replication IDs of a run in the order of their appearance.
+  // Set only in a directed replay. Replication offsets and IDs are then reproducible, so they are
+  // recorded, but whatever depends on the offsets of peers is omitted. The map replaces each random
+  // replication ID with a number, in the order of their appearance.
   std::map<std::string, std::size_t>* histories = nullptr;
 };
 
@@ -65,7 +68,7 @@ class ReplayObserver {
   ObservationLog log_;
   std::vector<Observation> output_;
   std::map<ActorId, std::size_t> output_sizes_;
-  std::map<std::pair<ActorId, bool>, std::string> nodes_confs_;  // by whether it is synced
+  std::map<std::pair<ActorId, bool>, std::string> nodes_confs_;  // by node and `is_synced`
   std::map<std::string, std::size_t> histories_;
   std::set<std::string> keys_;
 };

@@ -78,8 +78,9 @@ class DialectProber {
     }
   }
 
-  // A replay ignores surplus heartbeats and timers that the model lacks. If both runs agree with
-  // the binary, the one with more packets and events therefore describes it.
+  // Scores a run: 0 unless the binary agrees with it. A replay ignores heartbeats and timers that
+  // the model lacks, so both runs can agree. The one with more packets and events then explains
+  // more of what the binary does, and has the higher score.
   static std::size_t count_evidence(const ReplayResult& replay) {
     const bool agrees = replay.status == ReplayStatus::confirmed;
     return agrees ? 1 + replay.packets + replay.run_length : 0;
@@ -96,15 +97,15 @@ class DialectProber {
     const ReplayResult with = replay(probe, scenario, on);
     const ReplayResult without = replay(probe, scenario, off);
     // An inconclusive replay does not refute its run.
-    const auto is_open = [](const ReplayResult& each) {
+    const auto is_inconclusive = [](const ReplayResult& each) {
       return each.status == ReplayStatus::inconclusive;
     };
     const std::size_t for_on = count_evidence(with), for_off = count_evidence(without);
     measurement.problem.clear();
-    if (is_open(with) || is_open(without) || for_on + for_off == 0) {
+    if (is_inconclusive(with) || is_inconclusive(without) || for_on + for_off == 0) {
       const Difference& found = (rules_[position] ? with : without).difference;
       measurement.evidence = RuleEvidence::undecided;
-      measurement.problem = is_open(with) ? with.reason : without.reason;
+      measurement.problem = is_inconclusive(with) ? with.reason : without.reason;
       if (!measurement.problem.empty()) return;
       measurement.problem = fmt::format("node {}, {}: {} in the model, {} on the server",
                                         found.node, found.field, found.model, found.server);

@@ -27,7 +27,7 @@ struct RuleMeasurement {
   bool in_table = false;  // the value that the built-in table has for the binary's version
   RuleEvidence evidence = RuleEvidence::no_probe;
   std::string problem = {};  // if undecided: why the run with the table's value fails; untrusted
-  bool is_decided_by_count = false;  // both runs agree with the binary, but one has more packets
+  bool is_decided_by_count = false;  // both runs agree; the one with more packets and events won
 };
 
 struct MeasuredDialect {
@@ -45,8 +45,9 @@ struct MeasuredDialect {
 MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
                                 const std::atomic<bool>* interrupt = nullptr);
 
-// Like measure_dialect(), but faster. It skips the probes that decided the rules of `other`.
-// REQUIRES: unless its rule is in `suspects`, each probe agrees with `binary` in that dialect.
+// Like measure_dialect(), but faster: it copies the rules that were measured for `other`, the
+// dialect of a similar binary, and probes only the remaining ones and the `suspects`.
+// REQUIRES: for each rule outside `suspects`, `binary` agrees with the probe's run in `other`.
 MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const MeasuredDialect& other,
                                   const std::set<protocol::Rule>& suspects,
                                   const std::atomic<bool>* interrupt = nullptr);

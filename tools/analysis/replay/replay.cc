@@ -61,7 +61,8 @@ class Replayer {
     return std::move(result_);
   }
 
-  // Whether the run ended while a server chose an orphaned master.
+  // Whether the run ended while a replica chose a master without replicas to migrate to. That
+  // choice depends on the order of the server's hash table.
   bool depends_on_hash_order() const { return chooses_orphan_; }
 
  private:
@@ -160,8 +161,9 @@ class Replayer {
     return true;
   }
 
-  // The model takes a restarted replica to be behind its master, if only by the periodic PING,
-  // which the replay disables. Redis 8.8 restores the replica's offset from its AOF.
+  // The model assumes that a restarted replica is behind its master, if only by the periodic PING,
+  // which the replay disables. Redis 8.8 restores the replica's offset from its AOF and would be up
+  // to date, so this advances the master's offset with a command that changes nothing.
   void outdate_saved_offset(const node::NodeState& replica) {
     const protocol::NodeId id = replica.config.nodes.at(replica.config.me).master;
     if (id == protocol::kNoNode || !model_.is_alive(model_.actor_of(id))) return;

@@ -77,9 +77,10 @@ struct ReplayOptions {
   // Calls `on_stop` before the event with this 1-based number. The servers wait until it returns.
   std::optional<std::size_t> stop_at = {};
   std::function<void(const sim::EventLabel&, const std::vector<DebugTarget>&)> on_stop = {};
-  // See observer.h. Further events at the end of the run then let the servers' own timers fire.
+  // Also record the values that the model does not predict (observer.h). Two events are then added
+  // to the run, in which time passes and the servers' own timers fire.
   bool observes = false;
-  std::size_t last_event = SIZE_MAX;  // later events affect only the plan of the clocks
+  std::size_t last_event = SIZE_MAX;  // later events are not executed, but affect the ClockPlan
   ServerCache* cache = nullptr;       // does not change the result
 };
 

@@ -26,7 +26,8 @@ namespace {
 cluster::ServerConfig make_replay_config() {
   const std::string never = "1000000";  // seconds
   return {{"cluster-node-timeout", std::to_string(kNodeTimeout.us / 1000)},
-          // A server starts in cluster state FAIL, and so applies TimerDriver::apply_coverage().
+          // With this, a server starts in cluster state FAIL, and so evaluates its state again
+          // after TimerDriver::apply_coverage() has set the real value.
           {"cluster-require-full-coverage", "yes"},
           {"hz", "10"},
           {"repl-diskless-sync", "yes"},
@@ -127,6 +128,7 @@ void ServerGroup::start(ActorId node) {
   Server& server = at(node);
   const bool is_first_start = !std::exchange(server.has_started, true);
   if (!is_first_start && !model_.settings().persist_keys) remove_data_files(node);
+  // An upgraded node restarts on the default binary, whose name is "".
   if (!is_first_start && server.setup.upgrade) server.setup.binary.clear();
   const cluster::ServerBinary& binary = cluster::find_binary(binaries_, server.setup.binary);
   simulation_.start(server.host, cluster::make_server_program(binary, server.setup));

@@ -25,7 +25,8 @@ inline constexpr sim::Duration kCronPeriod = sim::milliseconds(100);
 // Long enough that no timer that derives from it fires unless the replay makes it fire.
 inline constexpr sim::Duration kNodeTimeout = sim::seconds(600);
 
-// Exceptions that end a replay.
+// The two exceptions that end a replay: a server differs from the model, or the replay has no way
+// to make a server execute an event.
 struct Divergence {
   ActorId node;
   std::string field, model, server;  // see Difference
@@ -51,7 +52,7 @@ struct InterceptedConnection {
 struct ReplayedServer {
   cluster::ServerSetup setup;
   sim::process::HostId host = 0;
-  Socket control = {};
+  Socket control = {};  // the connection for query()
   bool has_started = false;
   WallTime wall_clock{};
 };
@@ -98,7 +99,8 @@ class ServerGroup {
   bool is_open(const Socket& socket) const;
   void close(Socket& socket);
 
-  // Servers choose random IDs for a migration and after CLUSTER RESET HARD.
+  // Servers choose random IDs for a migration and after CLUSTER RESET HARD. bind_id() pairs such an
+  // ID with the model's, and the next two functions translate all paired IDs in a text.
   void bind_id(const std::string& model_id, const std::string& server_id);
   std::string to_server_ids(std::string text) const;
   std::string to_model_ids(std::string text) const;

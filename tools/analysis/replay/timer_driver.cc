@@ -59,7 +59,8 @@ void TimerDriver::set_node_timeout(ActorId node, WallTime timeout) {
   servers_.configure(node, "cluster-node-timeout", std::to_string(timeout));
 }
 
-// Lasts until finish(). No tick may run meanwhile.
+// Sets the node timeout for one input; finish() restores it. No tick may run in between, because
+// peers would time out.
 void TimerDriver::set_packet_timeout(ActorId node, WallTime timeout) {
   set_node_timeout(node, timeout);
   overrides_[node].has_packet_timeout = true;
@@ -101,8 +102,9 @@ void TimerDriver::warm_up(ActorId node, const node::NodeState& state, WallTime e
   bus_.send_keepalives(node, state);
 }
 
-// Makes the next CLUSTER FAILOVER time out 5 s after `start`. A server that requests votes at once
-// gets a different timeout instead of a different time, which would also apply to its election.
+// Makes the next CLUSTER FAILOVER time out 5 s after `start`, normally by setting the clock to
+// `start`. On a server that requests votes at once, that would also move the deadline of the
+// election, so there the clock stays and cluster-manual-failover-timeout is changed instead.
 void TimerDriver::date_manual_failover(const Activation& activation, WallTime start) {
   const ActorId node = activation.node;
   const WallTime now = plan_[activation].now;
@@ -127,6 +129,7 @@ void TimerDriver::force_failover(const Activation& activation, WallTime start) {
   servers_.execute(activation.node, {"CLUSTER", "FAILOVER", "FORCE"});
 }
 
+// Ends the server's manual failover by replacing it with one that has already timed out.
 void TimerDriver::end_manual_failover(const Activation& activation) {
   const ActorId node = activation.node;
   const WallTime before = plan_[activation].before;
@@ -135,8 +138,9 @@ void TimerDriver::end_manual_failover(const Activation& activation) {
     servers_.set_wall_clock(node, before);
     return servers_.advance(node);
   }
-  // FORCE would request votes, so one tick runs after the deadline instead. A PING sent at that
-  // time could not time out.
+  // On this server, FORCE would request votes at once. So run one tick after the deadline instead,
+  // and set the clock back. Random PINGs are disabled, because one that is dated in the future
+  // could not time out.
   servers_.query(node, {"DEBUG", "DISABLE-CLUSTER-RANDOM-PING", "1"});
   servers_.set_wall_clock(node, overrides_[node].manual_failover_start + kManualFailoverTime + 1);
   servers_.advance(node);
@@ -224,7 +228,8 @@ void TimerDriver::prepare(const Activation& activation) {
     overrides.last_keepalives = timing.now;
     bus_.send_keepalives(node, activation.before);
   }
-  // A packet shows whether the master is still paused.
+  // A packet shows whether the master is still paused, so a tick must end the manual failover
+  // before the input. If no packet is sent, finish() runs that tick.
   if (ends_manual_failover(activation) && sends_packet(activation)) {
     servers_.advance(node);
   }
@@ -281,7 +286,8 @@ void TimerDriver::finish(const Activation& activation) {
       node::pauses_writes(activation.before.jobs) && !node::pauses_writes(activation.after.jobs)) {
     servers_.advance(node);
   }
-  // The model has no rejoin delay.
+  // A master that regains the majority stays in cluster state FAIL for a delay, which the model
+  // lacks. If the states still differ, run a tick after that delay.
   servers_.set_wall_clock(node, timing.end);
   if (timing.end > timing.now && comparator_.compare_cluster_state(node, activation.after)) {
     tick_with_timeout(node, activation.after, kShortTimeout);
@@ -322,7 +328,8 @@ void TimerDriver::end_election_delay(const Activation& activation) {
 // All peers but `silent` are kept from timing out.
 void TimerDriver::tick_with_timeout(ActorId node, const node::NodeState& state, WallTime timeout,
                                     protocol::NodeId silent) {
-  // An automatic election must not restart. Holding it makes the server save nodes.conf.
+  // The short timeout must not restart an automatic election. Elections are held only if one is in
+  // progress, because setting the option makes the server save nodes.conf.
   if (state.memory.election.sent && has_failed_master(state)) hold_election(node, state, true);
   bus_.send_keepalives(node, state, silent);
   set_node_timeout(node, timeout);
@@ -330,6 +337,8 @@ void TimerDriver::tick_with_timeout(ActorId node, const node::NodeState& state, 
   set_node_timeout(node, kDefaultTimeout);
 }
 
+// Makes the server flag a peer PFAIL: it sends a PING that gets no reply, the clock moves, and one
+// tick runs with the short node timeout.
 void TimerDriver::suspect(const Activation& activation) {
   const ActorId node = activation.node;
   const protocol::NodeId peer = node::step_node(activation.step);
@@ -388,7 +397,8 @@ void TimerDriver::fire_membership_timer(const Activation& activation) {
   if (timer == node::kUnknownNode) return repeat_meet(activation);
   if (timer == node::kBlacklist) {
     servers_.advance(activation.node);
-    // Since Redis 7.2 this removes the expired entries, which an earlier time would revive.
+    // Since Redis 7.2, forgetting an unknown ID removes the expired blacklist entries. They would
+    // otherwise be valid again when the clock is set back.
     servers_.query(activation.node, {"CLUSTER", "FORGET", std::string(40, 'f')});
     return;
   }

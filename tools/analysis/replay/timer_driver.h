@@ -1,6 +1,10 @@
 // Makes a server's timers fire when the model's do. The driver keeps the node timeout long, sets
 // the wall clock as planned, and shortens the node timeout for a single tick or packet. Each effect
 // is still the server's own decision.
+//
+// An activation is one call of a model node's handler (model_run.h). For each, call prepare(), then
+// fire() or deliver the input, then finish(). A tick is one run of serverCron. To "hold" an
+// election or replica migration is to disable it by an option until the model takes that step.
 #pragma once
 
 #include <map>
@@ -25,8 +29,9 @@ class TimerDriver {
 
   // Lets a server that has just started open its links and pass its start-up delay by time `end`.
   void warm_up(ActorId node, const node::NodeState& state, WallTime end);
-  // Call these before the server receives the input of an activation, before it receives the
-  // commands that waited for its MIGRATE, and at the end. REQUIRES: it is not blocked.
+  // prepare() sets the clock and the options for the input, and finish() restores them. If the
+  // activation ends a MIGRATE, prepare_commands() takes the place of prepare(), before the commands
+  // that have waited are sent. REQUIRES: the server is not blocked in MIGRATE.
   void prepare(const Activation& activation);
   void prepare_commands(const Activation& activation);
   void finish(const Activation& activation);

@@ -16,8 +16,9 @@ using RouteQuery = std::vector<std::string>;
 
 struct NodeReplies {
   std::string node;  // address, or name in a scenario
-  // The error reply if the node stores none, only the first, or all of the keys; empty if it serves
-  // the command. The topology does not show which case applies.
+  // The reply depends on which of the keys the node stores, and the topology does not show that. So
+  // there are three cases: it stores none, only the first, or all. Each is an error, or "" if
+  // served.
   std::string none, first, all;
   bool serves() const { return none.empty() || all.empty(); }
   bool is_uniform() const { return none == first && first == all; }

@@ -58,8 +58,8 @@ std::optional<std::size_t> find_last_witness(const sim::ExploreResult& search) {
   return std::nullopt;
 }
 
-// Returns the first selected property whose result is the least certain, or null if all are
-// decided.
+// Returns the first inconclusive property, or else the first bounded one, or null. If a property is
+// selected, considers only that one.
 const sim::PropertyResult* find_undecided_property(const CheckResult& result) {
   const sim::PropertyResult* bounded = nullptr;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {

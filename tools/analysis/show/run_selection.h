@@ -24,7 +24,7 @@ struct SelectedRun {
   sim::Trace trace = {};                     // trace.property names the violated property, if any
   std::string origin = {};                   // e.g. "a run in virtual time, seed 32"
   std::string violation = {};                // e.g. "slot 7 has no owner"; may be empty
-  std::optional<sim::Verdict> verdict = {};  // none: no search, and no liveness violation
+  std::optional<sim::Verdict> verdict = {};  // of the check, or of a saved liveness violation
 };
 
 // Checks the scenario as `slotlab check` does, and returns the run that it reports for `property`

@@ -56,8 +56,8 @@ std::vector<std::string> list_untested(const ToolTestOptions& options) {
   return untested;
 }
 
-// A run that waits leaves its core idle. Aims at a load of one half, so that the program's own
-// timeouts do not expire.
+// Returns how many runs to execute in parallel. A run that waits in real time leaves its core idle,
+// so there can be more runs than cores. Aims at half load, so that no program times out.
 unsigned count_workers(const ToolTestOptions& options, std::span<const TestRun> baselines,
                        double cpu_seconds) {
   if (!options.adds_threads) return options.threads;

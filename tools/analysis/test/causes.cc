@@ -125,7 +125,8 @@ std::optional<std::string> find_failed_change(std::span<const ToolCommand> comma
   return std::nullopt;
 }
 
-// Any node counts, because a program may skip one that is down. MIGRATE depends on the traffic.
+// A command counts as sent whichever node got it, because a program may skip a node that is down.
+// MIGRATE is not compared, because its keys depend on the writes of clients.
 std::optional<std::string> find_omitted_change(std::span<const ToolCommand> commands,
                                                const TestRun& baseline) {
   std::set<protocol::Args> sent;

@@ -15,7 +15,7 @@ namespace slotlab::test {
 // fault-free run.
 std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline);
 
-// Describes a change among `commands` that failed, unlike in the fault-free run.
+// Describes a mutating command among `commands` that failed, unlike in the fault-free run.
 std::optional<std::string> find_failed_change(std::span<const ToolCommand> commands,
                                               const TestRun& baseline);
 // Describes a mutating CLUSTER command of the fault-free run that was sent to no node.

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kMaxRecordedArgs = 18;
 constexpr std::size_t kMaxRecordedBytes = 256;    // per argument
-constexpr std::size_t kReplyCopyInterval = 5000;  // half of the server's log
+constexpr std::size_t kReplyCopyInterval = 5000;  // in commands; the server keeps twice as many
 constexpr std::size_t kMinAddressBytes = 11;      // "127.0.0.1:1"
 
 bool is_subcommand(const protocol::Args& args, std::string_view name) {
@@ -53,6 +53,7 @@ bool may_mutate(const protocol::Args& args) {
 }  // namespace
 
 bool is_unmodelled(const ToolCommand& command) {
+  // The text that follows "ERR " and the name of the command in such a reply.
   static const std::string kSuffix = node::not_modelled("").text.substr(sizeof "ERR");
   return command.error.ends_with(kSuffix);
 }

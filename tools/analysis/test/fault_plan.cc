@@ -11,7 +11,7 @@
 namespace slotlab::test {
 namespace {
 
-constexpr std::size_t kMinShortenedCommands = 1000;  // in the run without the fault
+constexpr std::size_t kMinShortenedCommands = 1000;  // a longer parent run sets RunRequest::shorten
 
 std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t number,
                                    const ToolCommand& command) {
@@ -125,7 +125,8 @@ class FaultPlanner {
   }
 
  private:
-  // The groups of all faults at equivalent commands. They have consecutive numbers.
+  // Equivalent commands have one group for each fault that list_faults() returns from the index
+  // `first_fault` on. These groups have consecutive numbers. `seed` is the first that reached them.
   struct CommandGroups {
     std::uint64_t seed = 0;
     std::uint32_t first_group = 0, first_fault = 0, fault_count = 0;

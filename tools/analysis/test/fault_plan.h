@@ -24,11 +24,12 @@ struct FaultPlan {
   std::uint64_t point_count = 0, group_count = 0;
 };
 
-// Extends the faults of each parent by one later fault. Seeds after the first contribute the groups
-// that are new, and all points after the program has read a reply whose order depends on the seed.
-// Their other points are counted, but not run. Until the estimated number of commands reaches
-// `budget`, selects the first point of each group, and then points at random. Among the groups, it
-// prefers commands around which the parent violates an invariant, and then mutating commands.
+// Plans runs that each repeat one of the finished runs `parents` with one more, later fault. Until
+// the estimated number of commands reaches `budget`, selects the first point of each group, and
+// then points at random. Among the groups, it prefers commands around which the parent violates an
+// invariant, and then mutating commands. A point whose group an earlier seed already has is counted
+// but not run, unless the program has by then read a list of nodes, whose order depends on the
+// seed.
 FaultPlan plan_faults(const ToolTestOptions& options, std::span<const TestRun> parents,
                       std::uint64_t budget);
 

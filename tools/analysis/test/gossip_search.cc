@@ -95,6 +95,7 @@ void GossipSearch::check(serve::ClusterServer& server, protocol::Slot slot, Test
     return;
   }
   properties::SnapshotResult result = search(members, server.options().dialect, slot);
+  // The state limit was reached. Search the much smaller cluster of the masters instead.
   if (result.verdict == sim::Verdict::inconclusive) {
     outcome.search_skipped = true;
     result = search(remove_replicas(members), server.options().dialect, slot);

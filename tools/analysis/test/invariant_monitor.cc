@@ -49,6 +49,7 @@ void InvariantMonitor::record(const std::string& property,
   if (known == active_.end()) {
     if (violation) active_.emplace(property, position.locate(*violation));
   } else if (violation) {
+    // Update the details, but keep the position at which the violation began.
     static_cast<properties::Violation&>(known->second) = *violation;
   } else {
     TestViolation& ended = resolved_.emplace_back(std::move(active_.extract(known).mapped()));

@@ -27,6 +27,7 @@ struct RunPosition {
 // Returns the checks that a scenario's file names, without its reachability goals, which are about
 // the operator that the program replaces.
 std::vector<scenario::CheckSpec> list_named_checks(const scenario::Scenario& scenario);
+// Whether `slotlab test` can evaluate the check.
 bool is_testable(const scenario::CheckSpec& check);
 
 class InvariantMonitor {

@@ -31,8 +31,8 @@ struct ToolTestOptions {
   bool inject_hangs = false;         // also inject replies that never arrive
   std::uint64_t seed = 1;            // the first one
   unsigned seed_count = 8;           // maximum number of fault-free runs, at least 1
-  // Estimated commands in all runs with the same number of faults. If it is not set, the test is
-  // inconclusive unless kDefaultBudget covers every group of fault points.
+  // Limits the estimated commands of all runs with one fault, and again of those with two. If
+  // unset, the test is inconclusive unless kDefaultBudget covers every group (see fault_plan.h).
   std::optional<std::uint64_t> budget;
   sim::Severity fail_on = sim::Severity::permanent;
   double timeout_seconds = 10;        // wall-clock time without progress

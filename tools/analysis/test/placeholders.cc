@@ -14,6 +14,7 @@ namespace {
 
 using PlaceholderValues = std::map<std::string, std::string>;
 
+// Makes the hash tag of each key expand to itself, so that "{b}1" is not an unknown placeholder.
 void add_hash_tags(const scenario::NodeSpec& node, PlaceholderValues& values) {
   for (const scenario::KeysInSlot& keys : node.keys) {
     for (const auto& key : keys.names) {
@@ -56,14 +57,17 @@ std::string expand_argument(std::string_view rest, const PlaceholderValues& valu
     out += rest.substr(0, open);
     rest.remove_prefix(open + 1);
     const std::string name(rest.substr(0, rest.find('}')));
-    const bool is_name =
-        name.size() < rest.size() && (values.contains(name) || is_placeholder_name(name));
+    const bool is_closed = name.size() < rest.size();
+    const bool is_name = is_closed && (values.contains(name) || is_placeholder_name(name));
     if (!is_name || out.ends_with('$')) {
       out += '{';
       continue;
     }
     rest.remove_prefix(name.size() + 1);
-    if (out.ends_with('{') && rest.starts_with('}')) {
+    // In "{{name}}", the outer braces enclose no name and are copied like other text: the first is
+    // already in `out`, and the last is still in `rest`. Only the inner pair is dropped.
+    const bool is_escaped = out.ends_with('{') && rest.starts_with('}');
+    if (is_escaped) {
       out += name;
     } else if (values.contains(name)) {
       out += values.at(name);

@@ -1,5 +1,5 @@
 // While the program runs, observe() samples the cluster to find the command at which each violation
-// begins. Only check_end_state() asks the judge for a verdict, and attribute() joins the two.
+// begins. Only check_end_state() gets a verdict from the monitor; attribute() adds that command.
 #include "tools/analysis/test/run_checks.h"
 
 #include <fmt/format.h>
@@ -63,7 +63,7 @@ ClusterSnapshot RunChecks::observe(bool with_keys) {
   if (orphan.verdict == Verdict::violated) orphaned = orphan.violation;
   invariants_.record(kNoOrphanedKeys, orphaned, position_);
   const std::optional<std::string> key = traffic_.find_missing_key(members);
-  // The absence of another key has another cause.
+  // If the missing key is no longer the same, end its violation, so that a new one begins here.
   if (is_violated(kNoKeyLoss) && invariants_.active().at(kNoKeyLoss).key != key) {
     invariants_.record(kNoKeyLoss, std::nullopt, position_);
   }
@@ -81,7 +81,7 @@ void RunChecks::record_command(std::uint64_t number, const ToolCommand& command,
   const bool is_empty_slot =
       last_slot_ && !std::ranges::binary_search(traffic_.key_slots(), *last_slot_);
   remaining_samples_ = is_empty_slot ? 1 : kSamplesPerMutation;
-  // The SHUTDOWN of a model node is an injected crash.
+  // A model node turns SHUTDOWN into an injected crash, so it is not recorded as a command too.
   if (!server_.has_model_nodes() || !equals_ignore_case(args[0], "SHUTDOWN")) {
     monitor_.record_command(command.node, args);
   }
@@ -165,7 +165,8 @@ void RunChecks::check_owners() {
   if (violation.origin != Origin::initial_state) run_.outcome.add(violation);
 }
 
-// Damage from the start is part of the task, and so are all slots of a new cluster.
+// A violation in the initial state is for the program to repair, and the slots of a new cluster are
+// for it to assign. Both count as unfinished work, not as damage that it has done.
 properties::LossFacts RunChecks::describe_task(const std::string& property) const {
   const auto known = invariants_.active().find(property);
   const bool is_initial =

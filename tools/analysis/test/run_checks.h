@@ -1,5 +1,5 @@
-// Connects one test run to its judge, cluster::Monitor. Adds the goal of the program, and
-// attributes violations to its commands.
+// Connects one test run to cluster::Monitor, which decides whether the properties hold. Adds the
+// goal of the program (the topology that it must reach), and attributes violations to its commands.
 #pragma once
 
 #include <string>
@@ -22,28 +22,28 @@ class RunChecks final : private cluster::Participants {
   void record_fault() { observe(/*with_keys=*/true); }
   // Call just before a node executes a command of the program.
   void record_command(std::uint64_t number, const ToolCommand& command, const protocol::Args& args);
-  // Evaluates the properties and lets the clients run, unless the last mutating command is old.
-  // Returns false in that case.
+  // Evaluates the properties and lets the clients run. Each mutating command allows a few such
+  // samples; once they are used up, does nothing and returns false.
   bool sample();
   void record_exit();
   // Advances time until the cluster is quiescent, or else marks the run as inconclusive.
   void settle();
 
   void observe_views() { observe(/*with_keys=*/false); }
-  // Refers to the last observation.
+  // Whether the property was violated when the cluster was last observed.
   bool is_violated(const char* property) const { return invariants_.active().contains(property); }
   // Returns the encoded topology if the goal holds and no property of the views is violated.
   std::optional<std::string> observe_goal();
 
-  // The following require a quiescent cluster.
-  // Reports slots that a crashed master took with it although it has been replaced.
+  // Reports slots that only a crashed master claims, although its replica has been promoted.
   void check_failovers();
   // Reports slots without an owner.
   void check_owners();
   // Describes how the cluster misses the stated or the default goal.
   std::optional<TestViolation> find_unmet_goal();
   std::optional<TestViolation> find_open_slot();
-  // Reports all damage. Unless `must_be_complete`, an unfinished task is only `documented`.
+  // Reports all violations. Unless `must_be_complete`, an unfinished task only has the mild
+  // severity `documented`.
   void check_end_state(bool must_be_complete);
 
  private:

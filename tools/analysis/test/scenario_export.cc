@@ -21,6 +21,7 @@ namespace {
 
 using protocol::Args;
 
+// Whether the command becomes a step: a mutating CLUSTER command, or a write that the model knows.
 bool is_step(const ToolCommand& command) {
   const Args& args = command.args;
   if (equals_ignore_case(args[0], "CLUSTER")) return command.is_mutating;

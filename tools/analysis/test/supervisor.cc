@@ -1,5 +1,5 @@
 // The server calls admit_command() and prepare_command() for each command, and the frontend calls
-// wait() while the program sleeps. The first and the last ask find_ending() whether to stop it.
+// wait() while the program sleeps. admit_command() and wait() may stop it; see find_ending().
 #include "tools/analysis/test/supervisor.h"
 
 #include <functional>
@@ -11,8 +11,9 @@
 namespace slotlab::test {
 namespace {
 
-// Periods in cluster time. Each also requires kCommandsPerPeriod commands, so that a program that
-// sleeps for long gets to act, or else kSilentPeriod.
+// In cluster time, how long a controller must keep its goal, and how long a program may make no
+// progress. So that a program that sleeps for long gets to act, a period is extended by
+// kSilentPeriod until the program has sent kCommandsPerPeriod commands in it.
 constexpr sim::Duration kGoalPeriod = sim::seconds(10);
 constexpr sim::Duration kStallPeriod = sim::seconds(120);  // plus 10 node timeouts
 constexpr std::uint64_t kCommandsPerPeriod = 30;
@@ -202,7 +203,7 @@ void Supervisor::follow_controller() {
   goal_topology_ = std::move(topology);
 }
 
-// A program that has sent few commands since then gets much longer.
+// Whether `time` has passed, plus kSilentPeriod if the program has sent few commands meanwhile.
 bool Supervisor::has_elapsed(Timestamp since, sim::Duration time) const {
   const bool has_acted = now().command >= since.command + kCommandsPerPeriod;
   return now().time >= since.time + (has_acted ? time : time + kSilentPeriod);
@@ -250,10 +251,11 @@ void Supervisor::stop_if_done() {
 
 // Decides what it means that the program made no progress for the timeout in wall-clock time.
 Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
-  // With a fault, the fault-free run has shown that the program does not need that much.
+  // After a fault, half the timeout in CPU time means an endless loop, as the fault-free run ended.
   const bool is_busy = static_cast<double>(cpu_time.us) >= options_.timeout_seconds * 1e6 / 2;
   if (is_busy && (last_fault_command_ > 0 || cpu_time >= kEndlessCpuTime)) return Ending::spinning;
   const sim::Duration idle = now().time - last_progress_.time;
+  // A controller that still waits for a failed node cannot be judged.
   if (options_.controller && !recoveries_.empty()) return Ending::timed_out;
   // A controller that sends few commands, or none after its task, is stopped by the timeout.
   if (keeps_goal()) return Ending::goal_reached;

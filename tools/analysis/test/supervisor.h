@@ -1,5 +1,6 @@
-// Follows a program through one test run. It passes the program's commands and waits to the checks,
-// ends the faults that outlast them, and stops a program that has finished or is stuck.
+// Follows a program through one test run. It reports the program's commands and sleeps to
+// RunChecks, ends the injected faults, and stops a program that has finished or is stuck. A
+// controller is a program that need not exit, and instead must keep the cluster at a goal.
 #pragma once
 
 #include <optional>
@@ -78,9 +79,9 @@ class Supervisor {
   const ToolCommand* current_ = nullptr;
   std::optional<Ending> ending_;             // set once this class has stopped the program
   std::set<std::uint64_t> recent_requests_;  // hashes
-  std::uint64_t progress_ = 0;
+  std::uint64_t progress_ = 0;               // counts new cluster requests, faults and recoveries
   std::uint64_t last_fault_command_ = 0;
-  std::vector<sim::Fault> recoveries_;
+  std::vector<sim::Fault> recoveries_;        // for the injected faults, until recover_nodes()
   std::optional<std::string> goal_topology_;  // set while a controller's goal holds
   Timestamp last_progress_, last_fault_, last_change_;
   sim::Duration real_wait_;     // since the last progress

@@ -22,7 +22,8 @@ namespace slotlab::test {
 struct TestFault {
   std::string text;                           // for reports: "reply dropped"
   std::vector<serve::FaultTrigger> triggers;  // at least one, all at the same command
-  // For a generated fault, that command in the run from which the fault was derived.
+  // For a generated fault, the command at which it is injected, as the run without this fault sent
+  // it: in full, and without slots, keys and numbers.
   std::string command_text = {}, command_shape = {};
   std::uint64_t command() const { return triggers.front().command; }
 };
@@ -80,7 +81,7 @@ struct TestOutcome {
   std::uint64_t client_writes = 0;  // acknowledged ones
   std::string output;               // of the program; truncated and escaped
 
-  // If so, the run may not be reproducible.
+  // A run that used real time may not be reproducible.
   bool used_real_time() const { return real_wait_us > 0; }
   // Keeps the first of the most severe violations of each property.
   void add(TestViolation violation) {

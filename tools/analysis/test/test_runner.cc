@@ -83,7 +83,8 @@ std::optional<std::string> TestRunner::find_incomplete_work(const TestRun& basel
   return omission;
 }
 
-// A fault may undo the task. The program must not report success if it did not carry it out.
+// Checks a program that exited with status 0. `reason` is the work that it skipped, if any. Without
+// one, a fault may have undone the finished task, so an unmet goal is rated as an interruption.
 void TestRunner::check_reported_success(const std::optional<std::string>& reason) {
   if (!reason && !options_.goal) return;
   std::optional<TestViolation> unmet = checks_->find_unmet_goal();
@@ -157,7 +158,8 @@ void TestRunner::run_controller() {
 
 void TestRunner::check_faults_fired() {
   for (const serve::UnfiredFault& fault : server().unfired_faults()) {
-    // In real time, the number of commands for which a program polls varies between runs.
+    // A generated fault may be impossible at its command. Its command may also never come: in real
+    // time, the number of commands for which a program polls varies between runs.
     if (options_.requested.empty() && (fault.reached || run_.outcome.used_real_time())) {
       run_.outcome.inapplicable.push_back(fault.text);
     } else {

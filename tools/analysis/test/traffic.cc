@@ -121,6 +121,7 @@ void Traffic::on_reply(const cluster::Exchange& exchange) {
   if (args[0] == "GET") {
     if (!exchange.succeeded()) return;
     auto violation = values_.check_read(args[1], *exchange.reply, /*is_final=*/false);
+    // The program is not to blame for a wrong read before its first mutating command.
     if (violation && position_.command == 0)
       violation->rate(properties::classify({.predates_task = true}));
     return report(violation);
@@ -137,8 +138,8 @@ cluster::RoutingClient& Traffic::finish() {
   return client_;
 }
 
-// The write changes nothing, so it can be repeated like a read. If the cluster is down, the read
-// fails too, and another check reports why.
+// Writes back the value just read, so client_.read() can safely retry the SET. A failed SET counts
+// only if a GET still works: otherwise the cluster is down, and another check reports why.
 void Traffic::check_writable() {
   if (std::ranges::none_of(commands_, [](const auto& args) { return args[0].ends_with("SET"); }))
     return;

@@ -24,7 +24,7 @@ class Traffic {
   // Sends each client command once, or only those for `slot`. If a node blocks a command, returns
   // without its reply; a later call continues from there.
   void run_round(std::optional<protocol::Slot> slot);
-  // From now on, a write also follows a read of the key's TTL, which the write would remove.
+  // From now on, reads the TTL of a key before each write, which would remove a wrongly set TTL.
   void watch_ttls() { watches_ttls_ = true; }
   // Completes the pending command, and returns the idle client.
   cluster::RoutingClient& finish();

@@ -21,7 +21,7 @@ constexpr std::size_t kMaxErrorBytes = 240;
 
 struct NodeProbe {
   Address address;
-  std::string id = {};  // expected; empty for a seed
+  std::string id = {};  // the id that other nodes list for this address; empty for a seed
   std::optional<View> view = {};
   NodeFacts facts = {};
   std::vector<MigrationJob> jobs = {};
@@ -114,6 +114,7 @@ class ClusterProbe {
     }
     const bool any_connected =
         std::ranges::any_of(pending_, [](const auto& each) { return each.second.connected; });
+    // Another server may have taken over a failing node's address, and must not get the password.
     const bool skip_flagged = !transport_.migrate_auth().empty();
     std::vector<NodeProbe> round;
     for (const auto& [id, line] : pending_) {
@@ -251,6 +252,7 @@ class ClusterProbe {
     NodeFacts& facts = out_.nodes.at(replica.self()->id);
     const ReplicationState before = facts.replication;
     const ReplicationState& expected = out_.nodes.at(master->self()->id).replication;
+    // Read both nodes again only if the first reading suggests that the replica is out of sync.
     const bool behind = before.offset && before.offset < expected.offset;
     const bool may_lack_keys = before.offset != expected.offset && before.keys < expected.keys;
     if (facts.master_link_down || !facts.failure.empty()) return;
@@ -296,7 +298,7 @@ class ClusterProbe {
   const ProbeOptions& options_;
   const sim::Budget& budget_;
   std::map<std::string, protocol::NodeLine> pending_;  // listed and not queried yet, by id
-  std::set<std::string> flagged_;                      // ids
+  std::set<std::string> flagged_;                      // ids that some view flags as fail or fail?
   Evidence out_{.live = true};
 };
 

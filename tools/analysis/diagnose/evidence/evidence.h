@@ -41,7 +41,7 @@ struct NodeKeys {
 // From INFO memory, in bytes.
 struct MemoryUse {
   std::uint64_t used = 0;
-  std::uint64_t exempt = 0;  // the part of `used` that does not count
+  std::uint64_t exempt = 0;  // the part of `used` that does not count towards `limit`
   std::uint64_t limit = 0;   // maxmemory; 0 for none
   bool no_eviction = false;  // maxmemory-policy
 
@@ -51,7 +51,7 @@ struct MemoryUse {
 
 // A position in a replication stream, from one reply to INFO.
 struct ReplicationState {
-  std::string id = {};  // master_replid; not safe to print. Offsets compare only if it is equal
+  std::string id = {};  // master_replid, not safe to print. Only offsets with one id compare
   std::optional<std::uint64_t> offset = {};  // bytes
   std::optional<std::uint64_t> keys = {};    // in all databases
 };
@@ -69,7 +69,7 @@ struct Statistics {
   std::uint64_t count_flushes() const;  // commands that delete a database or whole slots
 };
 
-// The facts about a node other than its view. All are optional.
+// The facts about a node other than its view. A fact that was not read keeps its default value.
 struct NodeFacts {
   std::string failure = {};        // the first query that failed, and why
   std::string version = {};        // "redis-7.0.15"
@@ -77,8 +77,8 @@ struct NodeFacts {
   std::string other_product = {};  // "Dragonfly", if INFO shows neither Redis nor Valkey
   bool cluster_down = false;
   bool loading = false;
-  // The ids of the nodes in its shard. Read only from a master that lists a failing master, on
-  // Valkey and since Redis 8.0.
+  // The ids of the nodes in this node's shard, which show whether it has replaced a failed master.
+  // Read only from a master that lists a failing master, on Valkey and since Redis 8.0.
   std::optional<std::set<std::string>> shard = {};
   bool cannot_persist = false;      // a failed save or AOF write makes it reply MISCONF
   bool paused = false;              // by CLIENT PAUSE, a failover or a slot handover
@@ -90,7 +90,8 @@ struct NodeFacts {
   ReplicationState replication = {};
   std::optional<ReplicationState> master_replication = {};  // read just before `replication`
   std::size_t active_replicas = 0;  // online, and with an acknowledgement in the last 2 s
-  // Set only if min-replicas-to-write is. The second is unset if CONFIG is denied.
+  // The number of replicas that count for min-replicas-to-write, and the value of that setting.
+  // Both are unset if the setting is off; `required_replicas` is also unset if CONFIG is denied.
   std::optional<std::uint64_t> good_replicas = {}, required_replicas = {};
   std::optional<bool> append_only = {};
   Statistics statistics = {};

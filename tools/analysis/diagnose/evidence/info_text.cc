@@ -11,12 +11,12 @@ namespace {
 // Each database with keys costs the probe 16,384 queries.
 constexpr std::size_t kMaxDatabases = 1024;
 
-// "db0", "keys=5,expires=0"
+// Reads a line such as "db0", "keys=5,expires=0". Returns false if it is malformed.
 bool read_database(std::string_view name, std::string_view value, NodeFacts& facts) {
   if (!value.starts_with("keys=")) return false;
   const auto database = read_digits<std::uint32_t>(name.substr(2));
   const auto fields = split(value.substr(5), ',');
-  if (fields.size() > 1 && fields[1].find('=') == value.npos) return false;  // "1,205"
+  if (fields.size() > 1 && fields[1].find('=') == value.npos) return false;  // keys=1,205
   const auto count = read_digits<std::int64_t>(fields.front());
   if (!database || !count || *count < 0 || *count > kMaxKeyCount) return false;
   if (!facts.databases) facts.databases.emplace();
@@ -46,7 +46,7 @@ void read_version(std::string_view name, std::string_view value, NodeFacts& fact
   }
 }
 
-// Returns true for a field that the diagnosis does not use.
+// Whether the value has the syntax of its field. Any value is valid for a field that is not listed.
 bool is_valid_info_value(std::string_view name, std::string_view value) {
   // Words between bars. A final dash stands for any suffix, and "N" for a number.
   static const std::map<std::string_view, std::string_view> syntax = {
@@ -95,6 +95,7 @@ void read_replication(std::string_view name, std::string_view value, NodeFacts& 
 
 // "cmdstat_cluster|forget", "calls=1,usec=20,rejected_calls=0,failed_calls=1"
 void read_statistic(std::string_view name, std::string_view value, Statistics& statistics) {
+  // The cap keeps sums of these untrusted counters from overflowing.
   const auto read = [](std::string_view text) {
     return std::min<std::uint64_t>(read_digits<std::uint64_t>(text).value_or(0), INT64_MAX / 8);
   };

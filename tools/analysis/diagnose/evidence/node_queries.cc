@@ -92,7 +92,7 @@ class CountQuery {
   // For a server that refuses INFO. The result has no meaningful `uncounted`.
   KeyCounts run_without_total(Session& session) const {
     std::vector<Reply> replies = session.call_all(commands_);
-    replies.back() = Reply::bulk("# Keyspace");
+    replies.back() = Reply::bulk("# Keyspace");  // an empty section replaces the error
     return parse(replies, 0);
   }
 
@@ -103,8 +103,9 @@ class CountQuery {
     return parse(results, database);
   }
 
-  // Also returns nullopt unless a complete SCAN at the same instant equals `scan`, and no key can
-  // be missing from it because of its expiry.
+  // Like run_atomically() for database 0, but repeats the SCAN in the transaction to prove that
+  // `slots_` has all visible keys. Returns nullopt unless that SCAN is complete and equals `scan`,
+  // and the database has no key with an expiry, which SCAN could skip.
   std::optional<KeyCounts> run_with_scan(Session& session, const Reply& scan) const {
     std::vector<Args> commands = commands_;
     commands.push_back(make_scan());
@@ -389,6 +390,7 @@ void query_key_names(Session& session, Slot slot, SlotKeys& keys) {
 std::vector<MigrationJob> query_jobs(Session& session, const std::string& version) {
   const auto [product, release] = parse_release(version);
   const bool redis = product == "redis";
+  // Atomic slot migration exists since Redis 8.4 and Valkey 9.0.
   if (release < (redis ? 804 : 900)) return {};
   const Args command =
       redis ? Args{"CLUSTER", "MIGRATION", "STATUS", "ALL"} : Args{"CLUSTER", "GETSLOTMIGRATIONS"};

@@ -36,15 +36,16 @@ std::uint16_t query_peer_port(Session& session, const protocol::NodeLine& self,
 // Whether the node redirects clients to host names. False if CONFIG is denied or renamed.
 bool query_prefers_hostnames(Session& session);
 
-// Counts the keys of each slot in all databases, and leaves any of them selected.
-// If INFO is refused, it counts database 0 before it throws. REQUIRES: database 0 is selected.
+// Counts the keys of each slot in all databases. Afterwards, any database may be selected.
+// If INFO is refused, stores the counts of database 0 and throws. REQUIRES: database 0 is selected.
 void query_key_counts(Session& session, NodeFacts& facts);
 
 // Adds the names of the slot's keys in the selected database.
 void query_key_names(Session& session, protocol::Slot slot, SlotKeys& keys);
 
-// Sets NodeFacts::paused if INFO does not report it. PFCOUNT of a missing key changes nothing, but
-// a write pause delays it. The session must not be used afterwards. Error replies are ignored.
+// Detects a write pause on servers whose INFO does not report one, and sets NodeFacts::paused. It
+// sends PFCOUNT for a missing key, which changes nothing but times out during a pause. The session
+// must not be used afterwards. Error replies are ignored.
 // SOURCE: Redis 7.0.15, processCommand in src/server.c.
 void query_write_pause(Session& session, const protocol::NodeLine& self, NodeFacts& facts);
 

@@ -46,7 +46,8 @@ bool lists_node(const View& view, const std::string& id) {
   return std::ranges::count(view.table.nodes, id, &protocol::NodeLine::id) > 0;
 }
 
-// A server lists itself, and every node to which a line refers.
+// Whether lines are missing: complete output lists the node itself, and every node to which a line
+// refers.
 bool is_excerpt(const View& view) {
   if (view.self() == nullptr || view.self()->handshake) return true;
   const auto is_unlisted = [&](const std::string& id) {
@@ -74,7 +75,7 @@ class SavedFileParser {
   }
 
  private:
-  // The message does not quote other text, which may contain a password.
+  // Errors do not quote an unrecognized line, because it may contain a password.
   void read_line(std::string_view line) {
     const std::vector<std::string_view> words = split_whitespace(line);
     if (words.empty()) {

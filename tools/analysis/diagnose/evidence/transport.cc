@@ -56,7 +56,7 @@ class SocketTransport final : public Transport {
     auto session =
         std::make_unique<SocketSession>(target, options_, make_tls_options(address, target));
     if (Args auth = migrate_auth(); !auth.empty()) {
-      auth.front() = "AUTH";
+      auth.front() = "AUTH";  // MIGRATE's AUTH2 option has the same arguments as the command
       const Reply reply = session->call(auth);
       if (reply != Reply::ok()) {
         throw ConnectionError("AUTH: " + (reply.is_error() ? reply.text : "unexpected reply"));

@@ -43,7 +43,8 @@ SlotSet collect_claims(const Member& member) {
   return claims;
 }
 
-// Before the node timeout, only a broken link or a missed promotion shows a partition.
+// Whether `viewer` has lost contact with `master`. Before the node timeout there is no failure
+// flag, so a broken link, or a view that still lists the master as a replica, also counts.
 bool is_cut_off(const Member& master, const Member& viewer) {
   const auto line = master.seen_by.find(viewer.name);
   return line == master.seen_by.end() || master.flagged_by.contains(viewer.name) ||
@@ -102,7 +103,7 @@ class NodeCheck {
     add(condition, member, predicate).temporary = true;
   }
 
-  // A former master that has just returned looks the same, so the condition is temporary.
+  // Temporary, because a replaced master that has just returned also claims its former slots.
   void check_split_brain() {
     std::vector<std::pair<const Member*, SlotSet>> claims;
     for (const auto& [name, member] : topology_.members) {
@@ -130,7 +131,7 @@ class NodeCheck {
     add(Condition::not_flagged, member, fact).temporary = member.replied;
   }
 
-  // Saved output needs no view of a replica.
+  // In saved files, only the output of the masters is required.
   void check_reply(const Member& member) {
     const NodeFacts& facts = member.facts;
     if (!facts.failure.empty()) {

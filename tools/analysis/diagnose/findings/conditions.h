@@ -12,7 +12,7 @@
 
 namespace slotlab::repair {
 
-// In the order of the report. See ConditionSpec::requirement for their meanings.
+// In the order of the report. The table in conditions.cc states what each one requires.
 enum class Condition : std::uint8_t {
   // The health of the nodes; see check_nodes().
   no_split_brain,
@@ -35,7 +35,7 @@ enum class Condition : std::uint8_t {
 struct ConditionSpec {
   std::string_view name;         // in JSON
   std::string_view requirement;  // follows "a repair requires that"
-  Status status;                 // of a diagnosis in which the condition is unmet
+  Status status;                 // the result of a diagnosis in which the condition is unmet
 };
 const ConditionSpec& get_spec(Condition condition);
 

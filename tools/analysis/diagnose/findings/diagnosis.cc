@@ -51,7 +51,7 @@ void add_hidden_keys(const Member& master, Diagnosis& out) {
        .keys = {{master.name, count}}});
 }
 
-// A target whose view was not read is presumably importing the slot.
+// Like SlotStatus::is_reachable(), but assumes that a target whose view was not read is importing.
 bool is_presumably_reachable(const Topology& topology, SlotStatus status) {
   for (const auto& [source, target] : status.migrating) {
     if (target.empty()) continue;
@@ -113,7 +113,8 @@ Diagnosis diagnose(const Evidence& evidence) {
   for (const auto& [status, group] : group_slots_by_status(out.topology))
     add_slot_state(status, group, out);
   std::ranges::stable_sort(out.findings, {}, &Finding::kind);
-  // The findings cover only the views of masters.
+  // The findings cover only the views of masters, so an outdated view of a replica is reported
+  // here.
   const std::string stale = find_stale_view(out.topology);
   if (out.findings.empty() && !stale.empty()) {
     out.unhealthy.push_back({Condition::converged, stale,

@@ -31,7 +31,7 @@ struct Finding {
 // The effect on clients.
 struct Impact {
   Names refusing;      // nodes that report cluster_state:fail
-  SlotSet owner_down;  // see also Topology::unowned
+  SlotSet owner_down;  // slots whose owner is down; Topology::unowned has those without one
   SlotSet misrouted;   // some requests can fail, or miss keys that exist
   SlotSet redirected;  // served through ASK
 };
@@ -46,7 +46,8 @@ struct Diagnosis {
   // Status::passed only if there is no finding, every node is healthy and nothing is unknown.
   Status status() const;
   bool has_finding(FindingKind kind) const;
-  // Returns `unknown`, after the facts of `unhealthy` that make a diagnosis inconclusive.
+  // Returns the facts of the `unhealthy` entries that make a diagnosis inconclusive, then
+  // `unknown`.
   std::vector<std::string> list_unknown() const;
 };
 

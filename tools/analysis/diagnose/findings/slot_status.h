@@ -16,7 +16,7 @@ namespace slotlab::repair {
 
 struct SlotStatus {
   std::set<std::string> claimants = {};  // masters that list themselves as the owner
-  // the owner in each master's view; empty if unassigned
+  // master -> the owner that it lists, or "" if the slot is unassigned in its view
   std::map<std::string, std::string> views = {};
   std::map<std::string, std::string> migrating = {}, importing = {};  // node -> peer, if known
   std::set<std::string> holders = {};  // masters that are known to have keys
@@ -28,7 +28,8 @@ struct SlotStatus {
   bool is_healthy() const;
   // Whether redirections lead to every key: one agreed owner, and a migration open at both ends.
   bool is_reachable() const;
-  // The source lists an importing node as the owner. SETSLOT NODE allows that only without keys.
+  // Whether the source of a migration already lists the target as the owner, while the target is
+  // still importing the slot. This happens if SETSLOT NODE is sent to the source first.
   bool released_early() const;
 };
 
@@ -37,8 +38,8 @@ struct SlotGroup {
   std::map<std::string, std::uint64_t> keys;  // key counts by node
 };
 
-// Groups the unhealthy slots by status. A master that does not know a slot's owner has no entry in
-// SlotStatus::views for it: that is Condition::known_to_all.
+// Groups the unhealthy slots by status. A master that has never heard of the owner node is omitted
+// from SlotStatus::views, because check_nodes() already reports it under Condition::known_to_all.
 std::map<SlotStatus, SlotGroup> group_slots_by_status(const Topology& topology);
 
 // Returns a phrase such as "half migrated from A to B". REQUIRES: !status.is_healthy().

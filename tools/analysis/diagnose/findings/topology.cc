@@ -42,8 +42,9 @@ struct NodeLines {
   }
 };
 
-// A promoted replica is in the same shard, has a greater epoch, and has taken all slots that it
-// knew of. If the server does not report shards, the master must at least have won an election.
+// Whether `master` may be the promoted replica of `failed`. Such a node has a greater epoch, lists
+// `failed` without slots, and is in its shard. If shards are not reported, having received votes in
+// an election stands in for the last test.
 bool may_have_replaced(const Member& master, const Member& failed) {
   const auto line = failed.seen_by.find(master.name);
   const bool lists_without_slots = line != failed.seen_by.end() && line->second.slots.empty();
@@ -65,7 +66,8 @@ class ViewMerger {
     }
     std::vector<Member> members;
     for (const auto& [id, lines] : lines_) members.push_back(make_member(lines));
-    // The first node with an address gets it as its name.
+    // If nodes share an address, the first gets it as its name. Prefer one that replied and is
+    // healthy.
     std::ranges::stable_sort(members, {}, [](const Member& member) {
       return std::pair(!member.replied, has_failure_flag(member.line));
     });
@@ -240,7 +242,7 @@ SlotSet make_slot_set(const NodeLine& line) {
   for (const protocol::SlotRange& range : line.slots) {
     const std::size_t length = range.last + 1u - range.first;
     if (length >= kMinShiftedRange) {
-      slots |= ~SlotSet() >> (protocol::kSlots - length) << range.first;
+      slots |= ~SlotSet() >> (protocol::kSlots - length) << range.first;  // `length` ones, shifted
       continue;
     }
     for (std::size_t slot = range.first; slot <= range.last; ++slot) slots[slot] = true;

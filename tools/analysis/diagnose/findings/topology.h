@@ -26,13 +26,14 @@ struct Member {
   Address peer_address;     // for MIGRATE
   NodeFacts facts;
   std::string master;  // the name of its master; empty for a master, or if no view lists that
-  SlotSet slots;       // its claims; unless it `replied`, only those that no other node has taken
+  SlotSet slots;       // its claims; without a reply, those listed for it that no other node took
   std::size_t unserved = 0;  // slots that are unassigned or have a failed owner in its own view
   std::map<std::string, protocol::NodeLine> seen_by;  // its lines in other views, by viewer
-  Names flags, flagged_by;                            // "fail", "fail?" and "noaddr"; viewers
-  Names unknown_to;                                   // nodes whose view lacks it
-  // For a failed master: the masters that may be its promoted replica. At most one is, and only
-  // servers that report shards show which.
+  // The failure flags that other nodes list for it ("fail", "fail?", "noaddr"), and those nodes.
+  Names flags, flagged_by;
+  Names unknown_to;  // nodes whose view lacks it
+  // For a failed master: the masters that may be its promoted replica. There can be several
+  // candidates if the servers do not report their shards.
   Names successors;
 
   bool is_down() const { return !replied && !flags.empty(); }

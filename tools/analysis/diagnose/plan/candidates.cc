@@ -46,8 +46,9 @@ class PlanBuilder {
     }
     if (bump) bump_epoch();
     take_slot();
-    const bool pinned = !expected_.importing.empty();  // such a node can ignore gossip
-    return finish("assign the slot to " + owner_, pinned ? Goal::owned : Goal::agreed);
+    // A node that still imports the slot can ignore gossip, so the views need not converge.
+    const bool is_still_importing = !expected_.importing.empty();
+    return finish("assign the slot to " + owner_, is_still_importing ? Goal::owned : Goal::agreed);
   }
 
   Candidate update_views(bool bump) {
@@ -171,8 +172,9 @@ class PlanBuilder {
     expected_.holders.insert(owner_);
   }
 
-  // Empties and closes the slot on all third nodes. Their copies lose, because clients do not read
-  // them. This precedes a handover: on Valkey, an importing node takes a slot that its source
+  // Moves the keys of all nodes other than the current and the new owner to the new owner, and
+  // closes the slot on them. Of a duplicate key, their copy is dropped, because clients do not read
+  // it. This must precede a handover: on Valkey, an importing node takes a slot that its source
   // drops.
   void collect_orphans(const std::string& current_owner) {
     for (const std::string& node : Names(involved_)) {
@@ -201,9 +203,9 @@ class PlanBuilder {
     check_view(owner_);
   }
 
-  // The source learns the new owner from that node's claim, together with the new epoch. SETSLOT
-  // NODE would release the slot even if the claim were lost. The source has already closed the slot
-  // if it has become a replica, and on Valkey.
+  // Waits until gossip shows `source` the new owner, and then closes the slot there. The plan sends
+  // no SETSLOT NODE to the source, which would release the slot even if the new owner's claim were
+  // lost. STABLE is skipped if the source has closed the slot itself, as on Valkey or as a replica.
   void close_former_owner(const std::string& source) {
     oper::Step poll = oper::make_command_step(source, {"CLUSTER", "NODES"});
     poll.expect = {make_node_condition(Test::myself, source),
@@ -235,9 +237,11 @@ class PlanBuilder {
   oper::Plan plan_;
 };
 
-// Chooses the owner of an unowned slot. A source that still has keys comes first, then a holder
-// that is still listed as the owner: their copy of a duplicate key is the one that clients have
-// used. The last resort needs no new epoch.
+// Chooses the owner of an unowned slot. In order of preference:
+// 1. A migrating node with keys. Its copy of a duplicate key is the one that clients have used.
+// 2. Another node with keys; first one that is still listed as the owner, for the same reason.
+// 3. An importing node, then a node that some view lists as the owner.
+// 4. The master with the highest config epoch, which needs no new epoch.
 std::string choose_owner(const SlotContext& context) {
   const SlotStatus& status = context.status;
   std::vector<std::string> choices;
@@ -341,7 +345,7 @@ Candidate make_locate_repair(const Member& node, const std::string& peer, protoc
                  expect_reply(open, "QUEUED"), expect_reply(make_count_step(name, slot), "QUEUED"),
                  expect_reply(oper::make_setslot_step(name, slot, "STABLE"), "QUEUED")});
   open.only_if = {{append_step(plan, oper::make_command_step(name, {"EXEC"}))},
-                  {.test = Test::is_not, .text = "OK 0 OK"}};
+                  {.test = Test::is_not, .text = "OK 0 OK"}};  // the reply to EXEC without keys
   append_step(plan, std::move(open));
   return {.summary = "find the slots of the hidden keys, and make the keys visible",
           .plan = std::move(plan),

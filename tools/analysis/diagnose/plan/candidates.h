@@ -42,13 +42,14 @@ struct Candidate {
 
 // Returns assign_slot, update_views or close_slot.
 RepairKind classify_slot_repair(const SlotStatus& status);
-// Returns plans of that kind, the preferred one first.
+// Returns plans of the kind that classify_slot_repair() selects, the preferred one first.
 // REQUIRES: the claimants and the nodes that have keys are running masters.
 std::vector<Candidate> generate_slot_repairs(const SlotContext& context,
                                              const MigrateOptions& options);
 
-// Counts the keys that `node` hides in the slot, in a transaction that leaves the slot closed. If
-// there are any, sets the slot to importing. `peer` is any other master.
+// Some servers hide the keys of a slot that they neither own nor import. This plan opens the slot
+// on `node`, counts its keys and closes it, in one transaction. If there are keys, it then sets the
+// slot to importing, which makes them visible. `peer` is any other master.
 Candidate make_locate_repair(const Member& node, const std::string& peer, protocol::Slot slot);
 
 struct UnsafeCandidate {

@@ -92,7 +92,7 @@ class FindingPlanner {
     repair_.verification = std::move(verification);
   }
 
-  // Checks the plan with a closed slot of another master.
+  // The slots of hidden keys are unknown, so the plan is checked on another master's healthy slot.
   void plan_locating() {
     const auto dialect = protocol::find_dialect(context_.evidence.dialect);
     if (!dialect->has(protocol::Rule::unowned_keys_hidden)) {
@@ -249,7 +249,9 @@ void add_unsafe_actions(const Evidence& evidence, Diagnosis& diagnosis, const Pl
 void add_plans(const Evidence& evidence, Diagnosis& diagnosis, const PlanOptions& options,
                const AnalysisContext& context, RepairPlans& plans) {
   std::uint64_t states = 0;
-  std::optional<Slot> disputed;  // a new epoch would decide it too, and its owner could lose keys
+  // A slot on whose owner the masters disagree, and that has no plan. Later plans must wait: an
+  // epoch bump would also decide this dispute, and the loser could delete its keys.
+  std::optional<Slot> disputed;
   for (const std::size_t i : order_repairs(plans)) {
     Finding& finding = diagnosis.findings[i];
     Repair& repair = plans.repairs[i];

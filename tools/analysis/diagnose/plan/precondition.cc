@@ -56,6 +56,8 @@ class PreconditionCheck {
     }
   }
 
+  // A repair may proceed despite two kinds of unreachable nodes: a master that has been replaced,
+  // and a replica of a running master that no finding involves.
   bool is_tolerated(const UnmetCondition& unmet) const {
     if (unmet.condition != Condition::not_flagged && unmet.condition != Condition::replies)
       return false;
@@ -70,7 +72,7 @@ class PreconditionCheck {
     return protocol::find_dialect(evidence_.dialect)->has(rule);
   }
 
-  // An older target or replica can reject the keys (docs/findings.md, 2).
+  // A target or replica with an older version can reject migrated keys (docs/findings.md, 2).
   void check_version() {
     if (evidence_.versions.size() > 1) {
       unmet_.push_back(
@@ -82,7 +84,7 @@ class PreconditionCheck {
     }
   }
 
-  // A replica ignores maxmemory only until its promotion.
+  // Replicas are checked too, because a replica starts to evict keys once it is promoted.
   void check_eviction() {
     for (const auto& [name, member] : topology_.members) {
       const bool receives = receivers_.contains(name) || receivers_.contains(member.master);

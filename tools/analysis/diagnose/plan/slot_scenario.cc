@@ -117,6 +117,8 @@ class SlotScenarioBuilder {
       return node;
     }
     node.epoch = {{.value = member.line.epoch, .at = {}}};
+    // An anchor is a slot that stands for all other slots of the master, so that it remains a
+    // voter.
     node.anchor = member.slots.count() > (member.slots[context_.slot] ? 1u : 0u);
     if (member.name == owner_) node.slots.push_back(slot_range());
     if (status_.holders.contains(member.name)) node.keys = {make_keys(number)};
@@ -177,7 +179,8 @@ class SlotScenarioBuilder {
     if (!(view == converged)) out.views.push_back(std::move(view));
   }
 
-  // Applies the substitutions of the initial state to the conditions.
+  // Drops the step's conditions on omitted nodes, and maps owners and peers as in the initial
+  // state.
   oper::Step restrict_step(oper::Step step) const {
     std::erase_if(step.expect, [&](const oper::Condition& each) {
       return each.tests_view() && !each.tests_slot() && !nodes_.contains(each.nodes.front());
@@ -230,6 +233,7 @@ Names list_volatile_masters(const Topology& topology) {
 }
 
 std::string make_key_in_slot(Slot slot, int number) {
+  // For each slot, the smallest number that hashes to it. That serves as the key's hash tag.
   static const std::vector<int> least_tags = [] {
     std::vector<int> tags(protocol::kSlots, -1);
     for (int tag = 0, missing = protocol::kSlots; missing > 0; ++tag) {

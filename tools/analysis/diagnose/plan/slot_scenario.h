@@ -26,10 +26,11 @@ struct SlotContext {
   Names list_involved() const;
 };
 
-// Returns a scenario with the slot, sample keys and, unless `plan` is empty, an operator. It has
-// the involved masters, the one with the highest epoch, and others up to three voters.
-// `with_replicas` adds one running replica of each. Steps for other nodes are omitted. ERRORS:
-// throws InputError if the model cannot represent the state or the plan.
+// Returns a scenario with the slot, sample keys and, unless `plan` is empty, an operator. Its nodes
+// are the involved masters, the master with the highest epoch, and further masters until three own
+// slots, as an election needs. `with_replicas` adds one running replica of each. Steps for other
+// nodes are omitted.
+// ERRORS: throws InputError if the model cannot represent the state or the plan.
 scenario::Scenario reduce_to_slot(const SlotContext& context, const oper::Plan& plan,
                                   bool with_replicas);
 

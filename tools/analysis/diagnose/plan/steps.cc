@@ -25,7 +25,7 @@ oper::Step expect_reply(oper::Step step, std::string reply) {
 std::string append_step(oper::Plan& plan, oper::Step step) {
   step.label.value = std::to_string(plan.size() + 1);
   step.error_policy = oper::kStopOnFailure;
-  // The executor bounds the time of a poll. A retry count would multiply the model's states.
+  // 0 means no limit: the executor bounds a poll by time, and a count would multiply model states.
   if (step.until) step.error_policy.max_retries = 0;
   return plan.emplace_back(std::move(step)).label.value;
 }
@@ -72,7 +72,7 @@ oper::Plan substitute_slot(oper::Plan plan, protocol::Slot slot) {
     for (oper::CommandArg& arg : step.send->args) {
       if (arg.kind == oper::CommandArg::Kind::slot) arg = oper::slot_arg(slot);
     }
-    step.send = oper::make_command_step(step.to.value, step.send->args).send;
+    step.send = oper::make_command_step(step.to.value, step.send->args).send;  // updates `slots`
   }
   return plan;
 }

@@ -17,10 +17,10 @@ oper::Condition make_node_condition(Test test, const std::string& node, std::uin
 // CLUSTER NODES, which must show the id, role and config epoch that were diagnosed.
 // REQUIRES: `member` is a master.
 oper::Step make_identity_check(const Member& member);
-// A command that must reply with exactly `reply`.
+// Returns `step` with the expectation that its reply is exactly `reply`.
 oper::Step expect_reply(oper::Step step, std::string reply = "OK");
 
-// Appends the step with the next number as its label, and returns that.
+// Appends the step with the next number as its label. Returns the label.
 std::string append_step(oper::Plan& plan, oper::Step step);
 
 bool is_cluster_command(const oper::Step& step, std::string_view subcommand);

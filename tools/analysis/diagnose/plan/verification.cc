@@ -19,8 +19,8 @@ using sim::Modality;
 using sim::Verdict;
 
 constexpr std::uint64_t kMaxExhaustiveStates = 30'000;
-constexpr std::uint64_t kMaxLevelOneStates = 60'000;
-constexpr std::uint64_t kMaxLevelZeroStates = 400'000;
+constexpr std::uint64_t kMaxLevelOneStates = 60'000;    // with a delay bound of 1
+constexpr std::uint64_t kMaxLevelZeroStates = 400'000;  // with a delay bound of 0
 
 // Returns a higher number for a property whose violation does more damage, and 0 for unlisted ones.
 unsigned rank_damage(const PlanViolation& violation) {
@@ -173,7 +173,7 @@ VerificationResult check_cluster_fix(const SlotContext& context, const std::stri
   scenario::OperatorSpec& op = setup.operators.emplace_back();
   op.name.value = "operator";
   op.fair = true;
-  op.tool.emplace().slot.value = context.slot;
+  op.tool.emplace().slot.value = context.slot;  // the default tool is fix
   search(context, /*delays=*/0, check);
   return check;
 }
@@ -202,7 +202,7 @@ PlanVerification verify_repair(const SlotContext& context, const Candidate& cand
   add_plan_checks(check.scenario, context.status, candidate);
   VerificationResult with_crash = check;
   with_crash.scenario.servers.failure_detection = scenario::has_failure_detection(check.scenario);
-  with_crash.scenario.faults.emplace_back().any = true;
+  with_crash.scenario.faults.emplace_back().any = true;  // the default kind is a crash
   with_crash.scenario.servers.persist_keys = list_volatile_masters(context.topology).empty();
   add_check(check.scenario, Modality::eventually_always, properties::kProcedureTerminates);
   PlanVerification out{run_verification(context, check)};

@@ -35,8 +35,8 @@ struct VerificationCache {
   std::vector<std::pair<scenario::Scenario, VerificationResult>> entries;
 };
 
-// The invariants also cover an operator that stops after any command or loses its reply, because
-// the search delays each command for arbitrarily long.
+// The two searches of a plan. An operator that stops after any command, or loses a reply, needs no
+// search of its own: the invariants are checked in every state between two commands.
 struct PlanVerification {
   VerificationResult fault_free;  // must pass
   // One crash of any node, with failover and restart. Not run unless `fault_free` has passed.

@@ -66,7 +66,7 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
 }
 
 bool ActorGroup::is_reachable(sim::ActorId id, sim::ActorId node) const {
-  // The migrations of a script act like a tool, which only notices that a command fails.
+  // kNoActor is the operator of a script's `migrate` step. Like a tool, it sends in any case.
   if (id == sim::kNoActor) return true;
   const std::string& name = context_.cluster.endpoints()[sim::index(node)].name;
   return context_.is_up(name) && !context_.is_partitioned(members_.at(id).name, name);

@@ -14,9 +14,9 @@ class ActorGroup final : private cluster::ActorHost {
   struct Member {
     std::string name;
     std::unique_ptr<sim::Actor> actor;
-    std::map<std::uint32_t, std::uint32_t> connections = {};  // from its numbers to the loop's
-    std::uint32_t phase = 0;
-    std::uint64_t steps_in_phase = 0;
+    std::map<std::uint32_t, std::uint32_t> connections = {};  // the actor's number -> the loop's
+    std::uint32_t phase = 0;                                  // Actor::phase() at the last step
+    std::uint64_t steps_in_phase = 0;  // a high count means that the actor is polling
     unsigned replies_to_drop = 0;
   };
   using Members = std::map<sim::ActorId, Member>;

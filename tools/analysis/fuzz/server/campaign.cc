@@ -135,6 +135,7 @@ class Campaign {
     return failure.signature.severity >= options_.fail_on && failure.origin == Origin::new_binary;
   }
 
+  // Returns why the runs have tested too little to pass, or "".
   std::string find_coverage_gap() const {
     if (has_unknown_origin_) return "a failure is too rare to tell whether it is new";
     const bool is_generated = !options_.scenario;
@@ -157,6 +158,7 @@ class Campaign {
            " did not reach the final state or a verdict";
   }
 
+  // Lists as unchecked the script steps whose errors are ignored and that failed in every run.
   void report_failing_steps() {
     for (const auto& [index, error] : ignored_errors_) {
       if (covered_.contains(make_step_goal(index))) continue;
@@ -355,6 +357,7 @@ class Campaign {
                                                         violation, options_.scenario.has_value());
         if (is_old) continue;
         signature = reduced;
+        // Abandon later candidates that run much longer than this one needed to fail.
         if (is_server_failure) request.horizon = outcome.duration + sim::seconds(3);
         return true;
       }
@@ -376,6 +379,8 @@ class Campaign {
     return {failure, reduction, signature};
   }
 
+  // Sets `best` to the smallest shrunk run with the signature of `first`. It is an output parameter
+  // so that an interrupt keeps the result so far.
   void shrink(const FailingRun& first, ShrunkRun& best) const {
     best = {first, make_identity_reduction(make_scenario(first.seed), first.seed), first.signature};
     const bool has_only_script = options_.scenario && options_.scenario->faults.empty();
@@ -395,6 +400,7 @@ class Campaign {
     for (const auto& entry : failures_) {
       const FailingRun& failure = entry.second.examples.front();
       if (find_candidate(failure.signature) < candidates_.size()) continue;
+      // failures_ is sorted by signature, so failures with the same violation are adjacent.
       if (round.empty() || !round.back()->violation.is_like(failure.violation)) {
         round.push_back(&failure);
       } else if (failure.signature.operations.size() < round.back()->signature.operations.size()) {
@@ -424,6 +430,7 @@ class Campaign {
   void merge_shrunk_runs() {
     std::ranges::stable_sort(candidates_, {}, [](const ShrunkRun& each) {
       const RunViolation& violation = each.original.violation;
+      // Crashes and hangs first, then undocumented causes; within a check, the simplest first.
       return std::tuple(!violation.is_server_failure(), !violation.cause.entry.empty(),
                         each.signature.check, each.signature.operations.size());
     });

@@ -21,8 +21,9 @@ struct CampaignOptions {
   std::optional<scenario::Scenario> scenario = {};
   std::uint64_t seed = 1;  // the first one
   std::uint64_t runs = 1000;
-  sim::Severity fail_on = sim::Severity::permanent;  // lesser violations are only counted
-  cluster::ServerBinaries old_binaries = {};  // likewise, those that these binaries also have
+  sim::Severity fail_on = sim::Severity::permanent;  // milder violations are only counted
+  // The binaries before a patch, if any. Failures that they also have are only counted.
+  cluster::ServerBinaries old_binaries = {};
   std::optional<Breakpoint> breakpoint = {};  // in the run of `seed`
   unsigned threads = 1;                       // ignored under MPI
   sim::Budget budget = {};                    // its time limit does not apply to shrinking
@@ -39,9 +40,11 @@ struct Occurrences {
 
 struct Finding {
   Signature signature;
-  Occurrences occurrences;  // `seed` was shrunk; no runs for a counterexample of the model
+  // Its `seed` is that of the run that was shrunk. `runs` is 0 for a replayed run of the model.
+  Occurrences occurrences;
+  // The size of the scenario before and after shrinking.
   std::size_t operations_before = 0, operations_after = 0;  // script steps and fault rules
-  // The shrunk run, which trace.seed repeats.
+  // The remaining members describe the shrunk run, which trace.seed repeats.
   scenario::Scenario scenario;
   properties::Violation violation;
   bool has_recurred = true;  // when the run was repeated
@@ -60,14 +63,15 @@ struct CampaignResult {
   std::string coverage_gap;  // why runs without a finding do not pass, or ""
   std::optional<sim::StopCause> stopped_by;
   std::vector<Finding> findings;               // crashes and hangs first, then new causes
-  std::map<Signature, Occurrences> known;      // that the old binaries also have
+  std::map<Signature, Occurrences> known;      // failures that the old binaries also have
   std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
   std::map<Signature, properties::Violation> tolerated_outcomes;  // in the first run of each
-  std::string counterexample;  // see fuzz_with_counterexample(); untrusted
+  // A sentence on the replay of the model's counterexample (counterexample.h), or "". Untrusted.
+  std::string counterexample;
   std::uint64_t runs = 0;
   sim::Duration virtual_time;
   std::map<std::string, std::uint64_t> operations;  // by kind
-  std::map<std::string, Occurrences> unchecked;     // see RunOutcome::unchecked
+  std::map<std::string, Occurrences> unchecked;     // checks without a result, by the reason
   std::vector<std::string> checks;
   std::vector<scenario::Assumption> assumptions;
 };

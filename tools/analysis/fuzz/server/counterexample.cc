@@ -67,7 +67,8 @@ CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::R
   const std::string difference =
       fmt::format("at event {} ({}), node {}, {}: {} in the model, {} on the binary", result.event,
                   result.label.text(), found.node, found.field, found.model, found.server);
-  // A binary that crashes, or differs from the start or only afterwards, shows no fix.
+  // A difference shows a fix only if it is within the counterexample. One in the initial state
+  // (event 0) or in the continuation does not, and neither does a crashed process.
   if (result.event == 0 || result.event > run.actions.size() || found.field.ends_with("process")) {
     return {Status::inconclusive,
             fmt::format("the replay of the model's counterexample of {} does not tell whether the "

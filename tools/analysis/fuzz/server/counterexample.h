@@ -1,4 +1,4 @@
-// Fuzzes a scenario on binaries, but does not leave a violation that it expects to chance: the
+// Fuzzes a scenario on binaries. Random runs may miss a violation that the scenario expects, so the
 // model's counterexample is replayed too. See docs/reference/fuzz.md.
 #pragma once
 

@@ -77,6 +77,7 @@ void DirectWrites::record_values(const cluster::Exchange& exchange, bool needs_p
 void DirectWrites::record_change(const cluster::Exchange& exchange, const std::string& key,
                                  bool exists) {
   if (exchange.reply && !exists) {
+    // The key stays required if it is an initial one, or if only a second copy was deleted.
     if (initial_keys_.contains(key) || is_spare_copy(exchange.node, key)) return;
     values_.registers[key] = client::Register();
     unknown_values_.erase(key);
@@ -85,8 +86,8 @@ void DirectWrites::record_change(const cluster::Exchange& exchange, const std::s
   cluster_.query(exchange.node, {"ASKING"});
   const std::optional<protocol::Reply> ttl = cluster_.query(exchange.node, {"PTTL", key});
   values_.registers.erase(key);
-  if (exchange.reply && ttl && ttl->number == -1)
-    values_.registers.try_emplace(key, cluster::kKeyExists);
+  const bool has_no_ttl = ttl && ttl->number == -1;
+  if (exchange.reply && has_no_ttl) values_.registers.try_emplace(key, cluster::kKeyExists);
   if (exchange.reply && !unknown_values_.contains(key)) written_.push_back(key);
   if (initial_keys_.contains(key)) values_.ttl_suspects.insert(key);
   unknown_values_[key] = to_upper(exchange.args[0]);
@@ -103,7 +104,7 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
     return {};
   }
   const std::vector<protocol::Args> queued = std::exchange(session.queued, {});
-  // Keep the keys whose digest has changed. Without a reply, the command may yet change all.
+  // Keep the keys whose digest has changed. Without a reply, keep all: the command may still run.
   Digests changed = read_digests(node, args);
   std::erase_if(changed, [&](const auto& entry) {
     const auto old = before.find(entry.first);

@@ -13,9 +13,10 @@
 
 namespace slotlab::fuzz::server {
 
-// SET and MSET without options determine the value of a key in database 0. If another command
-// changes a known key, the key must only exist, and not even that if it has a TTL. Deleting an
-// initial key or giving it a TTL is a loss. The keys of clients are left to their histories.
+// Tracks what each key must contain at the end. SET and MSET without options determine the value of
+// a key in database 0. After another command has changed a known key, its value is unknown, so it
+// must merely exist, or may be absent if it has a TTL. Deleting an initial key or giving it a TTL
+// counts as a loss. The keys of the scenario's clients are checked by their own histories instead.
 class DirectWrites {
  public:
   using Digests = std::map<std::string, std::string>;  // by key; empty if the key is absent
@@ -26,7 +27,7 @@ class DirectWrites {
 
   // Reads the known keys that the command may change. Call before it is sent.
   Digests read_digests(const std::string& node, const protocol::Args& args) const;
-  // Returns the keys to which the command has given a value.
+  // Returns the keys that the command has written. `before` is the result of read_digests().
   std::vector<std::string> record_reply(const cluster::Exchange& exchange, std::uint32_t connection,
                                         const Digests& before);
 

@@ -204,7 +204,7 @@ class ScriptGenerator {
     if (shards_.size() == 1) return shard;
     return (shard + random_.between(1, shards_.size() - 1)) % shards_.size();
   }
-  // Prefers the ends of the latest migration.
+  // Prefers the source and the destination of the latest migration.
   Shard& sample_shard() {
     if (random_.bernoulli(1, 4)) return shards_[random_.below(shards_.size())];
     return shards_[random_.bernoulli(1, 2) ? source_ : destination_];
@@ -266,7 +266,7 @@ class ScriptGenerator {
     return scenario::CliAction{{"fix", node}};
   }
 
-  // Addresses two nodes, so that the step works whichever is the master, which rejects it.
+  // Sends FAILOVER to two nodes of a shard, since either may be the master by now and reject it.
   Action make_failover() {
     Shard* shard = &sample_shard();
     while (shard->size() == 1) shard = &sample_shard();
@@ -373,9 +373,10 @@ class ScriptGenerator {
   sim::Random random_;
   std::vector<Shard> shards_;
   std::map<protocol::Slot, std::size_t> owners_;  // indices into shards_
-  std::size_t source_ = 0, destination_ = 0;      // likewise, for the latest migration
+  std::size_t source_ = 0, destination_ = 0;      // the shards of the latest migration
   std::vector<std::string> tags_;
-  std::string removed_, moving_node_;
+  std::string removed_;      // a node that has left the cluster and may be added again, or ""
+  std::string moving_node_;  // the only member whose address changes
   std::set<std::string> reset_nodes_;
   bool has_changed_members_ = false, has_lost_disk_ = false;
 };

@@ -36,9 +36,10 @@ oper::Plan make_documented_plan(const RunContext& context, const scenario::Migra
                      oper::make_migrate_step(slot, from, to),
                      oper::make_setslot_step(to, slot, "NODE", to),
                      oper::make_setslot_step(from, slot, "NODE", to)};
-  plan[2].move->timeout_ms = kMigrateTimeoutMs;
+  oper::Step &move_keys = plan[2], &notify_source = plan[4];
+  move_keys.move->timeout_ms = kMigrateTimeoutMs;
   // A source that has lost its last slot may already be a replica.
-  plan[4].ignored_errors = {"ERR Please use SETSLOT only with"};
+  notify_source.ignored_errors = {"ERR Please use SETSLOT only with"};
   for (oper::Step& step : plan) step.error_policy = oper::kStopOnFailure;
   if (migrate.last_step <= plan.size()) {
     plan.resize(migrate.last_step);

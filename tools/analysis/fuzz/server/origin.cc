@@ -37,7 +37,7 @@ Origin OriginTest::find_origin(const scenario::Scenario& scenario, RunRequest re
         if (is_from_file) old_failures.emplace(signature, violation.damaged_keys);
         return Origin::old_binary;
       }
-      if (request.seed == first_seed) continue;
+      if (request.seed == first_seed) continue;  // the original failure is not a recurrence
       if (!new_runner) new_runner.emplace(scenario, new_binaries, group, budget.interrupt);
       if (fails(*new_runner) && ++recurrences == kRecurrences) return Origin::new_binary;
     }

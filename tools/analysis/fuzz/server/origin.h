@@ -24,7 +24,7 @@ struct OriginTest {
   const cluster::ServerBinaries& old_binaries;
   const sim::Budget& budget;
   bool is_from_file = false;  // all calls have the same scenario
-  // Those of that scenario, each with RunViolation::damaged_keys.
+  // If `is_from_file`, caches the failures found on the old binary, each with its damaged keys.
   std::set<std::pair<Signature, std::vector<std::string>>> old_failures = {};
 
   // A patch can change the schedule that a seed selects, so this runs the scenario on both binaries

@@ -15,6 +15,7 @@ using properties::NodeSnapshot;
 using properties::Violation;
 using sim::Verdict;
 
+// Presents the operators and clients of a run as a state of the model, for its properties.
 class ActorView final : public sim::SystemView {
  public:
   ActorView(const RunContext& context, const ActorGroup& actors)
@@ -130,7 +131,7 @@ void PropertyChecks::sample_premises() {
   monitor_.sample_premises();
 }
 
-// The final state shows whether a violation lasts.
+// Rates each violation as one that has ended. If it lasts, check_end_state() finds it again.
 void PropertyChecks::sample_invariants() {
   if (!sampled_.empty()) return;
   const ClusterSnapshot members = monitor_.take_members();
@@ -191,6 +192,7 @@ cluster::RoutingClient& PropertyChecks::prepare_reads() {
     client::Register& history = monitor_.values().registers[key];
     history = clients.state().registers.at(key);
     if (!history.is_violated()) continue;
+    // A violated history cannot judge the final read. Start a new one that allows any final value.
     const std::set<client::RegisterValue> values = properties::list_final_values(clients, key);
     history = client::Register(*values.begin());
     for (const auto& value : values) cluster::record_write(history, value, /*reply=*/std::nullopt);
@@ -245,6 +247,7 @@ void PropertyChecks::record_coverage(const cluster::FinalJudgement& result) {
     const bool is_unserved = check == properties::kNoLostWrites && reason == cluster::kUnservedKey;
     if (!is_unserved || !has_damage) std::erase(completed, check);
     const bool is_leads_to = properties::find_property(check) == nullptr;
+    // Without a verdict on a leads-to check, the run does not count as fully checked.
     if (is_leads_to) outcome.has_final_state = false;
   }
   for (const std::string& check : completed) outcome.covered.insert(make_check_goal(check));

@@ -1,5 +1,5 @@
-// Connects a run to its judge, cluster::Monitor. Adds what only the run knows: its operators and
-// clients, its workloads and tools, and the reachability goals that it has covered.
+// Connects a run to cluster::Monitor, which decides whether the properties hold. Adds what only the
+// run knows: its operators and clients, its workloads and tools, and the goals that it has reached.
 #pragma once
 
 #include <map>
@@ -18,9 +18,11 @@ class PropertyChecks final : private cluster::Participants {
 
   // Evaluates the invariants in the middle of a run.
   void sample_invariants();
-  // Call after each step and fault. Records which goals and premises hold.
+  // Call after each step and fault. Records which `sometimes` goals hold, and which premises (the P
+  // of "P leads to Q").
   void sample_premises();
-  // Call after each reply to a client, because later failures cannot explain a wrong one.
+  // Sets the severity of each new wrong read. Call after each reply to a client, so that a later
+  // failure is not taken as its excuse.
   void rate_wrong_reads();
   // Runs the cluster until it is quiescent, and reports the first of the worst violations, because
   // the others are usually its consequences.
@@ -48,8 +50,9 @@ class PropertyChecks final : private cluster::Participants {
   const ActorGroup& actors_;
   const properties::ActorRoles& roles_;
   std::optional<cluster::RoutingClient> reader_;
-  std::map<std::string, std::set<cluster::KeyContent>> valid_values_;  // before the last reply
-  std::vector<properties::Violation> sampled_;  // those of the first state that had any
+  // By key, the values that a client could correctly read, as of before its first wrong read.
+  std::map<std::string, std::set<cluster::KeyContent>> valid_values_;
+  std::vector<properties::Violation> sampled_;  // from the first sampled state that had any
 };
 
 }  // namespace slotlab::fuzz::server

@@ -9,6 +9,7 @@ namespace {
 std::uint64_t estimate_step_count(const scenario::Scenario& scenario) {
   std::size_t count = scenario::script_steps(scenario).size();
   for (const scenario::OperatorSpec& spec : scenario.operators) {
+    // A tool's plan is not known yet, so assume a few commands per node and a few for the slot.
     count += spec.tool ? 3 * scenario.nodes.size() + 6 : spec.steps.size() + 2;
   }
   for (const scenario::SessionSpec& session : scenario.clients.sessions) {
@@ -106,6 +107,7 @@ void RandomFaults::schedule(sim::Duration delay, std::function<void()> task) {
 
 void RandomFaults::trigger(Injection& injection) {
   if (std::exchange(injection.triggered, true)) return;
+  // The fault follows at once, within a round trip or so, or within a node timeout.
   const sim::Duration limit =
       sample<sim::Duration>(injection.random, {{}, sim::milliseconds(1), context_.node_timeout()});
   schedule(sample_duration(injection.random, sim::microseconds(20), limit),

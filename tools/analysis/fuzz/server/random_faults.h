@@ -15,7 +15,8 @@ std::string make_fault_goal(const scenario::FaultSpec& rule);
 
 class RandomFaults {
  public:
-  // Plans up to `max_count` injections per rule. The plan of a rule does not depend on the others.
+  // Plans up to FaultSpec::max_count injections per rule, independently of the other rules. A rule
+  // may have a window: the range of an operator's steps (phases) in which it applies.
   RandomFaults(RunContext& context, ActorGroup& actors);
 
   // Call at the start of the run and after each step.
@@ -24,6 +25,7 @@ class RandomFaults {
   void trigger_remaining();
   // Returns true if no injection or recovery is scheduled.
   bool is_idle() const { return scheduled_ == 0; }
+  // Whether the fault was injected by a rule without recovery.
   bool is_permanent(const sim::Fault& fault) const;
 
  private:
@@ -31,7 +33,8 @@ class RandomFaults {
     scenario::FaultSpec rule;
     sim::Random random;
     sim::Window window = {};
-    std::uint64_t trigger = 0;  // a phase of the window's operator, or else a number of steps
+    // When it is due: the operator's phase if the rule has a window, else a count of on_step().
+    std::uint64_t trigger = 0;
     bool triggered = false;
   };
 

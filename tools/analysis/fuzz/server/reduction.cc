@@ -58,7 +58,7 @@ class Reducer {
   bool try_candidate(Reduction candidate, std::uint64_t seed_count = 1) {
     const scenario::Scenario reduced = apply_reduction(scenario_, candidate);
     const std::uint64_t group_start = best_.seed / kSeedsPerGroup * kSeedsPerGroup;
-    // A pass with several seeds follows one in which the current seed did not reproduce it.
+    // With several seeds, skip the current one (i = 0): the previous pass has already tried it.
     for (std::uint64_t i = seed_count > 1 ? 1 : 0; i < seed_count && has_budget(); ++i) {
       ++runs_;
       candidate.seed = group_start + (best_.seed + i * kProfilesPerGroup) % kSeedsPerGroup;

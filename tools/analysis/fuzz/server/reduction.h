@@ -35,7 +35,8 @@ struct ReductionOptions {
   std::uint64_t max_work = 0;
 };
 
-// Returns a reduction for which `fails` holds, possibly with another seed of the same profile.
+// Returns a reduction for which `fails` holds, possibly with another seed that has the same latency
+// profile (see kProfilesPerGroup in run.h).
 // REQUIRES: fails(scenario, seed).
 Reduction reduce_scenario(
     const scenario::Scenario& scenario, std::uint64_t seed, const ReductionOptions& options,

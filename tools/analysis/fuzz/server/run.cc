@@ -48,6 +48,7 @@ sim::process::LatencyProfile sample_latency(sim::Random& random) {
   return profile;
 }
 
+// Whether a master with several replicas may hand one to a master that has none.
 // SOURCE: Redis 8.8.0, clusterHandleSlaveMigration, with the default cluster-migration-barrier.
 bool may_migrate_replica(const scenario::Scenario& scenario) {
   bool has_orphan = false, has_spare = false;
@@ -105,7 +106,7 @@ class Execution {
       context_.outcome.unchecked.insert("the final state: " + script_.error());
       return;
     }
-    // A node that the script crashed stays down. Its other faults end with it.
+    // A node that the script crashed stays down. All other faults of the script end now.
     for (const sim::Fault& fault : std::vector(context_.active_faults())) {
       if (fault.kind != sim::FaultKind::crash && !faults_.is_permanent(fault)) {
         context_.recover(fault);
@@ -124,14 +125,14 @@ class Execution {
     properties_.rate_wrong_reads();
     properties_.sample_premises();
     const RunRequest& request = context_.request;
-    if (request.samples_every_run || request.seed % kSeedsPerGroup == 1) {
-      properties_.sample_invariants();
-    }
+    const bool is_sampled_seed = request.seed % kSeedsPerGroup == 1;  // one in each group
+    if (request.samples_every_run || is_sampled_seed) properties_.sample_invariants();
   }
 
   // Script steps and faults always end. An operator may poll or retry forever.
   void wait_until_idle() {
     const auto has_ended = [&] { return script_.is_idle() && faults_.is_idle(); };
+    // Allows for a failover, and for one command that runs into its timeout of 70 s.
     const sim::Duration limit = sim::Duration{4 * context_.node_timeout().us} + sim::seconds(70);
     do {
       context_.advance(limit, [&] { return has_ended() && actors_.is_idle(); });
@@ -237,7 +238,8 @@ RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& req
       sim::Random(group_start + request.seed % kProfilesPerGroup).stream("profile");
   cluster_.restore(*start_);
   cluster_.simulation().reseed(request.seed, sample_latency(profile));
-  // Each candidate of a shrinking pass that hangs costs this time. The result is confirmed later.
+  // A server counts as hung after this CPU time. Shrinking, which sets a horizon, uses less because
+  // it repeats the hang many times. A server in a debugger must not count as hung.
   cluster_.simulation().set_hang_cpu_time(sim::milliseconds(request.horizon ? 250 : 1000));
   if (request.breakpoint) cluster_.simulation().set_hang_cpu_time(sim::seconds(3600));
   if (may_idle_) cluster_.advance({profile.below(sim::milliseconds(300).us)});

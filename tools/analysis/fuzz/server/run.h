@@ -21,7 +21,8 @@
 
 namespace slotlab::fuzz::server {
 
-// Consecutive seeds form a group, whose runs branch from one snapshot of the started servers.
+// Consecutive seeds form a group, whose runs branch from one snapshot of the started servers. The
+// group of a seed is seed / kSeedsPerGroup.
 inline constexpr std::uint64_t kSeedsPerGroup = 32;
 // Within a group, seeds that differ by a multiple of this have the same latency profile and start
 // time, and differ in the individual latencies.
@@ -58,18 +59,19 @@ struct RunOutcome {
   bool has_final_state = false;                       // it was reached and checked
 };
 
-// Returns what some run must achieve for a search to pass, such as "completed the script".
-// The steps of a generated scenario need not succeed.
+// Returns the coverage goals: phrases such as "completed the script", each of which some run must
+// achieve for a search to pass. The steps of a generated scenario need not succeed.
 std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario, bool is_generated);
 // Describes a `sometimes` property that the runs, which have achieved `covered`, do not confirm for
 // a binary of this dialect. Returns "" if there is none.
 std::string describe_unexpected_goal(const scenario::Scenario& scenario, const std::string& dialect,
                                      const std::set<std::string>& covered);
+// The phrases of the coverage goals. `index` is the 0-based position of a script step.
 inline constexpr const char* kAnyStepGoal = "completed any step of the script";
 std::string make_check_goal(const std::string& check);
 std::string make_reachability_goal(const std::string& property);
 std::string make_step_goal(std::size_t index);
-std::string make_syntax_goal(std::size_t index);  // of a step that may fail
+std::string make_syntax_goal(std::size_t index);  // the step may fail, but not with a syntax error
 std::string make_operation_goal(const std::string& kind);
 
 // The servers of one group of seeds. The threading rules and errors of ProcessCluster apply.
@@ -81,7 +83,7 @@ class Runner {
   // REQUIRES: the seed is in the group, and `scenario` differs from the constructor's at most in
   // its script and faults.
   RunOutcome run(const scenario::Scenario& scenario, const RunRequest& request);
-  // Returns the deliveries and process activations of all runs, which do not depend on the machine.
+  // Returns the number of simulation events in all runs: a cost that is the same on every machine.
   std::uint64_t count_work() const { return work_; }
 
  private:

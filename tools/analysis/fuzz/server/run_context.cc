@@ -203,13 +203,15 @@ void RunContext::observe_command(const std::string& node, const protocol::Args& 
     for (std::size_t i = 3; i < args.size(); i += 2) observe_option(to_lower(args[i - 1]), args[i]);
   }
   if (args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CLUSTER RESET") update_id(node);
-  // In the model, and so without a script, a handshake that times out joins nothing.
+  // Only the MEET of a script obliges two nodes to join. An operator of the model may send one
+  // whose handshake times out.
   if (scenario.script && args.size() > 3 && to_upper(args[0] + " " + args[1]) == "CLUSTER MEET") {
     const std::string peer = cluster.find_name(args[2] + ":" + args[3]);
     if (!peer.empty()) monitor.record_link({node, peer});
   }
 }
 
+// If the node has a new ID, binds its name to that, and keeps the previous ID as "NAME.old".
 void RunContext::update_id(const std::string& node) {
   const auto id = cluster.query(node, {"CLUSTER", "MYID"});
   if (!id || id->is_error() || id->text.empty()) return;
@@ -222,7 +224,8 @@ void RunContext::update_id(const std::string& node) {
   identities.push_back(std::move(old));
 }
 
-// A server that has received SIGTERM can still receive keys, and may lose these too.
+// Has the monitor note again which keys each terminating server may lose, since a server can still
+// receive keys after SIGTERM.
 void RunContext::observe_terminating_nodes() {
   for (const std::string& node : terminating_) monitor.record_command(node, {"SHUTDOWN"});
 }

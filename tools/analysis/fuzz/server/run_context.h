@@ -56,13 +56,14 @@ class RunContext {
 
   // Updates the timeline, and records its new changes.
   void observe();
-  // The writes to another cluster are not followed, so no-lost-writes is unknown after a merge.
+  // Marks no-lost-writes as unchecked if a node stored keys before it joined this cluster, because
+  // writes to other clusters are not tracked.
   void note_merged_keys();
   // Adds the causes of the violations. REQUIRES: the run has ended.
   void explain_violations();
-  void record(sim::EventId id, const std::string& label);
+  void record(sim::EventId id, const std::string& label);  // if request.records, adds an event
   bool is_skipped(const std::string& check) const;
-  void report(RunViolation violation);
+  void report(RunViolation violation);  // unless it is skipped or like an earlier one
   // Replaces node IDs and addresses with names, and makes the text one short printable line.
   std::string summarize(const std::string& text) const;
 
@@ -71,10 +72,10 @@ class RunContext {
   cluster::ProcessCluster& cluster;
   const RunRequest request;
   cluster::EventLoop loop;
-  cluster::Monitor monitor;
-  Timeline timeline;
+  cluster::Monitor monitor;  // decides whether the properties hold
+  Timeline timeline;         // records the changes that explain a violation
   DirectWrites direct_writes;
-  oper::Binding binding;
+  oper::Binding binding;  // the current ID and address of each node name
   std::list<cluster::Workload> workloads;
   RunOutcome outcome;
 
@@ -89,8 +90,8 @@ class RunContext {
     std::string last_output = {};
   };
   std::vector<LeftOpenSlot> left_open;  // a later SETSLOT removes the entries of its slot
-  std::map<protocol::Slot, sim::Instant> setslot_times;  // of the last one that call() has sent
-  std::optional<sim::Instant> last_fault;                // or recovery
+  std::map<protocol::Slot, sim::Instant> setslot_times;  // when call() last sent a SETSLOT
+  std::optional<sim::Instant> last_fault;                // the time of the last fault or recovery
 
  private:
   std::int64_t count_keys(const std::string& node);  // 0 if it does not reply

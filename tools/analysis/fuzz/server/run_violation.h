@@ -43,8 +43,9 @@ struct RunViolation : properties::Violation {
 // REQUIRES: the run has ended, and `history` has recorded it.
 Cause find_server_cause(const cause::History& history, const properties::Violation& violation);
 
-// Returns the text that identifies a violation across runs and builds, or "". If the run is that of
-// a file, it includes the other violated checks, so that a known lost slot hides no lost key.
+// Returns the text that identifies a violation across runs and builds, or "". If the scenario is
+// from a file and not generated, the text includes the other violated checks, so that a lost slot
+// that is already known does not hide a newly lost key.
 std::string describe_failure(const RunViolation& violation, bool is_from_file);
 
 // Returns the text of a cause for a report, with its entry in the documentation.

@@ -46,7 +46,8 @@ void ScriptRunner::wait_for_exit(Task& task, const scenario::FaultAction& action
   schedule_recovery(task, action);
 }
 
-// A pod that will return with a new address has released its old one.
+// If the fault has a duration, schedules its end. A node that will return with a new address
+// releases its old one at once, as a Kubernetes pod does.
 void ScriptRunner::schedule_recovery(Task& task, const scenario::FaultAction& action) {
   const std::string id =
       context_.is_node(action.fault.actor) ? context_.binding.find_node(action.fault.actor).id : "";
@@ -77,6 +78,7 @@ std::string ScriptRunner::prepare_restart(const scenario::FaultAction& action) {
   const std::string& node = action.fault.actor;
   if (action.fault.kind != sim::FaultKind::crash || !context_.is_down(node)) return "";
   if (action.address == scenario::kNewAddress) {
+    // With a duration, schedule_recovery() has already moved the node.
     if (!action.duration) context_.move_node(node, "");
     count("new-address");
   } else if (!action.address.empty()) {

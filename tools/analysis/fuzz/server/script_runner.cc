@@ -126,6 +126,7 @@ void ScriptRunner::watch_migration(const Task& task, const scenario::MigrateActi
     context_.outcome.covered.insert(make_operation_goal("atomic-migration"));
     return;
   }
+  // Reported only if no run, and no later poll in this one, completes the step.
   context_.outcome.ignored_errors[task.index] = migrate.to + " did not take over the slot";
   const sim::Duration age = context_.cluster.now() - task.start;
   if (age > kToolTimeout) return;
@@ -306,7 +307,7 @@ void ScriptRunner::execute(Task& task, const scenario::MigrateAction& migrate) {
   run_plan(task, std::move(plan.steps), fmt::format("{} {}", migrate.slots.first, migrate.to));
 }
 
-// Random streams are named by the step's contents, so that removing other steps keeps them.
+// `purpose` names the random stream. It has no step number, so that shrinking does not change it.
 void ScriptRunner::run_plan(Task& task, oper::Plan plan, const std::string& purpose) {
   oper::OperatorConfig config;
   config.binding = context_.binding;
@@ -370,7 +371,8 @@ std::vector<RunContext::LeftOpenSlot> ScriptRunner::list_open_slots() const {
   return slots;
 }
 
-// `fix` closes slots that others have opened, but only on the nodes that it can reach.
+// Notes the slots that a successful tool should have closed but left open. `fix` must also close
+// those that others have opened, but not if a fault may have kept it from reaching a node.
 void ScriptRunner::note_open_slots(const Task& task, const std::string& subcommand,
                                    const std::string& output) {
   const bool had_fault = !context_.active_faults().empty() || context_.last_fault >= task.start;
@@ -378,7 +380,8 @@ void ScriptRunner::note_open_slots(const Task& task, const std::string& subcomma
     return;
   for (RunContext::LeftOpenSlot& open : list_open_slots()) {
     const auto changed = context_.setslot_times.find(open.slot);
-    // A fault can hide a slot that was open before the tool started.
+    // Skip a slot that another SETSLOT may have opened: one sent while the tool ran, or an earlier
+    // one whose effect a fault hid when the tool started.
     const bool was_sent = changed != context_.setslot_times.end();
     if (was_sent && (changed->second >= task.start || had_fault)) continue;
     if (task.foreign_slots.contains(open.slot)) continue;
@@ -408,8 +411,8 @@ void ScriptRunner::wait_for_tool(Task& task) {
   const auto has_printed = [&](const char* text) {
     return status.output.find(text) != std::string::npos;
   };
-  context_.timeline.record_tool_end(task.name, subcommand,
-                                    status.exit_status != 1 || has_printed("CLUSTER MEET"));
+  const bool may_have_sent_meet = status.exit_status != 1 || has_printed("CLUSTER MEET");
+  context_.timeline.record_tool_end(task.name, subcommand, may_have_sent_meet);
   // The tool refuses an unknown node, and one that has slots, before it changes anything.
   const bool is_refused = status.exit_status == 1 && !has_printed("FORGET");
   if (subcommand == "del-node" && !is_refused) context_.monitor.record_removal(task.removed_node);

@@ -31,17 +31,17 @@ class ScriptRunner {
     std::string name;  // "step 3"
     std::uint32_t connection = 0;
     sim::Instant start;
-    std::size_t open_parts = 1;
+    std::size_t open_parts = 1;  // one per node that is addressed; the step ends at 0
     std::string error = {};
-    std::unique_ptr<ActorGroup> procedure = {};
-    // For a tool: the nodes that it is given, the slots that it need not close, and whether it
-    // could have done its work alone.
-    std::vector<std::string> nodes = {};
-    std::set<protocol::Slot> foreign_slots = {};
-    bool is_undisturbed = true;
-    std::string removed_node = {};  // of del-node
+    std::unique_ptr<ActorGroup> procedure = {};  // the operator of a `migrate` step
+    // The remaining members are for a step that runs `redis-cli --cluster`.
+    std::vector<std::string> nodes = {};          // those in its arguments
+    std::set<protocol::Slot> foreign_slots = {};  // already open, so it need not close them
+    bool is_undisturbed = true;                   // no other tool moved slots at the same time
+    std::string removed_node = {};                // of del-node
   };
 
+  // An atomic migration that a step has started with a plain command.
   struct SentMigration {
     std::string step, node;
     protocol::Slot slot = 0;  // the first one
@@ -71,7 +71,7 @@ class ScriptRunner {
   // Changes the address and the files of a node that is down. Returns an error, or "".
   std::string prepare_restart(const scenario::FaultAction& action);
   std::map<std::string, std::size_t> measure_logs() const;  // their lengths, by node
-  // Searches the lines from the offset `next` on. The step applies to those from `start` on.
+  // The step applies to the log from offset `start` on. Earlier polls have searched up to `next`.
   void search_log(Task& task, const scenario::LogAction& log, const std::string& node,
                   std::size_t start, std::size_t next);
   void fail_assertion(Task& task, const std::string& assertion, const std::string& outcome);
@@ -89,9 +89,10 @@ class ScriptRunner {
   // Counts an atomic migration as completed once the destination's shard claims the slot.
   void watch_migration(const Task& task, const scenario::MigrateAction& migrate);
   std::string expand_placeholders(std::string text) const;
-  // Returns the texts that `contains TEXT` looks for in a server's output: TEXT as written, and
-  // with the ID or the address of each node that it names, since reports show a name for both. A
-  // name alone stands for the ID. Returns none if TEXT has the old ID of a node that has none.
+  // Returns the texts that `contains TEXT` looks for in a server's output. Reports show a node's
+  // name in place of its ID and of its address, so each name in TEXT may stand for either, or for
+  // itself. If TEXT is only a name, it does not stand for the address. Returns no texts if TEXT
+  // refers to the previous ID ("A.old") of a node whose ID has never changed.
   std::vector<std::string> list_patterns(const std::string& text) const;
 
   RunContext& context_;

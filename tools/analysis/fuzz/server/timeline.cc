@@ -70,7 +70,7 @@ void Timeline::update() {
   }
 }
 
-// During `fix`, the nodes are read at intervals.
+// During `fix`, update() skips nodes, so this one may be out of date.
 void Timeline::catch_up(Node& node) {
   if (running_fixes_ > 0) update(node);
 }
@@ -80,7 +80,8 @@ void Timeline::update(Node& node) {
   const std::uint64_t activations = cluster_.simulation().activation_count(server.host);
   if (std::exchange(server.activations, activations) == activations) return;
   server.update_time = cluster_.now();
-  // Reading the keys lets the server run, and its log must not lag behind its nodes.conf.
+  // Handling a log line can query the server, which may then log more. Read until no line is left,
+  // so that the log is not behind the nodes.conf that is read next.
   while (read_log(node)) {
   }
   compare_views(node);
@@ -259,7 +260,8 @@ void Timeline::join_clusters(const Node& a, const Node& b) {
   }
 }
 
-// A MEET whose handshake has timed out does not excuse what follows a change of address.
+// When an address changes, forgets the MEETs whose handshake has timed out, so that a merge that
+// the new address causes does not count as requested.
 void Timeline::update_address(Node& node) {
   const auto endpoint =
       std::ranges::find(cluster_.endpoints(), node.name, &cluster::Endpoint::name);
@@ -289,6 +291,8 @@ bool Timeline::is_merge_requested(const Node& a, const Node& b) {
          });
 }
 
+// Records a merge for each node of another cluster that is new in the view of `node`: always if it
+// was not requested, and otherwise only if the two clusters assign the same slots.
 void Timeline::add_merges(Node& node, const cause::SharedView& before) {
   for (const protocol::NodeLine& line : node.view->nodes) {
     if (before->find_node(line.id) != nullptr) continue;

@@ -1,6 +1,7 @@
 // Records the history of a run on server binaries, for its trace and for the cause of a failure.
 // The changes come from each server's log and nodes.conf, which a server rewrites with each change,
-// so a node need not reply. Valkey saves SETSLOT slightly later.
+// so they are known even for a node that cannot reply. Valkey saves a SETSLOT slightly after it
+// executes the command, so the recorded time of that change can be a little late.
 #pragma once
 
 #include <map>
@@ -36,6 +37,7 @@ class Timeline : public cause::History {
                          const std::vector<std::string>& nodes);
   void record_tool_end(const std::string& tool, const std::string& subcommand, bool has_sent_meet);
 
+  // False, because the files are only sampled: a change that is undone at once can be missed.
   bool is_complete() const override { return false; }
   const std::vector<std::string>& keys() const override { return keys_; }
   bool is_running(const Node& node) const override;
@@ -45,12 +47,14 @@ class Timeline : public cause::History {
   // The state of reading one node.
   struct Server {
     sim::process::HostId host = 0;
-    std::uint64_t activations = 0;
+    std::uint64_t activations = 0;  // how often the process had run at the last update
     sim::Instant update_time = {};
     std::size_t log_offset = 0;
-    std::string config = {}, address = {};
-    unsigned component = 0;                              // equal for nodes that have met
-    Change::Reason failover = Change::Reason::election;  // the kind that it has begun
+    std::string config = {}, address = {};  // its nodes.conf and address when last read
+    // Equal for nodes that have actually learned of each other, directly or through others. In
+    // contrast, Node::cluster is already equal once a MEET between them has been accepted.
+    unsigned component = 0;
+    Change::Reason failover = Change::Reason::election;  // the kind of failover that it has begun
     bool has_candidacy = false, is_being_edited = false, has_new_id = false;
   };
 
@@ -67,7 +71,8 @@ class Timeline : public cause::History {
   void compare_views(Node& node);
   void record_moved_keys(Node& source, const protocol::Args& migrate);
 
-  // These distinguish a requested merge of two clusters from an accidental one.
+  // These distinguish a requested merge of two clusters from an accidental one. A meeting is a
+  // request to merge: a MEET that has no reply yet, or a running tool, which may send one.
   void join_clusters(const Node& a, const Node& b);
   void update_address(Node& node);
   void end_meeting(const std::string& request, bool is_refused);
@@ -77,10 +82,10 @@ class Timeline : public cause::History {
   cluster::ProcessCluster& cluster_;
   const std::vector<std::string>& keys_;
   std::vector<Server> servers_;  // in the order of nodes()
-  // The nodes that each unanswered MEET or running tool may join, by the text of the request.
+  // The nodes of each meeting, by the text of the MEET or the name of the tool.
   std::multimap<std::string, std::vector<std::string>> meetings_;
   sim::Duration handshake_timeout_;
-  sim::Instant last_meeting_ = {};
+  sim::Instant last_meeting_ = {};  // when the last meeting ended without being refused
 };
 
 }  // namespace slotlab::fuzz::server

@@ -45,7 +45,7 @@ ActorDriver::ActorDriver(ActorHost& host, std::map<sim::ActorId, sim::Process*> 
 
 bool ActorDriver::is_guard_met(sim::ActorId actor, const sim::EnabledStep& step) const {
   if (step.guard == sim::Guard::none) return true;
-  // A crashed node closes the connection, which the actor receives as a failed call.
+  // A step that waits for a peer's crash is never needed: the actor sees a failed call instead.
   if (step.guard == sim::Guard::dead) return false;
   const bool reachable = actors_.contains(step.peer) || host_.is_reachable(actor, step.peer);
   const bool needs_unreachable =

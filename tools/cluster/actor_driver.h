@@ -24,7 +24,8 @@ class ActorHost {
                              std::function<void()> take) = 0;
   virtual void send_command(sim::ActorId actor, sim::ActorId node, const protocol::Command& command,
                             ReplyHandler on_reply) = 0;
-  // Decides the guards of steps. A host that cannot know returns true, and lets the command fail.
+  // Decides whether a step that depends on reaching `node` (see sim::Guard) is enabled. A host that
+  // cannot know returns true, and lets the command fail.
   virtual bool is_reachable(sim::ActorId actor, sim::ActorId node) const = 0;
 };
 
@@ -49,7 +50,8 @@ class ActorDriver {
 
   ActorHost& host_;
   std::map<sim::ActorId, sim::Process*> actors_;
-  std::map<StepKey, std::uint64_t> scheduled_;  // the number of each step's valid timer
+  // The timer number of each scheduled step. A callback with another number is obsolete.
+  std::map<StepKey, std::uint64_t> scheduled_;
   std::uint64_t timer_count_ = 0;
   std::size_t outstanding_ = 0;
 };

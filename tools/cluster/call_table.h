@@ -29,9 +29,9 @@ class CallTable {
   struct Call {
     ConnectionKey connection;
     CallResult result = {};
-    bool returned = false;
+    bool returned = false;  // poll() has returned the complete result
   };
-  // Keeps the cost of a pipeline linear in its length.
+  // The calls of one connection, so that completing or forgetting them needs no scan of `calls_`.
   struct ConnectionIndex {
     std::set<CallId> pending;
     std::vector<CallId> returned;

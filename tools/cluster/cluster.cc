@@ -41,7 +41,8 @@ void reject_fault_options(const sim::Fault& fault) {
 
 void check_partition(const sim::Fault& fault, bool is_open) {
   if (fault.actor == fault.peer) throw FaultError("expected two different nodes");
-  if (is_open != fault.recovery) return;
+  const bool applies = fault.recovery ? !is_open : is_open;
+  if (applies) return;
   throw FaultError(is_open ? "the nodes are not partitioned" : "the nodes are already partitioned");
 }
 

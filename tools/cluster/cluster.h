@@ -83,7 +83,7 @@ struct ServerFailure {
   std::vector<std::string> stack = {};  // see Termination::stack
 };
 
-// Its functions may take snapshots and send queries, but must not change the cluster.
+// Observes a cluster. Its functions may take snapshots and send queries, but must change nothing.
 class ClusterListener {
  public:
   // Called just before a fault or a recovery takes effect.
@@ -163,7 +163,7 @@ class Cluster {
   // cluster.
   virtual bool advance(sim::Duration time, const std::function<bool()>& until = {}) = 0;
 
-  // Advances time until the cluster is stable, by the criteria used to record the transcripts:
+  // Advances time until the cluster is stable, which means that:
   // - no running node's view has changed for kStablePeriod,
   // - running nodes consider each other healthy,
   // - each unavailable node is PFAIL in all views or FAIL in all views, and
@@ -190,7 +190,7 @@ inline bool is_process_fault(sim::FaultKind kind) {
   return kind == sim::FaultKind::crash || kind == sim::FaultKind::pause;
 }
 
-// Checks that a partition separates two nodes whose link `is_open`, or that it heals two others.
+// Checks that a partition applies to an open link between two nodes, and a heal to a blocked one.
 // ERRORS: throws FaultError otherwise.
 void check_partition(const sim::Fault& fault, bool is_open);
 

@@ -54,6 +54,7 @@ bool has_address(const protocol::NodeLine& line, const Endpoint& endpoint) {
   return line.port == endpoint.port && line.ip == endpoint.ip;
 }
 
+// Whether the node is a replica that has caught up with its master. Returns nullopt if unknown.
 std::optional<bool> query_in_sync(const ServerInspector& servers, const std::string& node,
                                   const properties::LocalView& view) {
   if (!view.myself().replica) return false;
@@ -88,7 +89,7 @@ bool is_unavailable(const Cluster& cluster, const properties::ClusterSnapshot& s
 // Returns true if no failure detection, handshake or synchronization is visibly in progress.
 // REQUIRES: the views of all running nodes are known.
 bool is_settled(const Cluster& cluster, const properties::ClusterSnapshot& state) {
-  std::map<std::string, bool> fail_flags;  // of unavailable nodes, in the first view
+  std::map<std::string, bool> fail_flags;  // by ID of an unavailable node; all views must agree
   for (const properties::NodeSnapshot& observer : state.nodes) {
     if (observer.status != sim::Status::up) continue;
     for (const protocol::NodeLine& line : observer.view->nodes) {

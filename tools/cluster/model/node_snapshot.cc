@@ -6,6 +6,7 @@
 namespace slotlab::cluster {
 namespace {
 
+// Returns the slots of a run: consecutive slot classes (groups of slots) that map to the same node.
 // REQUIRES: the slot classes cover all slots, so that a run of classes is a range of slots.
 protocol::SlotRange find_run_range(const protocol::SlotMap& map, std::size_t run,
                                    const protocol::SlotClasses& slots) {
@@ -102,7 +103,7 @@ std::optional<StoredKeys> SimulatedCluster::read_stored_keys(const std::string& 
     const node::Keys& stored =
         model.state().keys[*model.settings().slots.find_class(protocol::key_slot(key))];
     const auto entry = stored.find(key);
-    if (entry != stored.end()) result[key] = {entry->second, entry->second};
+    if (entry != stored.end()) result[key] = {.digest = entry->second, .value = entry->second};
   }
   return result;
 }

@@ -19,8 +19,8 @@ constexpr sim::Duration kReplyTimeout = sim::seconds(70);   // exceeds the usual
 constexpr sim::Duration kDrainTime = sim::milliseconds(5);  // delivers messages still in flight
 constexpr sim::Duration kStartupTimeout = sim::seconds(40);
 constexpr sim::Duration kNever = sim::seconds(1'000'000'000);
-constexpr std::uint16_t kMaxMessagesInFlight =
-    4096;  // per link; peers keep sending to a paused node
+// Per link. It is large because peers keep sending to a paused node.
+constexpr std::uint16_t kMaxMessagesInFlight = 4096;
 
 // Represents all external clients. It takes no steps, and appends the messages that it receives to
 // a queue that is not part of the system state.
@@ -39,7 +39,7 @@ class ExternalClient final : public sim::Actor {
                sim::Effects&) override {
     ClientEvent& event = events_->emplace_back(ClientEvent{.node = from});
     const auto* response = dynamic_cast<const protocol::ReplyMessage*>(&message);
-    event.node_exited = response == nullptr;
+    event.node_exited = response == nullptr;  // the only other message announces the node's exit
     if (response == nullptr) return;
     event.connection = response->connection;
     event.reply = response->reply;
@@ -104,7 +104,8 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
 std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario scenario,
                                                           const std::string& dialect) {
   prepare_for_timed_runs(scenario);
-  scenario.servers.password.clear();  // served nodes honour these two
+  // Served nodes implement these two settings, so the list must not say that they are ignored.
+  scenario.servers.password.clear();
   scenario.servers.prefer_hostnames = false;
   auto list = scenario::assumptions(scenario, dialect);
   // These concern only untimed runs.
@@ -124,6 +125,7 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
   roles_ = compiled.roles;
   nodes_ = compiled.roles->nodes;
   operators_ = compiled.roles->operators;
+  // The extra actor of compile_cluster() comes last.
   external_client_ = sim::ActorId{static_cast<std::uint8_t>(compiled.system->actor_count() - 1)};
   world_ = std::make_unique<sim::World>(std::move(compiled.system));
   driver_ = std::make_unique<sim::TimedDriver>(

@@ -118,7 +118,7 @@ class SimulatedCluster final : public Cluster {
   CallTable calls_;
   // A reopened connection gets a new number, so that it cannot receive a late reply.
   std::map<ConnectionKey, std::uint32_t> reopened_;
-  std::uint32_t next_reopened_ = 0xC0000000;
+  std::uint32_t next_reopened_ = 0xC0000000;  // far above the numbers that callers use
   std::unique_ptr<sim::World> world_;
   std::unique_ptr<sim::TimedDriver> driver_;  // drives world_
 };

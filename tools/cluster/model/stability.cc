@@ -18,8 +18,8 @@ bool is_live(const sim::World& world, sim::ActorId actor) {
   return world.system().is_up(world.environment(), actor);
 }
 
-// The node's configuration, and its encoded cluster state and migration jobs. Encoding the
-// configuration would take time proportional to the number of slots.
+// What is compared to detect a change of a node's view: its configuration, and an encoding of its
+// cluster state and migration jobs. The configuration is copied, because encoding it is slow.
 using ViewSignature = std::pair<node::DurableState, std::string>;
 ViewSignature make_signature(const Node& node) {
   sim::Encoder out;

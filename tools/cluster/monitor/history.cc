@@ -1,6 +1,6 @@
-// A risk is a content of a key that a crash or a failover may have destroyed. The on_* and record_*
-// functions add risks, observe() notes those that survived, and rate_* excuses losses with the
-// rest. A master is stale from its replacement until it gives up the slots.
+// A risk is a KeyContent that a crash or a failover may have destroyed. The on_* and record_*
+// functions add risks, and observe() marks those whose content has survived. The rate_* functions
+// accept an unmarked risk as the excuse for a loss.
 #include "tools/cluster/monitor/history.h"
 
 #include <algorithm>
@@ -59,7 +59,8 @@ bool History::NodeRecord::serves(const std::string& key) const {
                                           &protocol::OpenSlot::slot) > 0);
 }
 
-// The value of a key that the node does not serve was lost before, whatever happens to the node.
+// Returns what would be lost with this node. If it does not serve the key, clients already cannot
+// read the value, so only the existence of the key counts.
 std::vector<KeyContent> History::NodeRecord::list_contents(const std::string& key) const {
   const auto entry = keys.find(key);
   if (entry == keys.end() && !serves(key)) return {};
@@ -103,7 +104,8 @@ std::optional<History::Elements> History::read_elements(const std::string& name,
   return list_value_elements(*reply);
 }
 
-// A node that redirects reads still reveals the digest, which another read may have explained.
+// Updates the record of a key. A node that redirects reads reveals only the digest of the value, so
+// `elements_` remembers the elements of each digest that could be read on any node.
 void History::update_key(const std::string& name, const std::string& key, const StoredKey* stored) {
   NodeRecord& record = nodes_.at(name);
   record.unreadable.erase(key);
@@ -124,6 +126,7 @@ void History::update_key(const std::string& name, const std::string& key, const 
 void History::observe(const std::string& name, const std::vector<std::string>& keys) {
   if (cluster_.status(name) != sim::Status::up) return;
   NodeRecord& record = nodes_.at(name);
+  // If the node is a stale master, this is its record from before the observation.
   const std::optional<NodeRecord> stale = record.is_stale() ? std::optional(record) : std::nullopt;
   auto view = cluster_.snapshot_node(name).view;
   if (!view) return;
@@ -148,7 +151,8 @@ void History::observe(const std::string& name, const std::vector<std::string>& k
   }
 }
 
-// A crash has destroyed nothing that the node, or its successor, still has as a master.
+// Marks the risks of `key` whose content has survived on node `name`. That node must be a healthy
+// owner or, after a crash, a current master that is the crashed node or its successor.
 void History::update_risks(const std::string& name, const std::string& key) {
   if (!risks_.contains(key)) return;
   const NodeRecord& record = nodes_.at(name);
@@ -164,7 +168,7 @@ void History::update_risks(const std::string& name, const std::string& key) {
   }
 }
 
-// A partition may keep an owner from learning of another's claim.
+// Whether the node owns the key, and is neither stale nor partitioned while another node serves it.
 bool History::is_healthy_owner(const std::string& name, const std::string& key) const {
   const NodeRecord& record = nodes_.at(name);
   const auto is_rival = [&](const auto& entry) {
@@ -174,7 +178,7 @@ bool History::is_healthy_owner(const std::string& name, const std::string& key) 
          !(cluster_.is_partitioned(name) && std::ranges::any_of(nodes_, is_rival));
 }
 
-// Reads the masters that had something which a fault may have destroyed on another node.
+// Reads again the keys of each owner that was last seen with a content that is still at risk.
 void History::observe_risks() {
   for (const auto& [name, record] : nodes_) {
     std::vector<std::string> keys;
@@ -330,10 +334,11 @@ void History::record_command(const std::string& node, const protocol::Args& args
   if (command == "CLUSTER" && args.size() > 1 && equals_ignore_case(args[1], "FAILOVER")) {
     // A paused node has yet to execute an earlier command.
     const bool is_pending = record.is_forcing_failover && cluster_.status(node) != sim::Status::up;
-    record.is_forcing_failover = args.size() > 2 || is_pending;
-    was_disrupted_ = was_disrupted_ || args.size() > 2;
+    const bool is_forced = args.size() > 2;  // any option counts, such as FORCE or TAKEOVER
+    record.is_forcing_failover = is_forced || is_pending;
+    was_disrupted_ = was_disrupted_ || is_forced;
   }
-  // A server does not reply while it executes MIGRATE.
+  // Read the keys before MIGRATE, because a server does not reply while it executes that command.
   if (command == "MIGRATE" || record.is_stale() || !risks_.empty()) observe(node, keys_);
   observe_risks();
 }

@@ -42,10 +42,11 @@ class History final : private ClusterListener {
   void record_reply(const Exchange& exchange);
   // Call when the files of a node that is down are deleted.
   void record_deletion(const std::string& node);
-  // Reads the keys of all nodes. Call before commands that are not recorded.
+  // Reads the keys of all nodes. Call it before commands that record_command() will not see.
   void observe_all();
 
-  // Rates the absence of `content`. If the state `is_final`, nodes that are down never return.
+  // Rates the loss of `content`: finds the crash or failover that excuses it, if there is one.
+  // `is_final` means that the nodes that are down never return.
   properties::Rating rate_loss(const std::string& key, const KeyContent& content,
                                bool is_final) const;
   // Rates a read of `key` that has just returned a value other than those `expected`.
@@ -60,22 +61,23 @@ class History final : private ClusterListener {
 
  private:
   using Elements = std::set<std::string>;  // includes kKeyExists
+  // The failover in which a master was replaced. The old master is stale until it yields the slot.
   struct Replacement {
     properties::LossFacts facts;
     protocol::Slot slot = 0;  // one that both nodes claimed
     bool was_master_of_successor = false;
     bool has_yielded = false;  // the node no longer claims `slot`
   };
-  // The last that is known about a node.
+  // The last known state of a node.
   struct NodeRecord {
     std::optional<properties::LocalView> view = {};
     std::map<std::string, Elements> keys = {};
     std::map<std::string, Elements> saved_keys = {};  // by the last SAVE
     std::set<std::string> unreadable = {};            // these keys may have other elements
     bool is_master = true, has_aof = true, syncs_aof = true;
-    bool has_saved = false;  // its keys, in the course of a shutdown
+    bool has_saved = false;  // it has saved its keys during a shutdown
     bool had_fault = false, is_forcing_failover = false;
-    std::optional<Replacement> replacement = {};  // until its own promotion
+    std::optional<Replacement> replacement = {};  // set from its replacement until it is promoted
 
     bool is_stale() const { return replacement && !replacement->has_yielded; }
     bool holds(const std::string& key, const KeyContent& content) const;

@@ -32,6 +32,8 @@ bool is_unknown_subcommand(const protocol::Reply& error) {
   return to_lower(error.text).starts_with("err unknown subcommand");
 }
 
+bool is_down(const NodeSnapshot& node) { return node.status >= sim::Status::down; }
+
 bool is_member(const std::string& name, const ClusterSnapshot& members) {
   return std::ranges::count(members.nodes, name, &NodeSnapshot::name) > 0;
 }
@@ -40,7 +42,7 @@ bool is_member(const std::string& name, const ClusterSnapshot& members) {
 SlotRanges list_open_ranges(const ClusterSnapshot& members) {
   SlotRanges slots;
   for (const NodeSnapshot& node : members.nodes) {
-    if (!node.view || node.status >= sim::Status::down) continue;
+    if (!node.view || is_down(node)) continue;
     for (const auto* list : {&node.view->myself().migrating, &node.view->myself().importing}) {
       for (const protocol::OpenSlot& open : *list) slots.push_back({open.slot, open.slot});
     }
@@ -48,10 +50,11 @@ SlotRanges list_open_ranges(const ClusterSnapshot& members) {
   return slots;
 }
 
+// Finds a key that a master stores in a slot that, in its own view, it does not own.
 SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRanges& ignored = {}) {
   SnapshotResult result{sim::Verdict::holds};
   for (const NodeSnapshot& node : members.nodes) {
-    if (node.status >= sim::Status::down) continue;
+    if (is_down(node)) continue;
     if (!node.view || !node.error.empty()) result = {.unknown = kUnknownKeys};
     if (!node.view || !node.view->myself().master) continue;
     for (const auto& [slot, keys] : node.keys) {
@@ -84,7 +87,7 @@ bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& me
 SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const ClusterSnapshot& members) {
   SlotRanges own, others;
   for (const NodeSnapshot& node : members.nodes) {
-    if (!node.view || node.status >= sim::Status::down) continue;
+    if (!node.view || is_down(node)) continue;
     for (const protocol::NodeLine& line : node.view->nodes) {
       SlotRanges& ranges = line.id == former_owner.view->myself().id ? own : others;
       ranges.insert(ranges.end(), line.slots.begin(), line.slots.end());
@@ -122,6 +125,7 @@ Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, propertie
       }
     }
   }
+  // If no node has joined yet, all of them count as the cluster that the run is about to form.
   if (unjoined_.size() == scenario.nodes.size()) unjoined_.clear();
 }
 
@@ -200,23 +204,23 @@ ClusterSnapshot Monitor::take_final_members() {
   return select_members(std::move(snapshot));
 }
 
-// A script can form clusters from nodes without files, or after no original member is left. The
-// largest that has slots is then checked.
+// If no original member is running, a script may have formed new clusters. Adjusts `unjoined_` or
+// `removed_` so that the checked cluster is that of the slot owner that knows the most nodes.
 void Monitor::select_formed_cluster() {
   const auto is_original_member = [&](const scenario::NodeSpec& node) {
     return node.joined && !removed_.contains(node.name.value) &&
            cluster_.status(node.name.value) < sim::Status::down;
   };
-  const bool was_prepared = std::ranges::any_of(scenario_.nodes, &scenario::NodeSpec::joined);
+  const bool had_members = std::ranges::any_of(scenario_.nodes, &scenario::NodeSpec::joined);
   if (std::ranges::any_of(scenario_.nodes, is_original_member)) return;
   const auto count_peers = [&](const NodeSnapshot& node) -> std::size_t {
-    if (was_prepared && (!removed_.contains(node.name) || node.status != sim::Status::up)) return 0;
+    if (had_members && (!removed_.contains(node.name) || node.status != sim::Status::up)) return 0;
     return node.view && !node.view->myself().slots.empty() ? node.view->nodes.size() : 0;
   };
   const ClusterSnapshot all = cluster_.snapshot();
   const NodeSnapshot& owner = *std::ranges::max_element(all.nodes, {}, count_peers);
   if (count_peers(owner) == 0) return;
-  if (was_prepared) {
+  if (had_members) {
     removed_.erase(owner.name);
     return;
   }
@@ -275,6 +279,7 @@ SnapshotResult Monitor::evaluate(const std::string& property, const ClusterSnaps
   if (!is_snapshot_property(*properties::find_property(property))) {
     return {.unknown = "it cannot be evaluated on server binaries"};
   }
+  // The slots of nodes that have never joined belong to another cluster, and are not checked.
   SlotRanges foreign;
   for (const scenario::NodeSpec& node : scenario_.nodes) {
     if (node.joined || is_member(node.name.value, members)) continue;
@@ -328,8 +333,8 @@ void Monitor::sample_premises() {
   }
 }
 
-// Looks for an excuse: first masters that are gone permanently, then an unfinished task or a
-// partition.
+// Looks for an excuse. Masters that are gone permanently are one if the property holds without
+// their slots. Otherwise an unfinished task or a partition may be one.
 properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapshot& members) {
   using properties::kSlotHasOwner, properties::kStateOk, properties::kViewsAgree;
   const std::string& property = violation.row();
@@ -340,7 +345,7 @@ properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapsh
   };
   const bool needs_owners =
       property == kSlotHasOwner || property == kViewsAgree || property == kStateOk;
-  SlotRanges rest = participants_->list_slots(members);
+  SlotRanges unexcused = participants_->list_slots(members);
   std::map<protocol::Slot, properties::Rating> excuses;  // by the first slot of each lost master
   for (const NodeSnapshot& node : members.nodes) {
     if (!needs_owners || node.status != sim::Status::permanently_down || !node.view) continue;
@@ -357,18 +362,20 @@ properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapsh
       return rating;
     }
     excuses.emplace(owned.front().first, rating);
-    rest = subtract_ranges(std::move(rest), owned);
-    if (property != kStateOk && holds_in(rest)) return excuses.begin()->second;
+    unexcused = subtract_ranges(std::move(unexcused), owned);
+    if (property != kStateOk && holds_in(unexcused)) return excuses.begin()->second;
   }
   properties::LossFacts task = participants_->describe_task(property);
   const auto is_cut_off = [&](const NodeSnapshot& node) {
     return node.status == sim::Status::up && cluster_.is_partitioned(node.name);
   };
   task.is_partitioned = property != kSlotHasOwner && std::ranges::any_of(members.nodes, is_cut_off);
-  // A node ignores gossip about a slot that it is importing.
+  // Open slots mean that the task is unfinished. They also explain differing views, because a node
+  // ignores gossip about a slot that it is importing.
   const SlotRanges open = list_open_ranges(members);
   if (property == properties::kNoOpenSlots) task.is_unfinished = true;
-  if (property == kViewsAgree && holds_in(subtract_ranges(rest, open))) task.is_unfinished = true;
+  if (property == kViewsAgree && holds_in(subtract_ranges(unexcused, open)))
+    task.is_unfinished = true;
   if (property == properties::kNoOrphanedKeys &&
       find_orphaned_key(members, open).verdict == sim::Verdict::holds) {
     task.is_unfinished = true;
@@ -391,8 +398,9 @@ Judgement Monitor::judge(const scenario::CheckSpec& check, const ClusterSnapshot
   return result;
 }
 
-// As in the model, permanent damage that has no verdict of its own outweighs an excuse. Scripts and
-// initial views can cause such damage on purpose.
+// Replaces an excused violation with a more severe one of a basic property that is not among the
+// checks, so that the excuse does not hide it. Scripts and initial views may do such damage on
+// purpose, so their runs are exempt.
 void Monitor::prefer_unchecked_damage(Violation& violation, const ClusterSnapshot& members) {
   if (violation.excuse.empty() || scenario_.script || !scenario_.views.empty()) return;
   for (const char* name :
@@ -502,7 +510,7 @@ Judgement Monitor::check_topology(const ClusterSnapshot& members) {
     if (node.status != sim::Status::up || !node.view) continue;
     if (cluster_.is_partitioned(node.name)) is_connected = false;
     const auto slots = cluster_.query(node.name, {"CLUSTER", "SLOTS"});
-    if (!slots && !cluster_.query(node.name, {"PING"})) continue;
+    if (!slots && !cluster_.query(node.name, {"PING"})) continue;  // a model node
     has_binaries = true;
     add(result, check_own_address(cluster_, node));
     const auto shards = cluster_.query(node.name, {"CLUSTER", "SHARDS"});
@@ -522,7 +530,7 @@ bool Monitor::is_healthy() {
   const ClusterSnapshot members = take_final_members();
   for (const scenario::CheckSpec& check : checks_) {
     const SnapshotResult found = evaluate(check, members);
-    // Only lost keys are already rated. Their documented loss does not heal.
+    // Only a lost key can have an excuse at this point. Waiting would not bring that key back.
     if (found.verdict == sim::Verdict::violated && found.violation.excuse.empty()) return false;
   }
   Judgement result = check_topology(members);
@@ -534,8 +542,10 @@ bool Monitor::is_healthy() {
 FinalJudgement Monitor::finish() {
   FinalJudgement result;
   const ClusterSnapshot& members = result.members = take_final_members();
-  // These come before any read, but are reported last, because their causes are less specific.
-  Judgement topology = check_topology(members), built_in;
+  // The built-in checks run first, because reading the values advances time. Their violations are
+  // reported last, because they say less about the cause.
+  Judgement topology = check_topology(members);
+  Judgement built_in;
   check_failovers(built_in);
   check_service(members, built_in);
   check_replicas(members, built_in);

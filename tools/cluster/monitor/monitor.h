@@ -1,5 +1,9 @@
 // The judge of a running cluster, on model nodes or on server binaries. It decides what to check,
 // when the cluster is quiescent, and how severe each violation is, for `fuzz --server` and `test`.
+// The caller reports the run with record_*(), then calls await_quiescence() and finish().
+//
+// The members are the nodes that belong to the checked cluster. A violation's rating is its
+// severity and its excuse, if any: a documented reason for it, such as asynchronous replication.
 #pragma once
 
 #include <set>
@@ -19,20 +23,21 @@ using protocol::SlotRanges;
 // Returns the name of the identity that a node had before it got a new ID: "A.old".
 inline std::string name_old_identity(const std::string& node) { return node + ".old"; }
 
-// The part of a run that only the monitor's caller knows: its task and its actors.
+// What only the monitor's caller knows about a run: its operators and clients (the actors), and the
+// task that they perform, such as a migration.
 class Participants {
  public:
   // Returns the slots that should have an owner.
   virtual SlotRanges list_slots(const properties::ClusterSnapshot& members) const = 0;
   // Returns the facts about the task that may excuse a violation of `property`.
   virtual properties::LossFacts describe_task(const std::string& property) const = 0;
-  // Completes Monitor::values(), and returns the client for the final reads.
+  // Adds the clients' writes to Monitor::values(), and returns the client for the final reads.
   virtual RoutingClient& prepare_reads() = 0;
 
   // Evaluates a property of the actors, or a reachability goal.
   virtual properties::SnapshotResult evaluate(const properties::PropertyInfo& property,
                                               const properties::ClusterSnapshot& members) const = 0;
-  // Returns the rating of such a property, unless the state of the cluster decides it.
+  // Returns the rating of a violated property, or nullopt to let the monitor rate it.
   virtual std::optional<properties::Rating> rate(const std::string&) { return std::nullopt; }
   virtual void add_own_checks(const properties::ClusterSnapshot&, Judgement&) {}
   virtual bool delays_messages() const { return false; }  // by a fault that never ends
@@ -42,10 +47,10 @@ class Participants {
 };
 
 struct FinalJudgement : Judgement {
-  // Wrong replies of the servers. These are defects of their own, not consequences of the others.
+  // Wrong topology replies and failure flags. They are reported independently of `violations`.
   std::vector<Violation> defects = {};
   properties::ClusterSnapshot members = {};  // the state that was checked
-  std::set<std::string> foreign_nodes = {};  // own slots in another cluster, and so are not checked
+  std::set<std::string> foreign_nodes = {};  // unchecked: they own slots in another cluster
 };
 
 class Monitor {
@@ -82,7 +87,7 @@ class Monitor {
   properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot) const;
   // Returns the members with the keys in the slots of values().
   properties::ClusterSnapshot take_members();
-  // Sets all options but `advance`, `is_healthy` and `is_provisional`.
+  // The caller sets only `advance`, `is_healthy` and `is_provisional`; the monitor fills the rest.
   Quiescence await_quiescence(QuiescenceOptions options);
 
   // Evaluates a predicate in one state. Of several lost keys, returns the worst.

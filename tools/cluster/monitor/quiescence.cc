@@ -43,7 +43,7 @@ Observation observe_views(Cluster& cluster, const QuiescenceOptions& options) {
   Observation result;
   const properties::ClusterSnapshot all = cluster.snapshot();
   const auto members = select_members(all, options.unjoined, options.removed);
-  // A node that only one side has forgotten may rejoin.
+  // A node outside the cluster that still knows a member may rejoin, so the outcome is pending.
   for (const properties::NodeSnapshot& node : all.nodes) {
     if (node.status != sim::Status::up || !node.view) continue;
     const auto is_known = [&](const properties::NodeSnapshot& member) {
@@ -89,7 +89,8 @@ sim::Duration compute_long_period(Cluster& cluster, const QuiescenceOptions& opt
   return options.has_forgotten_node ? period + kForgetTimeout : period;
 }
 
-// Whether an unjoined or removed node knows only such nodes. No member may know an unjoined one.
+// Whether `node` is unjoined or removed, and knows only nodes that are too. An unjoined node must
+// also be unknown to all members.
 bool forms_other_cluster(const properties::NodeSnapshot& node,
                          const properties::ClusterSnapshot& snapshot,
                          const std::set<std::string>& unjoined,
@@ -114,6 +115,7 @@ bool forms_other_cluster(const properties::NodeSnapshot& node,
 properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot,
                                            const std::set<std::string>& unjoined,
                                            const std::set<std::string>& removed) {
+  // Removes the nodes for which `is_outside` holds, unless no node would remain.
   const auto remove_if = [&](const auto& is_outside) {
     std::set<std::string> names;
     for (const properties::NodeSnapshot& node : snapshot.nodes) {
@@ -128,7 +130,7 @@ properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot,
   return snapshot;
 }
 
-// Time is counted here, because the clock of model nodes stops if none of them has a timer.
+// Adds up the intervals instead of reading now(), which stops if no model node has a timer.
 Quiescence await_quiescence(Cluster& cluster, const QuiescenceOptions& options) {
   const auto advance = [&](sim::Duration time) {
     if (options.advance) return options.advance(time);

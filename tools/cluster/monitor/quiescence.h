@@ -9,21 +9,22 @@
 
 namespace slotlab::cluster {
 
-// Removes the nodes that have left the cluster or have not joined it. A node with slots counts as
-// such only if it is among the `unjoined` or the `removed`, and knows no node but these.
+// Returns the snapshot without the nodes that have left the cluster or have not joined it.
+// `unjoined` names the nodes that started outside it, and `removed` those that were taken out. A
+// node with slots is dropped only if it is in one of these sets and knows no node outside them.
 properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot,
                                            const std::set<std::string>& unjoined = {},
                                            const std::set<std::string>& removed = {});
 
 struct QuiescenceOptions {
-  sim::Duration node_timeout = {};  // servers are asked whether theirs is longer
+  sim::Duration node_timeout = {};  // the longest setting of a server is used if it is longer
   // Advances time, and returns false to abandon the wait. Default: Cluster::advance().
   std::function<bool(sim::Duration)> advance = {};
-  // Optional. If it returns false, the cluster gets the time of all timeouts to recover.
+  // Optional. While it returns false, agreeing views do not end the wait early.
   std::function<bool()> is_healthy = {};
-  bool is_provisional = false;  // wait for only one node timeout; the result needs confirmation
-  bool was_disrupted = true;    // an election may be about to start
-  bool has_forgotten_node = false;
+  bool is_provisional = false;      // wait for only one node timeout; the result needs confirmation
+  bool was_disrupted = true;        // an election may be about to start
+  bool has_forgotten_node = false;  // also wait for the 60 s ban of CLUSTER FORGET to expire
   std::set<std::string> unjoined = {}, removed = {};  // see select_members()
 };
 
@@ -33,9 +34,9 @@ enum class Quiescence : std::uint8_t {
   unknown,   // the wait was abandoned, or a server does not reply
 };
 
-// Advances time until no view has changed for 1 to 2 s, if the views agree, every failure has been
-// detected, no failover is pending and replicas are in sync. Any other cluster must not change for
-// 4 node timeouts and 12 s. Gives up after three such periods and 60 s.
+// Advances time until no view has changed for a period. The period is 1 to 2 s if the views agree,
+// every failure has been detected, no failover is pending and replicas are in sync. Otherwise it is
+// 4 node timeouts plus 12 s. Gives up after three of these long periods plus 60 s.
 Quiescence await_quiescence(Cluster& cluster, const QuiescenceOptions& options);
 
 }  // namespace slotlab::cluster

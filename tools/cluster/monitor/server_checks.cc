@@ -70,15 +70,15 @@ std::int64_t to_slot_number(const Reply& reply) {
   return read_number<std::int64_t>(reply.text).value_or(reply.number);
 }
 
-// Keeps the first difference between one reply and CLUSTER NODES.
+// Records the first difference between a node's reply to CLUSTER `command` and its CLUSTER NODES.
 struct TopologyComparison {
   const properties::NodeSnapshot& node;
   const char* command;
   std::optional<Violation> violation = {};
   std::optional<Violation> lost_shard = {};  // a difference in a shard without a running node
 
-  void compare(const char* aspect, const std::string& id, const std::string& actual,
-               const std::string& expected) {
+  void expect_equal(const char* aspect, const std::string& id, const std::string& actual,
+                    const std::string& expected) {
     if (violation || actual == expected) return;
     violation = Violation{.property = properties::kTopologyRepliesAgree,
                           .kind = Violation::Kind::topology_mismatch,
@@ -87,12 +87,12 @@ struct TopologyComparison {
   }
   const protocol::NodeLine* find_node(const std::string& id) {
     const protocol::NodeLine* line = node.view->find_node(id);
-    if (line == nullptr) compare("unknown node", id, "an entry", "none");
+    if (line == nullptr) expect_equal("unknown node", id, "an entry", "none");
     return line;
   }
-  void compare_slots(const std::string& id, const ReportedRanges& actual,
-                     const ReportedRanges& expected) {
-    compare("slots", id, format_reported_ranges(actual), format_reported_ranges(expected));
+  void expect_slots(const std::string& id, const ReportedRanges& actual,
+                    const ReportedRanges& expected) {
+    expect_equal("slots", id, format_reported_ranges(actual), format_reported_ranges(expected));
   }
 };
 
@@ -104,37 +104,41 @@ void compare_shard(TopologyComparison& comparison, const Reply& shard,
     actual.emplace(to_slot_number(bounds[i]), to_slot_number(bounds[i + 1]));
   }
   std::vector<std::string> members;
-  bool is_lost = true;  // all members have failed
+  bool have_all_failed = true;
   for (const Reply& member : find_field(shard, "nodes").items) {
     const protocol::NodeLine* line = comparison.find_node(find_field(member, "id").text);
     if (line == nullptr) return;
     members.push_back(line->id);
     listed.insert(line->id);
-    is_lost = is_lost && line->fail;
+    have_all_failed = have_all_failed && line->fail;
     expected.merge(to_reported_ranges(*line));
-    comparison.compare("role", line->id, "role " + find_field(member, "role").text,
-                       line->replica ? "role replica" : "role master");
+    comparison.expect_equal("role", line->id, "role " + find_field(member, "role").text,
+                            line->replica ? "role replica" : "role master");
     const bool is_failed = find_field(member, "health").text.starts_with("fail");
-    comparison.compare("health", line->id, is_failed ? "a failure" : "no failure",
-                       line->fail ? "a failure" : "no failure");
+    comparison.expect_equal("health", line->id, is_failed ? "a failure" : "no failure",
+                            line->fail ? "a failure" : "no failure");
   }
   const std::string name = "the shard [" + join_with_spaces(members) + "]";
-  if (!is_lost || !actual.empty() || expected.empty()) {
-    return comparison.compare_slots(name, actual, expected);
-  }
-  // No client can use these slots anyway. SOURCE: Redis 8.8.0, clusterGetMasterFromShard.
+  const bool omits_lost_slots = have_all_failed && actual.empty() && !expected.empty();
+  if (!omits_lost_slots) return comparison.expect_slots(name, actual, expected);
+  // A server may list no slots for a shard whose nodes have all failed. No client can use those
+  // slots, so this is rated as a lost master. SOURCE: Redis 8.8.0, clusterGetMasterFromShard.
   TopologyComparison lost{comparison.node, comparison.command};
-  lost.compare_slots(name, actual, expected);
-  comparison.lost_shard = lost.violation;
+  lost.expect_slots(name, actual, expected);
+  comparison.lost_shard = lost.violation;  // is set, because only `actual` is empty
   comparison.lost_shard->rate(properties::classify({.holder = members.front(),
                                                     .holder_was_master = true,
                                                     .holder_is_gone = true,
                                                     .is_only_copy = true}));
 }
 
+const Endpoint& get_endpoint(const Cluster& cluster, const std::string& node) {
+  return cluster.endpoints()[cluster.find_fault_target(node)];
+}
+
 using NodesById = std::map<std::string, const properties::NodeSnapshot*>;
 
-// Only masters that know the failed node can report it.
+// Whether a majority of the masters with slots is up and knows `failed_id`, and so can report it.
 bool has_failure_quorum(const properties::LocalView& view, const NodesById& nodes,
                         const std::string& failed_id) {
   std::size_t voters = 0, reports = 0;
@@ -172,7 +176,7 @@ std::optional<Violation> check_redirection(Cluster& cluster, const Exchange& exc
                      .nodes = {exchange.node},
                      .values = {exchange.reply->text, join_with_spaces(exchange.args)}};
   };
-  const Endpoint& sender = cluster.endpoints()[cluster.find_fault_target(exchange.node)];
+  const Endpoint& sender = get_endpoint(cluster, exchange.node);
   if (redirection->address == sender.address()) return make_violation(redirection_to_itself);
   protocol::Args query = {"COMMAND", "GETKEYS"};
   query.insert(query.end(), exchange.args.begin(), exchange.args.end());
@@ -204,13 +208,13 @@ std::optional<Violation> check_slots_reply(const properties::NodeSnapshot& node,
     for (std::size_t i = 3; i < entry.items.size(); ++i) {
       const protocol::NodeLine* replica = comparison.find_node(get_id(entry.items[i]));
       if (replica == nullptr) continue;
-      comparison.compare("replicas", replica->id, "master " + master,
-                         replica->master_id.empty() ? "none" : "master " + replica->master_id);
-      if (replica->fail) comparison.compare("health", replica->id, "no failure", "a failure");
+      comparison.expect_equal("replicas", replica->id, "master " + master,
+                              replica->master_id.empty() ? "none" : "master " + replica->master_id);
+      if (replica->fail) comparison.expect_equal("health", replica->id, "no failure", "a failure");
     }
   }
   for (const protocol::NodeLine& line : node.view->nodes) {
-    comparison.compare_slots(line.id, slots[line.id], to_reported_ranges(line));
+    comparison.expect_slots(line.id, slots[line.id], to_reported_ranges(line));
   }
   return comparison.violation;
 }
@@ -221,14 +225,14 @@ std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node
   std::set<std::string> listed;
   for (const Reply& shard : reply.items) compare_shard(comparison, shard, listed);
   for (const protocol::NodeLine& line : node.view->nodes) {
-    if (!listed.contains(line.id)) comparison.compare_slots(line.id, {}, to_reported_ranges(line));
+    if (!listed.contains(line.id)) comparison.expect_slots(line.id, {}, to_reported_ranges(line));
   }
   return comparison.violation ? comparison.violation : comparison.lost_shard;
 }
 
 std::optional<Violation> check_own_address(Cluster& cluster, const properties::NodeSnapshot& node) {
   const std::string& listed = node.view->myself().ip;
-  const Endpoint& actual = cluster.endpoints()[cluster.find_fault_target(node.name)];
+  const Endpoint& actual = get_endpoint(cluster, node.name);
   if (listed.empty() || listed == actual.ip ||
       query_setting(cluster, node.name, "cluster-announce-ip") == listed) {
     return std::nullopt;

@@ -13,7 +13,8 @@ using properties::Violation;
 std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members) {
   bool is_known = true;
   for (const properties::NodeSnapshot& node : members.nodes) {
-    // A replica that has caught up keeps only what its master has deleted without informing it.
+    // Skip a replica that is in sync: if its master lacks the key, the replica's copy is a
+    // leftover.
     if (node.status == sim::Status::permanently_down || node.in_sync == true) continue;
     const auto keys = node.keys.find(protocol::key_slot(key));
     if (keys != node.keys.end() && std::ranges::binary_search(keys->second, key)) return true;
@@ -76,7 +77,7 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
       result.violations.push_back(*violation);
     return;
   }
-  // The loss of its owner must not hide that the key was already gone.
+  // No node serves the key. It still counts as lost if it must exist and no node stores it.
   const bool is_gone = !valid.contains(std::nullopt) && has_copy(key, members) == false;
   if (is_gone) {
     Violation violation{

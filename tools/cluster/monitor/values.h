@@ -16,16 +16,16 @@ namespace slotlab::cluster {
 
 // The result of some checks.
 struct Judgement {
-  std::vector<properties::Violation> violations = {};  // rated, in the order of the checks
+  std::vector<properties::Violation> violations = {};  // with severities, in the checks' order
   // The checks that could not be completed, each with a reason. They must not count as done.
   std::set<std::pair<std::string, std::string>> unchecked = {};
 };
 
-// The reason for an unchecked value that a lost slot or master accounts for.
+// The reason in Judgement::unchecked for a key that cannot be read because its slot is not served.
 inline constexpr const char* kUnservedKey = "no node serves a key";
 
-// Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if it
-// has none on the nodes whose keys are known.
+// Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if no
+// copy was found, but the keys of some node are unknown.
 std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members);
 
 class Values {

@@ -25,21 +25,22 @@ struct ProcessCluster::Member {
   sim::process::HostId host = sim::process::kExternalHost;
   std::shared_ptr<const ServerSetup> setup = {};  // null for a tool
   std::string binary = {};
-  std::size_t log_start = 0;  // the offset of the latest start in the host's output
-  ClientConnection queries = {};
+  std::size_t log_start = 0;      // the offset of the latest start in the host's output
+  ClientConnection queries = {};  // used by query()
   sim::process::IpAddress ip = sim::process::kSharedIp;
 };
 
 struct ProcessCluster::State {
   std::vector<Endpoint> endpoints, initial_endpoints;
-  unsigned new_addresses = 0;
+  unsigned new_addresses = 0;  // the number of unused addresses that move_node() has assigned
   std::map<std::string, Member> members;
   ServerSetup empty_setup;  // for add_node()
   std::map<ConnectionKey, ClientConnection> connections;
   CallTable calls;
+  // The value of Simulation::external_events() when replies were last read.
   std::uint64_t seen_external_events = 0;
   std::vector<ServerFailure> failures;
-  std::size_t seen_terminations = 0;
+  std::size_t seen_terminations = 0;  // the prefix of Simulation::terminations() in `failures`
 };
 
 struct ProcessCluster::SavedState {

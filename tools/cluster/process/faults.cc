@@ -96,7 +96,7 @@ const std::vector<ServerFailure>& ProcessCluster::failures() {
   while (state_->seen_terminations < simulation_.terminations().size()) {
     const Termination& end = simulation_.terminations()[state_->seen_terminations++];
     if (end.kind == Termination::Kind::exit && end.code == 0) continue;  // SHUTDOWN
-    // terminate() may precede the installation of the server's handler.
+    // The SIGTERM of terminate() kills a server that has not yet installed its signal handler.
     if (end.kind == Termination::Kind::signal && end.code == SIGTERM) continue;
     for (const auto& [name, member] : state_->members) {
       if (member.host != end.host || member.setup == nullptr) continue;

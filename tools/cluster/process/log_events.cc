@@ -16,11 +16,12 @@ protocol::Epoch read_logged_epoch(std::string_view text) {
       .value_or(0);
 }
 
-// A line is "PID:ROLE DATE TIME LEVEL MESSAGE".
+// A line is "PID:ROLE DATE TIME LEVEL MESSAGE". LEVEL is '*' for a notice and '#' for a warning.
 // SOURCE: Redis 6.2.6 to 8.8.0 and Valkey 9.1.0, clusterHandleSlaveFailover,
 // clusterSendFailoverAuthIfNeeded, clusterCommand, replicationSetMaster and finishShutdown.
 void parse_log_line(const std::string& node, std::string_view line, std::vector<NodeEvent>& out) {
   using Kind = NodeEvent::Kind;
+  constexpr std::size_t kIdLength = 40;
   constexpr std::string_view kVote = "Failover auth granted to ";
   const std::size_t level = std::min(line.find(" * "), line.find(" # "));
   if (level == std::string_view::npos) return;
@@ -33,8 +34,8 @@ void parse_log_line(const std::string& node, std::string_view line, std::vector<
   } else if (text.starts_with("Starting a failover election")) {
     out.push_back({Kind::candidacy, node, read_logged_epoch(text)});
   } else if (text.starts_with(kVote)) {
-    out.push_back(
-        {Kind::vote, node, read_logged_epoch(text), std::string(text.substr(kVote.size(), 40))});
+    out.push_back({Kind::vote, node, read_logged_epoch(text),
+                   std::string(text.substr(kVote.size(), kIdLength))});
   } else if (text.starts_with("Failover election won")) {
     out.push_back({Kind::victory, node});
     out.push_back({Kind::promotion, node});

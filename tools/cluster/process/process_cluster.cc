@@ -81,7 +81,8 @@ std::optional<protocol::Reply> ProcessCluster::read_reply(const std::string& nod
     while (std::optional<protocol::Reply> reply = connection.reader.next()) {
       if (connection.pending_replies == 0) continue;
       --connection.pending_replies;
-      if (!std::exchange(connection.authenticating, false)) return reply;
+      const bool is_auth_reply = std::exchange(connection.authenticating, false);
+      if (!is_auth_reply) return reply;
     }
   } catch (const protocol::ProtocolError& error) {
     throw sim::process::SimulationError(
@@ -152,7 +153,7 @@ std::optional<protocol::Reply> ProcessCluster::query(const std::string& node,
       connection = {};
     }
   }
-  if (connection.pending_replies > 0) return std::nullopt;
+  if (connection.pending_replies > 0) return std::nullopt;  // still blocked since an earlier query
   if (connection.stream == 0) open_connection(node, connection, /*immediate=*/true);
   write_command(connection, args);
   return read_reply(node, connection);
@@ -179,7 +180,8 @@ std::optional<StoredKeys> ProcessCluster::read_stored_keys(const std::string& no
   StoredKeys result;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const std::string& digest = reply->items[i].text;
-    if (digest.find_first_not_of('0') != std::string::npos) result[keys[i]] = {digest};
+    const bool exists = digest.find_first_not_of('0') != std::string::npos;  // all zeros: no key
+    if (exists) result[keys[i]] = {digest};
   }
   return result;
 }
@@ -225,7 +227,7 @@ ToolStatus ProcessCluster::tool_status(const std::string& name) const {
   using Kind = sim::process::Termination::Kind;
   ToolStatus result{.output = log(name)};
   if (status(name) != sim::Status::down) return result;
-  result.exit_status = 128 + SIGKILL;
+  result.exit_status = 128 + SIGKILL;  // unless the tool has ended by itself
   for (const sim::process::Termination& end : simulation_.terminations()) {
     if (end.host != host(name) || end.is_child || end.kind == Kind::hang) continue;
     result.exit_status = end.kind == Kind::exit ? end.code : 128 + end.code;

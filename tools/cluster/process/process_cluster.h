@@ -24,7 +24,7 @@ struct ProcessClusterOptions {
   sim::process::SimulationOptions simulation = {};
   // Trusted redis.conf settings for all nodes. They override those of the scenario.
   std::map<std::string, std::string> config = {};
-  bool directed = false;      // switch to directed mode at the end of the setup
+  bool directed = false;      // after the setup, call Simulation::set_directed() for a replay
   std::string password = {};  // requirepass; send() and query() authenticate with it
   // The servers start without files, and choose their own IDs. REQUIRES: starts_empty(scenario).
   bool starts_without_files = false;
@@ -62,10 +62,10 @@ class ProcessCluster final : public Cluster {
   // The view of a server that is paused or blocked, as in MIGRATE, is unknown.
   properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
-  // Supports list_fault_kinds(), and takes no virtual time. Targets may also be tools, which
-  // cannot restart. An empty `peer` denotes the caller's connections. A partition keeps segments in
-  // flight until it heals. `drop_reply` discards the next reply of the node `actor` to `peer`, and
-  // resets that connection.
+  // Injects a kind of fault in list_fault_kinds(), in no virtual time. The target may also be a
+  // tool (see start_tool()), which cannot restart. An empty `peer` denotes the caller's
+  // connections. A partition keeps segments in flight until it heals. `drop_reply` discards the
+  // next reply of the node `actor` to `peer`, and resets that connection.
   void inject(const sim::Fault& fault) override;
   static std::vector<sim::FaultKind> list_fault_kinds();
   // There are about 15 events per node and second, so `until` should be cheap, as poll() is.
@@ -89,8 +89,9 @@ class ProcessCluster final : public Cluster {
   Endpoint add_node(const std::string& name, const std::string& binary = {});
   // Sends SIGTERM. The node is down once it has exited. ERRORS: throws FaultError if it is down.
   void terminate(const std::string& node);
-  // Gives a node the address at which `former_holder` started, or an unused one if that is empty.
-  // Its previous address stops responding. A node that is down at the target gets an unused one.
+  // Moves a node to the initial address of the node `former_holder`, or to an unused address if
+  // that name is empty. Its old address stops responding. If another node that is down has the new
+  // address, that node moves to an unused one.
   // ERRORS: throws FaultError unless the node is down and no running node has the address.
   void move_node(const std::string& node, const std::string& former_holder = {});
   // Starts the redis-cli or valkey-cli of `binary` on a host of its own. It runs as time advances.
@@ -128,7 +129,7 @@ class ProcessCluster final : public Cluster {
   void set_address(const std::string& node, const std::string& ip, std::uint16_t port);
   void start_node(const std::string& node);
   void start_new_node(const std::string& node);
-  void finish_setup(bool holds_bus);
+  void finish_setup(bool blocks_gossip);
   void inject_crash(const sim::Fault& fault);
   void open_connection(const std::string& node, ClientConnection& connection, bool immediate);
   void write_command(ClientConnection& connection, const protocol::Args& args);

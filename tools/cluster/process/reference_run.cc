@@ -27,7 +27,7 @@ void migrate_reference_slots(ProcessCluster& cluster) {
   cluster.send("A", {"MIGRATE", target.ip, std::to_string(target.port), "b", "0", "1000"});
   for (const char* node : {"B", "A"})
     cluster.send(node, {"CLUSTER", "SETSLOT", "3300", "NODE", target_id});
-  // A version accepts at most one of these.
+  // Atomic slot migration in the syntax of Valkey and of Redis. A server accepts at most one.
   cluster.send("A", {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "8", "8", "NODE", target_id});
   cluster.send("B", {"CLUSTER", "MIGRATION", "IMPORT", "8", "8"});
   cluster.advance(sim::seconds(1));
@@ -50,7 +50,7 @@ bool fail_over_and_rejoin(ProcessCluster& cluster) {
   return elected && await_role(cluster, "A", "slave");
 }
 
-// A fork with another cluster protocol may reject a prepared nodes.conf.
+// A Redis fork with another cluster protocol may reject our nodes.conf. Its nodes then start empty.
 std::unique_ptr<ProcessCluster> start_reference_cluster(ProcessClusterOptions options) {
   scenario::Scenario scenario = make_reference_scenario();
   try {

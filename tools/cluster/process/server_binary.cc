@@ -59,15 +59,16 @@ std::string simulate_command_docs(const std::string& path) {
   return simulation.read(connection);
 }
 
-// A development branch reports version 255.255.255. It is taken for the latest release that
-// introduced one of its commands. Atomic slot migration arrived late in the work on its release.
+// A development branch reports version 255.255.255. Its release is taken to be the latest "since"
+// version in COMMAND DOCS. Atomic slot migration was added late in the development of its release,
+// so a build without that command counts as at most Valkey 8.1 or Redis 8.2.
 void infer_release(ServerBinary& binary) {
   const std::string docs = simulate_command_docs(binary.path);
   if (docs.empty()) throw InputError(printable(binary.path) + ": the server does not start");
   std::pair release(6, 2);
   const std::vector<std::string_view> words = split_whitespace(docs);
   for (std::size_t i = 2; i < words.size(); ++i) {
-    if (words[i - 2] != "since") continue;
+    if (words[i - 2] != "since") continue;  // words[i - 1] is the RESP length of the version
     const std::vector<std::string_view> parts = split(words[i], '.');
     if (parts.size() != 3) continue;
     release = std::max(release, std::pair(read_digits<int>(parts[0]).value_or(0),

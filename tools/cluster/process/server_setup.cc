@@ -97,7 +97,8 @@ void add_key_file(const scenario::Scenario& scenario, const scenario::NodeSpec& 
 }
 
 // At startup, a server claims, imports or empties a foreign slot in which it has keys, unless it is
-// already importing it. SOURCE: Redis 7.0.15, verifyClusterConfigWithData in src/cluster.c.
+// already importing it. So nodes.conf marks such a slot as importing, and SETSLOT STABLE then
+// removes the mark. SOURCE: Redis 7.0.15, verifyClusterConfigWithData in src/cluster.c.
 void protect_orphaned_keys(const scenario::NodeSpec& node, const protocol::SlotClasses& slots,
                            node::DurableState& state, ServerSetup& setup) {
   for (const scenario::KeysInSlot& keys : node.keys) {
@@ -125,7 +126,7 @@ void keep_replica_epoch(const node::NodeSettings& settings, node::DurableState& 
   myself.shard = state.me;
 }
 
-// The binary of a node that has a dialect must be such a release.
+// Throws if a node specifies a dialect, but its binary is of another release.
 void check_dialect_binding(const scenario::Scenario& scenario, const scenario::NodeSpec& node,
                            const ServerBinaries& binaries) {
   const auto bound = binaries.find((node.binary.value.empty() ? node.dialect : node.binary).value);
@@ -156,7 +157,8 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
   const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = "redis-7.2"});
   const node::NodeSettings& settings = *compiled.node_settings;
   node::NodeSettings older_settings = settings;
-  // Before 7.0.3, a replica would take its master's epoch, as it does after a restart.
+  // For binaries before 7.2. This dialect writes the master's epoch on a replica's line, because
+  // before 7.0.3 a replica takes its master's epoch, as it does after a restart.
   older_settings.dialect = *protocol::find_dialect("redis-7.0-replica-epoch-is-masters");
 
   std::vector<ServerSetup> setups;

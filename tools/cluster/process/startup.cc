@@ -94,26 +94,29 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
     if (options_.starts_without_files) setup.files.clear();
     register_node(std::move(setup), binary);
   }
+  // If gossip would change the initial state, the bus ports are held until finish_setup(). A long
+  // node timeout keeps the nodes from suspecting each other meanwhile.
+  const bool blocks_gossip = !options_.starts_without_files && is_changed_by_gossip(scenario);
+  for (const Endpoint& node : endpoints()) simulation_.hold_port(get_bus_port(node), blocks_gossip);
+  sim::Random random = sim::Random(options_.simulation.seed).stream("startup");
   // Start masters first: a replica that cannot reach its master waits a second before retrying.
   // Random gaps give the servers' timers different phases.
-  const bool holds_bus = !options_.starts_without_files && is_changed_by_gossip(scenario);
-  for (const Endpoint& node : endpoints()) simulation_.hold_port(get_bus_port(node), holds_bus);
-  sim::Random random = sim::Random(options_.simulation.seed).stream("startup");
   for (const bool replicas : {false, true}) {
     for (const scenario::NodeSpec& node : scenario.nodes) {
       if (node.replica_of.has_value() != replicas) continue;
       start_new_node(node.name.value);
-      if (holds_bus)
+      if (blocks_gossip)
         run_setup_command(*this, node.name.value,
                           {"CONFIG", "SET", "cluster-node-timeout", "60000"});
       advance({random.below(2 * kCronPeriod.us / scenario.nodes.size())});
     }
   }
-  finish_setup(holds_bus);
+  finish_setup(blocks_gossip);
 }
 
-void ProcessCluster::finish_setup(bool holds_bus) {
-  // A binary that replaces another one must find the keys in that one's format, not in ours.
+void ProcessCluster::finish_setup(bool blocks_gossip) {
+  // If a node may restart with another binary, let the first binary rewrite the key file that
+  // Slotlab generated, so that the second one loads what a real upgrade would load.
   for (const Endpoint& node : endpoints()) {
     const ServerSetup& setup = find_setup(node.name);
     if (options_.binaries.size() == 1 || setup.key_count == 0) continue;
@@ -125,8 +128,9 @@ void ProcessCluster::finish_setup(bool holds_bus) {
     }
   }
   advance(kWritableDelay);
-  const bool in_sync = await_initial_sync(*this, holds_bus ? kWritableDelay : kInitialSyncTimeout);
-  if (!in_sync && !holds_bus) {  // differing views can make a sync impossible
+  const bool in_sync =
+      await_initial_sync(*this, blocks_gossip ? kWritableDelay : kInitialSyncTimeout);
+  if (!in_sync && !blocks_gossip) {  // differing views can make a sync impossible
     throw InputError(
         "the replicas did not synchronize within 30 s; check the server options, and that no "
         "replica is too old to load its master's snapshot");
@@ -135,7 +139,7 @@ void ProcessCluster::finish_setup(bool holds_bus) {
     const ServerConfig& config = find_setup(node.name).config;
     // Without persistence, the initial keys must not reappear after a restart.
     if (config.at("save").empty()) simulation_.remove_file(host(node.name), "dump.rdb");
-    if (!holds_bus) continue;
+    if (!blocks_gossip) continue;
     const std::string option = "cluster-node-timeout";
     run_setup_command(*this, node.name, {"CONFIG", "SET", option, config.at(option)});
     simulation_.hold_port(get_bus_port(node), false);
@@ -179,7 +183,7 @@ void ProcessCluster::move_node(const std::string& node, const std::string& forme
 }
 
 void ProcessCluster::start_node(const std::string& node) {
-  failures();  // needs the log of the previous start
+  failures();  // classifies the previous exit now, before `log_start` moves past its messages
   Member& member = find_member(node);
   member.log_start = log(node).size();
   simulation_.start(member.host, make_server_program(binary(node), find_setup(node)));
@@ -198,6 +202,7 @@ void ProcessCluster::start_new_node(const std::string& node) {
   for (const protocol::Args& command : setup.commands) run_setup_command(*this, node, command);
   run_setup_command(*this, node, {"DBSIZE"},
                     protocol::Reply::integer(static_cast<std::int64_t>(setup.key_count)));
+  // A server that started without a nodes.conf has chosen its own ID, which must be recorded.
   if (setup.files.contains("nodes.conf")) return;
   const auto identified = std::make_shared<ServerSetup>(setup);
   if (const auto reply = query(node, {"CLUSTER", "MYID"})) identified->id = printable(reply->text);
@@ -207,7 +212,7 @@ void ProcessCluster::start_new_node(const std::string& node) {
 Endpoint ProcessCluster::add_node(const std::string& name, const std::string& binary) {
   if (state_->members.contains(name))
     throw InputError("the name " + quote_input(name) + " is in use");
-  find_binary(options_.binaries, binary);
+  find_binary(options_.binaries, binary);  // throws if there is none
   ServerSetup setup = state_->empty_setup;
   setup.endpoint = std::ranges::max(endpoints(), {}, &Endpoint::port);
   setup.endpoint.name = name;

@@ -33,7 +33,7 @@ cluster::ProcessClusterOptions make_process_options(const ClusterServerOptions& 
 scenario::Scenario make_binary_scenario(const ClusterServerOptions& options) {
   scenario::Scenario scenario = options.scenario;
   for (std::size_t i = 0; i < options.ports.size(); ++i) scenario.nodes[i].port = options.ports[i];
-  // ProcessCluster would waive this for a cluster that has no slots yet.
+  // Set the option explicitly: ProcessCluster turns it off unless the scenario assigns all slots.
   if (scenario.servers.require_full_coverage) {
     scenario.servers.options.insert(scenario.servers.options.begin(),
                                     {{"cluster-require-full-coverage"}, "yes"});
@@ -46,8 +46,8 @@ class BinaryBackend final : public NodeBackend {
   explicit BinaryBackend(const ClusterServerOptions& options)
       : options_(options), scenario_(make_binary_scenario(options)) {}
 
-  // A snapshot includes the clock. A jump to the present would trigger the servers' timeouts, so
-  // they run idle until then.
+  // Restores a snapshot of the started servers if possible, which also sets their clock back. A
+  // jump to `unix_time_ms` would trigger their timeouts, so they run idle until that time instead.
   void reset(std::optional<std::uint64_t> unix_time_ms) override {
     const bool follows_clock = unix_time_ms && !options_.manual_clock;
     const bool is_snapshot_old = follows_clock && *unix_time_ms > snapshot_ms_ + kMaxCatchUpMs;
@@ -78,7 +78,7 @@ class BinaryBackend final : public NodeBackend {
     cluster_->inject(fault);
     const std::size_t node = cluster_->find_fault_target(fault.actor);
     if (fault.kind == sim::FaultKind::crash && fault.recovery) {
-      // Valkey 9.1 sleeps before it listens.
+      // Wait until the restarted server replies. Valkey 9.1 sleeps before it listens.
       cluster_->advance(kUsualSetupTime, [&] {
         return cluster_->status(fault.actor) != sim::Status::up ||
                cluster_->query(fault.actor, {"PING"});
@@ -88,7 +88,7 @@ class BinaryBackend final : public NodeBackend {
         if (session_.clients.at(stream).node == node) close(id);
       }
     }
-    cluster_->advance({});
+    run_due_events();
   }
 
   void connect(ConnectionId id, std::size_t node) override {
@@ -96,12 +96,12 @@ class BinaryBackend final : public NodeBackend {
     const StreamId stream = cluster_->connect(name(node), /*immediate=*/true);
     session_.streams[id] = stream;
     session_.clients[stream] = {.id = id, .node = node};
-    cluster_->advance({});
+    run_due_events();
   }
 
   void submit(ConnectionId id, std::size_t, Args args) override {
     collect_output();
-    if (!session_.streams.contains(id)) return;  // the output includes the closure
+    if (!session_.streams.contains(id)) return;  // the node has closed the connection
     const StreamId stream = session_.streams.at(id);
     session_.clients.at(stream).splitter.begin_command(args);
     std::string bytes;
@@ -109,13 +109,13 @@ class BinaryBackend final : public NodeBackend {
     for (std::size_t sent = 0; sent < bytes.size(); sent += kMaxSegmentBytes) {
       simulation().write(stream, std::string_view(bytes).substr(sent, kMaxSegmentBytes));
     }
-    cluster_->advance({});  // delivers what the command has sent to other clients
+    run_due_events();  // delivers what the command has sent to other clients
     read(stream);
   }
 
   void disconnect(ConnectionId id, std::size_t) override {
     close(id);
-    cluster_->advance({});
+    run_due_events();
   }
 
   bool has_output() override {
@@ -152,6 +152,8 @@ class BinaryBackend final : public NodeBackend {
   const std::string& name(std::size_t node) const { return scenario_.nodes[node].name.value; }
   std::uint64_t read_clock_ms() const { return start_ms_ + cluster_->now().us / 1000; }
 
+  void run_due_events() { cluster_->advance({}); }  // takes no virtual time
+
   // The servers start at least `setup_time` before `unix_time_ms`.
   void start(std::optional<std::uint64_t> unix_time_ms, sim::Duration setup_time) {
     cluster::ProcessClusterOptions options = make_process_options(options_);
@@ -165,7 +167,7 @@ class BinaryBackend final : public NodeBackend {
     write_hosts_files();
   }
 
-  // MIGRATE accepts host names.
+  // Lets each server resolve the host names of the nodes, which a client may pass to MIGRATE.
   void write_hosts_files() {
     std::string hosts = "127.0.0.1 localhost\n";
     for (const cluster::Endpoint& node : cluster_->endpoints()) {

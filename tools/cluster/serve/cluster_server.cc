@@ -18,6 +18,7 @@ namespace {
 
 constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds the usual MIGRATE timeout
 constexpr std::size_t kMaxLogEntries = 10'000;
+constexpr std::size_t kEventOverheadBytes = 32;  // in a trace file, mainly for the timestamp
 constexpr std::size_t kMaxLoggedArgs = 32;
 constexpr std::size_t kMaxLoggedBytes = 256;                     // per argument and per reply
 constexpr std::size_t kMaxSessionBytes = std::size_t{48} << 20;  // traces are limited to 64 MiB
@@ -74,7 +75,8 @@ scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
 
 ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport)
     : options_(std::move(options)), transport_(transport) {
-  redactor_.redact_password(options_.scenario.servers.password);  // see make_session_trace()
+  // Gives the scenario's password the first placeholder, which make_session_trace() also gives it.
+  redactor_.redact_password(options_.scenario.servers.password);
   nodes_ = has_model_nodes() ? make_model_backend(options_) : make_binary_backend(options_);
   start();
 }
@@ -104,7 +106,7 @@ bool ClusterServer::session_truncated() const { return session_bytes_ > kMaxSess
 
 void ClusterServer::record_event(sim::EventId event) {
   if (!options_.record || session_truncated()) return;
-  session_bytes_ += sim::format_event_id(event).size() + 32;
+  session_bytes_ += sim::format_event_id(event).size() + kEventOverheadBytes;
   if (session_truncated()) return;
   session_.push_back({.at = now(), .id = std::move(event)});
 }
@@ -131,6 +133,7 @@ void ClusterServer::advance_to(sim::Instant time) {
     }
     const bool is_idle = !nodes_->has_output() && now() == before;
     deliver_events();
+    // If the cluster's clock has not moved, the session clock advances alone.
     if (is_idle) time_offset_ = time_offset_ + (stop - before);
   }
 }
@@ -235,6 +238,7 @@ void ClusterServer::submit(ConnectionId id, Args args) {
   if (client.fault && client.fault->kind == CommandFault::Kind::block) {
     const CommandFault fault = *std::exchange(client.fault, std::nullopt);
     blocked_.push_back({.client = id, .args = std::move(args)});
+    // The `block` control command gets its reply once the last of its commands has arrived.
     if (fault.times == 0)
       transport_.send_control_reply(fault.request_id, {{"ok", true}, {"blocked", blocked_.size()}});
     return;
@@ -275,8 +279,8 @@ std::size_t ClusterServer::key_count() const {
   return count;
 }
 
-// Advances a manual clock until a blocking command, such as MIGRATE, completes. Fires the `midway`
-// triggers once the cluster has more than `keys` keys.
+// Advances a manual clock until a blocking command, such as MIGRATE, completes. `keys` is the key
+// count before the command: a higher count means that a key has been copied, and fires `midway`.
 void ClusterServer::run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway,
                                     std::size_t keys) {
   const sim::Instant deadline = now() + kCommandTimeout;
@@ -502,6 +506,7 @@ std::vector<UnfiredFault> ClusterServer::unfired_faults() const {
   for (const auto& [trigger, attempted, error] : triggers_) {
     if (attempted && error.empty()) continue;
     const bool reached = trigger.command <= command_count_;
+    // Only a `midway` trigger can remain unattempted after its command has arrived.
     const char* const miss = reached ? "copied no key" : "was never sent";
     const std::string reason =
         attempted ? error : fmt::format("command {} {}", trigger.command, miss);

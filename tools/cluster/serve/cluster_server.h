@@ -40,7 +40,8 @@ struct ClusterServerOptions {
   // Optional. Called when a command arrives, before it is numbered. If it returns false, the
   // connection is closed instead.
   std::function<bool(std::size_t node, const Args&)> admit_command = {};
-  // Optional. Called after the command's triggers and pace, unless they prevent its execution.
+  // Optional. Called before a command is executed, after its FaultTriggers have fired and the time
+  // of set_pace() has elapsed. Not called if they have closed the connection or stopped the node.
   std::function<void(const Args&)> prepare_command = {};
   // Returns the Unix time in ms, for the nodes' clocks at the start and at each reset(). Without
   // it, they start on a fixed date.
@@ -78,13 +79,13 @@ class ClusterServer {
  public:
   ClusterServer(ClusterServerOptions options, Transport& transport);
 
-  // Advances the session clock. Cluster time does not advance if the clock is manual or no node is
-  // alive.
+  // Advances the session clock, which is what now() returns and which continues across reset(). The
+  // cluster's own clock advances with it, unless the clock is manual or no node is alive.
   void advance_to(sim::Instant time);
   void advance(sim::Duration time);  // advances the cluster even if the clock is manual
   bool settle();                     // see cluster::await_quiescence(); false if it gives up
   sim::Instant now() const { return time_offset_ + (cluster_->now() - cluster_origin_); }
-  std::optional<sim::Instant> next_due() const;
+  std::optional<sim::Instant> next_due() const;  // when advance_to() next has work to do
   // With a manual clock, cluster time advances implicitly only to complete a pending command.
   void set_manual_clock(bool on) { manual_clock_ = on; }
   // Sets the time that elapses per command when the clock is manual. A repeated command indicates

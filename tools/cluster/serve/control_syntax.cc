@@ -93,6 +93,7 @@ ControlRequest parse_clock(ArgReader& args) {
   return SetClock{manual};
 }
 
+// Parses a command whose name, which has just been read, is a fault keyword such as "crash".
 ControlRequest parse_fault(ArgReader& args) {
   InjectFault action{scenario::parse_fault_keyword(args.previous()).value()};
   sim::Fault& fault = action.fault;
@@ -100,7 +101,8 @@ ControlRequest parse_fault(ArgReader& args) {
   const scenario::FaultSyntax& syntax = scenario::fault_syntax(fault.kind);
   if (syntax.targets_pairs()) fault.peer = args.read_node();
   if (syntax.has_delay() && !fault.recovery) fault.delay = args.read_duration();
-  if (fault.kind != FaultKind::crash || fault.recovery || args.consume("refuse")) return action;
+  const bool is_crash = fault.kind == FaultKind::crash && !fault.recovery;
+  if (!is_crash || args.consume("refuse")) return action;  // "refuse" is the default port state
   if (args.consume("hang")) {
     action.port_state = PortState::open;
   } else if (args.consume("close")) {
@@ -140,7 +142,7 @@ ControlRequest parse_block(ArgReader& args) {
   return fault;
 }
 
-// Parses a fault in the triggering command itself. Returns nullopt for any other name.
+// Parses a fault that affects the client command that triggers it. Returns nullopt for other names.
 std::optional<Action> parse_connection_fault(const std::string& name) {
   if (name == "drop-reply") return InjectFault{{.kind = FaultKind::drop_reply}};
   if (name == "close") return CommandFault{.kind = CommandFault::Kind::reject};

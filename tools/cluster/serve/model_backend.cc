@@ -7,6 +7,7 @@
 namespace slotlab::serve {
 namespace {
 
+// Returns one range per slot, so that each slot is modelled individually: clients may use any.
 std::vector<protocol::SlotRange> list_all_slots() {
   std::vector<protocol::SlotRange> slots;
   for (int slot = 0; slot < protocol::kSlots; ++slot) {
@@ -105,8 +106,8 @@ class ModelBackend final : public NodeBackend {
     const auto& connections = get_node(index(event.node)).state().memory.connections;
     const auto it =
         connections.find({.actor = cluster_->external_client(), .connection = event.connection});
-    const int version = it == connections.end() ? 2 : it->second.protocol;
-    protocol::append_reply(output.bytes, *event.reply, version);
+    const int resp_version = it == connections.end() ? 2 : it->second.protocol;
+    protocol::append_reply(output.bytes, *event.reply, resp_version);
     return output;
   }
 

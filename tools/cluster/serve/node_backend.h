@@ -1,4 +1,4 @@
-// What a ClusterServer needs beyond a cluster::Cluster: a new start, and client connections that
+// What a ClusterServer needs beyond a cluster::Cluster: a reset, and client connections that
 // carry any bytes. A backend executes the commands of numbered connections and reports the
 // resulting bytes. Nodes and operators are identified by their positions in the scenario.
 #pragma once
@@ -49,7 +49,8 @@ class NodeBackend {
   virtual cluster::Cluster& cluster() = 0;  // valid until the next reset()
   // Returns the last known count for a server that does not respond.
   virtual std::size_t count_keys(std::size_t node) = 0;
-  // The caller closes the connections of a crashed node. ERRORS: throws cluster::FaultError.
+  // Does not report the connections of a crashed node as closed: the caller must close them.
+  // ERRORS: throws cluster::FaultError.
   virtual void inject(const sim::Fault& fault) = 0;
 
   virtual void connect(ConnectionId id, std::size_t node) = 0;

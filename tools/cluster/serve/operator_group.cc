@@ -30,7 +30,7 @@ bool OperatorGroup::step(std::size_t position) {
   driver_->schedule_enabled_steps();
   const std::size_t calls = calls_.size();
   if (const auto next = next_commands_.extract(ids_[position])) next.mapped()();
-  return calls_.size() > calls;
+  return calls_.size() > calls;  // whether a command was sent
 }
 
 void OperatorGroup::deliver_replies() {
@@ -41,6 +41,7 @@ void OperatorGroup::deliver_replies() {
   }
 }
 
+// Keeps the step that sends the next command until step() asks for it. No other step is ever taken.
 void OperatorGroup::schedule_step(sim::ActorId actor, const sim::EnabledStep& step,
                                   std::function<void()> take) {
   if (step.code == oper::Operator::kNextCommand) next_commands_[actor] = std::move(take);

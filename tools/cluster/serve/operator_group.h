@@ -33,7 +33,7 @@ class OperatorGroup final : private cluster::ActorHost {
   std::vector<sim::ActorId> ids_;
   std::vector<NamedOperator> operators_;
   std::optional<cluster::ActorDriver> driver_;
-  std::map<sim::ActorId, std::function<void()>> next_commands_;
+  std::map<sim::ActorId, std::function<void()>> next_commands_;  // each waits for step()
   std::map<cluster::CallId, cluster::ReplyHandler> calls_;
 };
 

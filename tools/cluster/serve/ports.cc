@@ -46,6 +46,8 @@ Port open_port(boost::asio::io_context& io, const std::string& ip, std::uint16_t
   throw InputError(fmt::format("port {}{}: {}", number, where, error.message()));
 }
 
+// Opens a port for each entry of `ips`. The Nth entry of every address gets the same port number:
+// `first` + N, or a free one if `first` is 0.
 std::vector<Port> try_open_ports(boost::asio::io_context& io, const std::vector<std::string>& ips,
                                  std::uint16_t first) {
   std::vector<Port> ports;

@@ -44,7 +44,7 @@ void ProgramRunner::handle_sleeps() {
   sleep_event_.async_wait(kReadable, [this](auto error) {
     if (error || killed_ || interceptor_.has_child_exited()) return;
     if (const auto sleep = interceptor_.next()) {
-      if (sleep_) release_sleeps();
+      if (sleep_) release_sleeps();  // two threads sleep at once
       if (skips_sleeps_) {
         sleep_ = sleep;
       } else {
@@ -62,8 +62,8 @@ void ProgramRunner::release_sleeps() {
   interceptor_.release(*std::exchange(sleep_, std::nullopt));
 }
 
-// Completes the pending sleep if the rest of the program is idle. A shell, for example, may still
-// be about to wait for it.
+// Completes the pending sleep at once, but only when no other thread or process of the program is
+// runnable. A shell, for example, may not yet have begun to wait for its `sleep` child.
 void ProgramRunner::skip_sleep() {
   // Each io_.poll() handles input of the program, which may end the sleep or the program.
   if (!sleep_cpu_time_) io_.poll();
@@ -88,7 +88,7 @@ void ProgramRunner::report_real_wait() {
 }
 
 void ProgramRunner::end_wait() {
-  if (sleep_cpu_time_) release_sleeps();
+  if (sleep_cpu_time_) release_sleeps();  // the program has sent input during a sleep
   if (std::exchange(is_waiting_, false) && !killed_) report_real_wait();
   idle_samples_ = 0;
   busy_time_ = {};

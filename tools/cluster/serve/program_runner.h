@@ -5,8 +5,8 @@
 // implement timers with epoll or a futex and compare the real clock afterwards, so their waits
 // cannot be shortened. They are recognized by the fact that no thread is runnable.
 //
-// Once a program has acted during one of its sleeps, all its sleeps take real time. Otherwise a
-// watchdog or a progress thread would overtake the thread that does the work.
+// If the program sends, computes or starts a second sleep while one of its threads sleeps, all its
+// sleeps take real time from then on. Otherwise a watchdog thread would overtake the working one.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -51,11 +51,12 @@ class ProgramRunner {
   os::ChildProcess process_;
   boost::asio::posix::stream_descriptor exit_event_, sleep_event_;
   std::optional<os::SleepInterceptor::Sleep> sleep_;  // intercepted and not yet completed
-  std::optional<sim::Duration> sleep_cpu_time_;  // set once the input from before it is handled
+  // The program's CPU time when `sleep_` began. Set once the input sent before `sleep_` is handled.
+  std::optional<sim::Duration> sleep_cpu_time_;
   bool skips_sleeps_ = true;
   bool exited_ = false, killed_ = false;
-  bool is_waiting_ = false;       // in real time
-  unsigned idle_samples_ = 0;     // consecutive ones
+  bool is_waiting_ = false;       // the program is in a wait that takes real time
+  unsigned idle_samples_ = 0;     // consecutive samples without a runnable thread
   std::uint64_t accounted_us_;    // real time of the last input, or of the last reported wait
   std::uint64_t sampled_us_ = 0;  // real time of the last sample
   sim::Duration cpu_time_ = {};   // at the last sample

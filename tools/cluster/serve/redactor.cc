@@ -31,17 +31,17 @@ protocol::Args Redactor::redact_command(protocol::Args args) {
   const auto redact = [&](std::size_t i) {
     if (i < args.size()) args[i] = redact_password(args[i]);
   };
-  if (is(0, "AUTH")) {
+  if (is(0, "AUTH")) {  // AUTH [username] password
     for (std::size_t i = args.size() == 3 ? 2 : 1; i < args.size(); ++i) redact(i);
-  } else if (is(0, "HELLO")) {
+  } else if (is(0, "HELLO")) {  // HELLO version [AUTH username password]
     for (std::size_t i = 1; i < args.size(); ++i) {
       if (is(i, "AUTH")) redact(std::min(i + 2, args.size() - 1));
     }
-  } else if (is(0, "MIGRATE")) {
+  } else if (is(0, "MIGRATE")) {  // MIGRATE host port key db timeout [option...]
     for (std::size_t i = 6; i < args.size() && !is(i, "KEYS"); ++i) {
       if (is(i, "AUTH")) {
         redact(++i);
-      } else if (is(i, "AUTH2")) {
+      } else if (is(i, "AUTH2")) {  // AUTH2 username password
         redact(i += 2);
       }
     }
@@ -49,7 +49,7 @@ protocol::Args Redactor::redact_command(protocol::Args args) {
     for (std::size_t i = 2; i < args.size(); i += 2) {
       if (std::ranges::count(kSecretSettings, to_lower(args[i])) > 0) redact(i + 1);
     }
-  } else if (is(0, "ACL") && is(1, "SETUSER")) {
+  } else if (is(0, "ACL") && is(1, "SETUSER")) {  // ACL SETUSER name [>password | <password]...
     for (std::size_t i = 3; i < args.size(); ++i) {
       if (args[i].find_first_of("<>") == 0)
         args[i] = args[i][0] + redact_password(args[i].substr(1));

@@ -60,7 +60,7 @@ bool ReplySplitter::scan_value() {
   const auto token = protocol::scan_token(std::string_view(buffer_).substr(scanned_));
   if (!token || token->size > buffer_.size() - scanned_) return false;
   missing_values_ += token->items;
-  // An attribute precedes the value that it describes.
+  // A RESP3 attribute ('|') only annotates the next value, so it does not count as a value itself.
   if (!token->line.starts_with('|')) --missing_values_;
   scanned_ += token->size;
   return true;
@@ -90,11 +90,12 @@ std::optional<NodeOutput> ReplySplitter::next() {
     return output;
   }
   output.summary = summarize_frame(output.bytes);
-  if (!pending_ || (output.bytes[0] == '>' && !pending_->replies_with_push)) {
+  const bool is_resp3_push = output.bytes[0] == '>';
+  if (!pending_ || (is_resp3_push && !pending_->replies_with_push)) {
     output.kind = NodeOutput::Kind::push;
     return output;
   }
-  // Replies were enabled again, or the attempt to disable them has failed.
+  // These replies show that replies are on: after CLIENT REPLY ON, RESET or a failed CLIENT REPLY.
   if (output.bytes[0] == '-' || output.bytes == "+OK\r\n" || output.bytes == "+RESET\r\n")
     mode_ = ReplyMode::on;
   pending_.reset();

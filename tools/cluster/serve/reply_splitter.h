@@ -13,7 +13,8 @@ namespace slotlab::serve {
 
 class ReplySplitter {
  public:
-  // Announces a command. Feed all that the server sends in no virtual time before calling next().
+  // Call when a command is sent. Before next(), feed() all bytes that the server sends without time
+  // advancing: if there are none, a command that may be silent (CLIENT REPLY OFF) counts as done.
   // REQUIRES: next() has returned the reply to the previous command.
   void begin_command(const protocol::Args& args);
   void feed(std::string_view bytes);
@@ -36,7 +37,7 @@ class ReplySplitter {
   bool raw_ = false;  // the stream is no longer RESP, as after SYNC
   std::string buffer_;
   std::size_t frame_start_ = 0, scanned_ = 0;  // offsets in `buffer_`
-  std::uint64_t missing_values_ = 1;           // until the frame is complete
+  std::uint64_t missing_values_ = 1;           // needed to complete the frame (a top-level value)
 };
 
 }  // namespace slotlab::serve

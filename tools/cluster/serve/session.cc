@@ -48,7 +48,7 @@ std::string describe_backend(const cluster::ServerBinaries& binaries) {
   return binaries.empty() ? "model nodes" : fmt::format("{}", fmt::join(versions, ", "));
 }
 
-// Returns a clock that repeats the recorded readings, or none if there are none.
+// Returns a clock that repeats the recorded start times, or an empty function if there are none.
 std::function<std::uint64_t()> make_recorded_clock(const sim::Trace& trace,
                                                    const std::string& path) {
   constexpr std::uint64_t kMinMs = 1'000'000, kMaxMs = 100'000'000'000'000;
@@ -99,7 +99,8 @@ class SessionReplayer {
   // Resubmits the event if it is an external input. All other events follow from the inputs.
   void apply(const sim::TraceEvent& event) {
     const sim::EventId& id = event.id;
-    // An output may already have been produced, in which case its time has passed.
+    // This does nothing for an output that an earlier input has caused: its time has already
+    // passed.
     server_.advance_to(*event.at);
     if (id.kind == sim::EventKind::control) return control_.execute(0, id.args);
     const auto client = read_number<ConnectionId>(id.actor);

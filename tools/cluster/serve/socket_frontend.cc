@@ -88,7 +88,7 @@ class SocketFrontend::Impl final : public Transport {
     ports_ = listen_for_nodes(io_, server.scenario.nodes, options_.first_port);
     for (const Port& port : ports_) server.ports.push_back(port.number);
     ports_.push_back(listen_for_control(io_, options_.control_port));
-    real_origin_ = os::monotonic_us();  // the server reads the wall clock first
+    real_origin_ = os::monotonic_us();  // before the server's slow start, which counts as time
     server_ = std::make_unique<ClusterServer>(std::move(server), *this);
     control_ = std::make_unique<ControlHandler>(*server_, *this);
     for (std::size_t i = 0; i < ports_.size(); ++i) accept(i);
@@ -141,7 +141,7 @@ class SocketFrontend::Impl final : public Transport {
     Port& port = ports_[node];
     const bool was_refusing = std::exchange(port.port_state, port_state) == PortState::refusing;
     if (was_refusing == (port_state == PortState::refusing)) return;
-    // Keep a refusing port bound, so that no other process can take it.
+    // A refusing port stays bound without SO_REUSEADDR, so that no other process can take it.
     port.acceptor.set_option(tcp::acceptor::reuse_address(was_refusing));
     if (was_refusing) {
       port.acceptor.listen(tcp::acceptor::max_listen_connections);
@@ -193,7 +193,7 @@ class SocketFrontend::Impl final : public Transport {
     Error ignored;
     peer->socket.non_blocking(true, ignored);
     peer->socket.set_option(tcp::no_delay(true), ignored);
-    if (port_index + 1 == ports_.size()) {
+    if (port_index + 1 == ports_.size()) {  // the control port
       control_peers_[++last_control_] = peer;
       read_control(last_control_, peer);
       return;

@@ -32,8 +32,8 @@ struct ProgramOptions {
   // Wall-clock time after which the program is killed. It restarts when count_progress() changes.
   sim::Duration timeout;
   std::function<std::uint64_t()> count_progress;
-  // The program has waited, so the cluster should advance. `is_real` is false for a sleep that was
-  // intercepted, and true for time that was measured with the wall clock.
+  // Called when the program has waited for `time`, so that the cluster can advance. `is_real` is
+  // false for an intercepted sleep, and true for time that was measured with the wall clock.
   std::function<void(sim::Duration time, bool is_real)> on_wait;
 };
 
@@ -43,7 +43,7 @@ struct ProgramResult {
   Outcome outcome = Outcome::exited;
   int status = 0;               // exit status; valid for `exited`
   std::string output = {};      // the end of its stdout and stderr; untrusted
-  sim::Duration cpu_time = {};  // that it has used since it last sent anything or waited
+  sim::Duration cpu_time = {};  // CPU time used since the program last sent data or waited
   bool operator==(const ProgramResult&) const = default;
 };
 

@@ -9,7 +9,7 @@ namespace slotlab::cluster {
 namespace {
 
 constexpr unsigned kMaxClientRedirections = 5;
-// Longer than the write pause of an atomic slot migration, whose held writes are at risk.
+// Outlasts the write pause of an atomic slot migration, so that paused writes get their replies.
 constexpr sim::Duration kClientTimeout = sim::seconds(15);
 
 }  // namespace

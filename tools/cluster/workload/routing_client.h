@@ -58,7 +58,7 @@ class RoutingClient {
   std::uint32_t connection_;
   std::map<protocol::Slot, std::string> owners_;
   std::map<std::string, std::string> aliases_;  // node names by address
-  std::size_t failures_ = 0;
+  std::size_t failures_ = 0;  // selects the node to ask if a slot's owner is unknown
   // The current command.
   protocol::Args args_;
   ExchangeHandler on_done_;

@@ -62,13 +62,15 @@ void record_write(client::Register& history, const client::RegisterValue& value,
   const client::OpId id =
       history.begin({value ? client::OpKind::write : client::OpKind::remove, value.value_or("")});
   if (!reply) return;
-  // DEL contradicts the history if the key was lost, which is for a read to report.
+  // The count in the reply to DEL says whether the key existed. If that contradicts the history,
+  // the key was lost; reporting that is left to reads, so the history restarts from this write.
   const auto deleted = reply->number > 0 ? client::RegisterValue("") : std::nullopt;
   if (!history.complete(id, deleted)) history = client::Register(value);
 }
 
 std::optional<ElementWrite> parse_element_write(const protocol::Args& args) {
   if (args.size() < 3) return std::nullopt;
+  // The element is the last argument (APPEND adds a space to it), except in SET ... EX.
   const std::string& last = args.back();
   const std::string element =
       last == kLongExpirySeconds ? args[2] : last.substr(0, last.find_last_not_of(' ') + 1);
@@ -85,7 +87,7 @@ std::multiset<std::string> extract_elements(const protocol::Reply& reply) {
   for (const std::string_view element : split_whitespace(reply.text)) elements.emplace(element);
   for (const protocol::Reply& item : reply.items) {
     const protocol::Reply* value = &item;
-    while (!value->items.empty()) value = &value->items.back();  // a stream entry ends with it
+    while (!value->items.empty()) value = &value->items.back();  // stream entry: its last field
     elements.insert(value->text);
   }
   return elements;
@@ -124,7 +126,8 @@ void Workload::send_next_command() {
   protocol::Args args = make_read_command(type, key);
   if (random_.bernoulli(1, 2)) {
     if (type == DataType::expiry) {
-      const std::uint64_t lifetime_ms = 1 + random_.between(0, spec_.duration.us / 4000);
+      const std::uint64_t duration_ms = spec_.duration.us / 1000;
+      const std::uint64_t lifetime_ms = 1 + random_.between(0, duration_ms / 4);
       args = {"SET", key, "short-lived", "PX", std::to_string(lifetime_ms)};
     } else {
       args = {"EXISTS", key, make_key(tag, DataType::expiry)};

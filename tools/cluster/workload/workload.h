@@ -54,7 +54,7 @@ class Workload {
  private:
   struct Element {
     client::Register presence = client::Register();  // holds the element itself, or nothing
-    std::string node = {};                           // that acknowledged the write
+    std::string node = {};                           // the last node that the write was sent to
   };
   struct KeyHistory {
     scenario::DataType type = scenario::DataType::string;

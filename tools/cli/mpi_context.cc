@@ -1,4 +1,4 @@
-// A single-process run never initializes MPI, so it behaves like a build without MPI.
+// Implements sim::Communicator with MPI. A single-process run never initializes MPI.
 #include "tools/cli/mpi_context.h"
 
 #include <fmt/format.h>

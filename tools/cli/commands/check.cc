@@ -71,7 +71,7 @@ void save_reported_trace(const std::string& path, const CheckTarget& target,
 std::optional<std::size_t> select_checked_property(const CheckOptions& options,
                                                    const CheckTarget& target,
                                                    const sim::Trace* trace) {
-  if (options.goal) return 0;
+  if (options.goal) return 0;  // The goal is then the only property.
   std::optional<std::size_t> index;
   if (options.property) index = find_property_index(*target.space, *options.property, "--property");
   if (trace != nullptr) {
@@ -100,7 +100,7 @@ ExitStatus replay_trace_and_report(const CheckOptions& options) {
   return to_exit_status(report.status);
 }
 
-// One line suffices if the binary has confirmed every run.
+// Formats the replays on the server: one line if all are confirmed, unless `is_verbose`.
 std::string format_replays(const ServerReport& server, bool is_verbose) {
   if (server.verdicts.empty()) return {};
   if (is_verbose || server.confirmed == 0 || !server.problem.empty()) {
@@ -181,7 +181,7 @@ ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarge
   } else {
     const std::string report = format_answer(
         target, result, {.trace = options.trace.value_or(""), .verbose = options.verbose});
-    // The example is the answer only if it has the status of the whole check.
+    // `report` is about one example order. It comes first only if it has the overall status.
     write_out(orders.status == result.status ? report + "\n" + format_initial_orders(orders)
                                              : format_initial_orders(orders) + "\n" + report);
   }
@@ -215,7 +215,7 @@ ExitStatus check_one(const CheckOptions& options) {
       load_varied_target(path, options.variation, options.dialect, options.search.kind);
   save_scenario(options.out, target, options.search.max_delays);
   if (options.all_orders) return check_orders_and_report(options, target);
-  // A goal may name any node.
+  // Pruning removes uninvolved masters. A goal may name any node, so it needs them all.
   if (options.goal) set_reachability_goal(*options.goal, target);
   if (!options.all_nodes && !options.goal) prune_bystanders(target);
   return check_and_report(options, std::move(target), nullptr);
@@ -257,7 +257,8 @@ CaseReport run_suite_case(const SuiteCase& test_case, const CheckOptions& option
   }
 }
 
-// require_distinct_files() sees only the arguments, not the files in a directory.
+// Rejects a report path that names a scenario in an input directory. The general check,
+// require_distinct_files(), compares only the arguments themselves.
 void validate_report_path(std::string_view flag, const std::string& path,
                           const std::vector<std::string>& inputs) {
   require_writable(flag, path);
@@ -345,9 +346,9 @@ ExitStatus run_check(const CheckOptions& given) {
                          std::ranges::none_of(options.paths, is_scenario_directory);
   if (!options.server_options.servers.empty()) {
     validate_server_options(options, is_single);
-    options.server_options.measures_dialect =
-        !options.dialect &&
-        (options.paths.empty() || !std::ranges::all_of(options.paths, is_trace_file));
+    const bool has_only_traces =  // A trace records its dialect.
+        !options.paths.empty() && std::ranges::all_of(options.paths, is_trace_file);
+    options.server_options.measures_dialect = !options.dialect && !has_only_traces;
     options.server = make_server_check(options.server_options);
     if (!options.dialect) options.dialect = options.server->dialect();
   }

@@ -32,9 +32,10 @@ void add_source_options(CLI::App& command, ClusterSource& source, const std::str
 // ERRORS: throws InputError if both or neither of files and an address are given, or if the dialect
 // is unknown.
 void validate_source(const ClusterSource& source);
-// Reads the password from the environment or the terminal.
-// ERRORS: both throw InputError for a malformed address; the first also for a missing password.
+// Prepares the connections, with the password from the environment or the terminal.
+// ERRORS: throws InputError for a malformed --map, or for --user without a password.
 std::unique_ptr<repair::Transport> make_transport(const ClusterSource& source);
+// Returns the --from addresses as seeds. ERRORS: throws InputError for a malformed one.
 repair::ProbeOptions make_probe_options(const ClusterSource& source);
 // Reads the files, or queries the cluster.
 // ERRORS: throws InputError for an unreadable file, and as parse_saved_views() and probe_cluster().

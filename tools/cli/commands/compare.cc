@@ -24,7 +24,7 @@
 namespace slotlab::cli {
 namespace {
 
-// The name of the side that is the model, with the rules of the other side.
+// As one side, this name selects the model, with the version rules that the other side has.
 constexpr const char* kMeasuredModel = "model";
 
 struct CompareArguments {
@@ -52,9 +52,9 @@ bool names_transcripts(const std::string& path) {
   return path.ends_with(".json") || std::filesystem::is_directory(path, error);
 }
 
-// A name such as "redis-7.2" is a dialect, even if a file has it too.
+// Interprets an argument as "model", a dialect, transcripts or a binary, in this order.
 compare::Side load_side(const std::string& name) {
-  if (name == kMeasuredModel) return {};
+  if (name == kMeasuredModel) return {};  // A default Side is the model without a dialect.
   if (protocol::find_dialect(name)) return {.dialect = name};
   if (names_transcripts(name)) return load_recordings({name});
   const std::size_t dash = name.find('-');

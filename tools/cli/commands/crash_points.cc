@@ -55,7 +55,8 @@ CheckTarget load_file_or_tool(const CrashPointsOptions& options) {
   return make_target(*tool);
 }
 
-// Returns the `check` command for the same cluster and steps, unless they are those of a tool.
+// Returns the `check` command for the same cluster and steps, or nullopt if a modelled tool, such
+// as reshard, generates the steps.
 std::optional<std::string> make_replay_command(const CrashPointsOptions& options,
                                                const CheckTarget& target) {
   if (target.scenario->operators.front().tool) return std::nullopt;
@@ -106,7 +107,8 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
   }
   const bool shows_grid = !options.json && !options.verbose;
   crash_points::CrashOptions crashes = options;
-  if (shows_grid) crashes.repair = crash_points::RepairKind::none;  // The grid shows none.
+  if (shows_grid) crashes.repair = crash_points::RepairKind::none;  // The grid omits repairs.
+  // Restarts with delays are slow to search, so the built-in migration has them only with --delays.
   crashes.restarts_without_delays = !options.file && !options.search.max_delays;
   const auto analysis =
       crash_points::analyze_crashes(target, crashes, ProgressLine().make_context());

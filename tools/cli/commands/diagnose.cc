@@ -21,7 +21,7 @@ struct DiagnoseOptions {
 
 void write_scenario(const std::string& path, const repair::Topology& topology,
                     const std::string& dialect) {
-  // One unowned slot stands for all. The scenario would otherwise omit them and look healthy.
+  // The import omits unowned slots, so the scenario would look healthy. Keep one as an example.
   std::vector<protocol::SlotRange> slots;
   if (const auto unowned = repair::list_slots(topology.unowned); !unowned.empty())
     slots.push_back({unowned.front(), unowned.front()});
@@ -46,7 +46,7 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
                 : format_diagnosis(assessment, options.explain) + format_next_step(assessment));
   return to_exit_status(diagnosis.status());
 } catch (const InputError& error) {
-  throw InputError(printable(error.what()));
+  throw InputError(printable(error.what()));  // The message can quote a server or a file.
 }
 
 void declare(CLI::App& command, DiagnoseOptions& options) {

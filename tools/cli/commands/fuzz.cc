@@ -263,6 +263,7 @@ fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) 
   campaign.binaries = load_servers(options.servers);
   if (options.against) {
     campaign.old_binaries = campaign.binaries;
+    // Replace only the default binary, which has the empty name.
     campaign.old_binaries[""] = cluster::validate_server(*options.against, &Interrupt::flag());
   }
   campaign.seed = options.seed.value_or(campaign.seed);
@@ -315,7 +316,8 @@ Report run_server_fuzz(const FuzzOptions& options) {
   const fuzz::server::CampaignResult result = [&] {
     const Interrupt interrupt;
     ProgressLine progress;
-    // A seed asks for particular random runs.
+    // With a scenario file, also replay the model's counterexample, unless --seed or --stop-at asks
+    // for particular random runs.
     if (!options.file || options.seed || options.stop_at) {
       return fuzz::server::fuzz_servers(campaign, progress.make_context());
     }

@@ -113,7 +113,7 @@ std::vector<protocol::Dialect> list_dialects() {
 
 protocol::Rule rule_at(std::size_t index) { return static_cast<protocol::Rule>(index); }
 
-// Formats one row per version rule and one column per dialect, above its description.
+// Formats a column per dialect and two rows per rule: where it applies, then its description.
 std::string format_dialect_matrix() {
   const std::vector<protocol::Dialect> dialects = list_dialects();
   std::vector<TableRow> rows = {TableRow{"rule"}};

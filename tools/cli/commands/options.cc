@@ -20,8 +20,8 @@ namespace {
 
 constexpr const char* kExpertGroup = "Expert options";
 
-// Wraps a CLI11 number parser. CLI11 wraps "-1" around and reads "010" as octal, so both are
-// rejected here. The error message gives the invalid value and the expected form.
+// Restricts a CLI11 number parser to plain decimals: alone, it would read "-1" as a huge unsigned
+// number and "010" as octal. The error message gives the value and the expected form.
 CLI::Validator make_number_validator(const CLI::Validator& parser, const std::string& expected) {
   const auto parse = [parser, expected](std::string& text) -> std::string {
     const std::string input = text;
@@ -169,7 +169,7 @@ void mark_as_expert(CLI::App& command, const std::vector<std::string>& flags) {
 void require_distinct_files(const CLI::App& command) {
   // A FILE option is an output unless it is listed here, so that a new option is safe by default.
   const std::set<std::string> input_flags = {"--cacert", "--cert", "--key", "--nodes"};
-  std::vector<std::pair<std::string, std::string>> used_paths;  // (usage, path)
+  std::vector<std::pair<std::string, std::string>> used_paths;  // (clause of the error, path)
   std::vector<const CLI::Option*> outputs;
   for (const CLI::Option* option : command.get_options()) {
     if (option->get_positional() || input_flags.contains(option->get_name())) {

@@ -28,7 +28,7 @@ void add_junit(CLI::App& command, std::optional<std::string>& junit);
 CLI::Option* add_fail_on(CLI::App& command, std::optional<std::string>& severity);
 void add_json(CLI::App& command, bool& json);
 
-// Lists those of `flags` that the command has under "Expert options".
+// Moves `flags` to the help section "Expert options". Ignores a flag that the command lacks.
 void mark_as_expert(CLI::App& command, const std::vector<std::string>& flags);
 
 inline constexpr std::uint64_t kMaxCountOption = 1'000'000'000'000'000'000;

@@ -59,7 +59,7 @@ class RepairConsole final : public repair::RepairObserver {
 
   // With --json, standard output has only the result.
   void print(const std::string& text) {
-    progress_.emplace();  // Destroying the previous one clears its line.
+    progress_.emplace();  // Destroys the old ProgressLine, which erases its text.
     if (arguments_.json) return write_err(strip_colours(text));
     write_out(text);
   }
@@ -125,7 +125,8 @@ ExitStatus run_repair(const RepairArguments& arguments) try {
   const repair::RepairResult result = repair::repair_cluster(
       *make_transport(arguments.source), options, console, console.make_context());
   journal.finish(result);
-  if (!journal.path().empty()) console.print("\n");
+  const bool has_printed_steps = !journal.path().empty();  // The first record creates the file.
+  if (has_printed_steps) console.print("\n");
   if (result.has_final_state() && result.status() != Status::passed)
     console.print_assessment(result.last);
   console.print(format_repair_result(result, journal));
@@ -134,7 +135,7 @@ ExitStatus run_repair(const RepairArguments& arguments) try {
   }
   return to_exit_status(result.status());
 } catch (const InputError& error) {
-  throw InputError(printable(error.what()));
+  throw InputError(printable(error.what()));  // The message can quote a server or a file.
 }
 
 void declare(CLI::App& command, RepairArguments& arguments) {

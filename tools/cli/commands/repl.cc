@@ -46,7 +46,8 @@ std::string format_repl_help() {
   return format_table(rows, 2);
 }
 
-// Removes the nodes' bookkeeping from the changes of an event.
+// Keeps only the changes that a learner follows: those of slots, keys, roles, failure flags and a
+// node's facts about itself (`authoritative`), such as its config epoch.
 void keep_main_changes(TimelineEvent& event) {
   const auto is_detail = [](const sim::Fact& fact) {
     for (const char* prefix : {"owner of ", "migrating ", "importing ", "keys of ", "import of ",
@@ -60,8 +61,8 @@ void keep_main_changes(TimelineEvent& event) {
   std::erase_if(event.lost, is_detail);
 }
 
-// Has a row for each node, and a column for each slot that the scenario or a command names on its
-// own. A cell is the view of the slot that this node has.
+// Returns a table with a row for each node, and a column for each slot that is modelled singly
+// rather than in a range. A cell is the view of the slot that this node has.
 std::string format_node_table(const learn::Driver& driver) {
   const properties::ActorRoles& roles = *driver.model().roles;
   const auto name = [&](protocol::NodeId id) {
@@ -77,6 +78,7 @@ std::string format_node_table(const learn::Driver& driver) {
     rows.push_back({name(config.me), role, mine.replica ? "" : std::to_string(mine.config_epoch)});
   }
   for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
+    // Skip ranges, and anchor slots: the extra slot that a master can have, which never migrates.
     if (roles.slots.size(slot) > 1 || roles.anchor_owner[slot] != sim::kNoActor) continue;
     rows[0].push_back(fmt::format("owner of {}", roles.slots.range(slot).first));
     for (const sim::ActorId id : roles.nodes) {
@@ -89,7 +91,7 @@ std::string format_node_table(const learn::Driver& driver) {
         cell += ", importing from " + name(state.config.importing_from[slot]);
       }
       if (!state.keys[slot].empty()) cell += ", " + format_count(state.keys[slot].size(), "key");
-      rows[index(id) + 1].push_back(cell);
+      rows[index(id) + 1].push_back(cell);  // Nodes are the first actors; row 0 is the heading.
     }
   }
   return format_table(rows, 2);
@@ -287,6 +289,7 @@ std::string Repl::execute(const std::string& line) {
     throw InputError(fmt::format("only {} can be undone", format_count(position, "command")));
   }
   if (name == "undo") return go_to(position - *count);
+  // The minimum prevents an overflow. go_to() still rejects a count that is too large.
   if (name == "redo") return go_to(position + std::min(*count, history_.size() + 1));
   if (name == "goto") return go_to(*count);
   if (name == "reset") return go_to(0);
@@ -315,6 +318,7 @@ std::vector<std::string> Repl::complete(const std::string& before,
     words.insert(command.substr(typed.size(), command.find(' ', typed.size()) - typed.size()));
   }
   if (typed.starts_with("CLUSTER SETSLOT ")) words = {"IMPORTING", "MIGRATING", "NODE", "STABLE"};
+  // Otherwise, and after "CLUSTER SETSLOT 7 NODE" (four words), the argument is probably a node.
   if (words.empty() || split_whitespace(typed).size() > 3) words = {nodes.begin(), nodes.end()};
   if (split_whitespace(before).empty()) {
     for (const auto& each : learn::list_controls()) words.emplace(each.name);
@@ -325,7 +329,7 @@ std::vector<std::string> Repl::complete(const std::string& before,
     if (to_upper(word).starts_with(to_upper(prefix))) matches.push_back(word);
     if (word.starts_with(prefix)) exact.push_back(word);
   }
-  return exact.empty() ? matches : exact;
+  return exact.empty() ? matches : exact;  // Prefer the words that also match in case.
 }
 
 }  // namespace slotlab::cli

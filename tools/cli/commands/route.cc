@@ -71,7 +71,7 @@ ExitStatus run_route(const RouteOptions& options) try {
   }
   return to_exit_status(result.status());
 } catch (const InputError& error) {
-  throw InputError(printable(error.what()));
+  throw InputError(printable(error.what()));  // The message can quote a server or a file.
 }
 
 void declare(CLI::App& command, RouteOptions& options) {

@@ -81,9 +81,10 @@ serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args
                                       .wall_clock = os::unix_time_ms,
                                       .binaries = load_servers(args.servers)};
   if (!options.binaries.empty()) {
-    options.dialect = options.binaries.at("").dialect;
+    options.dialect = options.binaries.at("").dialect;  // The default binary has the empty name.
     return options;
   }
+  // Model nodes reject a scenario that they cannot fully apply. With binaries, serve() only warns.
   options.dialect = args.dialect.value_or(options.scenario.dialects.front().value);
   const auto ignored = list_unserved(options.scenario, /*has_binaries=*/false);
   if (ignored.empty()) return options;

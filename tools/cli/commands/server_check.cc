@@ -18,7 +18,7 @@ class BinaryCheck final : public ServerCheck {
  public:
   explicit BinaryCheck(const ServerCheckOptions& options) {
     replay_.named_binaries = load_servers(options.servers);
-    binary_ = replay_.named_binaries.at("");
+    binary_ = replay_.named_binaries.at("");  // The default binary has the empty name.
     replay_.interrupt = &Interrupt::flag();
     replay_.stop_at = options.stop_at;
     replay_.on_stop = [event = options.stop_at](const sim::EventLabel& label, const auto& targets) {
@@ -36,7 +36,7 @@ class BinaryCheck final : public ServerCheck {
   ServerReport replay_counterexamples(const CheckTarget& target,
                                       const CheckResult& result) const override {
     const auto confirmations = replay::confirm_counterexamples(target, result, binary_, replay_);
-    std::vector<std::string> model_only;
+    std::vector<std::string> model_only;  // The properties for which no run was replayed.
     for (const sim::PropertyResult& property : result.search.properties) {
       if (std::ranges::count(confirmations, property.name, &replay::Confirmation::property) == 0) {
         model_only.push_back(property.name);

@@ -15,7 +15,7 @@ namespace slotlab::cli {
 struct ServerCheckOptions {
   std::vector<std::string> servers;    // [NAME=]PATH
   std::optional<std::size_t> stop_at;  // 1-based number of an event.
-  bool measures_dialect = false;       // Runs the probes, which takes a few CPU seconds.
+  bool measures_dialect = false;       // Test which rules the binary has; takes a few seconds.
 };
 
 // ERRORS: the functions throw InputError for an input that cannot run on the binary.
@@ -26,7 +26,7 @@ class ServerCheck {
   virtual const std::string& dialect() const = 0;
   virtual ServerReport replay_counterexamples(const CheckTarget& target,
                                               const CheckResult& result) const = 0;
-  // In the result, `result` is a "slotlab-replay/1" report.
+  // Replays a saved trace. CaseReport::result is then a "slotlab-replay/1" report.
   virtual CaseReport replay_trace(const std::string& path) const = 0;
 };
 

@@ -17,7 +17,7 @@
 namespace slotlab::cli {
 namespace {
 
-// Also returns at the end of the input, and on Ctrl-C, which another thread may receive.
+// Waits for Enter, the end of input or Ctrl-C. Polls, because the signal may go to another thread.
 void wait_for_newline() {
   constexpr int kPollMs = 100;
   for (char byte = 0; byte != '\n' && !Interrupt::flag();) {

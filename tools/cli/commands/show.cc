@@ -71,7 +71,7 @@ std::string format_timed_trace(const Timeline& timeline) {
   return text;
 }
 
-// The origin of the run, with the assumptions if it reports that there is no violation.
+// Says how the run was chosen. If the search found no violation, adds its assumptions.
 std::string describe_origin(const CheckTarget& target, const show::SelectedRun& run) {
   const bool is_clear = run.verdict == sim::Verdict::holds || run.verdict == sim::Verdict::bounded;
   return run.origin + "\n" + (is_clear ? format_assumptions(target.assumptions) : "");
@@ -103,7 +103,8 @@ Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
   return json;
 }
 
-// A simulation and a saved run have no verdict that could report ignored input.
+// Warns, and returns `inconclusive`, if the model ignores a part of the scenario. A search says so
+// in its verdict, but a simulation and a saved run have no verdict.
 ExitStatus report_unhonoured(const CheckTarget& target) {
   const std::string unhonoured = describe_unhonoured(target);
   if (unhonoured.empty()) return ExitStatus::success;
@@ -122,7 +123,7 @@ show::SelectedRun select_shown_run(CheckTarget& target, const std::optional<sim:
   return show::select_checked_run(target, options.property, search, ProgressLine().make_context());
 }
 
-// Names the first violated property and its violation, unless the run's source has done so.
+// Fills in the violated property of `run` and its explanation, where they are still empty.
 void name_violation(const show::EvaluatedRun& replayed, show::SelectedRun& run) {
   for (const RunVerdict& verdict : replayed.properties) {
     if (verdict.violated && run.trace.property.empty()) run.trace.property = verdict.name;

@@ -59,6 +59,7 @@ ExitStatus test(const TestOptions& options) {
     campaign.requested.push_back(parse_injected_fault(arg, campaign.scenario));
   const test::CampaignResult result = run_with_progress(campaign);
   const ExitStatus status = write_report(make_test_report(campaign, result), options.report);
+  // --record saves the run with the faults of --inject, or else the first run without faults.
   const bool has_requested_run = !campaign.requested.empty() && !result.runs.empty();
   const test::TestRun& recorded = (has_requested_run ? result.runs : result.baselines).front();
   if (options.record && recorded.commands.empty()) {
@@ -136,7 +137,7 @@ void declare(CLI::App& command, TestOptions& options) {
                   "Write the program's commands to FILE as a scenario for 'slotlab check'")
       ->type_name("FILE");
   add_threads(command, options.campaign.threads);
-  options.campaign.adds_threads = true;  // Unless --threads is given.
+  options.campaign.adds_threads = true;  // For a program that mostly waits; --threads resets it.
   command.get_option("--threads")
       ->description(
           "Number of parallel runs, 1 to 64 (default: one per CPU, or more for a program that "

@@ -62,6 +62,7 @@ std::vector<std::string> list_modified_rules(
 std::vector<RunTable::Row> select_run_rows(std::vector<RunTable::Row> rows) {
   if (rows.size() <= kMaxRunRows) return rows;
   const auto first = rows.begin() + kMaxRunRows / 2, last = rows.end() - kMaxRunRows / 2;
+  // The row for the omitted events has the cells of the last one, and is decisive if any is.
   *first = {"...", format_count(static_cast<std::uint64_t>(last - first), "more event"),
             (last - 1)->cells, std::any_of(first, last, std::mem_fn(&RunTable::Row::is_decisive))};
   rows.erase(first + 1, last);
@@ -84,9 +85,12 @@ std::string format_run_table(const RunTable& table) {
     event_width = std::max(event_width, row.event.size());
   }
   const std::size_t mark_width = std::string_view(kDecisiveMark).size();
-  const bool has_room = 2 + kind_width + 2 + 24 + 2 + cells_width + mark_width <= kAnswerColumns;
-  const std::size_t used = 2 + kind_width + 2 + 2 + cells_width + (has_room ? mark_width : 0);
-  event_width = std::min(event_width, std::max(kAnswerColumns, used + 16) - used);
+  constexpr std::size_t kGap = 2, kMinEventWidth = 16, kMinEventWidthWithMark = 24;
+  // The events get the width that the other columns leave. The mark is a column only if it fits.
+  std::size_t used = kGap + kind_width + kGap + kGap + cells_width;
+  const bool has_room = used + kMinEventWidthWithMark + mark_width <= kAnswerColumns;
+  if (has_room) used += mark_width;
+  event_width = std::min(event_width, std::max(kAnswerColumns, used + kMinEventWidth) - used);
 
   std::vector<TableRow> lines = {{"", ""}};
   lines[0].insert(lines[0].end(), table.nodes.begin(), table.nodes.end());
@@ -191,6 +195,7 @@ class AnswerWriter {
     return "Watch:    " + command + (target_.scenario ? " --open\n" : "\n");
   }
 
+  // Returns a suffix such as " (permanent, Redis 8)", where `detail` is "permanent".
   std::string format_origin(const std::string& detail = {}) const {
     if (!target_.scenario) return {};
     return fmt::format(" ({}{}{}{})", detail, detail.empty() ? "" : ", ",
@@ -235,13 +240,11 @@ class AnswerWriter {
 
   std::string describe_mismatch(std::size_t index) const {
     const sim::PropertyResult& property = properties_[index];
-    const std::string found =
-        property.severity ? fmt::format("violated ({})", severity_name(*property.severity))
-        : property.verdict == sim::Verdict::holds && property.modality != sim::Modality::sometimes
-            ? "never violated"
-        : property.verdict == sim::Verdict::bounded
-            ? "not violated within the bound"
-            : to_lower(verdict_label(property.modality, property.verdict));
+    const bool is_goal = property.modality == sim::Modality::sometimes;
+    std::string found = to_lower(verdict_label(property.modality, property.verdict));
+    if (property.verdict == sim::Verdict::holds && !is_goal) found = "never violated";
+    if (property.verdict == sim::Verdict::bounded) found = "not violated within the bound";
+    if (property.severity) found = fmt::format("violated ({})", severity_name(*property.severity));
     return fmt::format("{} is {}; expected: {}", property.name, found,
                        describe_expectation(target_, index));
   }
@@ -270,6 +273,7 @@ class AnswerWriter {
     const std::string headline = make_sentence(violation.headline + format_origin(detail));
     std::string banner = format_banner(
         "FAIL", red, violation.cause.empty() ? headline : headline + "\n" + violation.cause);
+    // The cause has a paragraph of its own, unless that makes the banner too long.
     if (std::ranges::count(banner, '\n') > kMaxBannerLines) {
       banner = format_banner("FAIL", red, headline + " " + violation.cause);
     }
@@ -293,16 +297,14 @@ class AnswerWriter {
                                                &properties::Violation::severity) > 0;
       const bool can_stop = std::ranges::count(target_.scenario->faults, sim::FaultKind::abort,
                                                &scenario::FaultSpec::kind) > 0;
-      return format_banner(
-          "PASS", green,
-          make_sentence(scope +
-                        (has_risk ? " does damage beyond the documented risks under Also"
-                                  : " loses a slot or does other permanent damage") +
-                        format_origin()) +
-              (can_stop
-                   ? "\nAn operator that stops can leave the slot open, which counts as no damage."
-                   : "") +
-              (parts_.qualification.empty() ? "" : "\n" + parts_.qualification));
+      const char* const damage = has_risk ? " does damage beyond the documented risks under Also"
+                                          : " loses a slot or does other permanent damage";
+      std::string answer = make_sentence(scope + damage + format_origin());
+      if (can_stop) {
+        answer += "\nAn operator that stops can leave the slot open, which counts as no damage.";
+      }
+      if (!parts_.qualification.empty()) answer += "\n" + parts_.qualification;
+      return format_banner("PASS", green, answer);
     }
     std::string text;
     for (const sim::PropertyResult& property : properties_) {
@@ -321,6 +323,8 @@ class AnswerWriter {
             : make_sentence(scope + " violates these properties" + format_origin()) + text);
   }
 
+  // Lists the results other than the reported one: further violations, expected violations that
+  // this release lacks, and violations that are too mild to fail the check.
   std::string format_other_results() const {
     std::vector<std::string> lines;
     const auto add = [&](const std::string& text, const std::string& detail) {
@@ -351,9 +355,9 @@ class AnswerWriter {
   std::string format_bounds() const {
     std::vector<std::string> faults, assumptions;
     for (const sim::Bound& bound : result_.search.bounds) {
-      if (bound.is_budget && !bound.name.starts_with("0 ") &&
-          bound.name.find(" election") == std::string::npos)
-        faults.push_back(bound.name);
+      const bool is_zero = bound.name.starts_with("0 ");  // A name is like "1 crash of B".
+      const bool limits_elections = bound.name.find(" election") != std::string::npos;
+      if (bound.is_budget && !is_zero && !limits_elections) faults.push_back(bound.name);
     }
     const char* const without_budgets = target_.scenario ? "without faults" : "of the model";
     const std::string limits =
@@ -367,7 +371,8 @@ class AnswerWriter {
                          explain_delay_bound(delays));
     }
     for (const scenario::Assumption& each : result_.assumptions) {
-      if (each.name != kEpochOrderAssumption) assumptions.push_back(each.text);  // in the banner
+      const bool is_in_banner = each.name == kEpochOrderAssumption;
+      if (!is_in_banner) assumptions.push_back(each.text);
     }
     return format_answer_line("Checked:", text) +
            format_answer_line("Assumes:", fmt::format("{}", fmt::join(assumptions, "; ")));
@@ -386,7 +391,8 @@ class AnswerWriter {
 
 std::string format_banner(const std::string& word, std::string (*colour)(std::string_view),
                           const std::string& text) {
-  return colour(word) + wrap_text(word + "  ", text).substr(word.size());
+  // Wrap with the plain word, as colour codes would count as columns, then swap in the colour.
+  return wrap_text(word + "  ", text).replace(0, word.size(), colour(word));
 }
 
 std::string format_answer(const CheckTarget& target, const CheckResult& result,

@@ -13,9 +13,10 @@
 
 namespace slotlab::cli {
 
+// What the report needs besides the result of the check. Every part is optional.
 struct AnswerParts {
-  std::vector<std::string> fixes = {};  // From find_fixes().
-  std::string qualification = {};       // From qualify_pass().
+  std::vector<std::string> fixes = {};  // Changes that avoid the violation: find_fixes().
+  std::string qualification = {};       // A caveat on a pass: qualify_pass().
   std::string server = {};              // The replays on a server binary; may be empty.
   std::string server_problem = {};      // Why a replay is not confirmed; may be empty.
   std::string trace = {};               // The file to which the run was saved; may be empty.

@@ -52,8 +52,8 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
   json["delays"] = violation ? Json(violation->delays) : Json();
   json["trace"] =
       result.timelines[index] ? Json(format_event_labels(*result.timelines[index])) : Json();
-  const bool lasso = result.timelines[index] && result.timelines[index]->cycle_start;
-  json["cycle_start"] = lasso ? Json(*result.timelines[index]->cycle_start) : Json();
+  const bool has_cycle = result.timelines[index] && result.timelines[index]->cycle_start;
+  json["cycle_start"] = has_cycle ? Json(*result.timelines[index]->cycle_start) : Json();
   return json;
 }
 
@@ -62,8 +62,10 @@ double round_to_microseconds(double seconds) { return std::round(seconds * 1e6) 
 void add_property_result(const CheckTarget& target, const CheckResult& result, std::size_t index,
                          Report& report) {
   const sim::PropertyResult& property = result.search.properties[index];
+  // A goal (`sometimes`) that no run reaches is a violation only if the target must reach it.
   const bool is_violated = property.verdict == sim::Verdict::violated &&
                            (target.must_reach || property.modality != sim::Modality::sometimes);
+  // `is_expected` and result.unexpected[index] are both false if the property is undecided.
   const bool is_expected = meets_expectation(target, result, index);
   if (is_violated || result.unexpected[index]) {
     const std::optional<ViolationSummary>& violation = result.violations[index];
@@ -76,7 +78,9 @@ void add_property_result(const CheckTarget& target, const CheckResult& result, s
   }
   const bool is_undecided = property.verdict == sim::Verdict::inconclusive ||
                             (result.status == Status::inconclusive && !is_expected);
-  if (is_undecided && (result.unchecked().empty() || property.explanation != result.unchecked())) {
+  // summarize_check() has already listed a reason that applies to the whole search.
+  const bool is_listed = !result.unchecked().empty() && property.explanation == result.unchecked();
+  if (is_undecided && !is_listed) {
     report.unchecked.push_back(fmt::format("{} is {}: {}", property.name,
                                            verdict_name(property.verdict),
                                            describe_verdict(target, result, index)));

@@ -37,8 +37,9 @@ std::string strip_colours(std::string_view text) {
   std::string plain;
   for (std::size_t position; (position = text.find(kColourBegin)) != text.npos;) {
     const std::size_t length = measure_colour(text.substr(position));
-    plain += text.substr(0, length == 0 ? position + 1 : position);  // Keeps any other sequence.
-    text.remove_prefix(position + std::max<std::size_t>(length, 1));
+    const std::size_t kept = length == 0 ? position + 1 : position;  // Other sequences stay.
+    plain += text.substr(0, kept);
+    text.remove_prefix(kept + length);
   }
   return plain + std::string(text);
 }

@@ -26,9 +26,9 @@ using replay::MeasuredDialect;
 using replay::RuleEvidence;
 using replay::RuleMeasurement;
 
-constexpr std::size_t kChangesWithRuns = 3;  // the others show only their last event
-constexpr std::size_t kMaxListedLostRuns = 5;
-constexpr int kDevelopmentPatch = 255;  // the patch level of an unreleased server
+constexpr std::size_t kChangesWithRuns = 3;    // the others show only their last event
+constexpr std::size_t kMaxListedLostRuns = 5;  // a lost run could not be compared to its end
+constexpr int kDevelopmentPatch = 255;         // the patch level of an unreleased server
 
 const char* rule_evidence_name(RuleEvidence evidence) {
   constexpr const char* kNames[] = {"measured", "no-probe", "no-effect", "undecided"};
@@ -56,6 +56,7 @@ std::vector<std::string> list_unaccepted_changes(const Comparison& result) {
 }
 
 std::string summarize_change(const Change& change) {
+  // A probe of the rule matched the model neither with the rule nor without it.
   if (change.is_undecided) {
     return fmt::format("The new side neither has nor lacks this rule: {}",
                        rule_description(*change.rule));
@@ -68,8 +69,9 @@ std::string summarize_change(const Change& change) {
   const compare::Mismatch& mismatch = change.mismatch;
   const std::string subject = mismatch.subject();
   if (subject == "crash") {
+    const bool old_survives = mismatch.old_value == "runs";  // Otherwise it describes the failure.
     return fmt::format("{} fails only on the {} side.", mismatch.node,
-                       mismatch.old_value == "runs" ? "new" : "old");
+                       old_survives ? "new" : "old");
   }
   const std::map<std::string, const char*> predicates = {
       {"role", "has another role for a node"},
@@ -96,8 +98,8 @@ std::string format_compare_command(const CompareInvocation& invocation, const Ch
   return fmt::format("{} --only {}", invocation.command, printable(shell_quote(change.run)));
 }
 
-// Without `shows_run`, shows only the event at which the sides differ. A label is printed on the
-// first of its lines, and is then exchanged for "".
+// Formats a difference with its run or, without `shows_run`, only the event at which the sides
+// differ. std::exchange() blanks a label after its first line.
 std::string format_change(const Change& change, const CompareInvocation& invocation, bool shows_run,
                           bool has_new_binary) {
   std::string text = wrap_text("   ", printable(summarize_change(change)));
@@ -228,10 +230,10 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
   std::string verdict = yellow("INCONCLUSIVE");
   if (result.status == Status::failed) verdict = red("DIFFERENT");
   if (result.status == Status::passed) verdict = green("SAME");
-  // Wrap the line without its colour, whose escape sequences would count as columns.
+  // Wrap with the plain label, as colour codes would count as columns, then swap in `verdict`.
   const std::string label = strip_colours(verdict);
-  std::string text =
-      verdict + wrap_text(label + ": ", describe_comparison_verdict(result)).substr(label.size());
+  std::string text = wrap_text(label + ": ", describe_comparison_verdict(result));
+  text.replace(0, label.size(), verdict);
   text += wrap_text("  new: ", fmt::format("{} ({})", printable(invocation.new_name),
                                            describe_side(result.new_side)));
   text += wrap_text("  old: ", fmt::format("{} ({})", printable(invocation.old_name),
@@ -287,7 +289,7 @@ std::string format_comparison_junit(const Comparison& result, const CompareInvoc
     test_case.summary = printable(summarize_change(change));
     test_case.text =
         format_change(change, invocation, /*shows_run=*/true, result.new_side.binary.has_value());
-    test_case.note = "accepted";
+    if (change.is_accepted) test_case.note = "accepted";
   }
   return format_junit_xml(cases);
 }

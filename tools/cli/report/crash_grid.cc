@@ -49,7 +49,7 @@ bool can_share_row(const crash_points::CrashResult& result) {
   return result.complete && (role == CrashRole::bystander || role == CrashRole::replica);
 }
 
-// Bystanders and replicas with equal cells share a row.
+// Replicas and bystanders (masters that move no keys) share a row if their cells are equal.
 std::vector<GridRow> make_grid_rows(const crash_points::CrashAnalysis& analysis) {
   std::vector<GridRow> rows;
   for (const crash_points::CrashResult& result : analysis.crashes) {
@@ -78,7 +78,8 @@ std::string format_grid_cell(const GridRow& row, std::size_t column) {
   if (!cell) return "-";
   const char* const word = end_result_name(*cell);
   if (cell == EndResult::ok) return word;
-  return cell < EndResult::left_open ? yellow(word) : red(word);
+  const bool fails_check = cell >= EndResult::left_open;
+  return fails_check ? red(word) : yellow(word);
 }
 
 // Continues in another block where the steps would exceed kGridColumns.
@@ -149,7 +150,7 @@ std::string format_crash_grid(const CheckTarget& target,
   std::map<EndResult, std::string, std::greater<>> options;
   for (const GridRow& row : rows) {
     for (std::size_t column = 0; column < row.cells.size(); ++column) {
-      if (row.cells[column] <= EndResult::ok) continue;
+      if (!row.cells[column] || row.cells[column] == EndResult::ok) continue;
       options.emplace(*row.cells[column], format_cell_options(analysis, row, column));
     }
   }

@@ -247,6 +247,7 @@ void add_crash_finding(const Json& row, const std::vector<CrashOutcome>& outcome
   const auto worst = std::ranges::max_element(
       outcomes, {}, [](const CrashOutcome& each) { return std::pair(each.severity, each.result); });
   if (worst == outcomes.end() || !worst->severity) return;
+  // An end state with a severity but no violated property is reported as a loss of writes.
   ReportedFinding finding{.property = properties::kNoLostWrites,
                           .severity = worst->severity,
                           .outcome = format_end_state(worst->summary, worst->violated)};

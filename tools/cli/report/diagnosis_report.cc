@@ -75,6 +75,7 @@ std::string format_diagnosis_status(Status status) {
   return status == Status::failed ? red("PROBLEM") : yellow("INCONCLUSIVE");
 }
 
+// Returns the masters of the finding whose keys could not all be counted.
 repair::Names list_uncounted_nodes(const repair::Topology& topology, const Finding& finding) {
   repair::Names nodes = finding.nodes;
   std::erase_if(nodes, [&](const std::string& name) {
@@ -92,6 +93,8 @@ std::string format_key_counts(const repair::Topology& topology, const Finding& f
   return parts.empty() ? "none found" : fmt::format("{}", fmt::join(parts, ", "));
 }
 
+// Claimants are the masters that claim the slot, and holders those that store its keys. Keys on a
+// holder that is not a claimant are orphaned.
 std::string describe_data_at_risk(const Finding& finding) {
   constexpr const char* kOrphans =
       "clients cannot read the orphaned keys, and a restart can delete them";
@@ -159,6 +162,7 @@ std::vector<std::string> list_unchecked(const Evidence& evidence, const Diagnosi
   std::vector<std::string> items = {"keys deleted earlier", "values on replicas"};
   if (!evidence.live) items = {"keys", "replication", "reachability", "atomic slot migrations"};
   for (const auto& [name, member] : diagnosis.topology.members) {
+    // INFO shows that the setting is in use, but CONFIG, which has its value, was denied.
     if (member.is_owner() && member.facts.good_replicas > 0u && !member.facts.required_replicas)
       items.push_back("min-replicas-to-write on " + name);
   }

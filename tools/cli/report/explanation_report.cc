@@ -1,6 +1,7 @@
 // Puts a sim::Explanation into words. It describes a violating run by its point of no return (the
-// event after which the violation is unavoidable), a safe run that forks just before that event,
-// and fault cases (the faults and orders of events that lead to the violation).
+// 1-based number of the event after which the violation is unavoidable), a safe run that differs
+// from that event on (`fork` is its index), and fault cases (the faults and orders of events that
+// lead to the violation).
 #include "tools/cli/report/explanation_report.h"
 
 #include <fmt/format.h>
@@ -99,6 +100,7 @@ std::string format_point_of_no_return(const ExplanationReport& report) {
   return text;
 }
 
+// Says when the property first became false, if that was before the point of no return.
 std::string format_first_violation(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (explanation.violation_kind == sim::ViolationKind::any_state || !explanation.first_violation)
@@ -215,6 +217,7 @@ std::string format_violation_clause(const ExplanationReport& report) {
   return report.violation;
 }
 
+// Whether the case is exact (its orderings suffice for the violation) and short enough to print.
 bool is_concise_case(const sim::FaultCase& fault_case) {
   if (!fault_case.exact) return false;
   if (fault_case.faults.empty() && fault_case.orderings.empty()) return false;

@@ -29,7 +29,8 @@ std::vector<std::string> list_option_choices(const CLI::Option& option) {
   return CLI::detail::split(type.substr(begin + 1, type.rfind('}') - begin - 1), ',');
 }
 
-// Recent versions of CLI11 would reflow the footer, which removes the layout of the examples.
+// Puts the expert options last, and appends the footer verbatim: recent versions of CLI11 would
+// reflow it, which removes the layout of the examples.
 std::string HelpFormatter::make_help(const CLI::App* app, std::string name,
                                      CLI::AppFormatMode mode) const {
   std::vector<std::string> groups = app->get_groups();

@@ -40,6 +40,8 @@ TableRow make_orders_row(const InitialOrdersResult& result, std::size_t index) {
   return {property.name, name_combined_verdict(combined.verdict, property.modality), text};
 }
 
+// Adds a property to `report` as unchecked or as a finding, unless it passes. A finding takes its
+// text from `example`, the report of one order, if that has the same severity.
 void add_combined_result(const InitialOrdersResult& result, std::size_t index,
                          const Report& example, Report& report) {
   const PropertyOverOrders& combined = result.properties[index];

@@ -65,7 +65,7 @@ void append_safe_line(std::string_view line, bool keeps_colours, std::string& ou
     const bool is_visible = c > ' ' && c <= '~';
     if (starts_workflow_command(line, is_first_word)) {
       out += fmt::format("\\u{:04x}", static_cast<int>(c));
-    } else if (is_visible || c == ' ' || c == '\t' || line == "\r") {
+    } else if (is_visible || c == ' ' || c == '\t' || line == "\r") {  // Only a final CR is safe.
       out += c;
     } else if (is_utf8) {
       while (length < line.size() && is_utf8_continuation(line[length])) ++length;

@@ -32,6 +32,7 @@ struct ActionText {
   }
 };
 
+// Whether the plan covers several slots, so that its commands show <slot> instead of a number.
 bool repeats_for_slots(const PlanReport& report) {
   return !report.repair.is_per_slot() || report.finding.slots.size() > 1;
 }
@@ -76,7 +77,7 @@ std::vector<ActionText> list_actions(const PlanReport& report, const oper::Plan&
     action.node = step.to.value;
     if (step.move) {
       auto args = oper::make_migrate_args(*step.move, {"<keys>"}, report.evidence.migrate_auth);
-      if (step.each_database) args[3] = "<db>";
+      if (step.each_database) args[3] = "<db>";  // MIGRATE host port key db
       action.command = resolve(step, args);
       action.keys_from = resolve(step, oper::make_getkeys_args(*step.move));
       action.note = describe_move(step, action.keys_from);
@@ -159,6 +160,7 @@ std::vector<std::string> list_risks(const PlanReport& report) {
   if (std::string risk = describe_crash_risk(*repair.verification->with_crash); !risk.empty())
     risks.push_back(std::move(risk));
   const repair::SlotStatus& status = report.finding.status;
+  // A key is orphaned if it is on a node (a holder) that does not claim its slot.
   const bool has_orphans = !std::ranges::includes(status.claimants, status.holders);
   if (repair.kind == repair::RepairKind::close_slot && !status.is_reachable() && has_orphans)
     risks.emplace_back("keys that clients have deleted reappear if an orphaned copy exists");

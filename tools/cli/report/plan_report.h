@@ -8,6 +8,7 @@
 
 namespace slotlab::cli {
 
+// The inputs of the functions below.
 struct PlanReport {
   const repair::Evidence& evidence;
   const repair::Topology& topology;

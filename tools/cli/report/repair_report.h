@@ -10,7 +10,8 @@
 
 namespace slotlab::cli {
 
-// Writes the journal and the file of losing copies. Each is created by its first record.
+// Writes the journal, and a file with each losing copy: the copy that a repair deletes when a key
+// exists on two nodes. Each file is created by its first record.
 // ERRORS: all functions throw InputError if a file cannot be written.
 class RepairJournal {
  public:

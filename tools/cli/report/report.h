@@ -1,5 +1,5 @@
-// The result of a command that judges something, in the form that all such commands share. Each
-// adds its own details.
+// The result of a command that gives a verdict, such as check, fuzz or test, in the form that they
+// all share: a status, findings (the violations), and what was not checked or was assumed.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ struct FindingCommands {
 
 struct ReportedFinding {
   std::string property = {};
-  std::optional<sim::Severity> severity = {};  // Unset unless a run of a cluster was rated.
+  std::optional<sim::Severity> severity = {};  // Set only for a violating run of a cluster.
   std::string outcome = {};                    // The damage that remains.
   std::string cause = {};                      // Empty if it is unknown.
   std::optional<std::uint64_t> seed = {};
@@ -68,7 +68,8 @@ std::string format_fuzz_status(Status status);
 // Returns a suffix for the verdict, such as " (interrupted)", or "" if there is no cause.
 std::string format_early_stop(std::optional<sim::StopCause> cause);
 
-// Adds one case per check, which fails if a finding violates it. `common` has the other members.
+// Adds a JUnit case for each property in `checks`, which fails if a finding names the property.
+// Each case starts as a copy of `common`.
 void add_check_cases(Report& report, const std::vector<std::string>& checks,
                      const TestReportCase& common);
 

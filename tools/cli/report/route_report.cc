@@ -53,7 +53,7 @@ std::string format_key_groups(const repair::RoutingResult& result, bool by_slot)
   std::vector<std::pair<std::string, std::string>> groups;
   for (const repair::Route& route : result.routes) {
     std::string heading = format_serving_nodes(route.replies);
-    // Keys without a node can share a command only if they share a slot.
+    // Keys that no node serves are grouped by slot: a multi-key command needs a single slot.
     if (by_slot || std::ranges::none_of(route.replies, &NodeReplies::serves))
       heading += fmt::format("  slot {}", route.slots.front());
     const auto it = std::ranges::find(groups, heading, &std::pair<std::string, std::string>::first);
@@ -75,6 +75,7 @@ std::string format_routes(const repair::RoutingResult& result) {
     text += fmt::format("{}  slot{} {}  {}\n", format_route_keys(route),
                         route.slots.size() > 1 ? "s" : "", fmt::join(route.slots, " and "),
                         serving_nodes);
+    // Omit the replies if each node either serves the keys or redirects to the serving node.
     const auto serves_or_redirects = [&](const NodeReplies& each) {
       return each.is_uniform() && (each.serves() || each.all.ends_with(" " + serving_nodes));
     };

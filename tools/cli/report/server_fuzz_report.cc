@@ -1,3 +1,5 @@
+// A campaign is a series of random runs on binaries. A signature identifies a violation across
+// runs, by its property, severity, and a detail or the kinds of operation that it needs.
 #include "tools/cli/report/server_fuzz_report.h"
 
 #include <fmt/format.h>
@@ -45,7 +47,8 @@ std::string format_server_events(const sim::Trace& trace, std::size_t max_count)
   return text;
 }
 
-// A script that is the whole scenario is shorter than its events.
+// Formats what causes the violation: the steps of the script if the scenario has nothing else,
+// because they are shorter, and otherwise the last events of the run.
 std::string format_trigger(const fuzz::server::Finding& finding) {
   const scenario::Scenario& scenario = finding.scenario;
   if (!scenario.operators.empty() || !scenario.faults.empty() ||
@@ -55,13 +58,13 @@ std::string format_trigger(const fuzz::server::Finding& finding) {
   std::string text;
   std::size_t number = 0;
   for (scenario::ScriptStep step : scenario::script_steps(scenario)) {
-    step.background = step.ignores_errors = false;
+    step.background = step.ignores_errors = false;  // Print the step without these modifiers.
     text += fmt::format("{:>4}  {}\n", ++number, printable(scenario::format_script_step(step)));
   }
   return text;
 }
 
-// The text also says whether the cause is new, or why it is unknown.
+// `reported` is a copy: its cause is replaced by a text that also says if it is new or unknown.
 std::string format_server_finding(const fuzz::server::Finding& finding, ReportedFinding reported) {
   reported.cause = fuzz::server::format_cause(finding.cause);
   std::string text = wrap_text("Signature:  ", format_server_signature(finding.signature));
@@ -84,6 +87,7 @@ std::string describe_campaign_verdict(const fuzz::server::CampaignResult& result
     text += fmt::format(" worse than {}", severity_name(worst));
   }
   if (!result.findings.empty()) text = format_count(result.findings.size(), "distinct violation");
+  // A finding that occurred in no random run comes from a replay of the model's counterexample.
   const bool is_replay = !result.findings.empty() && result.findings[0].occurrences.runs == 0;
   text += " in " + (is_replay ? "a run of the model" : format_count(result.runs, "run"));
   if (!result.coverage_gap.empty()) text += ", but " + result.coverage_gap;
@@ -171,7 +175,7 @@ std::string find_trace_setting(const sim::Trace& trace, const std::string& name)
   return "unknown";
 }
 
-// No text of the trace enters the command, because a user pastes it into a shell.
+// A user pastes the command into a shell, so it contains no text from the untrusted trace.
 std::string make_reproduce_command(const sim::Trace& trace, const std::string& path) {
   const auto severity = sim::parse_severity(find_trace_setting(trace, "severity"));
   const bool is_mild = severity && severity != sim::Severity::permanent;

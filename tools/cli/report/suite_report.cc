@@ -139,7 +139,7 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   report.details = passed && !parts.explanation ? format_assumptions(check.assumptions)
                                                 : format_answer(target, check, parts);
   if (passed) return report;
-  // The explained violation may be an expected one, and thus not the reason for the failure.
+  // Summarize the mismatch. The reported violation replaces it below, unless that one is expected.
   report.summary = describe_unexpected_result(target, check);
   if (!reported || (target.has_expectations && !check.unexpected[*reported])) return report;
   const sim::PropertyResult& property = check.search.properties[*reported];
@@ -189,7 +189,7 @@ std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport
 CaseStatus combine_case_statuses(const std::vector<CaseReport>& reports) {
   CaseStatus worst = CaseStatus::passed;
   for (const CaseReport& report : reports) worst = std::max(worst, report.status);
-  // A known violation in one case must not hide that another one was not confirmed.
+  // A replay that the server did not confirm makes the suite inconclusive, even if a case fails.
   const bool has_unconfirmed = std::ranges::any_of(reports, [](const CaseReport& report) {
     return report.server && !report.server->problem.empty();
   });

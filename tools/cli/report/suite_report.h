@@ -1,4 +1,4 @@
-// Reports of `slotlab check` on several scenarios.
+// Reports of `slotlab check` on several scenarios. A case is one scenario in one dialect.
 #pragma once
 
 #include <cstdint>

@@ -42,6 +42,7 @@ std::string format_replay_command(const test::ToolTestOptions& options, const te
     for (const serve::FaultTrigger& trigger : fault.triggers)
       text += " --inject " + shell_quote(serve::format_trigger(trigger));
   }
+  // A run that the campaign cut short must end at the same command.
   if (run.outcome.stopped_at != 0)
     text += fmt::format(" --inject '{} abort'", run.outcome.stopped_at);
   text += " --";

@@ -88,10 +88,10 @@ std::string format_test_violation(const test::TestViolation& violation) {
 
 std::string format_outcome(const ToolTestOptions& options, const TestOutcome& outcome) {
   std::string text;
-  // Apply the colour after wrapping, so that escape sequences do not count as columns.
+  // Wrap with the plain label, as colour codes would count as columns, then swap in the colour.
   const auto add = [&](const std::string& label, bool fails, const std::string& detail) {
-    text +=
-        (fails ? red(label) : yellow(label)) + wrap_text(label + "  ", detail).substr(label.size());
+    std::string line = wrap_text(label + "  ", detail);
+    text += line.replace(0, label.size(), fails ? red(label) : yellow(label));
   };
   for (const test::TestViolation& each : outcome.violations) {
     add(to_upper(sim::severity_name(each.severity)), each.severity >= options.fail_on,
@@ -109,7 +109,7 @@ std::string format_outcome(const ToolTestOptions& options, const TestOutcome& ou
   return text;
 }
 
-// Formats the faults of a run, which is listed under the command of the last one.
+// Formats the faults of a run. The last has no command number, which the row already shows.
 std::string format_run_faults(const TestRun& run) {
   const std::vector<test::TestFault>& faults = run.request.faults;
   std::string text;
@@ -140,7 +140,7 @@ std::string format_causes(const RunGroup& group) {
   return text;
 }
 
-// Formats the faults at commands that differ only in slots and keys.
+// Formats runs whose last faults are at commands of one shape: equal except for slots and keys.
 std::string format_fault_row(const RunGroup& row) {
   std::vector<std::string> faults;
   std::set<std::uint64_t> commands;
@@ -241,7 +241,7 @@ std::string describe_missing_runs(const CampaignResult& result) {
 }
 
 std::string format_run_totals(const std::vector<TestRun>& runs) {
-  std::map<std::string, std::size_t> counts = {{"permanent", 0}, {"clean", 0}};
+  std::map<std::string, std::size_t> counts = {{"permanent", 0}, {"clean", 0}};  // Always shown.
   for (const TestRun& run : runs) {
     const auto severity = run.outcome.severity();
     if (is_incomplete(run.outcome) && severity != sim::Severity::permanent) {
@@ -291,8 +291,8 @@ std::string format_test_coverage(const ToolTestOptions& options, const CampaignR
   return text;
 }
 
-// Returns the names of the reads that model nodes rejected in the fault-free runs. A rejected write
-// is part of the verdict.
+// Returns the names of the read commands that the model does not implement, from the runs without
+// faults. Writes are omitted, because an unimplemented write already affects the verdict.
 std::set<std::string> list_unmodelled_commands(const CampaignResult& result) {
   std::set<std::string> names;
   for (const TestRun& run : result.baselines) {

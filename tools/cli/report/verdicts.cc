@@ -67,6 +67,7 @@ std::string format_severity_search(const CheckResult& result) {
 
 std::string format_verdicts(const CheckTarget& target, const CheckResult& result) {
   std::string text = format_verdict_table(target, result);
+  // The row of a property without a run already names the input that the model ignores.
   const auto has_run = [](const sim::PropertyResult& property) { return property.run.has_value(); };
   if (!result.unhonoured.empty() && std::ranges::all_of(result.search.properties, has_run)) {
     text += "\n" + wrap_text("INCONCLUSIVE: ", result.unhonoured);

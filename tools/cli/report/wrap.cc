@@ -17,7 +17,8 @@ class LineWrapper {
 
   void add(const std::string& piece) {
     const std::size_t size = piece.find_last_not_of(' ') + 1;
-    if (line_.size() > indent_.size() && line_.size() + size > columns_) end_line();
+    const bool has_text = line_.size() > indent_.size();
+    if (has_text && line_.size() + size > columns_) end_line();
     line_ += piece;
   }
   void end_line() {

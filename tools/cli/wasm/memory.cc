@@ -1,6 +1,6 @@
-// Emulates mmap() and getrusage() on WebAssembly linear memory. Mappings of 2 MiB or more are
-// aligned to 2 MiB, so callers never trim their start. Unmapping a tail is a no-op; it is freed
-// with the mapping.
+// Emulates mmap() and getrusage() on WebAssembly linear memory. munmap() frees a whole mapping if
+// it is given its start, and otherwise does nothing. A caller that aligns a large mapping to 2 MiB
+// by unmapping its first part would thus free it, so mmap() returns such mappings already aligned.
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <time.h>
@@ -39,6 +39,7 @@ int munmap(void* address, size_t /*bytes*/) {
   return 0;
 }
 
+// A browser has no CPU clock, so the elapsed time is reported as user time.
 int getrusage(int /*who*/, rusage* usage) {
   timespec now{};
   clock_gettime(CLOCK_MONOTONIC, &now);

@@ -40,7 +40,7 @@ bool open_in_browser(const std::string& location) {
 std::string choose_page_path() {
   std::error_code error;
   std::string directory = (std::filesystem::temp_directory_path(error) / "page-").string();
-  directory.append(6, 'X');
+  directory.append(6, 'X');  // mkdtemp() replaces these characters
   if (error || ::mkdtemp(directory.data()) == nullptr) {
     throw InputError("cannot create a temporary directory; name a file with --out");
   }

@@ -15,13 +15,14 @@ namespace {
 
 constexpr std::size_t kMaxPageKeys = 50;  // per node
 constexpr std::size_t kMaxProbedKeys = 2;
-constexpr std::uint32_t kProbeConnection = 1;  // consoles use 0
+constexpr std::uint32_t kProbeConnection = 1;  // not the consoles' 0, which may have sent ASKING
 
 Json node_name_to_json(const properties::ActorRoles& roles, protocol::NodeId id) {
   return id == protocol::kNoNode ? Json() : Json(roles.directory[id].name);
 }
 
-// Returns [first, last, node] for each maximal range of assigned slots, without anchor slots.
+// Returns [first, last, node] for each maximal range of assigned slots. Omits anchor slots (see
+// ActorRoles::anchor_owner), which the scenario does not name.
 Json slot_map_to_json(const properties::ActorRoles& roles, const protocol::SlotMap& map) {
   std::vector<std::pair<protocol::SlotRange, protocol::NodeId>> runs;
   for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
@@ -54,6 +55,7 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id) {
   json["owners"] = slot_map_to_json(roles, state.config.owner);
   json["migrating"] = slot_map_to_json(roles, state.config.migrating_to);
   json["importing"] = slot_map_to_json(roles, state.config.importing_from);
+  // The votes that a replica has received, or -1 if it has not asked for any.
   json["votes"] = mine.replica && state.memory.election.sent ? state.memory.election.votes : -1;
   json["voted"] = state.config.last_vote_epoch;
   json["epochs"] = Json::object();
@@ -116,7 +118,8 @@ Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::s
   return json;
 }
 
-// The client starts at the slot's first owner, or at another running node if that one is down.
+// Returns what a client gets for the first keys of `slot`. It starts at the slot's initial owner,
+// or at another running node if that one is down.
 Json probes_to_json(const learn::Driver& driver, protocol::Slot slot) {
   const properties::ActorRoles& roles = *driver.model().roles;
   const std::optional<protocol::SlotClass> slot_class = roles.slots.find_class(slot);
@@ -174,7 +177,7 @@ Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot) 
     message["connection"] = learn::connection_name(link.stream);
     message["args"] = receiver.identify_message(*pending.message);
     message["text"] = receiver.describe_message(*pending.message);
-    message["sent"] = !pending.heartbeat;
+    message["sent"] = !pending.heartbeat;  // a heartbeat is listed before it is sent
   }
   for (const sim::Property& property : driver.model().properties) {
     if (property.modality != sim::Modality::always || property.holds(driver.world())) continue;

@@ -19,7 +19,8 @@ namespace {
 // Budgets of a hint, in events. The page checks with the small one after each command.
 constexpr std::size_t kQuickHintEvents = 1'500;
 constexpr std::size_t kHintEvents = 12'000;
-// Of one line. The entry's "cluster" has the final state in any case.
+// The frames of one line. Further events are omitted unless they answer a command; the entry's
+// "cluster" still has the final state.
 constexpr std::size_t kMaxFrames = 100;
 
 using PageLines = std::vector<std::string>;
@@ -179,7 +180,7 @@ class PageApi::Attempt {
       frame["cluster"] = cluster_to_json(driver, choose_slot(line));
     };
     execute(line, {sim::TraceLevel::notes, add_frame});
-    // Most events of a trace change nothing that the page shows.
+    // Most events of a trace (`take` lines) are invisible, and their entries omit the state.
     const bool is_silent = frames.empty() && std::holds_alternative<learn::TakeEvent>(line.request);
     Json entry = is_silent ? Json::object() : describe_state();
     entry["line"] = line.text;
@@ -204,6 +205,7 @@ class PageApi::Attempt {
         json["faults"].push_back(sim::format_event_id(world.identify(action)));
       } else if (action.kind() == sim::ActionKind::step &&
                  action.a() >= driver.model().roles->nodes.size()) {
+        // The nodes have the lowest actor ids, so this is a step of an operator or a client.
         const sim::EventLabel label = world.describe(action);
         json["commands"].push_back(
             Json::array({learn::format_event(label), "take " + sim::format_event_id(label.id)}));
@@ -253,7 +255,8 @@ class PageApi::Attempt {
     if (level_) make_referee().update(session_.driver(), answers, progress_);
   }
 
-  // The cards follow the slot that a command names, except in a level with goals.
+  // Returns the slot that the page shows on each node after `line`: the one that a command names,
+  // or else the previous one. A level with goals always shows its own slot.
   std::optional<protocol::Slot> choose_slot(const learn::Line& line) const {
     const auto* command = std::get_if<learn::RedisCommand>(&line.request);
     if (command == nullptr || (level_ && !level_->goals.empty())) return slot_;
@@ -275,14 +278,14 @@ class PageApi::Attempt {
   learn::Session session_;
   learn::Progress progress_;
   PageLines lines_;                     // without the level's setup
-  std::optional<protocol::Slot> slot_;  // the one that the cards show
+  std::optional<protocol::Slot> slot_;  // see choose_slot()
   Json setup_answers_ = Json::array();
 };
 
 PageApi::PageApi(AnalysisContext context) : context_(std::move(context)) {}
 PageApi::~PageApi() = default;
 
-// Returns the session that a request describes. Only the last one need not be replayed.
+// Returns the session that a request describes. Replays its lines unless it is the cached one.
 PageApi::Attempt& PageApi::restore(const Json& request) {
   if (attempt_ && attempt_->matches(request)) return *attempt_;
   attempt_ = std::make_unique<Attempt>(request);
@@ -323,7 +326,7 @@ Json PageApi::dispatch(const Json& request) {
 }
 
 std::string PageApi::handle(const std::string& request) {
-  // Copying and destroying JSON values is recursive.
+  // Copying a JSON value is recursive, so deep nesting could overflow the stack.
   const auto limit_depth = [](int depth, Json::parse_event_t, Json&) {
     if (depth > 4) throw InputError("the request is nested too deeply");
     return true;

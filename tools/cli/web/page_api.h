@@ -1,5 +1,6 @@
 // The JSON interface between the page and a session. The HTTP server and the WebAssembly module
-// both expose it. It reads no files.
+// both expose it. It reads no files. A session is a simulated cluster and the console "lines" that
+// have been executed on it, such as "A> GET k" or "crash B".
 //
 // A request has "op", and describes its whole session: either "level" (a level file) or "scenario"
 // and "name", optionally "dialect", and "lines". The last session is cached.
@@ -7,9 +8,10 @@
 //   open       {"info", "entries"}: one entry for the start and one per line. "stopped" has the
 //              error of the first line that fails.
 //   run        executes "input", by default on "node", and returns its entry
-//   hint       {"result", "lines"}; "quick" selects a small budget. For the procedure "text":
-//              {"status", "reason", "advice", "text"}
-//   export     {"trace", "scenario"}
+//   hint       searches for lines that solve the level, with a small budget if "quick" is set;
+//              {"result", "lines"}. If the request has the learner's procedure as "text",
+//              suggests a change to it instead; {"status", "reason", "advice", "text"}
+//   export     returns the session as the text of two files; {"trace", "scenario"}
 //   search     the run of `slotlab check`; {"lines", "verdict", "origin", "violation", "cause"}
 //   trace      converts the trace file "text" to {"name", "scenario", "dialect", "lines"}
 //   procedure  model-checks "text" for the level; {"status", "reason", "states", "scenario",
@@ -35,8 +37,9 @@ class PageApi {
   explicit PageApi(AnalysisContext context = {});
   ~PageApi();
 
-  // Never throws for a bad request.
+  // Takes and returns JSON text. A bad request gives an "error" response, not an exception.
   std::string handle(const std::string& request);
+  // Does the work of handle() on parsed JSON.
   // ERRORS: throws InputError, or a JSON exception for a malformed request.
   Json dispatch(const Json& request);
 
@@ -46,7 +49,7 @@ class PageApi {
   Attempt& restore(const Json& request);
 
   AnalysisContext context_;
-  std::unique_ptr<Attempt> attempt_;
+  std::unique_ptr<Attempt> attempt_;  // the cached session
 };
 
 // Returns the response of the operation `search` for a run.

@@ -108,7 +108,7 @@ class PageServer {
 
   std::string respond(const Parser::value_type& request) {
     namespace http = boost::beast::http;
-    // Another host name means DNS rebinding.
+    // A foreign Host means DNS rebinding: another site has pointed its name at this address.
     const std::string host(request[http::field::host]);
     const std::string origin(request[http::field::origin]);
     const bool is_own_host =
@@ -132,7 +132,7 @@ class PageServer {
   }
 
   std::string page_;
-  std::string root_ = "/";  // the token between slashes
+  std::string root_ = "/";  // "/TOKEN/", the secret prefix of every valid path
   PageApi api_;
   boost::asio::io_context io_;
   Tcp::acceptor acceptor_{io_};

@@ -45,7 +45,7 @@ std::string fill_template(const Json& data, std::string_view engine) {
   return text.append(rest);
 }
 
-// The other scenarios of the group are the controls of these.
+// Lists the built-in findings that expect a violation. The others are control experiments.
 Json list_page_findings() {
   Json findings = Json::array();
   for (const std::string& name : scenario::list_builtins("findings")) {

@@ -3,6 +3,7 @@
 import { byId, el, hues, nodeName, setChildren } from "./dom.js";
 import { finishAnimation, goTo, runLine } from "./controls.js";
 import { catalog, hasEngine } from "./engine.js";
+import { FAULT_RANK, NOTABLE_RANK } from "./narration.js";
 import { formatOperatorReply, narrateFrames, splitLine } from "./narration.js";
 import { findNode } from "./slots.js";
 import { app, listPath, shows } from "./state.js";
@@ -22,15 +23,16 @@ function drawLine(line, kind = "") {
 
 // Of the current entry, only the first `frameCount` events appear.
 function drawEntry(entry, frameCount) {
-  const isTaken = entry.line.startsWith("take ");
+  const isTaken = entry.line.startsWith("take "); // names an event by its id, which is not shown
   const isCommand = Boolean(splitLine(entry.line).node);
   const rows = isTaken ? [] : [drawLine(entry.line)];
   const sentences = narrateFrames(entry);
   entry.frames.slice(0, entry === app.current ? frameCount : Infinity).forEach((frame, i) => {
     const isOperator = !findNode(frame.cluster, frame.from) && findNode(frame.cluster, frame.to);
-    // A fault has rank 9, and its line already says it all, unless that is `take`.
+    // An entry with many events omits the routine ones. A line such as `crash B` needs no note.
     const { rank } = sentences[i];
-    const isNotable = rank >= (entry.frames.length > 3 ? 3 : 1) && (isTaken || rank < 9);
+    const minRank = entry.frames.length > 3 ? NOTABLE_RANK : 1;
+    const isNotable = rank >= minRank && (isTaken || rank < FAULT_RANK);
     if (!isCommand && isOperator) {
       rows.push(drawLine(`${frame.to}> ${frame.description}`));
       rows.push(frame.replies.map((reply) => drawReply(formatOperatorReply(reply).slice(0, 600))));
@@ -44,7 +46,7 @@ function drawEntry(entry, frameCount) {
   if ([entry, app.current].every(({ unanswered }) => unanswered.includes(entry.line))) {
     rows.push(el("div", { class: "reply" }, "(no reply yet; let time pass)"));
   }
-  // On a phone, the task is out of sight of the console.
+  // The log repeats the level's result, because a phone cannot show the task panel beside it.
   const [was, now] = [entry.parent, entry].map(({ progress }) => progress ?? {});
   if (entry !== app.current || frameCount === Infinity) {
     rows.push(now.solved && !was.solved && el("div", { class: "success" }, "✓ Level solved."),
@@ -70,7 +72,7 @@ export function drawLog(frameCount = Infinity) {
     hasEngine && earlier.length === 0 && note("Type below and press Enter. Up repeats a command."),
     !hasEngine && note("This file only replays the run. To type commands, run: slotlab learn"),
     listPath().slice(1).map((entry) => drawEntry(entry, frameCount)));
-  appendToLog();
+  appendToLog(); // scrolls to the end
 }
 
 export function markSelectedNode() {
@@ -105,6 +107,7 @@ export function fillConsole(line) {
   talkTo(node);
 }
 
+// Returns the console commands that are available now, other than Redis commands.
 function listControls() {
   const isFault = (name) => /crash|restart|pause|resume|partition|heal/.test(name);
   return catalog.controls.filter(([name]) => {
@@ -178,6 +181,7 @@ byId("prompt").onsubmit = (event) => {
   if (line === "") return;
   historyIndex = typed.push(line);
   input.value = byId("completions").textContent = "";
+  const nodeOnly = line.replace(/>$/, ""); // "B" or "B>" alone selects the node
   const moves = {
     undo: () => app.current.parent,
     redo: () => app.current.next,
@@ -185,6 +189,6 @@ byId("prompt").onsubmit = (event) => {
   };
   if (line.toLowerCase() === "help") showHelp();
   else if (Object.hasOwn(moves, line)) goTo(moves[line]);
-  else if (hues.has(line.replace(/>$/, ""))) selectNode(line.replace(/>$/, ""));
+  else if (hues.has(nodeOnly)) selectNode(nodeOnly);
   else runLine(line);
 };

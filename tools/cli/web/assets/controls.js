@@ -1,16 +1,18 @@
-// Executes lines, moves through the run, and animates both.
+// Executes console lines, moves between their entries (see state.js), and animates both.
 
 import { byId, el, isAnimated, setChildren, sleep } from "./dom.js";
 import { drawLog, logError, selectNode } from "./console.js";
 import { hasEngine } from "./engine.js";
-import { narrateEntry, narrateFrames, splitLine } from "./narration.js";
+import { NOTABLE_RANK, narrateEntry, narrateFrames, splitLine } from "./narration.js";
 import { animateArrival, drawStage } from "./stage.js";
 import { addEntry, app, askAboutSession, enqueue, findLast, listLeaves } from "./state.js";
 import { listPath, select, shows } from "./state.js";
 
-let animation = 0; // identifies the running animation; any other change ends it
+let animation = 0; // the number of the latest animation; an older one stops when it sees this
 let isAnimating = false;
+let playback = 0; // the number of the latest call of play(); an older call stops
 
+// Cancels a running animation, and draws the cluster as it is after the current entry.
 export function drawCurrent() {
   ++animation;
   isAnimating = false;
@@ -19,7 +21,10 @@ export function drawCurrent() {
   drawStage(entry.cluster, (entry.parent ?? entry).cluster, narrateEntry(entry), answer);
 }
 
-export const finishAnimation = () => isAnimating && app.onChange();
+// Skips to the end of a running animation, by redrawing the whole page in its final state.
+export function finishAnimation() {
+  if (isAnimating) app.onChange();
+}
 
 // Shows the events of the current entry one by one, in at most about six seconds.
 async function animateEntry() {
@@ -40,12 +45,12 @@ async function animateEntry() {
   finishAnimation();
 }
 
-// The stage, the caption and the log show each event together, when its message arrives.
+// Selects `entry` and animates its events. Returns a promise of the end of the animation.
 function advanceTo(entry) {
   finishAnimation();
   select(entry);
   app.onChange({ isArriving: isAnimated() });
-  return isAnimated() ? animateEntry() : null;
+  return isAnimated() ? animateEntry() : Promise.resolve();
 }
 
 async function execute(line) {
@@ -58,7 +63,7 @@ async function execute(line) {
 export function runLine(line) {
   app.isPlaying = false;
   return enqueue(() => execute(line).then((entry) => void advanceTo(entry), (error) => {
-    if (error.text === undefined) throw error;
+    if (error.text === undefined) throw error; // only an error of the engine has `text`
     logError(line, error.text);
   }));
 }
@@ -76,21 +81,23 @@ const canPassTime = () => hasEngine && shows("time") && app.current.next_ms != n
 
 // Follows the undone entries if there are any, and otherwise lets time pass.
 export async function play() {
-  const token = (app.isPlaying = {});
+  const id = ++playback;
+  app.isPlaying = true;
+  const isActive = () => app.isPlaying && id === playback;
   const isReplay = Boolean(app.current.next);
-  while (app.isPlaying === token && (isReplay ? app.current.next : canPassTime())) {
-    let shown = null;
+  while (isActive() && (isReplay ? app.current.next : canPassTime())) {
+    let animationEnd = null; // stays null if playback is stopped or the engine fails
     await enqueue(async () => {
       const entry = isReplay ? app.current.next : await execute("next");
-      if (app.isPlaying === token) shown = advanceTo(entry) ?? true;
+      if (isActive()) animationEnd = advanceTo(entry);
     });
-    if (!shown) break;
-    await shown;
-    // A failover has dozens of minor events.
-    const isMinor = isReplay && narrateFrames(app.current).every(({ rank }) => rank < 3);
+    if (!animationEnd) break;
+    await animationEnd;
+    // A replay hardly pauses after minor events, because a failover has dozens of them.
+    const isMinor = isReplay && narrateFrames(app.current).every(({ rank }) => rank < NOTABLE_RANK);
     await sleep(isMinor ? 100 : isAnimated() ? 1100 : 500);
   }
-  if (app.isPlaying === token) app.isPlaying = false;
+  if (isActive()) app.isPlaying = false;
   drawTimeControls();
 }
 
@@ -101,7 +108,7 @@ export function drawTimeControls() {
   byId("next").disabled = byId("settle").disabled = !canPassTime();
   byId("play").disabled = !app.isPlaying && !current.next && !canPassTime();
   byId("play").textContent = app.isPlaying ? "Pause" : "Play";
-  byId("play").classList.toggle("playing", Boolean(app.isPlaying));
+  byId("play").classList.toggle("playing", app.isPlaying);
   byId("position").max = listPath(findLast()).length - 1;
   byId("position").value = listPath().length - 1;
   const leaves = listLeaves();
@@ -132,6 +139,7 @@ byId("position").oninput = ({ target: { value } }) => goTo(() => listPath(findLa
 byId("branches").onchange = ({ target: { selectedIndex } }) =>
   goTo(() => listLeaves()[selectedIndex]);
 addEventListener("keydown", (event) => {
+  // Leaves the key to a focused element that uses it: Space also activates buttons and links.
   const controls = event.key === " " ? "button, a, summary, " : "";
   if (event.target.closest(`${controls}input, select, textarea, dialog`)) return;
   if (!timeKeys[event.key] || event.altKey || event.ctrlKey || event.metaKey) return;

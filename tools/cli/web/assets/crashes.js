@@ -5,7 +5,7 @@ import { play } from "./controls.js";
 import { callEngine, catalog } from "./engine.js";
 import { adopt, app, enqueue, isSolved, select } from "./state.js";
 
-// By the words of `slotlab crash-points`.
+// [CSS class, explanation] for each result that `slotlab crash-points` prints.
 const CRASH_RESULTS = {
   ok: ["good", "Nothing is lost, and the slot is not left open."],
   open: ["warn", "The move is stuck, and the slot stays open."],
@@ -26,7 +26,8 @@ function makeCrashRequest() {
   return { op: "crashes", level: source, dialect: place.dialect, text };
 }
 
-// One request per process, so that the rows appear one by one and commands can run in between.
+// Sends one request per failing process (a node or the operator), so that the rows appear one by
+// one and commands can run in between.
 async function computeCrashMap() {
   const request = makeCrashRequest();
   const map = { rows: [], isRunning: true };
@@ -80,6 +81,7 @@ function drawCrashCell(row, column, label) {
 }
 
 function drawCrashTable(rows, procedure) {
+  // A step is labelled with its line number. Blank lines and comments are not steps.
   const labels = procedure.split("\n").flatMap((line, i) => (/^\s*[^#\s]/.test(line) ? i + 1 : []));
   return el("table", {},
     el("tr", {}, el("th", { scope: "col" }, "before step"),
@@ -99,7 +101,7 @@ export function drawCrashMap() {
   if (!isShown) return;
   const request = makeCrashRequest();
   const map = crashMaps.get(JSON.stringify(request));
-  // Replacing a button during playback would swallow a click on it.
+  // Redraws only after a change: replacing a button during playback would swallow a click on it.
   const signature = JSON.stringify([request, map?.rows.length, map?.isRunning, app.replay?.title]);
   if (signature === drawnCrashMap) return;
   drawnCrashMap = signature;

@@ -39,13 +39,13 @@ export function shrinkToFit(box, content = box) {
 export const shorten = (text, length) =>
   text.length > length ? `${text.slice(0, length - 1)}…` : text;
 
-export const hues = new Map(); // node name -> CSS class of its shard
+export const hues = new Map(); // node name -> CSS class of its shard; has exactly the nodes
 export const nodeName = (name) => el("b", { class: `name ${hues.get(name) ?? ""}` }, name);
 
 // Formats **bold**, *italic* and `code`. A bold node name gets the node's colour.
 export function rich(text) {
   return text.split(/(`[^`]+`|\*\*[^*]+\*\*|\*[^*\s]+(?: [^*\s]+)*\*)/).map((part, i) => {
-    if (i % 2 === 0) return part;
+    if (i % 2 === 0) return part; // split() puts the marked-up parts at the odd indices
     if (part[0] === "`") return el("code", {}, part.slice(1, -1));
     if (part[1] !== "*") return el("i", {}, part.slice(1, -1));
     const inner = part.slice(2, -2);

@@ -3,6 +3,7 @@
 
 import { byId } from "./dom.js";
 
+// The data that render_page.cc has embedded. `levels[0]` is the sandbox.
 export const catalog = JSON.parse(byId("data").textContent);
 export const hasEngine = Boolean(catalog.served) || byId("engine").textContent !== "";
 

@@ -15,11 +15,13 @@ import { adopt, app, enqueue, listLines, listPath, listSolved } from "./state.js
 import { saveProgress, select, shows } from "./state.js";
 import { drawTask, giveFeedback, scheduleReachabilityCheck } from "./task.js";
 
+// The user's lines, even while a run of the crash map is shown in their place.
 const listOwnLines = () => listLines(app.replay?.back.current);
 
 function updateLink() {
   const place = { ...app.place };
   const lines = app.level?.procedure ? [] : listLines();
+  // A prefix of the checker's run is written as its length, which keeps the link short.
   if (app.run && !place.scenario && lines.every((line, i) => line === app.run.lines[i])) {
     if (lines.length < app.run.lines.length) place.at = lines.length;
   } else if (lines.length > 0) {
@@ -50,7 +52,8 @@ app.onChange = ({ isArriving } = {}) => {
   drawLog(isArriving ? 0 : Infinity);
   drawTimeControls();
   if (!app.replay) updateLink();
-  // The task moves on at once after a command, but does not reveal what time will bring.
+  // The task panel is updated at once after a Redis command. After other lines, it waits for the
+  // end of the animation, so that it does not reveal the outcome.
   if (!isArriving || splitLine(app.current.line).node) drawTask();
   if (isArriving) return;
   drawProgress();
@@ -59,7 +62,8 @@ app.onChange = ({ isArriving } = {}) => {
   scheduleReachabilityCheck();
 };
 
-// Returns the source of a session. Completes `place` if it names nothing that exists.
+// Returns the `app.source` for the link parameters `place`. If they name nothing that exists,
+// selects the embedded run, or else sets `place.level` to the first unsolved level.
 function findSource(place) {
   if (hasEngine) {
     const finding = catalog.findings.find(({ name }) => name === `findings/${place.finding}`);
@@ -79,6 +83,7 @@ function findSource(place) {
   return { level: catalog.levels[numbers.indexOf(place.level)].text };
 }
 
+// Opens the session that the link parameters name. With `searches`, shows the checker's run of it.
 async function load({ do: typedLines, at, ...place }, searches) {
   app.isPlaying = false;
   const source = findSource(place);
@@ -90,6 +95,7 @@ async function load({ do: typedLines, at, ...place }, searches) {
     run = await callEngine({ op: "search", ...source });
   }
   const lines = (hasEngine && typedLines?.split("\n")) || (run?.lines ?? []);
+  // The file contains the response for its own run, so that it can be replayed without an engine.
   const response = lines === catalog.run?.lines ? catalog.opened
     : await callEngine({ op: "open", ...source, lines });
   Object.assign(app, { place, run, level: response.info.level, verdict: null });
@@ -112,7 +118,7 @@ export const openPlace = (place) => enqueue(() => load(place, false));
 export const findCounterexample = () => enqueue(() => load(app.place, true));
 const openLink = () => openPlace(Object.fromEntries(new URLSearchParams(location.hash.slice(1))));
 
-// The same commands under another version. The run stops at the first that is not possible there.
+// Repeats the user's lines under another version, up to the first that is not possible there.
 byId("dialect").onchange = ({ target }) =>
   openPlace({ ...app.place, dialect: target.value, do: listOwnLines().join("\n") || undefined });
 

@@ -1,8 +1,15 @@
-// Says in one sentence what an event did, and why. A greater rank marks a more important event.
+// Says in one sentence what an event did, and why. `before` and `after` are the cluster around the
+// event; `was` and `now` are the affected node in them. A sentence has a rank, its importance:
+// 0 no known effect, 1-2 routine, 3 notable, 4 a command or an abandoned migration, 5-8 a change
+// of ownership, epoch or role, or a loss of keys, 9 a fault or recovery.
 
 import { listNames } from "./dom.js";
 import { findNode, formatRange, listSegments, lookUp, summarizeSlot } from "./slots.js";
 import { app, shows } from "./state.js";
+
+export const NOTABLE_RANK = 3;
+const COMMAND_RANK = 4;
+export const FAULT_RANK = 9;
 
 const say = (rank, text) => ({ rank, text });
 const listKeys = (keys) =>
@@ -126,7 +133,8 @@ function explainOwnerChange(event, was, now, after, lostKeys) {
     return say(6, `**${old}** loses ${slots} to **${owner}**${why}.` +
       (lostKeys.length > 0 ? ` It deletes ${listKeys(lostKeys)}.` : ""));
   }
-  if (!(was.epochs[owner] >= 0)) {
+  const wasKnownAsMaster = was.epochs[owner] >= 0; // `epochs` lists only masters
+  if (!wasKnownAsMaster) {
     return say(1, `**${now.name}** learns that **${owner}** has replaced **${old}**.`);
   }
   const source = event.from === owner || event.kind !== "deliver" ? "" : ` from **${event.from}**`;
@@ -161,7 +169,8 @@ function explainFailover(event, was, now, after) {
   if (failed) return say(3, `${name} declares **${failed}** failed: most masters cannot reach it.`);
   if (suspect) return say(2, `${name} suspects **${suspect}**, which has been silent too long.`);
   if (now.voted > was.voted) return say(2, `${name} votes for **${event.from}**.`);
-  if (now.votes === 0 && was.votes !== 0) {
+  const startsElection = now.votes === 0 && was.votes !== 0; // `votes` is -1 without an election
+  if (startsElection) {
     return say(3, `${name} asks the masters to let it replace **${now.master}**.`);
   }
   if (now.votes > was.votes) return say(1, `${name} has a vote, and needs a majority.`);
@@ -200,7 +209,8 @@ function explainChange(event, before, after) {
     return say(7, `**${name}** becomes a replica of **${now.master}**, which has won the slots.`);
   }
   const owners = explainOwnerChange(event, was, now, after, lostKeys);
-  if (event.notes.includes("epoch collision: moved to a new epoch") && !(owners?.rank > 2)) {
+  const hasNotableOwnerChange = owners?.rank >= NOTABLE_RANK;
+  if (event.notes.includes("epoch collision: moved to a new epoch") && !hasNotableOwnerChange) {
     return say(5, `**${name}** finds that **${event.from}** has the same epoch, ${was.epoch}, ` +
       `and moves to epoch ${now.epoch}.`);
   }
@@ -225,13 +235,13 @@ export const formatOperatorReply = (reply) => reply.replace(/^-/, "(error) ").re
 export function narrateFrame(frame, before) {
   const after = frame.cluster;
   const fault = explainFault(frame);
-  if (fault) return say(9, fault);
+  if (fault) return say(FAULT_RANK, fault);
   const isCommand = frame.kind === "step" && !findNode(after, frame.from);
   const change = isCommand ? null : explainChange(frame, before, after);
-  if (frame.answers.length > 0 && !(change?.rank > 4)) {
+  if (frame.answers.length > 0 && !(change?.rank > COMMAND_RANK)) {
     const [line, reply] = frame.answers.at(-1);
     const { node, words } = splitLine(line);
-    return say(4, explainCommand(node, words, reply, before, after));
+    return say(COMMAND_RANK, explainCommand(node, words, reply, before, after));
   }
   if (isCommand && findNode(after, frame.to)) {
     if (frame.replies.length === 0) {
@@ -242,7 +252,7 @@ export function narrateFrame(frame, before) {
     }
     const words = frame.description.split(/\s+/);
     const reply = formatOperatorReply(frame.replies[0]);
-    return say(4, explainCommand(frame.to, words, reply, before, after));
+    return say(COMMAND_RANK, explainCommand(frame.to, words, reply, before, after));
   }
   return change ?? say(0, `${frame.text}.`);
 }
@@ -270,7 +280,7 @@ export function narrateEntry(entry) {
   return sentences.reduce((best, each) => (each.rank >= best.rank ? each : best)).text;
 }
 
-// Returns [a short label, details] for a message with the given identity.
+// Returns [a short label, details] for a message. `args` are its type and its fields.
 export function labelMessage({ args, text }) {
   const [type, , epoch] = args;
   const suspicion = args.find((arg) => /^p?fail=/.test(arg))?.split("=")[1];
@@ -279,7 +289,7 @@ export function labelMessage({ args, text }) {
     const isReport = suspicion && args.some((arg) => arg.startsWith("pfail="));
     return isReport ? [`${suspicion} is silent`, ""] : ["claim", claim];
   }
-  const about = args.find((arg) => arg.startsWith("about="))?.slice(6);
+  const about = args.find((arg) => arg.startsWith("about="))?.slice("about=".length);
   const labels = {
     FAIL: [`${about} failed`, ""],
     UPDATE: ["update", ` about ${about}`],

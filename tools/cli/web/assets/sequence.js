@@ -11,6 +11,7 @@ export function drawSequence() {
   const frames = listPath().flatMap((entry) => entry.frames);
   if (frames.length === 0) return el("p", {}, "Nothing has happened yet.");
   const nodes = app.root.cluster.nodes.map(({ name }) => name);
+  // A fault of several nodes, such as "A+B", is drawn at the first.
   const findActor = (name) => (name.startsWith("console") ? "you" : name.split("+")[0]);
   const callers = frames.map(({ from }) => findActor(from)).filter((name) => !hues.has(name));
   const actors = [...new Set([...callers, ...nodes])];

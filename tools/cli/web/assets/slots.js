@@ -3,12 +3,14 @@
 import { listNames } from "./dom.js";
 import { app } from "./state.js";
 
+// `ranges` is a list of [first slot, last slot, node]. Returns the node of `slot`, if any.
 export const lookUp = (ranges, slot) =>
   ranges.find(([first, last]) => first <= slot && slot <= last)?.[2];
 export const findNode = (cluster, name) => cluster.nodes.find((node) => node.name === name);
 export const formatRange = (first, last) => (first === last ? `${first}` : `${first}–${last}`);
 
-// Returns {kind, owners, text}. The owners are the masters that claim the slot.
+// Returns {kind, owners, text}. The owners are the masters that claim the slot. The kind is owned,
+// stale (a view differs), open, contested, unserved (the owner is down) or unowned.
 export function summarizeSlot(cluster, slot) {
   const live = cluster.nodes.filter((node) => node.status !== "down");
   const claiming = (nodes) =>
@@ -17,6 +19,8 @@ export function summarizeSlot(cluster, slot) {
   const result = (kind, text, names = owners) => ({ kind, owners: names, text });
   if (owners.length > 1) return result("contested", `is claimed by ${listNames(owners)}`);
   if (owners.length === 0) {
+    // A crashed master still counts as the owner if a running node regards it as such, and none of
+    // its replicas has been promoted.
     const [down] = claiming(cluster.nodes);
     const isKnown = live.some((node) => lookUp(node.owners, slot) === down);
     const isReplaced = live.some(
@@ -54,7 +58,7 @@ export function listSegments(cluster, apart) {
     .filter(({ first }) => lookUp(ranges, first));
 }
 
-// Returns the slots that the cards show: the one last named, and other single ones.
+// Returns the slots that the nodes' cards show: `cluster.slot`, and segments of only one slot.
 export function listShownSlots(cluster) {
   const singles = listSegments(cluster, cluster.slot).filter(({ first, last }) => first === last);
   const slots = new Set([cluster.slot, ...singles.map(({ first }) => first)]);

@@ -15,7 +15,7 @@ import { app, shows } from "./state.js";
 
 const MAX_CARD_KEYS = 4;
 const MIN_PIN_DISTANCE = 2400; // in slots; closer keys share a label
-const SLOTS_PER_PERCENT = 163.84;
+const SLOTS_PER_PERCENT = 16384 / 100;
 let drawn = null; // the cluster on the screen
 
 const tag = (kind, isNew, ...content) =>
@@ -122,7 +122,7 @@ function listFlags(node, cluster) {
     cutOff.length > 0 && ["bad", `no link to ${cutOff.join(", ")}`],
     !node.master && node.suspects.length > 0 && ["warn", `suspects ${node.suspects.join(", ")}`],
     !node.master && !node.ok && ["bad", "refuses clients"],
-    node.votes >= 0 && ["warn", `votes: ${node.votes}`],
+    node.votes >= 0 && ["warn", `votes: ${node.votes}`], // -1 without an election
     ...node.jobs.map((job) => ["warn", job.import ? "receiving a slot" : "sending a slot"]),
     node.writes_paused && ["warn", "writes paused"],
   ].filter(Boolean);
@@ -143,7 +143,7 @@ export function listFaults(node, cluster) {
   return faults;
 }
 
-// The sandbox has a menu of faults. A level has a button for the one that it allows, if any.
+// The sandbox has a menu of faults. A level has a button for the fault that it allows, if any.
 function drawMenu(node, cluster) {
   const attributes = { class: "menu push", "data-key": `menu ${node.name}` };
   if (app.info.all_faults) {
@@ -158,7 +158,7 @@ function drawMenu(node, cluster) {
 function drawRole(node, was) {
   if (node.status !== "up") return tag("bad", node.status !== was.status, node.status);
   if (node.master) return softText("replica", wideOnly(` of ${node.master}`));
-  const isPromoted = findNode(app.root.cluster, node.name).master;
+  const isPromoted = Boolean(findNode(app.root.cluster, node.name).master); // began as a replica
   if (isPromoted) return tag("good", Boolean(was.master), "new master");
   const hasRoles = app.root.cluster.nodes.some((each) => each.master) || shows("epochs");
   return el("span", { class: "soft role" }, hasRoles ? "master" : "node");
@@ -256,7 +256,8 @@ function drawNodes(cluster, before, answer) {
   markSelectedNode();
 }
 
-// Returns the centre `x`, `top`, `bottom` and `width` of an element, relative to the routes.
+// Returns the centre `x`, `top`, `bottom` and `width` of an element, relative to #routes, the SVG
+// layer on which the lines between the cards are drawn.
 function measure(element) {
   const origin = byId("routes").getBoundingClientRect();
   const { left, width, height, y } = element.getBoundingClientRect();

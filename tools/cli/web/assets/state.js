@@ -1,5 +1,6 @@
 // The state of the page: what is open, and the tree of entries that the user has visited. An entry
-// is the engine's result for one line. Undoing a line and typing another starts a branch.
+// is the engine's result for one console line (see page_api.h), with links to its `parent`, its
+// `children` and the `next` child, to which redo leads. Typing after an undo starts a branch.
 
 import { hues, loadStored, store } from "./dom.js";
 import { callEngine } from "./engine.js";
@@ -7,19 +8,20 @@ import { callEngine } from "./engine.js";
 export const app = {
   place: {}, // the parameters of the link that opens this session
   source: null, // the members of a request that define the session
-  info: null,
+  info: null, // the "info" of the response to "open"
   level: null, // also set while a counterexample to the learner's procedure is shown
   run: null, // the checker's result, if its run is shown
   root: null,
   current: null,
   feedback: null, // {kind, text, lines} about the current entry
-  verdict: null, // likewise, about the learner's procedure
+  verdict: null, // {kind, text} about the last check of the learner's procedure
   proven: null, // the learner's procedure, if it has passed
-  replay: null, // a cell of the crash map, with the session to go `back` to
+  replay: null, // the crash map's `cell` that is being replayed, and the session to go `back` to
   isPlaying: false,
-  onChange: () => {},
+  onChange: () => {}, // redraws the page; main.js sets it
 };
 
+// Whether a part of the page is visible. A level can hide parts; solving it reveals the state.
 export const shows = (part) =>
   !app.level?.hide.includes(part) || (part === "state" && isSolved());
 export const isSolved = () =>
@@ -59,14 +61,15 @@ export function select(entry) {
 export function addEntry(parent, entry, lines = [entry.line]) {
   const known = parent.children.find((each) => each.lines.join("\n") === lines.join("\n"));
   if (known) return known;
-  // An event without a visible effect leaves the state as it was.
+  // An entry without a visible effect has no state of its own, and inherits that of its parent.
   const added = { ...parent, ...entry, lines, parent, children: [], next: null };
-  added.sentences = null;
+  added.sentences = null; // the cache of narrateFrames(), which must not be the parent's
   parent.children.push(added);
   return (parent.next = added);
 }
 
-// Starts a session from the response to "open". Events without a visible effect join an entry.
+// Starts a session from the response to "open". A line without a visible effect has no `cluster`,
+// and is merged into the next entry, so that each undo changes something.
 export function adopt(source, response) {
   const [first, ...entries] = response.entries;
   Object.assign(app, { source, info: response.info });

@@ -9,6 +9,7 @@ import { findCounterexample } from "./main.js";
 import { adopt, app, askAboutSession, enqueue, findLast, isSolved, listPath } from "./state.js";
 import { select } from "./state.js";
 
+// An entry's `progress.goals` and `progress.steps` have bit i set if goal or step i is done.
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
 const action = (id, label, onclick, kind = "quiet") =>
   el("button", { id, class: kind, "data-key": id, onclick }, label);
@@ -19,6 +20,7 @@ export function giveFeedback(kind, text, lines) {
   drawTask();
 }
 
+// Returns the arguments of giveFeedback() for a hint, with at most `count` lines of the solution.
 function describeHint({ result, lines }, count) {
   if (result === "unknown") {
     return ["", "The search ran out of its budget. It cannot tell whether the goal is reachable."];
@@ -62,6 +64,7 @@ const checkProcedure = () => enqueue(async () => {
   select(app.root);
   app.replay = null;
   app.proven = result.status === "passed" ? text : null;
+  // The checker's text begins with the bare name of a lost key, which must not be capitalized.
   const reason = result.reason.replace(/^\S+ is lost/, "the key $&") || "-";
   app.verdict = {
     passed: { kind: "", text: `No counterexample in ${result.states} states.` },
@@ -122,6 +125,7 @@ function findOfferedStep({ steps, solution }, done) {
   return order.find((i) => i >= 0 && !hasBit(done, i)) ?? -1;
 }
 
+// drawLevel(), drawCrashReplay() and drawScenario() fill the task panel and return its buttons.
 function drawLevel() {
   const { level } = app;
   const { goals = 0, steps = 0, mistake } = app.current.progress ?? {};
@@ -216,7 +220,7 @@ export function drawTask() {
   if (!app.current) return (byId("feedback").textContent = app.feedback?.text ?? "");
   keepFocus(() => {
     byId("task").className = app.level && !app.replay && isSolved() ? "solved" : "";
-    // Replacing a button during playback would swallow a click on it.
+    // The buttons are replaced only if they change, since that can swallow a click on one.
     const actions = el("div", {},
       app.replay ? drawCrashReplay() : app.level ? drawLevel() : drawScenario());
     const signature = `${app.place.level} ${actions.innerHTML}`;

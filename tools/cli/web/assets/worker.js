@@ -18,6 +18,7 @@ const host = {
   fd_write(fd, iovecs, count, written) {
     let output = "",
       length = 0;
+    // An iovec is a pointer and a size, each of 32 bits, little-endian.
     for (let i = 0; i < count; ++i) {
       const size = memory().getUint32(iovecs + 8 * i + 4, true);
       output += decoder.decode(bytes(memory().getUint32(iovecs + 8 * i, true), size));
@@ -28,7 +29,7 @@ const host = {
     return 0;
   },
   random_get(pointer, length) {
-    bytes(pointer, length).fill(0);
+    bytes(pointer, length).fill(0); // constant, so that runs repeat exactly
     return 0;
   },
   environ_sizes_get(count, size) {

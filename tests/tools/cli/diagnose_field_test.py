@@ -85,6 +85,24 @@ def test_other_text_is_never_ignored(slotlab, extra):
         assert "secret" not in result.stderr
 
 
+@pytest.mark.parametrize(
+    "line",
+    [
+        f"{'f' * 40} :0@0 master,fail - 0 0 9 disconnected root@h:~# redis-cli cluster nodes",
+        "(error) CLUSTERDOWN The cluster is down 10.0.0.1:7000> cluster nodes",
+        "Warning: Using a password ... Could not connect to Redis: Connection refused",
+    ],
+)
+def test_output_without_its_newline_is_not_skipped(slotlab, line):
+    text = format_views([A, B]) + line + "\n" + format_view(C)
+    assert_rejected(slotlab.run("diagnose", "-", input=text), "-:11:")
+
+
+def test_open_slot_of_a_replica_is_named(slotlab):
+    text = format_views([A, B, C, R], open_slots={R: f" [7->-{B}]"})
+    assert any("open slots of the replica" in item for item in diagnose(slotlab, text)["unchecked"])
+
+
 def test_incomplete_and_repeated_output_is_rejected(slotlab):
     for text, message in [
         ("\n", "is empty"),

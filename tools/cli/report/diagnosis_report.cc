@@ -55,9 +55,9 @@ std::vector<std::string> list_client_effects(const Diagnosis& diagnosis) {
 
 std::string describe_impact(const Evidence& evidence, const Diagnosis& diagnosis) {
   if (diagnosis.status() == Status::passed) {
-    return evidence.live
-               ? "all slots are served, none is open, and no master has orphaned keys."
-               : "in these views all slots are served and none is open. Keys were not checked.";
+    return evidence.live ? "all slots are served, and no master has an open slot or orphaned keys."
+                         : "in these views all slots are served, and none is open on a master. "
+                           "Keys were not checked.";
   }
   const std::vector<UnmetCondition>& unhealthy = diagnosis.unhealthy;
   if (!unhealthy.empty() && unhealthy.front().condition == repair::Condition::no_split_brain) {
@@ -165,6 +165,9 @@ std::vector<std::string> list_unchecked(const Evidence& evidence, const Diagnosi
     // INFO shows that the setting is in use, but CONFIG, which has its value, was denied.
     if (member.is_owner() && member.facts.good_replicas > 0u && !member.facts.required_replicas)
       items.push_back("min-replicas-to-write on " + name);
+    const bool has_open_slot = !member.line.importing.empty() || !member.line.migrating.empty();
+    if (member.line.replica && has_open_slot)
+      items.push_back("the open slots of the replica " + name + ", which a promotion may activate");
   }
   for (const std::string& address : diagnosis.topology.handshakes)
     items.push_back("the node at " + address + ", whose handshake has not finished");

@@ -2,6 +2,7 @@
 #include "tools/analysis/diagnose/evidence/saved_views.h"
 
 #include <algorithm>
+#include <span>
 
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
@@ -34,7 +35,10 @@ bool is_command_line(const std::vector<std::string_view>& words) {
   const auto is_prompt = [](std::string_view word) {
     return word.ends_with('$') || word.ends_with('#') || word.ends_with('>');
   };
-  return words.front().ends_with("-cli") || std::ranges::any_of(words, is_prompt);
+  // More words before a prompt are output that lacks its newline, and must not be skipped.
+  constexpr std::size_t kMaxPromptWords = 3;  // "(venv) [root@host data]#"
+  const auto start = std::span(words).first(std::min(count, kMaxPromptWords));
+  return words.front().ends_with("-cli") || std::ranges::any_of(start, is_prompt);
 }
 
 bool starts_with_node_id(const std::vector<std::string_view>& words) {
@@ -89,7 +93,7 @@ class SavedFileParser {
       finish_view();
     } else if (starts_with_node_id(words)) {
       add_node(parse_node(line));
-    } else if (!line.starts_with("Warning: Using a password")) {
+    } else if (!line.starts_with("Warning: Using a password") || words.back() != "safe.") {
       reject_input(file_, number_, "this line is neither CLUSTER NODES output nor nodes.conf");
     }
   }

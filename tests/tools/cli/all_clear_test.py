@@ -128,6 +128,34 @@ def test_tool_opens_a_slot_on_its_error_path(expect_tool):
     expect_tool(1, "it never undid", [*MOVE, rollback], "--inject", "6 close")
 
 
+@pytest.mark.parametrize(
+    "slot, damage, status, message",
+    [
+        (3300, ["SET b bad"], 1, "GET b returned 'bad'"),
+        (100, ["DEL b", "LPUSH b x"], 3, "a key cannot be read from its owner"),
+    ],
+    ids=["overwritten", "other type"],
+)
+def test_open_slot_excuses_no_other_damage(
+    expect_tool, live_options, slot, damage, status, message
+):
+    on_error = [send("C", f"CLUSTER SETSLOT {slot} IMPORTING {{A.id}}")]
+    on_error += [send("A", command) for command in damage]
+    commands = [send("A", "PING"), f"({send('A', 'PING')} || ({' && '.join(on_error)}; exit 1))"]
+    options = ["--server", live_options.server, "--goal", "unchanged", "--inject", "2 close"]
+    expect_tool(status, message, commands, *options)
+
+
+def test_excused_loss_hides_no_unreadable_key(fuzz):
+    script = """script:
+  - {to: A, send: ACL SETUSER default -get}
+  - {to: C, send: SET a 1}
+  - {crash: C, for: 100ms, delete: data}
+"""
+    unchecked = fuzz(CLUSTER + script, 3)["unchecked"]
+    assert any("a key cannot be read from its owner" in reason for reason in unchecked)
+
+
 def test_ignored_properties_are_named(slotlab, expect_tool, write_file):
     text = CLUSTER + "check: {always: [one-owner%s], sometimes: [demoted]}\n"
     expect_tool(0, "whether a run reaches demoted", MOVE, "--faults", 0, text=text % "")

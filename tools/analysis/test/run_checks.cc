@@ -194,7 +194,14 @@ Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& membe
             .severity = read.severity,
             .excuse = read.excuse};
   }
-  if (!is_stored || !read.excuse.empty()) return read;
+  // Closing a slot can correct a wrong value only if another master has a copy.
+  const auto stores_key = [&](const NodeSnapshot& node) {
+    return node.view && node.view->myself().master &&
+           cluster::has_copy(read.key, ClusterSnapshot{{node}}) == true;
+  };
+  const bool is_only_copy_wrong = read.kind == Violation::Kind::wrong_read &&
+                                  std::ranges::count_if(members.nodes, stores_key) < 2;
+  if (!is_stored || is_only_copy_wrong || !read.excuse.empty()) return read;
   // Finishing the migration of an open slot makes its keys readable.
   const protocol::Slot slot = protocol::key_slot(read.key);
   const auto open =

@@ -10,6 +10,25 @@ namespace slotlab::cluster {
 
 using properties::Violation;
 
+namespace {
+
+// Whether the state of this slot explains why its keys cannot be read: it has no running owner, the
+// cluster is down, or it is open and a repair may still follow.
+bool is_slot_unserved(protocol::Slot slot, const properties::ClusterSnapshot& members,
+                      bool is_final) {
+  bool has_running_owner = false;
+  for (const properties::NodeSnapshot& node : members.nodes) {
+    if (node.status != sim::Status::up || !node.view) continue;
+    if (!node.view->state_ok) return true;
+    if (node.view->find_owner(slot) == &node.view->myself()) has_running_owner = true;
+  }
+  const auto open =
+      properties::evaluate_property(properties::kNoOpenSlots, members, {{slot, slot}});
+  return !has_running_owner || (!is_final && open.verdict == sim::Verdict::violated);
+}
+
+}  // namespace
+
 std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members) {
   bool is_known = true;
   for (const properties::NodeSnapshot& node : members.nodes) {
@@ -89,7 +108,9 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
       return result.violations.push_back(violation);
     }
   }
-  result.unchecked.emplace(properties::kNoLostWrites, kUnservedKey);
+  const bool is_explained = is_slot_unserved(protocol::key_slot(key), members, is_final);
+  result.unchecked.emplace(properties::kNoLostWrites,
+                           is_explained ? kUnservedKey : "a key cannot be read from its owner");
 }
 
 Judgement Values::read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,

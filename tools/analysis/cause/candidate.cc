@@ -72,7 +72,7 @@ const protocol::NodeLine* Candidate::find_listed_peer() const {
   return peer.empty() || line == after->nodes.end() ? nullptr : &*line;
 }
 
-std::pair<int, int> Candidate::count_voters() const {
+Candidate::Voters Candidate::count_voters() const {
   int running = 0, total = 0;
   for (const protocol::NodeLine& line : after->nodes) {
     if (line.slots.empty()) continue;
@@ -80,7 +80,7 @@ std::pair<int, int> Candidate::count_voters() const {
     if (voter != nullptr && voter->view && history->is_running(*voter)) ++running;
     ++total;
   }
-  return {running, total};
+  return {.running = running, .total = total};
 }
 
 const Change* Candidate::find_last(const Test& test) const {
@@ -149,19 +149,20 @@ bool Candidate::has_ever_stored(const std::string& name) const {
 }
 
 bool Candidate::deletes_key() const {
-  return find_next([&](const Change& each) {
-           return each.kind == Kind::deletion && each.node == node &&
-                  each.time <= time + kMaxReplyLatency && lists_key(each, damage);
-         }) != nullptr;
+  const auto deletes_at_once = [&](const Change& each) {
+    return each.kind == Kind::deletion && each.node == node &&
+           each.time <= time + kMaxReplyLatency && lists_key(each, damage);
+  };
+  return find_next(deletes_at_once) != nullptr;
 }
 
 bool Candidate::has_acknowledged(const std::string& name) const {
   if (!damage.write || damage.write->node != name) return false;
-  return find_next([&](const Change& each) {
-           const bool is_import = each.kind == Kind::import && each.node == name && has_slot(each);
-           return (is_import || takes_slot(each, name, damage.slot)) &&
-                  each.time <= damage.write->time;
-         }) == nullptr;
+  const auto gets_slot_before_write = [&](const Change& each) {
+    const bool is_import = each.kind == Kind::import && each.node == name && has_slot(each);
+    return (is_import || takes_slot(each, name, damage.slot)) && each.time <= damage.write->time;
+  };
+  return find_next(gets_slot_before_write) == nullptr;
 }
 
 const Change* Candidate::find_new_claim() const {
@@ -175,6 +176,7 @@ const Change* Candidate::find_undone_promotion() const {
                                      is_after(find_last(peer, Kind::follow), own);
   // `node` had replaced `peer`, and is now a replica again while `peer` has kept its role.
   if (own && own->peer == peer && after->myself().replica && !has_peer_changed_role) return own;
+  // Or else `node` has got the slot by replacing `peer`, and returns it without a migration.
   const Change* const claim = find_claim(node);
   const bool is_undone = claim && !peer.empty() && claim->peer == peer && !find_new_claim();
   return is_undone && claim->kind == Kind::promotion && !is_migrating(before) ? claim : nullptr;
@@ -195,7 +197,7 @@ const Change* Candidate::find_winning_epoch() const {
   const auto wins = [&](const Change& each) {
     return sets_epoch(each, peer) && get_epoch(each) >= get_epoch(*undone);
   };
-  if (promotion != nullptr) {
+  if (promotion != nullptr) {  // For a promotion, the earliest such change counts.
     const Change* const end = history->changes().data() + index;
     const Change* const first = std::find_if(history->changes().data(), end, wins);
     return first == end ? nullptr : first;
@@ -221,6 +223,7 @@ const History::Node* Candidate::find_foreign_epoch() const {
     if (each.node != peer || each.time > time + kMaxReplyLatency || !each.after) continue;
     greatest = std::max({greatest, each.before->myself().epoch, get_epoch(each)});
   }
+  // `peer` has never had an epoch above `greatest`, so a greater one comes from another node.
   const protocol::NodeLine* const listed = find_listed_owner();
   if (listed == nullptr || listed->epoch <= greatest) return nullptr;
   for (const History::Node& other : history->nodes()) {

@@ -55,8 +55,11 @@ struct Candidate : Change {
   // The entries of `after` for the owner of the slot and for `peer`. Null if there is none.
   const protocol::NodeLine* find_listed_owner() const { return after->find_owner(damage.slot); }
   const protocol::NodeLine* find_listed_peer() const;
-  // Returns how many of the masters with slots in `after` are running, and how many there are.
-  std::pair<int, int> count_voters() const;
+  struct Voters {
+    int running = 0, total = 0;
+    bool has_majority() const { return 2 * running > total; }
+  };
+  Voters count_voters() const;  // the masters with slots in `after`
 
   // These search backwards from this change, and find_next() forwards. `name` is that of a node.
   const Change* find_last(const Test& test) const;

@@ -38,19 +38,26 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   if (std::ranges::count(words, number) == 0) return std::nullopt;
   const std::string command = history.command_name(position), operand(words.back());
   const std::string owner = history.name(history.state(position - 1, *node).config.owner[slot]);
-  if (command == "MIGRATION IMPORT") return {{slot, owner, label.to, true, op}};
-  if (!history.find_node(operand)) return std::nullopt;
-  if (command == "MIGRATESLOTS") return {{slot, label.to, operand, true, op}};
-  if (command == "SETSLOT MIGRATING") return {{slot, label.to, operand, false, op}};
-  if (command == "SETSLOT IMPORTING") return {{slot, operand, label.to, false, op}};
-  const oper::Plan& plan = history.target().scenario->operators[*op].steps;
-  const std::size_t index = history.event(position - 1).operators[*op].phase;
+  const std::string& receiver = label.to;
+  const auto from_to = [&](const std::string& source, const std::string& destination) {
+    StartedMigration migration{
+        .slot = slot, .source = source, .destination = destination, .op = op};
+    migration.is_atomic = command == "MIGRATION IMPORT" || command == "MIGRATESLOTS";
+    return migration;
+  };
+  if (command == "MIGRATION IMPORT") return from_to(owner, receiver);
+  if (!history.find_node(operand)) return std::nullopt;  // The other commands end with a node.
+  if (command == "MIGRATESLOTS" || command == "SETSLOT MIGRATING")
+    return from_to(receiver, operand);
+  if (command == "SETSLOT IMPORTING") return from_to(operand, receiver);
   // SETSLOT NODE counts only as a step of the documented procedure that names a new owner.
-  if (command != "SETSLOT NODE" || index >= plan.size() || !is_documented_step(plan, index) ||
-      owner == operand || !history.find_node(owner)) {
-    return std::nullopt;
-  }
-  return {{slot, owner, operand, false, op}};
+  const oper::Plan& plan = history.target().scenario->operators[*op].steps;
+  const std::size_t step = history.event(position - 1).operators[*op].phase;
+  const bool is_handover = command == "SETSLOT NODE" && step < plan.size() &&
+                           is_documented_step(plan, step) && owner != operand &&
+                           history.find_node(owner);
+  if (!is_handover) return std::nullopt;
+  return from_to(owner, operand);
 }
 
 // Returns the last atomic migration of history.slot(), or else its first one by SETSLOT.
@@ -62,10 +69,11 @@ std::optional<StartedMigration> find_main_migration(const RunHistory& history) {
     const RunHistory::NodeState& state = history.state(0, node);
     if (!state.is_master() || !state.is_open(slot)) continue;
     const protocol::NodeId to = state.config.migrating_to[slot];
-    found = {slot, history.name(node), history.name(to)};
-    if (to == protocol::kNoNode) {
-      found = {slot, history.name(state.config.importing_from[slot]), history.name(node)};
-    }
+    const protocol::NodeId from = state.config.importing_from[slot];
+    const bool is_source = to != protocol::kNoNode;
+    found = StartedMigration{.slot = slot,
+                             .source = is_source ? history.name(node) : history.name(from),
+                             .destination = is_source ? history.name(to) : history.name(node)};
   }
   for (std::size_t position = 1; position <= history.size(); ++position) {
     const auto migration = parse_migration_command(history, position, slot);
@@ -102,11 +110,9 @@ bool is_auxiliary_command(const std::string& command) {
 // Words a command by which a master takes history.slot() outside a migration. Empty otherwise.
 std::string describe_forced_claim(const RunHistory& history, std::size_t position, std::size_t node,
                                   const std::string& command) {
-  if (history.target().roles->slots.count() == 0 ||
-      history.find_new_claim(position, node) != position ||
-      !history.state(position - 1, node).is_master()) {
-    return {};
-  }
+  if (history.target().roles->slots.count() == 0) return {};
+  const bool takes_slot_now = history.find_new_claim(position, node) == position;
+  if (!takes_slot_now || !history.state(position - 1, node).is_master()) return {};
   const std::size_t release = history.find_lost_claim(position, node);
   if (release > 0 && history.find_operator(release)) {
     return fmt::format("{} gives {} away and takes it back with {}", mention(history.name(node)),
@@ -119,6 +125,15 @@ std::string describe_forced_claim(const RunHistory& history, std::size_t positio
                        mention(history.name(other)));
   }
   return {};
+}
+
+// Returns a node other than `owner` under which some node lists the slot at the start, or kNoNode.
+protocol::NodeId find_wrongly_listed_owner(const RunHistory& history, std::size_t owner) {
+  for (std::size_t node = 0; node < history.node_count(); ++node) {
+    const protocol::NodeId listed = history.state(0, node).config.owner[history.slot()];
+    if (listed != protocol::kNoNode && listed != history.state(0, owner).config.me) return listed;
+  }
+  return protocol::kNoNode;
 }
 
 }  // namespace
@@ -197,26 +212,29 @@ std::string describe_next_step(const RunHistory& history, std::size_t position, 
 
 std::string describe_timing(const RunHistory& history, std::size_t position) {
   if (history.event(0).operators.size() != 1) return {};
-  const std::size_t last = RunHistory::find_last(position - 1, [&](std::size_t p) {
+  // The event is dated by the last command before it that marks progress.
+  const std::size_t sent_at = RunHistory::find_last(position - 1, [&](std::size_t p) {
     return history.find_operator(p) && !history.event(p).label.to.empty() &&
            !is_auxiliary_command(history.event(p).label.description);
   });
-  const RunHistory::OperatorState& now = history.event(position - 1).operators.front();
-  if (last == 0)
-    return now.next_step.empty() || describe_setting(history).empty() ? ""
-                                                                      : " before the first step";
-  const sim::EventLabel& label = history.event(last).label;
+  const RunHistory::OperatorState& before_event = history.event(position - 1).operators.front();
+  if (sent_at == 0) {
+    const bool is_pending = !before_event.next_step.empty() && !describe_setting(history).empty();
+    return is_pending ? " before the first step" : "";
+  }
+  const sim::EventLabel& label = history.event(sent_at).label;
   if (is_atomic_migration(label.description)) return {};
   const std::string command =
-      fmt::format("{} on {}", history.command_name(last), mention(label.to));
-  // The operator is still in the step that sent the command.
-  if (history.event(last - 1).operators.front().phase == now.phase) return " during " + command;
-  // A step number is given only if the steps before and after the event are consecutive.
-  const auto previous = read_number<unsigned>(now.previous_step);
-  const auto next = read_number<unsigned>(now.next_step);
-  const bool is_latest = history.event(last - 1).operators.front().next_step == now.previous_step;
-  if (!is_latest || !previous || !next || *next != *previous + 1) return " after " + command;
-  return fmt::format(" after step {} ({})", *previous, command);
+      fmt::format("{} on {}", history.command_name(sent_at), mention(label.to));
+  const RunHistory::OperatorState& before_command = history.event(sent_at - 1).operators.front();
+  const bool is_in_same_step = before_command.phase == before_event.phase;
+  if (is_in_same_step) return " during " + command;
+  // The command's step is named only if it is the last finished one, and the next number follows.
+  const auto previous = read_number<unsigned>(before_event.previous_step);
+  const auto next = read_number<unsigned>(before_event.next_step);
+  const bool names_step = before_command.next_step == before_event.previous_step && previous &&
+                          next && *next == *previous + 1;
+  return names_step ? fmt::format(" after step {} ({})", *previous, command) : " after " + command;
 }
 
 std::string describe_rule(protocol::Rule rule, bool is_enabled) {
@@ -254,15 +272,14 @@ std::string describe_initial_views(const RunHistory& history) {
       owner = node;
     }
   }
-  std::vector<std::string> names;
-  protocol::NodeId assumed = protocol::kNoNode;
-  for (std::size_t node = 0; owner && node < history.node_count(); ++node) {
-    const protocol::NodeId view = history.state(0, node).config.owner[history.slot()];
-    if (view == history.state(0, *owner).config.me) continue;
-    if (assumed == protocol::kNoNode) assumed = view;
-    if (view == assumed && view != protocol::kNoNode) names.push_back(mention(history.name(node)));
+  const protocol::NodeId assumed =
+      owner ? find_wrongly_listed_owner(history, *owner) : protocol::kNoNode;
+  if (assumed == protocol::kNoNode) return "the nodes start with different views of the cluster";
+  std::vector<std::string> names;  // of the nodes that list the slot under `assumed`
+  for (std::size_t node = 0; node < history.node_count(); ++node) {
+    if (history.state(0, node).config.owner[history.slot()] == assumed)
+      names.push_back(mention(history.name(node)));
   }
-  if (names.empty()) return "the nodes start with different views of the cluster";
   return fmt::format(
       "{} with a wrong view in which {}, not {}, owns {}",
       names.size() == 1 ? names.front() + " starts" : fmt::format("{} nodes start", names.size()),

@@ -148,7 +148,18 @@ Text describe_other_loss(C c) {
   return c.has_claimed(c.peer) && (!c.peer_claims() || is_gone) ? " too" : "";
 }
 
-// Says why `node` gives the slot to `peer`, and what that does to the slot or the key.
+// Says what happens to the slot or the key when `node` gives the slot to `peer`.
+Text describe_effect_of_yield(C c) {
+  if (c.damage.key.empty()) {
+    return expand(c, c.has_ever_claimed(c.peer) ? "{too}" : ", although {peer} never claims it");
+  }
+  if (!c.has_key()) return expand(c, c.damage.write ? " with its last write of {key}" : "");
+  if (!c.deletes_key()) return expand(c, ", although {peer} lacks {key}");
+  return expand(c, " and deletes {key}, which {peer} ") +
+         (c.has_ever_stored(c.peer) ? "no longer has" : "lacks");
+}
+
+// Says why `node` gives the slot to `peer`, and with what effect.
 Text describe_yield(C c) {
   if (c.reason == Reason::unclaimed && c.find_claim(c.node)) {
     return expand(
@@ -158,14 +169,7 @@ Text describe_yield(C c) {
   const Text text = c.is_command() ? expand(c, "{command} makes {node} give {slot} to {peer}")
                                    : describe_claim(c) + compare_epochs(c, c) +
                                          expand(c, ", so {node} gives it up");
-  if (c.damage.key.empty()) {
-    return text +
-           expand(c, c.has_ever_claimed(c.peer) ? "{too}" : ", although {peer} never claims it");
-  }
-  if (!c.has_key()) return text + expand(c, c.damage.write ? " with its last write of {key}" : "");
-  if (!c.deletes_key()) return text + expand(c, ", although {peer} lacks {key}");
-  return text + expand(c, " and deletes {key}, which {peer} ") +
-         (c.has_ever_stored(c.peer) ? "no longer has" : "lacks");
+  return text + describe_effect_of_yield(c);
 }
 
 Text describe_drop(C c) {
@@ -177,7 +181,7 @@ Text describe_drop(C c) {
 Text describe_missing_claim(C c) {
   if (c.has_claimed(c.peer)) return "no longer claims it";
   Text reasons;
-  Candidate end = c;
+  Candidate end = c;  // Its find functions search backwards from the end of the run.
   end.index = c.history->changes().size();
   const Change* const abort = end.find_last_for_slot(c.peer, Kind::closure);
   const Change* const request = end.find_request(c.peer, {"SETSLOT STABLE", "SETSLOT NODE"});
@@ -198,20 +202,16 @@ Text describe_missing_claim(C c) {
 
 // Undone failovers.
 
-bool has_restarted_before_bump(C c) {
-  const Change* const start = c.find_last(c.peer, Kind::start);
-  return start != nullptr && start < c.find_winning_epoch();
-}
-
+// Says whether the old master `peer` raises its config epoch after or before it is replaced.
 Text describe_unaware_master(C c) {
-  if (has_restarted_before_bump(c)) {
-    const bool is_replaced = c.find_undone_promotion() < c.find_winning_epoch();
-    return expand(c, is_replaced ? "{peer} restarts. Unaware that its {replica} replaces it"
-                                 : "{peer} restarts. Just before its {replica} replaces it");
+  const bool is_replaced_first = c.find_undone_promotion() < c.find_winning_epoch();
+  const Change* const restart = c.find_last(c.peer, Kind::start);
+  if (restart != nullptr && is_after(c.find_winning_epoch(), restart)) {
+    return expand(c, is_replaced_first ? "{peer} restarts. Unaware that its {replica} replaces it"
+                                       : "{peer} restarts. Just before its {replica} replaces it");
   }
-  return expand(c, c.find_undone_promotion() < c.find_winning_epoch()
-                       ? "unaware that its {replica} replaces it"
-                       : "just before its {replica} replaces it");
+  return expand(c, is_replaced_first ? "unaware that its {replica} replaces it"
+                                     : "just before its {replica} replaces it");
 }
 
 Text describe_defeat(C c) {
@@ -309,9 +309,11 @@ Text describe_late_claim(C c) {
 }
 
 Text describe_replica_owner(C c) {
+  // Names the owner of the slot if that is a replica, or else the first replica that has slots.
   const protocol::NodeLine* owner = c.find_listed_owner();
   for (const protocol::NodeLine& line : c.after->nodes) {
-    if ((owner == nullptr || !owner->replica) && line.replica && !line.slots.empty()) owner = &line;
+    if (owner != nullptr && owner->replica) break;
+    if (line.replica && !line.slots.empty()) owner = &line;
   }
   if (owner->myself)
     return expand(c, "{node} has become a replica, but still lists slots under itself");
@@ -338,10 +340,11 @@ Text describe_missing_failover(C c) {
 }
 
 Text describe_voters(C c) {
-  const auto [running, total] = c.count_voters();
-  if (2 * running > total) return {};
-  if (running == 0) return ", as no master is left";
-  return fmt::format(", as only {} of {} {} left", running, total, running == 1 ? "is" : "are");
+  const Candidate::Voters voters = c.count_voters();
+  if (voters.has_majority()) return {};
+  if (voters.running == 0) return ", as no master is left";
+  return fmt::format(", as only {} of {} {} left", voters.running, voters.total,
+                     voters.running == 1 ? "is" : "are");
 }
 
 const Change* find_successor(C c) {

@@ -1,7 +1,7 @@
 // The predicates come first, and then the table, kMechanisms. Each predicate takes a Candidate `c`:
 // a change of the node `c.node`, with `c.peer` as change.h defines it for each kind. "The slot" and
 // "the key" are the damaged ones. Within a group, the first row that matches wins, so a row may
-// assume that those above it do not match.
+// assume that those above it do not match. Only a history of the model is_complete().
 #include "tools/analysis/cause/mechanisms.h"
 
 #include <algorithm>
@@ -18,6 +18,13 @@ using C = const Candidate&;
 using Reason = Change::Reason;
 using Sync = Change::Sync;
 using ViolationKind = properties::Violation::Kind;
+
+// Valkey logs a cancelled atomic migration as a timeout of its write pause, within this time.
+constexpr sim::Duration kCancelToLogWindow = sim::seconds(1);
+// The destination's claim belongs to the cancelled migration if it comes at most this long after
+// the cancellation. A write after the claim is further evidence, and allows the longer window.
+constexpr sim::Duration kCancelToClaimWindow = sim::milliseconds(600);
+constexpr sim::Duration kLongCancelToClaimWindow = sim::seconds(60);
 
 bool always(C) { return true; }
 
@@ -41,7 +48,8 @@ bool strands_key(C c) {
 
 bool lacks_first_sync(C c) { return c.sync == Sync::new_shard && c.has_key(); }
 
-// On Valkey, a replica applies SETSLOT NODE before its master does.
+// Whether the node had listed the slot under its master `peer`. That master may never have claimed
+// it, because on Valkey a replica applies SETSLOT NODE before its master does.
 bool has_listed_master(C c) {
   return c.find_last([&](const Change& each) {
     return each.kind == relisting && each.node == c.node && each.peer == c.peer && c.has_slot(each);
@@ -86,7 +94,8 @@ bool is_by_promotion(const Change* bump) {
 // Whether the old master had the greater config epoch before it was replaced.
 bool is_outranked_at_once(C c) {
   const Change *const own = c.find_undone_promotion(), *const bump = c.find_winning_epoch();
-  return own && (bump == nullptr || (bump < own && own->reason == Reason::takeover));
+  if (own == nullptr) return false;
+  return bump == nullptr || (is_after(own, bump) && own->reason == Reason::takeover);
 }
 
 // Whether the replaced master restarts, and then completes an import without SETSLOT NODE.
@@ -94,7 +103,7 @@ bool completes_import_after_restart(C c) {
   const Change *const bump = c.find_winning_epoch(), *const restart = c.find_last(c.peer, start);
   const bool is_prompted = c.history->is_complete() && !c.find_last(c.peer, unprompted_claim);
   return undoes_failover(c) && has_reason(bump, Reason::import) && !is_prompted &&
-         is_after(restart, c.find_undone_promotion()) && restart < bump;
+         is_after(restart, c.find_undone_promotion()) && is_after(bump, restart);
 }
 
 bool has_epoch_regressed(C c) {
@@ -120,8 +129,7 @@ bool has_write_after_timeout(C c) {
   const Change* const timeout = c.find_last(c.node, pause_timeout);
   const Change* const cancel = find_cancellation(c);
   if (!has_late_write(c) || !is_after(timeout, c.find_claim(c.node))) return false;
-  // Valkey logs a cancellation as it does a timeout.
-  const bool is_cancelled = cancel && cancel->time + sim::seconds(1) >= timeout->time;
+  const bool is_cancelled = cancel && cancel->time + kCancelToLogWindow >= timeout->time;
   return c.damage.write->time >= timeout->time && !is_cancelled;
 }
 
@@ -133,9 +141,8 @@ bool has_write_after_claim(C c) {
 bool has_write_after_cancellation(C c) {
   const Change* const cancel = find_cancellation(c);
   if (!has_late_write(c) || !is_after(cancel, c.find_claim(c.node))) return false;
-  // A much later claim belongs to another migration. A write after the claim is further evidence,
-  // so it allows a longer window.
-  const sim::Duration window = sim::milliseconds(has_write_after_claim(c) ? 60'000 : 600);
+  const sim::Duration window =
+      has_write_after_claim(c) ? kLongCancelToClaimWindow : kCancelToClaimWindow;
   return cancel->time <= c.damage.write->time && c.find_new_claim()->time <= cancel->time + window;
 }
 
@@ -186,12 +193,14 @@ bool is_replaced(C c) {
   return successor && successor->after->myself().id == c.after->myself().master_id;
 }
 
+// Whether a master deletes the lost key, and no master deletes the same keys later.
 bool is_last_deletion(C c) {
   const auto deletes_again = [&](const Change& each) {
     return each.kind == deletion && each.after->myself().master && each.keys == c.keys;
   };
-  const Change* const loss = c.find_last(c.node, release);  // It has a row of its own.
-  return has_lost_key(c) && c.after->myself().master && !(loss && loss->time == c.time) &&
+  const Change* const loss = c.find_last(c.node, release);
+  const bool is_part_of_release = loss && loss->time == c.time;  // which has rows of its own
+  return has_lost_key(c) && c.after->myself().master && !is_part_of_release &&
          !c.find_next(deletes_again);
 }
 
@@ -204,6 +213,7 @@ bool is_moved_to_demoted_master(C c) {
 bool stays_down(C c) { return !c.history->is_running(*c.history->find_node(c.node)); }
 bool has_error(C c, const char* code) { return c.args.front() == code; }
 
+// Whether `peer` migrates another slot to the node.
 bool migrates_both_ways(C c) {
   if (!c.peer_view || is_about_key(c)) return false;
   return std::ranges::any_of(c.peer_view->myself().migrating, [&](const protocol::OpenSlot& open) {
@@ -252,7 +262,7 @@ bool has_old_address(C c) {
          !c.history->has_address(*peer, *line);
 }
 
-bool has_majority(C c) { return 2 * c.count_voters().first > c.count_voters().second; }
+bool has_majority(C c) { return c.count_voters().has_majority(); }
 
 bool shares_shard_id(C c) {
   const protocol::NodeLine* const owner = c.find_listed_owner();
@@ -264,7 +274,7 @@ bool shares_shard_id(C c) {
 bool is_opened_at_start(C c) {
   const Change* const opening = c.find_last_for_slot(c.node, import);
   const Change* const restart = c.find_last(c.node, start);
-  return opening && restart && restart < opening &&
+  return restart && is_after(opening, restart) &&
          opening->time <= restart->time + kMaxReplyLatency &&
          !c.history->find_node(c.node)->keys.empty();
 }

@@ -179,6 +179,7 @@ std::size_t ModelHistory::find_wrong_read() const {
   return 0;
 }
 
+// Sets `write_` and `writer_` to the last change of the key by a client up to the violation.
 void ModelHistory::find_last_write() {
   const sim::ActorId clients = run_.target().roles->clients;
   if (clients == sim::kNoActor) return;
@@ -231,7 +232,8 @@ void ModelHistory::record_initial_state() {
     // A master starts with keys of a slot that another node owns and that is not open.
     if (state.is_master() && !state.keys[run_.slot()].empty() && !state.is_open(run_.slot()) &&
         owner != state.config.me && owner != protocol::kNoNode) {
-      add(node, {Kind::leftover, {}, run_.name(run_.to_node(owner)), get_slot()});
+      add(node,
+          {.kind = Kind::leftover, .peer = run_.name(run_.to_node(owner)), .slots = get_slot()});
     }
   }
 }
@@ -246,8 +248,9 @@ void ModelHistory::record_event() {
     requests_.erase(*op);
   }
   if (op && run_.find_node(event.label.to)) {
-    --position_;  // The request precedes its effect on the keys.
-    record_request(event.label.to, event.label.id.args, run_.format_step(position_ + 1));
+    const std::string step = run_.format_step(position_);
+    --position_;  // The request is recorded with the time and the keys from before the event.
+    record_request(event.label.to, event.label.id.args, step);
     ++position_;
     requests_[*op] = event.label.id;
   }
@@ -267,7 +270,7 @@ void ModelHistory::record_node(std::size_t index) {
   Node& node = nodes_[index];
   const State &old = run_.state(position_ - 1, index), &state = get_state(node);
   if (old.is_live() && !state.is_live())
-    add(node, {Kind::crash, {}, {}, node.view->myself().slots});
+    add(node, {.kind = Kind::crash, .slots = node.view->myself().slots});
   if (!old.is_live() && state.is_live()) record_start(node);
   if (state.config.last_vote_epoch < old.config.last_vote_epoch) add(node, {Kind::lost_vote});
   const bool is_timer = run_.event(position_).action.kind() == sim::ActionKind::step &&
@@ -304,16 +307,13 @@ void ModelHistory::note_reasons(std::size_t index) {
       node.reason = Reason::fix;
   }
   if (!is_gossip) return;
-  if (old.config.importing_from[slot] != protocol::kNoNode && state.claims(slot) &&
-      old.is_master()) {
-    add(node, {Kind::unprompted_claim});
-  }
+  const bool was_importing = old.config.importing_from[slot] != protocol::kNoNode;
+  if (was_importing && state.claims(slot) && old.is_master()) add(node, {Kind::unprompted_claim});
   const auto winner = state.config.nodes.find(state.config.owner[slot]);
   const bool is_outranked =
       winner != state.config.nodes.end() && winner->second.config_epoch > old.self().config_epoch;
-  if (old.claims(slot) && !state.claims(slot) && old.unclaimed.has(slot) && !is_outranked) {
-    node.reason = Reason::unclaimed;
-  }
+  const bool loses_slot = old.claims(slot) && !state.claims(slot);
+  if (loses_slot && old.unclaimed.has(slot) && !is_outranked) node.reason = Reason::unclaimed;
 }
 
 Change::Reason ModelHistory::find_failover_kind(std::size_t index) const {
@@ -326,7 +326,7 @@ Change::Reason ModelHistory::find_failover_kind(std::size_t index) const {
     if (change.kind == Kind::promotion && change.after->myself().epoch == epoch)
       return Reason::old_votes;
     if (change.args.size() > 1 && equals_ignore_case(change.args[1], "FAILOVER")) {
-      requested = change.args.size() > 2 ? Reason::forced : Reason::manual;
+      requested = change.args.size() > 2 ? Reason::forced : Reason::manual;  // FORCE is the third.
     }
   }
   return run_.state(position_ - 1, index).has_manual_failover ? requested : Reason::election;
@@ -341,7 +341,8 @@ void ModelHistory::record_relisting(std::size_t index, const SharedView& before)
   if (run_.find_operator(position_)) reason = Reason::command;
   if (is_replication(run_, position_)) reason = Reason::replication;
   const std::string peer = to == protocol::kNoNode ? "" : run_.name(run_.to_node(to));
-  add(nodes_[index], {Kind::relisting, {}, peer, get_slot(), reason}, before);
+  add(nodes_[index], {.kind = Kind::relisting, .peer = peer, .slots = get_slot(), .reason = reason},
+      before);
 }
 
 // Records how the present event brings the lost key to a node, or fails to.
@@ -369,12 +370,12 @@ void ModelHistory::record_client_write(std::size_t index) {
   if (!get_value(position_, index)) node.keys.erase(run_.key());
   const auto commands = list_client_commands(run_.event(position_).label.id);
   const bool is_exec = !commands.empty() && equals_ignore_case(commands[0][0], "EXEC");
+  const Reason reason = is_exec ? Reason::transaction : Reason::other;
+  if (get_state(node).is_open(run_.slot())) return;  // A migration allows writes on both nodes.
   for (const Node& other : nodes_) {
-    if (&other == &node || !get_state(other).claims(run_.slot()) ||
-        get_state(node).is_open(run_.slot()))
-      continue;
-    return add(node,
-               {Kind::write, {}, other.name, {}, is_exec ? Reason::transaction : Reason::other});
+    if (&other != &node && get_state(other).claims(run_.slot())) {
+      return add(node, {.kind = Kind::write, .peer = other.name, .reason = reason});
+    }
   }
 }
 
@@ -412,7 +413,7 @@ void ModelHistory::record_redirections() {
 // Compares the copy on the node that serves the key with those of the other masters.
 void ModelHistory::record_served_key() {
   std::optional<std::size_t> server;
-  for (std::size_t index = nodes_.size(); index-- > 0;) {
+  for (std::size_t index = 0; !server && index < nodes_.size(); ++index) {
     const State& state = run_.state(position_, index);
     if (state.is_live() && state.claims(run_.slot())) server = index;
   }
@@ -429,7 +430,7 @@ void ModelHistory::record_served_key() {
     const std::optional<std::string> value = get_value(position_, index);
     if (state.is_master() && state.status != sim::Status::permanently_down && value &&
         value != get_value(position_, *server)) {
-      add(nodes_[*server], {Kind::missed_key, {}, nodes_[index].name});
+      add(nodes_[*server], {.kind = Kind::missed_key, .peer = nodes_[index].name});
     }
   }
 }

@@ -19,8 +19,20 @@ namespace slotlab {
 namespace {
 
 constexpr std::size_t kMaxNamedCommands = 2, kMaxTestedCommands = 8;
-constexpr std::size_t kMaxCauseSize = 275;  // three lines of a report
-constexpr const char* kDelayNames[] = {"gossip", "replication", "traffic"};  // by Delay::Kind
+constexpr std::size_t kMaxCauseSize = 275;         // three lines of a report
+constexpr std::size_t kAfterAllEvents = SIZE_MAX;  // a position in Conditions::events
+
+// REQUIRES: `kind` delays messages, not timers.
+const char* name_delayed_messages(Delay::Kind kind) {
+  if (kind == Delay::Kind::bus) return "gossip";
+  return kind == Delay::Kind::replication ? "replication" : "traffic";
+}
+
+const char* name_operator_tool(oper::ToolKind kind) {
+  if (kind == oper::ToolKind::reshard) return "redis-cli --cluster reshard";
+  if (kind == oper::ToolKind::fix) return "redis-cli --cluster fix";
+  return kind == oper::ToolKind::controller ? "the controller" : "redis-cli --cluster rebalance";
+}
 
 std::string describe_policy(const client::Policy& policy) {
   if (!policy.asking) return "does not send ASKING";
@@ -88,7 +100,9 @@ class ConditionFinder {
     return removes_violation(history_, classifier_, property_, events_, delays_, change);
   }
 
-  // Records `condition` if the violation is gone without it. `advice` may be empty.
+  // Records `condition` if `change` removes the violation. `line` is the condition's line in the
+  // scenario file (or 0), `advice` (or "") describes `change` to the user, and `position` orders
+  // the conditions.
   bool test(const std::string& condition, const Counterfactual& change, std::uint32_t line = 0,
             const std::string& advice = {}, std::size_t position = 0) {
     if (!removes(change)) return false;
@@ -220,7 +234,8 @@ class ConditionFinder {
       const bool only_reads = command.starts_with("CLUSTER NODES") ||
                               command.starts_with("CLUSTER INFO") || command.starts_with("WAIT") ||
                               command.starts_with("INFO");
-      if (!only_reads && seen.emplace(*op, index).second) steps.push_back({*op, index, position});
+      if (!only_reads && seen.emplace(*op, index).second)
+        steps.push_back({.op = *op, .index = index, .position = position});
     }
     return steps;
   }
@@ -251,10 +266,7 @@ class ConditionFinder {
 
   void test_tool(std::size_t op) {
     scenario::Scenario other = scenario_;
-    static constexpr const char* kTools[] = {"redis-cli --cluster reshard",
-                                             "redis-cli --cluster fix", "the controller",
-                                             "redis-cli --cluster rebalance"};  // by oper::ToolKind
-    const char* const tool = kTools[static_cast<std::size_t>(other.operators[op].tool->kind)];
+    const char* const tool = name_operator_tool(other.operators[op].tool->kind);
     other.operators[op].tool.reset();
     test(fmt::format("{} runs", tool), {.scenario = other}, scenario_.operators[op].name.at.line);
   }
@@ -322,7 +334,7 @@ class ConditionFinder {
     const std::string text =
         "a client sends a command" + describe_timing(history_, std::max<std::size_t>(last, 1));
     implied_.insert(text);
-    test(text, {.omitted = requests}, 0, {}, last);
+    test(text, {.omitted = requests}, /*line=*/0, /*advice=*/{}, last);
   }
 
   const sim::FaultRule& get_rule(const RunHistory::Event& fault) const {
@@ -348,6 +360,14 @@ class ConditionFinder {
                        duration);
   }
 
+  // Whether `delay` only holds back messages of a node that the fault at `position` then stops.
+  bool holds_last_messages(const Delay& delay, std::size_t position) const {
+    if (delay.kind == Delay::Kind::timers || delay.end > position) return false;
+    const std::size_t sender = sim::index(delay.from);
+    return sender < history_.node_count() && history_.state(position - 1, sender).is_live() &&
+           !history_.state(position, sender).is_live();
+  }
+
   void test_faults() {
     bool explains_delays = false;
     for (std::size_t position = 1; position <= events_; ++position) {
@@ -356,29 +376,26 @@ class ConditionFinder {
       if (event.action.kind() == sim::ActionKind::drop_reply) {
         test(fmt::format("the reply of {} to {} is lost", mention(event.label.to),
                          event.label.description),
-             {.omitted = {position}}, 0, {}, position);
+             {.omitted = {position}}, /*line=*/0, /*advice=*/{}, position);
         continue;
       }
       // The fault explains the delays if they only hold back the last messages of a node that it
       // stops, or if it is a permanent partition and only gossip is delayed.
       const bool is_abrupt = !delays_.empty() && std::ranges::all_of(delays_, [&](const Delay& d) {
-        const std::size_t node = sim::index(d.from);
-        return d.kind != Delay::Kind::timers && d.end <= position && node < history_.node_count() &&
-               history_.state(position - 1, node).is_live() &&
-               !history_.state(position, node).is_live();
+        return holds_last_messages(d, position);
       });
       const bool drops_gossip =
           get_rule(event).kind == sim::FaultKind::partition && !get_rule(event).recovers &&
           std::ranges::all_of(delays_, [](const Delay& d) { return d.kind == Delay::Kind::bus; });
       const std::string text = describe_fault(event) + describe_timing(history_, position) +
                                (is_abrupt ? ", before its last messages arrive" : "");
-      if (test(text, {.omitted = {position}}, 0, {}, position) && (is_abrupt || drops_gossip)) {
-        explains_delays = true;
-      }
+      const bool is_needed =
+          test(text, {.omitted = {position}}, /*line=*/0, /*advice=*/{}, position);
+      if (is_needed && (is_abrupt || drops_gossip)) explains_delays = true;
     }
     // The delays need no test: find_needed_delays() has shown that the outcome depends on them.
     if (!delays_.empty() && !explains_delays)
-      conditions_.events.emplace(SIZE_MAX, summarize_delays());
+      conditions_.events.emplace(kAfterAllEvents, summarize_delays());
   }
 
   std::string summarize_delays() const {
@@ -391,7 +408,7 @@ class ConditionFinder {
     if (!all_share(&Delay::kind)) return "messages are delayed";
     if (first.kind == Delay::Kind::timers)
       return "a timer of " + mention(system.name(first.to)) + " is late";
-    return fmt::format("{}{}{} is delayed", kDelayNames[static_cast<std::size_t>(first.kind)],
+    return fmt::format("{}{}{} is delayed", name_delayed_messages(first.kind),
                        all_share(&Delay::from) ? " from " + mention(system.name(first.from)) : "",
                        all_share(&Delay::to) ? " to " + mention(system.name(first.to)) : "");
   }
@@ -418,6 +435,18 @@ class ConditionFinder {
   Conditions conditions_;
   std::set<std::string> implied_;  // conditions that are named only if there is no other
 };
+
+// Whether `delay` lasts from a fault until a node suspects another, which takes the node timeout.
+bool outlasts_detection(const RunHistory& history, const Delay& delay) {
+  bool has_fault = false;
+  for (std::size_t position = delay.first + 1; position <= delay.end; ++position) {
+    const RunHistory::Event& event = history.event(position);
+    if (sim::is_fault(event.action.kind())) has_fault = true;
+    const auto& args = event.label.id.args;
+    if (has_fault && !args.empty() && args.front() == "suspect") return true;
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -477,28 +506,22 @@ std::vector<std::string> describe_delays(const RunHistory& history,
   for (const Delay& delay : delays) groups[{delay.kind, delay.from}].push_back(delay);
   std::vector<std::string> clauses;
   for (const auto& [key, group] : groups) {
+    const Delay::Kind kind = key.first;
+    const std::string& sender = system.name(key.second);
     std::vector<std::string> receivers;
     std::size_t end = 0;
-    bool is_long = false;  // It lasts from a fault until a node detects that fault.
+    bool is_long = false;
     for (const Delay& delay : group) {
       receivers.push_back(system.name(delay.to));
       end = std::max(end, delay.end);
-      bool has_fault = false;
-      for (std::size_t position = delay.first + 1; position <= delay.end; ++position) {
-        const RunHistory::Event& event = history.event(position);
-        has_fault = has_fault || sim::is_fault(event.action.kind());
-        is_long = is_long || (has_fault && !event.label.id.args.empty() &&
-                              event.label.id.args.front() == "suspect");
-      }
+      if (outlasts_detection(history, delay)) is_long = true;
     }
-    const std::string& sender = system.name(key.second);
-    clauses.push_back(fmt::format(
-        "{}, until {}{}",
-        key.first == Delay::Kind::timers
-            ? "a timer of " + sender
-            : fmt::format("{} from {} to {}", kDelayNames[static_cast<std::size_t>(key.first)],
-                          sender, join_with_and(receivers)),
-        describe_event(history, end), is_long ? " (longer than the node timeout)" : ""));
+    const std::string delayed = kind == Delay::Kind::timers
+                                    ? "a timer of " + sender
+                                    : fmt::format("{} from {} to {}", name_delayed_messages(kind),
+                                                  sender, join_with_and(receivers));
+    clauses.push_back(fmt::format("{}, until {}{}", delayed, describe_event(history, end),
+                                  is_long ? " (longer than the node timeout)" : ""));
   }
   return clauses;
 }

@@ -118,7 +118,8 @@ std::optional<Damage> Classifier::select_damage(const sim::Property& property,
   return list.empty() ? std::nullopt : std::optional(list.front());
 }
 
-// Sets the outcome and the evidence of a violating run that has become quiescent in `end`.
+// Sets the outcome and the evidence of a violating run that has become quiescent in `end`. The
+// outcome is the remaining damage, or else the lasting violation, or else the recovery.
 void Classifier::decide(const sim::Property& property, const properties::DamageMonitor& monitor,
                         const sim::SystemView& end, Classification& result) const {
   const properties::Scope scope = find_scope(property);
@@ -130,20 +131,21 @@ void Classifier::decide(const sim::Property& property, const properties::DamageM
   const bool persists = is_history ? loop.has_value() : !result.recovery;
   const std::optional<Damage> damage = select_damage(property, monitor.list_damage(end));
   result.evidence = persists ? result.onset : result.first_violation;
-  const bool is_data = scope == properties::Scope::data;
-  const bool is_permanent = damage && damage->violation.severity == sim::Severity::permanent;
-  const bool is_excused_loss = damage && is_data && damage->kind == Damage::Kind::documented_data;
-  // The outcome is the remaining damage, or else the recovery, or else the lasting violation.
-  if (is_permanent || is_excused_loss || (damage && !persists)) {
-    result.damage = damage->kind;
-    result.outcome = damage->violation;
-    if (!persists || damage->kind == Damage::Kind::undone_failover) {
-      result.evidence = std::max(result.evidence, damage->event);
-    }
-  } else if (!persists) {
+  if (!persists && !damage) {
     result.outcome = {.property = property.name, .kind = Violation::Kind::recovered};
     result.outcome.rate(properties::classify({.has_recovered = true}));
     return;
+  }
+  const bool is_data = scope == properties::Scope::data;
+  const bool is_permanent = damage && damage->violation.severity == sim::Severity::permanent;
+  const bool is_excused_loss = damage && is_data && damage->kind == Damage::Kind::documented_data;
+  // Only these two kinds of damage take precedence over a violation that persists.
+  if (damage && (!persists || is_permanent || is_excused_loss)) {
+    result.damage = damage->kind;
+    result.outcome = damage->violation;
+    // A lasting violation is evidence enough, except that it does not show an undone failover.
+    const bool needs_damage_event = !persists || damage->kind == Damage::Kind::undone_failover;
+    if (needs_damage_event) result.evidence = std::max(result.evidence, damage->event);
   } else {
     result.outcome = is_history ? *loop : find_lasting_violation(property, end);
     const properties::PropertyInfo* const row = properties::find_row(property);

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <compare>
 #include <map>
-#include <tuple>
 
 #include "models/protocol/id_comparisons.h"
 #include "sim/base/input_error.h"
@@ -79,6 +79,17 @@ std::array<sim::Verdict, 4> list_by_precedence(sim::Modality modality) {
   return {Verdict::violated, Verdict::inconclusive, Verdict::bounded, Verdict::holds};
 }
 
+// How well a result suits as the example of the report. Earlier members take precedence.
+struct ExampleRank {
+  bool has_selected_run = false;  // a run for the property that the caller has selected
+  bool has_unexpected_run = false;
+  bool has_counterexample = false;
+  std::optional<sim::Severity> severity = {};
+  bool is_inconclusive = false;
+
+  auto operator<=>(const ExampleRank&) const = default;
+};
+
 class InitialOrderChecker {
  public:
   InitialOrderChecker(const CheckTarget& target, const SearchOptions& options,
@@ -105,18 +116,12 @@ class InitialOrderChecker {
     do {
       if (!check_id_orders()) break;
     } while (result_.permutes_epochs && std::ranges::next_permutation(epochs_).found);
-    result_.status = result_.example.unhonoured.empty() ? Status::passed : Status::inconclusive;
-    for (std::size_t p = 0; p < counts_.size(); ++p) {
-      update_status(result_.properties.emplace_back(combine(p)));
-    }
+    for (std::size_t p = 0; p < counts_.size(); ++p) result_.properties.push_back(combine(p));
+    result_.status = decide_status();
     return std::move(result_);
   }
 
  private:
-  // Ranks the candidates for the example. In order: has a run for the selected property, has an
-  // unexpected run, has a counterexample, its severity, is inconclusive.
-  using Importance = std::tuple<bool, bool, bool, std::optional<sim::Severity>, bool>;
-
   std::span<std::string> initial_ids() {
     return std::span(ids_).first(target_.scenario->nodes.size());
   }
@@ -173,7 +178,7 @@ class InitialOrderChecker {
     for (std::size_t p = 0; p < severities_.size(); ++p) {
       severities_[p] = std::max(severities_[p], check.search.properties[p].severity);
     }
-    if (++result_.searches == 1 || rate(check) > rate(result_.example)) {
+    if (++result_.searches == 1 || rank(check) > rank(result_.example)) {
       result_.example_order = read_order(target.scenario->nodes);
       result_.example_target = std::move(target);
       result_.example = std::move(check);
@@ -181,22 +186,26 @@ class InitialOrderChecker {
     return done;
   }
 
-  Importance rate(const CheckResult& check) const {
-    Importance max;
+  ExampleRank rank(const CheckResult& check) const {
+    ExampleRank highest;
     for (std::size_t p = 0; p < counts_.size(); ++p) {
       const sim::PropertyResult& property = check.search.properties[p];
       const bool has_run = property.run.has_value();
       const bool is_unexpected =
           target_.has_expectations &&
           property.verdict != find_expected_verdict(target_, p, property.verdict);
-      max = std::max(
-          max, Importance(has_run && property_ == p, has_run && is_unexpected,
-                          has_run && property.verdict == sim::Verdict::violated, property.severity,
-                          property.verdict == sim::Verdict::inconclusive));
+      const ExampleRank current{
+          .has_selected_run = has_run && property_ == p,
+          .has_unexpected_run = has_run && is_unexpected,
+          .has_counterexample = has_run && property.verdict == sim::Verdict::violated,
+          .severity = property.severity,
+          .is_inconclusive = property.verdict == sim::Verdict::inconclusive};
+      highest = std::max(highest, current);
     }
-    return max;
+    return highest;
   }
 
+  // Returns the result of property `p` over all orders. Unchecked orders are inconclusive.
   PropertyOverOrders combine(std::size_t p) {
     counts_[p][sim::Verdict::inconclusive] += result_.orders - result_.checked_orders;
     PropertyOverOrders combined;
@@ -215,19 +224,27 @@ class InitialOrderChecker {
     return combined;
   }
 
-  void update_status(const PropertyOverOrders& property) {
+  bool is_as_expected(const PropertyOverOrders& property) const {
     const sim::Verdict expected = property.expected.value_or(sim::Verdict::holds);
-    const bool is_bounded = property.verdict == sim::Verdict::bounded;
     const bool has_other_severity =
         property.expected_severity && property.severity != property.expected_severity;
-    if (property.verdict == expected && !has_other_severity) return;
+    if (property.verdict == expected && !has_other_severity) return true;
     // `bounded` counts as `holds` if a delay bound was requested.
-    if (is_bounded && expected == sim::Verdict::holds && result_.example.max_delays) return;
-    if (!is_bounded && property.verdict != sim::Verdict::inconclusive) {
-      result_.status = Status::failed;
-    } else if (result_.status == Status::passed) {
-      result_.status = Status::inconclusive;
+    return property.verdict == sim::Verdict::bounded && expected == sim::Verdict::holds &&
+           result_.example.max_delays.has_value();
+  }
+
+  // An unexpected result fails the check if it is definite, and otherwise makes it inconclusive.
+  Status decide_status() const {
+    bool is_conclusive = result_.example.unhonoured.empty();
+    for (const PropertyOverOrders& property : result_.properties) {
+      if (is_as_expected(property)) continue;
+      const bool is_definite = property.verdict != sim::Verdict::bounded &&
+                               property.verdict != sim::Verdict::inconclusive;
+      if (is_definite) return Status::failed;
+      is_conclusive = false;
     }
+    return is_conclusive ? Status::passed : Status::inconclusive;
   }
 
   const CheckTarget& target_;

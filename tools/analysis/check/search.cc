@@ -51,34 +51,37 @@ class StageRunner {
   CheckResult run() {
     const auto first_limit =
         has_deep_failover(target_) ? kFirstStageStatesWithFailover : kFirstStageStates;
-    explore(std::min(options_.max_states, first_limit));
-    // Continues at once if the search is likely to finish. With an explicit state limit, it does so
-    // even if all is decided, because --explain needs a complete search.
-    if (can_explore_more() && is_converging(search()) && (!is_decided() || limits_.max_states)) {
-      for (const sim::PropertyResult& property : search().properties) announce(property);
-      explore(options_.max_states);
+    search_exhaustively(std::min(options_.max_states, first_limit));
+    if (should_finish_exhaustive_search()) {
+      for (const sim::PropertyResult& property : merged().properties) announce(property);
+      search_exhaustively(options_.max_states);
     }
-    if (search().complete || search().stopped_by == sim::StopCause::states) search_undecided();
-    if (can_explore_more() && !is_decided()) explore(options_.max_states);
-    if (!search().complete && is_decided()) search().stopped_by = sim::StopCause::decided;
+    if (merged().complete || hit_state_limit()) run_levels_and_walks();
+    if (can_explore_more() && !is_decided()) search_exhaustively(options_.max_states);
+    if (!merged().complete && is_decided()) merged().stopped_by = sim::StopCause::decided;
     return std::move(result_);
   }
 
  private:
-  sim::ExploreResult& search() { return result_.search; }  // the merged result of the stages so far
+  sim::ExploreResult& merged() { return result_.search; }  // the result of the stages so far
   // Whether a violation was found that is severe enough to end the whole search.
-  bool has_stopped() {
+  bool must_stop() {
     const auto severity = choose_stop_severity(target_);
     return severity &&
-           std::ranges::count(search().properties, severity, &sim::PropertyResult::severity) > 0;
+           std::ranges::count(merged().properties, severity, &sim::PropertyResult::severity) > 0;
   }
-  bool is_decided() { return has_stopped() || std::ranges::all_of(search().properties, has_run); }
-  bool can_explore_more() {
-    return search().stopped_by == sim::StopCause::states && explored_limit_ < options_.max_states;
+  bool is_decided() { return must_stop() || std::ranges::all_of(merged().properties, has_run); }
+  bool hit_state_limit() { return merged().stopped_by == sim::StopCause::states; }
+  bool can_explore_more() { return hit_state_limit() && explored_limit_ < options_.max_states; }
+  // A search that is likely to finish goes before the levels and walks. With an explicit state
+  // limit, it runs even if all is decided, because --explain needs a complete search.
+  bool should_finish_exhaustive_search() {
+    if (!can_explore_more() || !is_converging(merged())) return false;
+    return !is_decided() || limits_.max_states.has_value();
   }
 
   // Runs the exhaustive search from the start, and keeps what earlier stages add to its result.
-  void explore(std::uint64_t max_states) {
+  void search_exhaustively(std::uint64_t max_states) {
     const bool is_repeated = explored_limit_ != 0;
     explored_limit_ = max_states;
     if (is_repeated) {
@@ -89,19 +92,19 @@ class StageRunner {
     }
     sim::ExploreOptions options = options_;
     options.max_states = max_states;
-    const sim::ExploreResult earlier = std::exchange(search(), explore_target(target_, options));
+    const sim::ExploreResult earlier = std::exchange(merged(), explore_target(target_, options));
     classify_counterexamples();
     for (std::size_t i = 0; i < earlier.properties.size(); ++i) {
       if (result_.bounded || has_run(earlier.properties[i])) merge(i, earlier.properties[i]);
     }
     if (result_.bounded) merge_bounds(earlier);
-    search().omission = std::max(search().omission, earlier.omission);  // keeps a non-empty text
+    merged().omission = std::max(merged().omission, earlier.omission);  // keeps a non-empty text
   }
 
   void classify_counterexamples() {
     sim::RunClassifier classify;
     for (std::size_t i = 0; i < target_.properties.size(); ++i) {
-      sim::PropertyResult& property = search().properties[i];
+      sim::PropertyResult& property = merged().properties[i];
       if (!property.run || property.verdict != sim::Verdict::violated) continue;
       if (!classify) classify = make_bounded_model(target_).make_classifier();
       property.severity = classify(target_.properties[i], *property.run);
@@ -109,23 +112,23 @@ class StageRunner {
   }
 
   // Runs levels and walks for the properties that are inconclusive or may have a worse violation.
-  void search_undecided() {
+  void run_levels_and_walks() {
     sim::BoundedModel model = make_bounded_model(target_);
     model.properties.clear();
     std::vector<std::size_t> indices;
     for (std::size_t i = 0; i < target_.properties.size(); ++i) {
-      const sim::PropertyResult& property = search().properties[i];
+      const sim::PropertyResult& property = merged().properties[i];
       const bool is_open = property.verdict == sim::Verdict::inconclusive ||
                            (property.severity && property.severity != sim::Severity::permanent);
       if (!is_open) continue;
       indices.push_back(i);
       model.properties.push_back(target_.properties[i]);
     }
-    if (indices.empty() || has_stopped()) return;
+    if (indices.empty() || must_stop()) return;
     sim::BoundedOptions options = choose_budget();
     options.stop_at = choose_stop_severity(target_);
-    if (!search().complete) {
-      for (const sim::PropertyResult& property : search().properties) announce(property);
+    if (!merged().complete) {
+      for (const sim::PropertyResult& property : merged().properties) announce(property);
       options.on_violation = [this](const sim::PropertyResult& found) { announce(found); };
     }
     sim::BoundedResult bounded = sim::search_bounded(model, options);
@@ -133,11 +136,11 @@ class StageRunner {
     for (std::size_t i = 0; i < indices.size(); ++i)
       merge(indices[i], bounded.search.properties[i]);
     const std::optional<sim::StopCause> cause = bounded.search.stopped_by;
-    if (!search().complete) {
+    if (!merged().complete) {
       merge_bounds(bounded.search);
-      search().omission = std::max(search().omission, bounded.search.omission);
+      merged().omission = std::max(merged().omission, bounded.search.omission);
       if (cause == sim::StopCause::interrupt || cause == sim::StopCause::time) {
-        search().stopped_by = cause;
+        merged().stopped_by = cause;
       }
     }
     result_.bounded = std::move(bounded.summary);
@@ -148,10 +151,10 @@ class StageRunner {
   sim::BoundedOptions choose_budget() {
     sim::BoundedOptions options = make_bounded_options(options_, context_);
     options.max_states = UINT64_MAX;
-    if (search().complete) {
+    if (merged().complete) {
       options.max_delays = kFollowUpDelays;
       options.max_total_work =
-          std::clamp(search().transitions / 2, kMinFollowUpWork, kMaxFollowUpWork);
+          std::clamp(merged().transitions / 2, kMinFollowUpWork, kMaxFollowUpWork);
       options.max_level_work = options.max_total_work / 2;
     } else if (limits_.max_states) {
       limit_by_states(*limits_.max_states, options);
@@ -170,6 +173,7 @@ class StageRunner {
     return options;
   }
 
+  // Reports a violation before the search ends, unless one at least as severe has been reported.
   void announce(const sim::PropertyResult& property) {
     std::optional<sim::Severity>& announced = announced_[{property.name, property.modality}];
     if (property.severity <= announced) return;
@@ -180,7 +184,7 @@ class StageRunner {
   // Merges the result of another stage. A run replaces no run or a milder one. A result without a
   // run replaces only an inconclusive verdict, and not that of an approximated property.
   void merge(std::size_t index, const sim::PropertyResult& other) {
-    sim::PropertyResult& property = search().properties[index];
+    sim::PropertyResult& property = merged().properties[index];
     if (other.run) {
       if (!property.run || other.severity > property.severity) property = other;
       return;
@@ -192,15 +196,15 @@ class StageRunner {
 
   void merge_bounds(const sim::ExploreResult& other) {
     for (std::size_t i = 0; i < other.bounds.size(); ++i) {
-      if (other.bounds[i].hit) search().bounds[i].hit = true;
+      if (other.bounds[i].hit) merged().bounds[i].hit = true;
     }
   }
 
   const CheckTarget& target_;
-  const SearchOptions& limits_;
-  const sim::ExploreOptions& options_;
+  const SearchOptions& limits_;         // only those that the user has set
+  const sim::ExploreOptions& options_;  // with defaults for the other limits
   const AnalysisContext& context_;
-  std::uint64_t explored_limit_ = 0;  // of the last exhaustive search
+  std::uint64_t explored_limit_ = 0;  // the state limit of the last exhaustive search
   std::map<std::pair<std::string, sim::Modality>, std::optional<sim::Severity>> announced_;
   CheckResult result_;
 };

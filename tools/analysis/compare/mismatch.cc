@@ -40,6 +40,7 @@ constexpr std::pair<std::string_view, std::string_view> kSubjects[] = {
     {"CLUSTER SLOTS", "cluster-slots"},
     {"CLUSTER SHARDS", "cluster-shards"}};
 
+// Returns the size of kSubjects if no row matches.
 std::size_t find_subject_row(const std::string& field) {
   const auto matches = [&](const auto& row) { return field.starts_with(row.first); };
   return static_cast<std::size_t>(std::ranges::find_if(kSubjects, matches) - std::begin(kSubjects));
@@ -50,6 +51,8 @@ bool is_output_field(const std::string& field) {
   return field.starts_with("reply") || field.starts_with("packet") || field.starts_with("message");
 }
 
+bool is_crash_field(const std::string& field) { return field.ends_with("process"); }
+
 bool is_redirection(const std::string& reply) {
   return std::ranges::any_of(
       std::array{"MOVED ", "ASK ", "TRYAGAIN ", "CLUSTERDOWN ", "CROSSSLOT "},
@@ -57,44 +60,47 @@ bool is_redirection(const std::string& reply) {
 }
 
 // Compares the observations of the events before `limit`. An observation is a change of a field, so
-// this tracks the current value on each side (0: old, 1: new), and reports each field once.
+// this tracks the current value on each side, and reports each field once.
 void compare_observations(const Record& old_record, const Record& new_record, std::size_t limit,
                           std::vector<Mismatch>& mismatches) {
-  using Key = std::pair<std::string, std::string>;
   struct Values {
-    std::string sides[2] = {"none", "none"};
+    std::string old_value = "none", new_value = "none";
     bool is_reported = false;
   };
-  std::map<Key, Values> values;
-  std::map<std::size_t, std::vector<std::pair<const Observation*, int>>> by_event;
-  for (const int side : {0, 1}) {
-    for (const Observation& each : (side == 0 ? old_record : new_record).observations) {
-      if (each.event < limit) by_event[each.event].emplace_back(&each, side);
+  std::map<std::string, std::map<std::string, Values>> values;  // by node, then by field
+  std::map<std::size_t, std::vector<std::pair<const Observation*, bool>>> changes_by_event;
+  for (const bool is_new : {false, true}) {
+    for (const Observation& each : (is_new ? new_record : old_record).observations) {
+      if (each.event < limit) changes_by_event[each.event].emplace_back(&each, is_new);
     }
   }
-  for (auto& [event, changes] : by_event) {
-    for (const auto& [change, side] : changes) {
-      values[{change->node, change->field}].sides[side] = change->value;
+  for (const auto& [event, changes] : changes_by_event) {
+    for (const auto& [change, is_new] : changes) {
+      Values& current = values[change->node][change->field];
+      (is_new ? current.new_value : current.old_value) = change->value;
     }
-    const std::size_t first = mismatches.size();
-    for (const auto& entry : changes) {
-      const Observation& change = *entry.first;
-      Values& each = values[{change.node, change.field}];
-      if (each.sides[0] != each.sides[1] && !std::exchange(each.is_reported, true)) {
-        mismatches.push_back({event, {}, change.node, change.field, each.sides[0], each.sides[1]});
+    std::vector<Mismatch> found;
+    for (const auto& [change, is_new] : changes) {
+      Values& current = values[change->node][change->field];
+      if (current.old_value != current.new_value && !current.is_reported) {
+        current.is_reported = true;
+        found.push_back({.event = event,
+                         .node = change->node,
+                         .field = change->field,
+                         .old_value = current.old_value,
+                         .new_value = current.new_value});
       }
-      if (is_output_field(change.field)) each.sides[0] = each.sides[1] = "none";
+      if (is_output_field(change->field)) current.old_value = current.new_value = "none";
     }
-    std::ranges::stable_sort(mismatches.begin() + static_cast<std::ptrdiff_t>(first),
-                             mismatches.end(), {},
-                             [](const Mismatch& each) { return find_subject_row(each.field); });
+    std::ranges::stable_sort(found, {}, [](auto& each) { return find_subject_row(each.field); });
+    mismatches.insert(mismatches.end(), found.begin(), found.end());
   }
 }
 
 // Whether two records end alike. The text of a crash or an error is ignored, because it may contain
 // a line number or a path.
 bool is_same_end(const Observation& a, const Observation& b) {
-  const bool ignores_value = a.field.ends_with("process") || a.field == kImpossibleField;
+  const bool ignores_value = is_crash_field(a.field) || a.field == kImpossibleField;
   return a.event == b.event && a.node == b.node && a.field == b.field &&
          (ignores_value || a.value == b.value);
 }
@@ -104,22 +110,24 @@ bool is_same_end(const Observation& a, const Observation& b) {
 // REQUIRES: at least one record has an end at `event`, and none has an earlier one.
 Mismatch describe_ends(const Record& old_record, const Record& new_record, std::size_t event) {
   const auto ends = [&](const Record& record) { return record.end && record.end->event == event; };
-  const bool shows_new =
-      ends(new_record) && !(ends(old_record) && old_record.end->field.ends_with("process"));
+  const bool has_old_crashed = ends(old_record) && is_crash_field(old_record.end->field);
+  const bool shows_new = ends(new_record) && !has_old_crashed;
   const Record& shown = shows_new ? new_record : old_record;
   const Record& other = shows_new ? old_record : new_record;
   const Observation& stop = *shown.end;
-  // Filled in as if `shown` were the new side; the values are swapped below if it is not.
-  Mismatch mismatch{event,          {},         stop.node,        stop.field,
-                    shown.expected, stop.value, /*ends_run=*/true};
+  std::string other_value = shown.expected;  // a side that continues has the expected value
   if (ends(other)) {
     const Observation& end = *other.end;
-    const bool is_same_field = end.node == mismatch.node && end.field == mismatch.field;
-    mismatch.old_value =
+    const bool is_same_field = end.node == stop.node && end.field == stop.field;
+    other_value =
         is_same_field ? end.value : fmt::format("({} {}: {})", end.node, end.field, end.value);
   }
-  if (!shows_new) std::swap(mismatch.old_value, mismatch.new_value);
-  return mismatch;
+  return {.event = event,
+          .node = stop.node,
+          .field = stop.field,
+          .old_value = shows_new ? other_value : stop.value,
+          .new_value = shows_new ? stop.value : other_value,
+          .ends_run = true};
 }
 
 struct FunctionRow {
@@ -228,7 +236,7 @@ RunComparison compare_records(const Record& old_record, const Record& new_record
     result.mismatches.push_back(describe_ends(old_record, new_record, limit));
   }
   for (Mismatch& each : result.mismatches) {
-    each.event_kind = each.event == 0 ? "start" : events.at(each.event - 1).kind;
+    each.event_kind = each.event == 0 ? "start" : events.at(each.event - 1).kind;  // 1-based
   }
   return result;
 }

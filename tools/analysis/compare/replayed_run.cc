@@ -122,6 +122,19 @@ std::string classify_message(const sim::MessagePtr& message) {
   return typeid(object).name();
 }
 
+// Returns "FROM TO KIND" for each action.
+std::vector<std::string> list_event_kinds(const std::shared_ptr<const sim::System>& system,
+                                          const std::vector<sim::Action>& actions) {
+  std::vector<std::string> kinds;
+  sim::World world(system);
+  for (const sim::Action action : actions) {
+    const sim::EventLabel label = world.describe(action);
+    kinds.push_back(label.from + " " + label.to + " " + classify_label(label));
+    world.take(action, sim::TraceLevel::none);
+  }
+  return kinds;
+}
+
 }  // namespace
 
 std::string classify_command(const std::vector<std::string>& words) {
@@ -226,22 +239,13 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
     if (!accept(*best)) best->actions_ = actions_;  // later events affect the ClockPlan
   }
   if (best->actions_.empty()) return best;
-  // A candidate is useful only if it still has an event like the last one. Checking that on the
-  // model is much cheaper than `accept`, so try_run() does it first, and cuts the run there.
-  const auto describe_actions = [](const ReplayedRun& run) {
-    std::vector<std::string> kinds;
-    sim::World world(run.system_);
-    for (const sim::Action action : run.actions_) {
-      const sim::EventLabel label = world.describe(action);
-      kinds.push_back(label.from + " " + label.to + " " + classify_label(label));
-      world.take(action, sim::TraceLevel::none);
-    }
-    return kinds;
-  };
-  const std::string last_kind = describe_actions(*best).back();
+  // try_run() replaces `best` with a candidate that is shorter and accepted. It first cuts the
+  // candidate after its last event of `last_kind`: a run without such an event is useless, and
+  // checking that on the model is much cheaper than `accept`.
+  const std::string last_kind = list_event_kinds(best->system_, best->actions_).back();
   std::set<std::vector<std::string>> tried;
   const auto try_run = [&](ReplayedRun candidate) {
-    std::vector<std::string> kinds = describe_actions(candidate);
+    std::vector<std::string> kinds = list_event_kinds(candidate.system_, candidate.actions_);
     while (!kinds.empty() && kinds.back() != last_kind) kinds.pop_back();
     candidate.actions_.resize(kinds.size());
     if (kinds.empty() || kinds.size() >= best->actions_.size()) return false;
@@ -254,20 +258,18 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
   // actions. The loop first drops the lines that come after the last remaining action.
   scenario::Scenario cluster = scenario_;
   cluster.operators.clear();
+  const auto make_run = [&](const replay::EventScript& lines) {
+    return ReplayedRun(name, dialect, cluster, lines);
+  };
   replay::EventScript script = script_;
-  const auto try_script = [&](const replay::EventScript& fewer) {
-    return try_run(ReplayedRun(name, dialect, cluster, fewer));
-  };
-  const auto count_actions = [&](const replay::EventScript& part) {
-    return ReplayedRun(name, dialect, cluster, part).actions_.size();
-  };
-  while (!script.empty() &&
-         count_actions({script.begin(), script.end() - 1}) >= best->actions_.size()) {
+  while (!script.empty()) {
+    const replay::EventScript without_last(script.begin(), script.end() - 1);
+    if (make_run(without_last).actions_.size() < best->actions_.size()) break;
     script.pop_back();
   }
-  remove_items(script, try_script);
-  // sim::shrink() keeps a run that violates a property. Every run violates this one, so that only
-  // `accept` decides.
+  remove_items(script, [&](const replay::EventScript& fewer) { return try_run(make_run(fewer)); });
+  // Now remove single actions. sim::shrink() keeps only runs that violate a property, so it gets
+  // one that every run violates, and try_run() alone decides.
   const ReplayedRun start = *best;
   const sim::SystemSpace space(
       start.system_,

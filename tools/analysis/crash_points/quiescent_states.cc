@@ -16,6 +16,7 @@ namespace slotlab::crash_points {
 namespace {
 
 constexpr std::uint64_t kMaxStatesPerSearch = 1'000'000;
+constexpr GraphState kInitialGraphState = 0;
 
 std::vector<sim::Property> make_end_state_properties(const properties::ActorRolesPtr& roles) {
   std::vector<sim::Property> out;
@@ -41,14 +42,14 @@ sim::ExploreOptions make_worker_options(const SearchOptions& options) {
   return explore;
 }
 
-std::vector<std::uint32_t> find_quiescent_states(const sim::EventGraph& graph,
-                                                 const sim::LabelMask& allowed) {
+std::vector<GraphState> find_quiescent_states(const sim::EventGraph& graph,
+                                              const sim::LabelMask& allowed) {
   // compute_outcome() marks each quiescent state as safe or violating for one property. Both marks
   // count here, so any property will do, and this passes the first.
   const sim::Outcome outcome =
       sim::compute_outcome(graph, 0, sim::ViolationKind::permanent, allowed);
-  std::vector<std::uint32_t> states;
-  for (const std::uint32_t state : outcome.order) {
+  std::vector<GraphState> states;
+  for (const GraphState state : outcome.order) {
     if (outcome.safe[state] != 0 || outcome.violating[state] != 0) states.push_back(state);
   }
   return states;
@@ -75,7 +76,7 @@ bool QuiescenceSearch::run(const CheckTarget& target, const sim::ExploreOptions&
   // States are numbered breadth-first, so the smallest predecessor is on a shortest path.
   parent_.assign(graph_.state_count(), 0);
   for (auto state = graph_.state_count(); state-- > 0;) {
-    for (std::uint32_t e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
+    for (GraphEdge e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
       parent_[graph_.target[e]] = state;
     }
   }
@@ -85,24 +86,24 @@ bool QuiescenceSearch::run(const CheckTarget& target, const sim::ExploreOptions&
 
 void QuiescenceSearch::mark_end_states() {
   is_end_state_.assign(graph_.state_count(), 0);
-  std::vector<std::uint32_t> drained;
-  for (const std::uint32_t state : find_quiescent_states(graph_, sim::allow_all(graph_))) {
+  std::vector<GraphState> drained;
+  for (const GraphState state : find_quiescent_states(graph_, sim::allow_all(graph_))) {
     is_end_state_[state] = 1;
     if (has_empty_channels(state)) drained.push_back(state);
   }
   // If a component has states without messages in flight, keep only those. A quiescent state
   // reaches exactly the states of its own component.
-  for (const std::uint32_t state : find_reachable(drained)) {
+  for (const GraphState state : find_reachable(drained)) {
     if (!has_empty_channels(state)) is_end_state_[state] = 0;
   }
-  for (std::uint32_t state = 0; state < graph_.state_count(); ++state) {
+  for (GraphState state = 0; state < graph_.state_count(); ++state) {
     if (is_end_state_[state] == 0 || !is_blocked_by_bound(state)) continue;
     is_end_state_[state] = 0;
     has_blocked_states_ = true;
   }
 }
 
-bool QuiescenceSearch::has_empty_channels(std::uint32_t state) const {
+bool QuiescenceSearch::has_empty_channels(GraphState state) const {
   const auto tuple = system_state(state);
   // The tuple has the environment, the actors and then the links. 0 stands for an empty link.
   const std::size_t first_link = 1 + space_.system().actor_count();
@@ -111,7 +112,7 @@ bool QuiescenceSearch::has_empty_channels(std::uint32_t state) const {
 }
 
 // Whether a property is violated only because the search allows no further election or timeout.
-bool QuiescenceSearch::is_blocked_by_bound(std::uint32_t state) const {
+bool QuiescenceSearch::is_blocked_by_bound(GraphState state) const {
   for (std::size_t p = 0; p < properties_.size(); ++p) {
     if (graph_.holds(state, p)) continue;
     if (!space_.find_blocking_bound(system_state(state), p).empty()) return true;
@@ -119,10 +120,10 @@ bool QuiescenceSearch::is_blocked_by_bound(std::uint32_t state) const {
   return false;
 }
 
-// Classifies a shortest run to `state`.
-void QuiescenceSearch::classify(std::uint32_t state, QuiescentState& out) const {
-  std::vector<std::uint32_t> path = {state};
-  while (path.back() != 0) path.push_back(parent_[path.back()]);
+// Damage depends on the history, so a monitor observes the whole run. `path` lists it in reverse.
+void QuiescenceSearch::classify_shortest_run(GraphState state, QuiescentState& out) const {
+  std::vector<GraphState> path = {state};
+  while (path.back() != kInitialGraphState) path.push_back(parent_[path.back()]);
   std::optional<properties::DamageMonitor> monitor;
   for (; !path.empty(); path.pop_back()) {
     space_.visit_state(system_state(path.back()), [&](const sim::SystemView& view) {
@@ -168,7 +169,7 @@ void QuiescenceSearch::classify(const properties::DamageMonitor& monitor,
   }
 }
 
-QuiescentState QuiescenceSearch::capture_state(std::uint32_t state) const {
+QuiescentState QuiescenceSearch::capture_state(GraphState state) const {
   QuiescentState out;
   space_.visit_state(system_state(state), [&](const sim::SystemView& view) {
     for (std::size_t a = 0; a < space_.system().actor_count(); ++a) {
@@ -180,24 +181,24 @@ QuiescentState QuiescenceSearch::capture_state(std::uint32_t state) const {
       if (!property.holds(view)) out.violated.push_back(property.name);
     }
   });
-  classify(state, out);
+  classify_shortest_run(state, out);
   out.number = state;
   return out;
 }
 
 // Returns the states that are reachable from `from` without faults.
-std::vector<std::uint32_t> QuiescenceSearch::find_reachable(
-    const std::vector<std::uint32_t>& from) const {
+std::vector<GraphState> QuiescenceSearch::find_reachable(
+    const std::vector<GraphState>& from) const {
   std::vector<std::uint8_t> seen(graph_.state_count(), 0);
-  std::vector<std::uint32_t> queue;
-  for (const std::uint32_t state : from) {
+  std::vector<GraphState> queue;
+  for (const GraphState state : from) {
     if (seen[state] == 0) queue.push_back(state);
     seen[state] = 1;
   }
   for (std::size_t i = 0; i < queue.size(); ++i) {
-    const std::uint32_t state = queue[i];
-    for (std::uint32_t e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
-      const std::uint32_t next = graph_.target[e];
+    const GraphState state = queue[i];
+    for (GraphEdge e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
+      const GraphState next = graph_.target[e];
       if (graph_.fault[graph_.label[e]] != 0 || seen[next] != 0) continue;
       seen[next] = 1;
       queue.push_back(next);
@@ -207,43 +208,44 @@ std::vector<std::uint32_t> QuiescenceSearch::find_reachable(
 }
 
 std::vector<QuiescentState> QuiescenceSearch::find_end_states(
-    const std::vector<std::uint32_t>& from) const {
+    const std::vector<GraphState>& from) const {
   std::vector<QuiescentState> out;
-  for (const std::uint32_t state : find_reachable(from)) {
+  for (const GraphState state : find_reachable(from)) {
     if (is_end_state_[state] != 0) out.push_back(capture_state(state));
   }
   return out;
 }
 
 // Returns the edges of the run of find_run().
-std::vector<std::uint32_t> QuiescenceSearch::find_path(const std::vector<std::uint32_t>& via,
-                                                       std::uint32_t to) const {
-  constexpr std::uint32_t kUnreached = UINT32_MAX;
-  std::vector<std::uint32_t> last_edge(graph_.state_count(), kUnreached), queue;
-  const auto reach = [&](std::uint32_t edge) {
+std::vector<GraphEdge> QuiescenceSearch::find_path(const std::vector<GraphEdge>& via,
+                                                   GraphState to) const {
+  constexpr GraphEdge kUnreached = UINT32_MAX;
+  std::vector<GraphEdge> last_edge(graph_.state_count(), kUnreached);  // By state.
+  std::vector<GraphState> queue;
+  const auto reach = [&](GraphEdge edge) {
     if (last_edge[graph_.target[edge]] != kUnreached) return;
     last_edge[graph_.target[edge]] = edge;
     queue.push_back(graph_.target[edge]);
   };
   // Search breadth-first from the ends of `via`.
-  for (const std::uint32_t edge : via) reach(edge);
+  for (const GraphEdge edge : via) reach(edge);
   for (std::size_t i = 0; i < queue.size() && last_edge[to] == kUnreached; ++i) {
-    for (std::uint32_t e = graph_.first_edge[queue[i]]; e < graph_.first_edge[queue[i] + 1]; ++e) {
+    for (GraphEdge e = graph_.first_edge[queue[i]]; e < graph_.first_edge[queue[i] + 1]; ++e) {
       if (graph_.fault[graph_.label[e]] == 0) reach(e);
     }
   }
   SIM_ASSERT(last_edge[to] != kUnreached);
   // Walk back from `to` until one of `via`, and from there to the initial state.
-  std::vector<std::uint32_t> path;
-  std::uint32_t state = to;
+  std::vector<GraphEdge> path;
+  GraphState state = to;
   do {
     path.push_back(last_edge[state]);
-    // Edges are sorted by source, so a binary search in first_edge finds the edge's source.
-    const auto next = std::ranges::upper_bound(graph_.first_edge, path.back());
-    state = static_cast<std::uint32_t>(next - graph_.first_edge.begin() - 1);
+    // Edges are sorted by source, so the source precedes the first state whose edges start later.
+    const auto after_source = std::ranges::upper_bound(graph_.first_edge, path.back());
+    state = static_cast<GraphState>(after_source - graph_.first_edge.begin() - 1);
   } while (std::ranges::count(via, path.back()) == 0);
-  for (; state != 0; state = parent_[state]) {
-    std::uint32_t edge = graph_.first_edge[parent_[state]];
+  for (; state != kInitialGraphState; state = parent_[state]) {
+    GraphEdge edge = graph_.first_edge[parent_[state]];
     while (graph_.target[edge] != state) ++edge;
     path.push_back(edge);
   }
@@ -251,8 +253,8 @@ std::vector<std::uint32_t> QuiescenceSearch::find_path(const std::vector<std::ui
   return path;
 }
 
-std::vector<sim::EventId> QuiescenceSearch::find_run(const std::vector<std::uint32_t>& via,
-                                                     std::uint32_t to) {
+std::vector<sim::EventId> QuiescenceSearch::find_run(const std::vector<GraphEdge>& via,
+                                                     GraphState to) {
   SIM_ASSERT(scheduled_ != nullptr);
   sim::WorkMeter meter;
   sim::DelayScheduler scheduler(space_, roles_->nodes, meter);
@@ -260,7 +262,7 @@ std::vector<sim::EventId> QuiescenceSearch::find_run(const std::vector<std::uint
   sim::GlobalState state = scheduler.initial();
   sim::World world(system_);
   std::vector<sim::EventId> events;
-  for (const std::uint32_t edge : find_path(via, to)) {
+  for (const GraphEdge edge : find_path(via, to)) {
     // The scheduler may send a heartbeat just before an edge's action, and the edge does not record
     // that. So try the action alone, then after each step of a node, until the target state
     // results.

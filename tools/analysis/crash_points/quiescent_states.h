@@ -1,6 +1,7 @@
-// Finds the quiescent states of a system, in all its runs or within a delay bound. A state is
-// quiescent if only a further fault can leave its strongly connected component. The crash analysis
-// runs this search on the procedure with one crash, and then on each repair.
+// Finds the states in which a system can end, in all its runs or within a delay bound. A state is
+// quiescent if only a further fault can leave its strongly connected component. The end states are
+// the quiescent states that are worth reporting: see find_end_states(). The crash analysis runs
+// this search on the procedure with one crash, and then on each repair.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +19,9 @@
 
 namespace slotlab::crash_points {
 
+using GraphState = std::uint32_t;  // The index of a state in a sim::EventGraph.
+using GraphEdge = std::uint32_t;   // The index of an edge in a sim::EventGraph.
+
 // The worst problem of a quiescent state, from the mildest to the worst. `check` fails on those
 // from `left_open` on.
 enum class EndResult : std::uint8_t {
@@ -33,12 +37,17 @@ enum class EndResult : std::uint8_t {
 
 // Returns the word for a cell of the grid. It is in upper case if `check` fails on the result.
 constexpr const char* end_result_name(EndResult result) {
-  constexpr const char* kNames[] = {"ok",    "open",   "damaged", "OPEN",
-                                    "SPLIT", "WRITES", "KEYS",    "LOST"};
-  return kNames[static_cast<std::size_t>(result)];
+  if (result == EndResult::ok) return "ok";
+  if (result == EndResult::open) return "open";
+  if (result == EndResult::documented_loss) return "damaged";
+  if (result == EndResult::left_open) return "OPEN";
+  if (result == EndResult::split) return "SPLIT";
+  if (result == EndResult::undone_failover) return "WRITES";
+  if (result == EndResult::lost_keys) return "KEYS";
+  return "LOST";  // lost_slot
 }
 
-// A quiescent state, with enough data to start another search from it.
+// An end state, with enough data to start another search from it.
 struct QuiescentState {
   std::vector<std::shared_ptr<const sim::Actor>> actors;
   sim::Environment environment;
@@ -47,7 +56,7 @@ struct QuiescentState {
   std::optional<sim::Severity> severity;  // nullopt if there is no violation and no damage.
   std::optional<properties::Violation> undone_failover;
   EndResult result = EndResult::ok;
-  std::uint32_t number = 0;  // The index of the state in QuiescenceSearch::graph().
+  GraphState number = 0;  // The index of the state in QuiescenceSearch::graph().
 };
 
 // Returns the options for one of many searches that run in parallel: one thread, and by default at
@@ -55,8 +64,8 @@ struct QuiescentState {
 sim::ExploreOptions make_worker_options(const SearchOptions& options);
 
 // Returns the reachable quiescent states of the subgraph that `allowed` selects.
-std::vector<std::uint32_t> find_quiescent_states(const sim::EventGraph& graph,
-                                                 const sim::LabelMask& allowed);
+std::vector<GraphState> find_quiescent_states(const sim::EventGraph& graph,
+                                              const sim::LabelMask& allowed);
 
 // The state graph of one system: complete, or restricted to runs with up to `max_delays` delays.
 class QuiescenceSearch {
@@ -70,30 +79,29 @@ class QuiescenceSearch {
 
   const sim::EventGraph& graph() const { return graph_; }
   const sim::SystemSpace& space() const { return space_; }
-  // Converts a state of graph() to a state of space().
-  std::span<const std::uint32_t> system_state(std::uint32_t state) const {
+  // Returns the same state as space() encodes it: one number for each component of the system.
+  std::span<const std::uint32_t> system_state(GraphState state) const {
     return graph_.state(state).first(space_.width());
   }
-  // Whether end states were omitted because they need more elections or timeouts than allowed.
+  // Whether a quiescent state is blocked: it needs more elections or timeouts than allowed.
   bool has_blocked_states() const { return has_blocked_states_; }
-  // Returns the quiescent states that are reachable without faults from `from`, a list of states of
-  // graph(). A component is represented by its states without messages in flight, if it has any.
-  std::vector<QuiescentState> find_end_states(const std::vector<std::uint32_t>& from) const;
+  // Returns the end states that are reachable from `from` without faults. Of a quiescent component,
+  // these are the states without messages in flight, or all if it has none, except blocked states.
+  std::vector<QuiescentState> find_end_states(const std::vector<GraphState>& from) const;
   // Returns the events of a run that takes one of the edges `via`, and then reaches the state `to`
   // without faults. REQUIRES: there is such a run, and the search has a delay bound.
-  std::vector<sim::EventId> find_run(const std::vector<std::uint32_t>& via, std::uint32_t to);
+  std::vector<sim::EventId> find_run(const std::vector<GraphEdge>& via, GraphState to);
 
  private:
-  std::vector<std::uint32_t> find_path(const std::vector<std::uint32_t>& via,
-                                       std::uint32_t to) const;
+  std::vector<GraphEdge> find_path(const std::vector<GraphEdge>& via, GraphState to) const;
   void mark_end_states();
-  bool is_blocked_by_bound(std::uint32_t state) const;
-  void classify(std::uint32_t state, QuiescentState& out) const;
+  bool is_blocked_by_bound(GraphState state) const;
+  void classify_shortest_run(GraphState state, QuiescentState& out) const;
   void classify(const properties::DamageMonitor& monitor, const sim::SystemView& end,
                 QuiescentState& out) const;
-  QuiescentState capture_state(std::uint32_t state) const;
-  std::vector<std::uint32_t> find_reachable(const std::vector<std::uint32_t>& from) const;
-  bool has_empty_channels(std::uint32_t state) const;
+  QuiescentState capture_state(GraphState state) const;
+  std::vector<GraphState> find_reachable(const std::vector<GraphState>& from) const;
+  bool has_empty_channels(GraphState state) const;
 
   properties::ActorRolesPtr roles_;
   std::vector<sim::Property> properties_;
@@ -101,7 +109,7 @@ class QuiescenceSearch {
   sim::SystemSpace space_;
   std::unique_ptr<sim::Space> scheduled_;  // Null without a delay bound.
   sim::EventGraph graph_;
-  std::vector<std::uint32_t> parent_;  // By state: its predecessor on a shortest path.
+  std::vector<GraphState> parent_;  // By state: its predecessor on a shortest path.
   std::string unchecked_;
   bool has_blocked_states_ = false;
   std::vector<std::uint8_t> is_end_state_;  // Indexed by state.

@@ -124,6 +124,14 @@ bool differs_visibly(const node::NodeState& a, const node::NodeState& b) {
   return false;
 }
 
+// Returns the number of steps up to and including `label`, or 0 if no such step remains.
+std::size_t count_steps_through(const oper::Operator& runner, const std::string& label) {
+  const oper::Plan plan = runner.plan();
+  const auto last = std::ranges::find(plan, Sourced<std::string>{label}, &oper::Step::label);
+  const auto position = static_cast<std::size_t>(last - plan.begin());
+  return last == plan.end() || position < runner.phase() ? 0 : position - runner.phase() + 1;
+}
+
 }  // namespace
 
 std::string format_reply(const protocol::Reply& reply, const protocol::Directory& directory) {
@@ -218,7 +226,7 @@ void Driver::run(const Line& line, const RedisCommand& command) {
                  .description = command.command.command_text.value,
                  .id = {.actor = name, .peer = command.node}};
   for (const oper::CommandArg& arg : command.command.args) event.label.id.args.push_back(arg.text);
-  record({std::move(event), true});
+  record({.event = std::move(event), .is_visible = true});
   complete_migrate_commands();
 }
 
@@ -312,14 +320,10 @@ void Driver::run(const Line&, const serve::StepOperator& request) {
   const auto* runner = dynamic_cast<const oper::Operator*>(&world_.actor(id));
   std::size_t steps = request.count;
   if (!request.until.empty()) {
-    const oper::Plan plan = runner != nullptr ? runner->plan() : oper::Plan();
-    const auto last =
-        std::ranges::find(plan, Sourced<std::string>{request.until}, &oper::Step::label);
-    const auto end = static_cast<std::size_t>(last - plan.begin()) + 1;
-    if (last == plan.end() || end <= runner->phase()) {
+    steps = runner != nullptr ? count_steps_through(*runner, request.until) : 0;
+    if (steps == 0) {
       throw InputError(fmt::format("{} has no further step {}", name, quote_input(request.until)));
     }
-    steps = end - runner->phase();
   }
   for (std::size_t sent = 0; steps > 0 && sent < kMaxOperatorCommands; ++sent) {
     // A step that migrates keys repeats its commands until none is left.
@@ -344,13 +348,13 @@ bool Driver::take(sim::Action action) {
   }
   std::optional<node::NodeState> before;
   if (is_node(actor)) before = get_node(actor).state();
-  const std::size_t answers = answers_.size();
+  const std::size_t answers_before = answers_.size();
   EventRecord result{world_.take(action, observer_ ? observer_->level : sim::TraceLevel::none)};
   result.is_visible = !before || differs_visibly(*before, get_node(actor).state());
   const bool is_visible = result.is_visible;
   deadlines_.erase(action);
   record(std::move(result));
-  return is_visible || answers_.size() > answers;
+  return is_visible || answers_.size() > answers_before;
 }
 
 void Driver::record(EventRecord result) {
@@ -382,7 +386,7 @@ const Driver::Heartbeat& Driver::predict_heartbeat(sim::ActorId sender,
   Heartbeat& result = heartbeats_[world_.system().link(sender, step.peer, step.stream)];
   const std::size_t from = versions_[sim::index(sender)], to = versions_[sim::index(step.peer)];
   if (result.sender_version == from && result.receiver_version == to) return result;
-  result = {from, to};
+  result = {.sender_version = from, .receiver_version = to};
   if (get_node(step.peer).is_blocked()) return result;
   node::Node source = get_node(sender), target = get_node(step.peer);
   sim::Effects sent(false), replies(false), ignored(false);
@@ -448,7 +452,7 @@ bool Driver::pass_time(sim::Duration limit, bool stops_at_change) {
 std::optional<sim::Duration> Driver::find_next_change() const {
   Driver future = *this;
   future.observer_ = nullptr;
-  if (!future.pass_time(kSettleTime, true)) return std::nullopt;
+  if (!future.pass_time(kSettleTime, /*stops_at_change=*/true)) return std::nullopt;
   return future.now_ - now_;
 }
 
@@ -461,7 +465,7 @@ void Driver::run(const Line&, const serve::Settle&) {
   const std::size_t limit = event_count_ + kMaxEventsPerNode * model_->roles->nodes.size();
   while (now_ <= end && event_count_ < limit) {
     const sim::Instant changed = now_;
-    if (pass_time(end - now_, true)) continue;
+    if (pass_time(end - now_, /*stops_at_change=*/true)) continue;
     // Nothing visible happened after `changed`, so set the clock back to it. The deadlines move
     // back too, which keeps the remaining time of each timer.
     const sim::Duration idle = now_ - changed;
@@ -474,7 +478,7 @@ void Driver::run(const Line&, const serve::Settle&) {
 void Driver::run(const Line&, const serve::Advance& request) {
   if (request.time > kMaxAdvance) throw InputError("expected at most 3600s");
   const sim::Instant end = now_ + request.time;
-  pass_time(request.time, false);
+  pass_time(request.time, /*stops_at_change=*/false);
   now_ = std::max(now_, end);
 }
 
@@ -484,8 +488,9 @@ std::optional<PendingMessage> Driver::find_queued_message(sim::LinkId link) cons
   const sim::LinkSpec& spec = world_.system().spec().links[link];
   const node::Node& receiver = get_node(spec.to);
   // Messages to a blocked node and migration traffic are always shown. Others are tried on a copy.
-  if (receiver.is_blocked() || spec.stream > protocol::kReplication) {
-    return PendingMessage{link, queue.front()};
+  const bool is_migration = is_migrate_stream(spec.stream) || spec.stream == protocol::kMigration;
+  if (receiver.is_blocked() || is_migration) {
+    return PendingMessage{.link = link, .message = queue.front()};
   }
   node::Node copy = receiver;
   for (std::size_t i = 0; i < queue.size(); ++i) {
@@ -495,7 +500,7 @@ std::optional<PendingMessage> Driver::find_queued_message(sim::LinkId link) cons
       return output.kind == sim::Output::Kind::reply;
     });
     if (replies || differs_visibly(receiver.state(), copy.state())) {
-      return PendingMessage{link, queue[i], i};
+      return PendingMessage{.link = link, .message = queue[i], .position = i};
     }
   }
   return std::nullopt;
@@ -515,7 +520,10 @@ std::vector<PendingMessage> Driver::list_messages() {
       if (std::ranges::count(messages, link, &PendingMessage::link) > 0) continue;
       const Heartbeat& heartbeat = predict_heartbeat(id, step);
       if (heartbeat.effect != Effect::visible) continue;
-      messages.push_back({link, heartbeat.message, world_.link(link).size(), action});
+      messages.push_back({.link = link,
+                          .message = heartbeat.message,
+                          .position = world_.link(link).size(),
+                          .heartbeat = action});
     }
   }
   return messages;

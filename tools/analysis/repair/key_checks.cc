@@ -106,6 +106,46 @@ void require_no_eviction(const Member& earlier, const Statistics& now) {
                                earlier.name, format_count(now.evicted - before, "key"))};
 }
 
+// The possible reasons why the repaired slots have fewer keys than before.
+struct KeyDecrease {
+  std::uint64_t keys = 0;               // those that are hidden, expired or evicted
+  std::uint64_t client_calls = 0;       // see count_client_calls()
+  std::string node_without_statistics;  // they are missing or were reset
+};
+
+// Compares the masters' statistics with those in `start`. Throws if a master was flushed, or has
+// evicted keys while it received some.
+KeyDecrease account_for_decrease(const RepairEnvironment& environment, const Topology& start,
+                                 const Topology& now, const Names& receivers) {
+  const SlotSet& slots = environment.result.slots;
+  const auto is_involved = [&](const Member& member) {
+    return (member.slots & slots).any() || member.facts.uncounted != 0 ||
+           count_keys_in(member.facts.keys, slots) > 0 || receivers.contains(member.line.id);
+  };
+  Sessions sessions(environment.transport, now);
+  KeyDecrease decrease;
+  for (const auto& [name, member] : now.members) {
+    const Member* earlier = start.find_by_id(member.line.id);
+    if (!member.replied || earlier == nullptr) continue;
+    if (member.line.replica && earlier->line.replica) continue;  // neither total includes its keys
+    decrease.keys += static_cast<std::uint64_t>(std::max<std::int64_t>(member.facts.uncounted, 0));
+    // Keys can expire while they are counted, so the statistics of the diagnosis are too old.
+    const Statistics after = sessions.read_info(name, {"stats", "commandstats"}).statistics;
+    const Statistics& before = earlier->facts.statistics;
+    require_no_flush(*earlier, after);
+    if (!is_involved(member) && !is_involved(*earlier)) continue;
+    if (before.calls.empty() || was_reset(before, after)) {
+      decrease.node_without_statistics = name;
+      continue;
+    }
+    decrease.client_calls += count_client_calls(after) - count_client_calls(before);
+    decrease.keys += after.expired - std::min(before.expired, after.expired);
+    if (receivers.contains(member.line.id)) require_no_eviction(*earlier, after);
+    decrease.keys += after.evicted - std::min(before.evicted, after.evicted);
+  }
+  return decrease;
+}
+
 }  // namespace
 
 std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet& slots) {
@@ -177,42 +217,17 @@ void verify_key_total(const RepairEnvironment& environment, const Topology& star
                       const Topology& now, const Names& receivers) {
   const RepairResult& result = environment.result;
   SIM_ASSERT(result.keys_after.has_value());
-  const auto is_involved = [&](const Member& member) {
-    return (member.slots & result.slots).any() || member.facts.uncounted != 0 ||
-           count_keys_in(member.facts.keys, result.slots) > 0 || receivers.contains(member.line.id);
-  };
-  Sessions sessions(environment.transport, now);
-  // Of the earlier keys, those that still exist or were duplicates, hidden, expired or evicted.
-  std::uint64_t explained = *result.keys_after + result.duplicates;
-  std::uint64_t client_calls = 0;
-  std::string unknown;  // a node whose statistics are missing or were reset
-  for (const auto& [name, member] : now.members) {
-    const Member* earlier = start.find_by_id(member.line.id);
-    if (!member.replied || earlier == nullptr || (member.line.replica && earlier->line.replica))
-      continue;
-    explained += static_cast<std::uint64_t>(std::max<std::int64_t>(member.facts.uncounted, 0));
-    // Keys can expire while they are counted, so the statistics of the diagnosis are too old.
-    const Statistics after = sessions.read_info(name, {"stats", "commandstats"}).statistics;
-    const Statistics& before = earlier->facts.statistics;
-    require_no_flush(*earlier, after);
-    if (!is_involved(member) && !is_involved(*earlier)) continue;
-    if (before.calls.empty() || was_reset(before, after)) {
-      unknown = name;
-      continue;
-    }
-    client_calls += count_client_calls(after) - count_client_calls(before);
-    explained += after.expired - std::min(before.expired, after.expired);
-    if (receivers.contains(member.line.id)) require_no_eviction(*earlier, after);
-    explained += after.evicted - std::min(before.evicted, after.evicted);
-  }
-  if (explained >= result.keys_before) return;
-  const std::string missing = format_count(result.keys_before - explained, "key");
-  if (!unknown.empty()) {
+  const KeyDecrease decrease = account_for_decrease(environment, start, now, receivers);
+  const std::uint64_t accounted = *result.keys_after + result.duplicates + decrease.keys;
+  if (accounted >= result.keys_before) return;
+  const std::string missing = format_count(result.keys_before - accounted, "key");
+  if (!decrease.node_without_statistics.empty()) {
     throw RepairStop{RepairOutcome::unverified,
                      fmt::format("the slots lack {}, and the statistics of {} do not show why",
-                                 missing, unknown)};
+                                 missing, decrease.node_without_statistics)};
   }
-  if (client_calls > result.duplicates) return;  // the repair sends one DEL for each duplicate
+  // The repair sends one DEL for each duplicate. Any further call may have deleted all the rest.
+  if (decrease.client_calls > result.duplicates) return;
   throw RepairStop{RepairOutcome::keys_lost,
                    fmt::format("the slots lack {} that no client has deleted", missing)};
 }

@@ -1,10 +1,12 @@
 // For each command of the operator, drive() calls before_command(), which may wait or check, and
-// then send(). The functions for hidden keys are independent of the operator.
+// then send(). That calls execute() to transmit and journal the command, and then inspect_reply().
+// The functions for hidden keys are independent of the operator.
 #include "tools/analysis/repair/plan_runner.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <span>
 #include <utility>
 
@@ -202,7 +204,8 @@ void PlanRunner::before_command(const oper::Operator& op, Backoff& polls) {
   polled_ = step.until.has_value();
   // Further queries must not fall into a transaction, or between ASKING and its command.
   const bool starts_batch = op.state().cursor.next_purpose(step) == Purpose::list_keys;
-  if (++commands_ >= kCommandsPerActivityCheck && (starts_batch || op.state().finished == 0)) {
+  const bool may_query = starts_batch || op.state().finished == 0;
+  if (++commands_ >= kCommandsPerActivityCheck && may_query) {
     commands_ = 0;
     sessions_.require_no_other_tool();
   }
@@ -232,11 +235,14 @@ void PlanRunner::before_batch(const oper::Operator& op) {
   const Member& target = topology_.at(move.to.value);
   const bool replicated = !topology_.list_replicas(target).empty();
   if (replicated) require_replication(target);
-  if (!replicated && last_key_list_.items.empty()) return;  // the checks have just run
+  const bool is_first_batch = last_key_list_.items.empty();
+  if (!replicated && is_first_batch) return;  // the checks have just run
   if (++batches_ % kBatchesPerViewCheck != 0 && !replicated) return;
   oper::Plan checks;
-  for (std::size_t i = op.state().finished; i > 0 && is_check(op.plan()[i - 1]); --i) {
-    if (is_cluster_command(op.plan()[i - 1], "NODES")) checks.push_back(op.plan()[i - 1]);
+  const auto finished_steps = std::span(op.plan()).first(op.state().finished);
+  for (const oper::Step& step : std::views::reverse(finished_steps)) {
+    if (!is_check(step)) break;
+    if (is_cluster_command(step, "NODES")) checks.push_back(step);
   }
   drive(std::move(checks));
   environment_.context.on_progress(fmt::format("{}: {} moved", title_, format_count(keys_, "key")));
@@ -289,6 +295,7 @@ Reply PlanRunner::migrate_first_key(const oper::Operator& op, const oper::Reques
       environment_.transport, topology_, {request.node, op.state().cursor.database(), key->text});
   const std::optional<std::uint64_t> before = sessions_.count_restores(target.name);
   Reply reply = execute(op, request, args);
+  // Without statistics the route cannot be tested, and is accepted.
   if (!before || sessions_.count_restores(target.name) != before) {
     routed_.insert(request.node);
     if (reply == Reply::ok()) first_key_ = copy;

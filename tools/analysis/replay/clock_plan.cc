@@ -23,7 +23,9 @@ constexpr WallTime kElectionRetryTime = 4000;
 constexpr WallTime kElectionDelayPerRank = 1000;
 constexpr WallTime kPauseAfterGrant = 2000;  // Valkey pauses at least this long for a handoff
 
-constexpr WallTime kMargin = 1;
+constexpr WallTime kMargin = 1;  // by which the clock passes a deadline, or stays before it
+// The margin for the blacklist and Valkey's failure reports, which have a resolution of one second.
+constexpr WallTime kCoarseMargin = 1000 + 2 * kShortTimeout + kMargin;
 
 // Returns the duration of a timer that fires. A longer one would expire the replay's own timeouts.
 WallTime check_duration(std::uint64_t ms) {
@@ -35,7 +37,8 @@ bool is_replica(const node::NodeState& state) {
   return state.config.nodes.at(state.config.me).replica;
 }
 
-// Whether the replica of a manual failover reports its end in a packet that gets a reply.
+// Whether the input is a PING in which the replica of a manual failover signals that the failover
+// has ended, by omitting the FORCEACK flag.
 bool is_ping_without_force_ack(const Activation& activation) {
   const auto* packet = message_as<protocol::Packet>(activation.message);
   return packet != nullptr && packet->header.type == protocol::PacketType::ping &&
@@ -48,23 +51,25 @@ bool sends_setslot(const Activation& activation) {
   return command != nullptr && format_command_name(command->args) == "CLUSTER SETSLOT";
 }
 
-bool is_membership_timer(sim::StepCode code, std::uint32_t which) {
-  return node::step_kind(code) == StepKind::membership_timeout && node::step_b(code) == which;
+bool is_blacklist_timer(sim::StepCode code) {
+  return node::step_kind(code) == StepKind::membership_timeout &&
+         node::step_b(code) == node::kBlacklist;
 }
 
-// Returns the server's duration for a timer whose start the plan can move.
+// Returns the server's duration for a timer whose start the plan can move, or nullopt for any other
+// step. Most durations are the same as in the model.
 std::optional<WallTime> find_duration(const sim::EnabledStep& step) {
+  const auto model_duration = static_cast<WallTime>(step.delay_min.us / 1000);
   switch (node::step_kind(step.code)) {
     case StepKind::membership_timeout:
-      if (node::step_b(step.code) == node::kUnknownNode) return std::nullopt;
-      if (node::step_b(step.code) == node::kHandshake) return kHandshakeTimeout;
-      [[fallthrough]];
+      if (node::step_b(step.code) == node::kUnknownNode) return std::nullopt;  // see find_delay()
+      return node::step_b(step.code) == node::kHandshake ? kHandshakeTimeout : model_duration;
     case StepKind::manual_failover_timeout:
     case StepKind::setslot_timeout:
     case StepKind::wait_timeout:
     case StepKind::unpause:
     case StepKind::job_pause_timeout:
-      return static_cast<WallTime>(step.delay_min.us / 1000);
+      return model_duration;
     case StepKind::report_timeout:  // it has no deadline; see Timer
       return 0;
     default:
@@ -135,9 +140,11 @@ bool counts_reports(const Activation& activation, const Timing& timing, node::No
 }  // namespace
 
 bool ends_manual_failover(const Activation& activation) {
-  return activation.before.memory.manual.replica != protocol::kNoNode &&
-         !activation.after.memory.manual.running && activation.kind == Activation::Kind::receive &&
-         (!is_replica(activation.after) || is_ping_without_force_ack(activation));
+  if (activation.kind != Activation::Kind::receive) return false;
+  const bool was_handing_over = activation.before.memory.manual.replica != protocol::kNoNode;
+  if (!was_handing_over || activation.after.memory.manual.running) return false;
+  // If the master has become a replica, the failover has not timed out, unless the PING says so.
+  return !is_replica(activation.after) || is_ping_without_force_ack(activation);
 }
 
 bool schedules_election(const Activation& activation) {
@@ -167,31 +174,34 @@ void ClockPlan::expire(Clock& clock, sim::StepCode code) {
   if (!clock.timers.contains(code)) return;
   const Timer timer = clock.timers.extract(code).mapped();
   check_duration(static_cast<std::uint64_t>(timer.duration));
-  Entry& entry = entries_[timer.started_in];
-  if (!entry.is_fixed && timer.has_deadline) {
-    entry.timing.start = std::max(entry.earliest_start, clock.now + kMargin - timer.duration);
+  Entry& origin = entries_[timer.started_in];
+  if (!origin.is_fixed && timer.has_deadline) {
+    const WallTime start_to_fire_now = clock.now + kMargin - timer.duration;
+    origin.timing.start = std::max(origin.earliest_start, start_to_fire_now);
   }
-  entry.is_fixed = true;
-  // The blacklist, and Valkey's failure reports, have a resolution of one second.
-  const bool is_coarse = !timer.has_deadline || is_membership_timer(code, node::kBlacklist);
-  clock.now = std::max(clock.now, entry.timing.start + timer.duration) +
-              (is_coarse ? 1000 + 2 * kShortTimeout + kMargin : kMargin);
-  if (entry.setslot) entry.setslot->expires_in = entries_.size();
+  origin.is_fixed = true;
+  const WallTime deadline = origin.timing.start + timer.duration;
+  const bool is_coarse = !timer.has_deadline || is_blacklist_timer(code);
+  clock.now = std::max(clock.now, deadline) + (is_coarse ? kCoarseMargin : kMargin);
+  const std::size_t current_activation = entries_.size();  // its entry is added afterwards
+  if (origin.setslot) origin.setslot->expires_in = current_activation;
 }
 
-// Postpones the timer's start, unless that is fixed.
+// Postpones the timer's start, unless that is fixed, so that the timer still runs at time `until`.
 void ClockPlan::keep_running(const Timer& timer, WallTime until) {
-  Entry& entry = entries_[timer.started_in];
-  if (entry.setslot) {
+  Entry& origin = entries_[timer.started_in];
+  WallTime needed_start = until - timer.duration;
+  if (origin.setslot) {
     // A start in the future would expire other timers, so the start stays at or before `now`.
     // resolve_conflicts() gives the SETSLOT a longer TIMEOUT instead.
-    entry.setslot->outlasts.push_back(entries_.size() - 1);
-    until = std::min(until, entry.timing.now + timer.duration - kMargin);
+    const std::size_t current_activation = entries_.size() - 1;  // its entry has just been added
+    origin.setslot->outlasts.push_back(current_activation);
+    needed_start = std::min(needed_start, origin.timing.now - kMargin);
   }
-  if (entry.is_fixed) return;
-  const WallTime earliest = until - timer.duration + (timer.has_deadline ? kMargin : 0);
-  entry.earliest_start = std::max(entry.earliest_start, earliest);
-  entry.timing.start = std::max(entry.timing.start, earliest);
+  if (origin.is_fixed) return;
+  if (timer.has_deadline) needed_start += kMargin;
+  origin.earliest_start = std::max(origin.earliest_start, needed_start);
+  origin.timing.start = std::max(origin.timing.start, needed_start);
 }
 
 // Starts the timers that the activation has enabled or rearmed, and drops those that it has
@@ -246,33 +256,42 @@ void ClockPlan::resolve_conflicts() {
   for (Entry& entry : entries_) {
     if (entry.setslot) waits.push_back(&entry);
     if (entry.outage.empty()) continue;
-    entry.timing.end =
-        std::max(entry.timing.end, find_latest_time(entry.outage) + kRejoinDelay + kMargin);
+    const WallTime rejoin_time = find_latest_time(entry.outage) + kRejoinDelay + kMargin;
+    entry.timing.end = std::max(entry.timing.end, rejoin_time);
   }
-  // A wait that expires can postpone an activation, which the remaining waits must outlast.
+  // Take the waits in the order of their expiry, and those that never expire last: a wait that
+  // expires can postpone an activation, which the remaining waits must outlast.
   std::ranges::stable_sort(
       waits, {}, [](const Entry* entry) { return entry->setslot->expires_in.value_or(SIZE_MAX); });
   for (Entry* entry : waits) {
     const SetslotWait& wait = *entry->setslot;
     const WallTime deadline = find_latest_time(wait.outlasts) + kMargin;
-    if (deadline - entry->timing.start <= wait.duration) continue;
-    entry->timing.setslot_timeout = deadline - entry->timing.start;
+    const WallTime needed_timeout = deadline - entry->timing.start;
+    if (needed_timeout <= wait.duration) continue;
+    entry->timing.setslot_timeout = needed_timeout;
     if (!wait.expires_in) continue;
-    WallTime& expiry = entries_[*wait.expires_in].timing.start;
-    expiry = std::max(expiry, deadline + kMargin);
+    Timing& expiry = entries_[*wait.expires_in].timing;  // it must come after the new deadline
+    expiry.start = std::max(expiry.start, deadline + kMargin);
   }
 }
 
-void ClockPlan::append(const Activation& activation) {
-  Clock& clock = clocks_.try_emplace(activation.node, Clock{kWritableDelay}).first->second;
-  Entry entry{.timing = {.before = clock.now}};
+// Moves the node's clock through the activation, and returns the readings.
+Timing ClockPlan::advance_clock(Clock& clock, const Activation& activation) {
+  Timing timing{.before = clock.now};
   clock.now += find_delay(activation);
   if (activation.kind == Activation::Kind::step) expire(clock, activation.step);
   if (ends_manual_failover(activation)) expire(clock, kManualFailoverTimer);
-  entry.timing.now = entry.timing.start = clock.now;
-  if (clock.now > entry.timing.before) entry.earliest_start = clock.now;
+  timing.now = timing.start = clock.now;
   if (rejoins_cluster(activation)) clock.now += kRejoinDelay + kMargin;
-  entry.timing.end = clock.now;
+  timing.end = clock.now;
+  return timing;
+}
+
+void ClockPlan::append(const Activation& activation) {
+  Clock& clock = clocks_.try_emplace(activation.node, Clock{.now = kWritableDelay}).first->second;
+  Entry entry{.timing = advance_clock(clock, activation)};
+  // An activation that needs the clock to move cannot also run at an earlier time.
+  if (entry.timing.now > entry.timing.before) entry.earliest_start = entry.timing.now;
   if (activation.is_step(StepKind::election_timeout)) clock.has_expired_election = true;
   if (activation.kind == Activation::Kind::crash) clock.has_expired_election = false;
   if (schedules_election(activation)) {

@@ -96,6 +96,7 @@ class ClockPlan {
   };
 
   WallTime find_latest_time(const std::vector<std::size_t>& activations) const;
+  Timing advance_clock(Clock& clock, const Activation& activation);
   void expire(Clock& clock, sim::StepCode code);
   void keep_running(const Timer& timer, WallTime until);
   void update_timers(Clock& clock, const Activation& activation);

@@ -12,11 +12,12 @@ namespace {
 
 Confirmation confirm_run(const CheckTarget& target, const sim::Run& run,
                          const cluster::ServerBinary& binary, const ReplayOptions& options) {
-  if (options.stop_at > run.actions.size()) {
+  if (options.stop_at && *options.stop_at > run.actions.size()) {
     throw InputError(fmt::format("cannot stop at event {}: the run has {}", *options.stop_at,
                                  format_count(run.actions.size(), "event")));
   }
   Confirmation result{.property = {}, .has_cycle = run.cycle_start < run.actions.size()};
+  // A single worker is used because it keeps the replay and its servers on one core.
   os::run_pinned_workers(1, [&](unsigned) {
     result.replay =
         replay_on_servers(*target.scenario, *target.system, run.actions, binary, options);

@@ -13,8 +13,8 @@
 namespace slotlab::replay {
 namespace {
 
-// Whether the model has no message for this command. The target of a Valkey migration replicates
-// all commands of its source.
+// Whether the model has no message for this command. PAUSED and FAILOVER-GRANTED are messages of a
+// Valkey migration, but not when its target passes them on in the replication stream.
 bool is_bookkeeping(const Args& args, bool is_replicated) {
   if (args.size() > 2 && args[1] == "SYNCSLOTS") {
     return args[2] == "ACK" || args[2] == "SNAPSHOT-EOF" ||
@@ -31,8 +31,9 @@ std::vector<std::string> split_effects(std::string_view bytes, bool is_replicate
   for (const Frame& frame : split_frames(bytes)) {
     const bool begins_effect = !in_transaction && !is_bookkeeping(frame.args, is_replicated);
     if (begins_effect && has_effect) parts.emplace_back();
-    has_effect = has_effect || begins_effect;
-    in_transaction = frame.args[0] == "MULTI" || (in_transaction && frame.args[0] != "EXEC");
+    if (begins_effect) has_effect = true;
+    if (frame.args[0] == "MULTI") in_transaction = true;
+    if (frame.args[0] == "EXEC") in_transaction = false;
     parts.back() += frame.bytes;
   }
   return parts;
@@ -72,6 +73,13 @@ using JobKind = JobMessage::Kind;
 bool is_source_driven(const ModelRun& model) {
   return model.settings().migrations == node::AtomicMigration::by_source;
 }
+
+// Returns the kind of message with which the initiator of a job opens its connections.
+JobKind find_opening_kind(const ModelRun& model) {
+  return is_source_driven(model) ? JobKind::snapshot : JobKind::start;
+}
+
+bool ends_job(JobKind kind) { return kind == JobKind::close || kind == JobKind::reject; }
 
 // Returns the text that completes a message on the wire, or nothing if it has no fixed text.
 std::string find_job_keyword(JobKind kind, bool by_source) {
@@ -168,13 +176,14 @@ bool DataProxy::forward(Socket& from, const Socket& to) {
 
 bool DataProxy::awaits_remainder(ActorId node) const {
   return std::ranges::any_of(awaiting_remainder_,
-                             [&](const auto& link) { return std::get<0>(link) == node; });
+                             [&](const Channel& each) { return each.receiver == node; });
 }
 
 // A replica that has synchronized awaits nothing more from any of its masters.
 void DataProxy::forget_remainder(ActorId replica) {
   for (const ActorId master : model_.nodes()) {
-    awaiting_remainder_.erase({replica, master, protocol::kReplication});
+    awaiting_remainder_.erase(
+        {.receiver = replica, .sender = master, .stream = protocol::kReplication});
   }
 }
 
@@ -203,12 +212,13 @@ void DataProxy::assign(Connection& connection, ActorId sender, const Messages& m
     const std::size_t later_messages = messages.size() - 1 - i;
     Transfer& transfer = in_flight_[messages[i]];
     transfer.is_partial = is_combined && later_messages > 0;
-    while (!transfer.is_partial && next + later_messages < parts.size()) {
-      transfer.chunks.emplace_back(&connection, parts[next++]);
-    }
+    if (transfer.is_partial) continue;
+    const std::size_t end = parts.size() - later_messages;  // leaves one part for each of those
+    for (; next < end; ++next) transfer.chunks.emplace_back(&connection, parts[next]);
   }
 }
 
+// Assigns the ACKs that the node sends to `peer` as its replica, and the commands as its master.
 void DataProxy::collect_replication(const Activation& activation, ActorId peer) {
   Messages commands;
   for (const MessageKey& key : select_messages(activation, peer, protocol::kReplication)) {
@@ -234,6 +244,7 @@ void DataProxy::collect_replication(const Activation& activation, ActorId peer) 
   assign(*downstream, activation.node, commands);
 }
 
+// Checks and assigns what the node sends to `peer` as the source, then as the target, of a MIGRATE.
 void DataProxy::collect_migrate(const Activation& activation, ActorId peer) {
   const ActorId node = activation.node;
   const auto has_output = [&](Connection& each) { return !each.end_at(node).input.empty(); };
@@ -270,6 +281,7 @@ void DataProxy::collect(const Activation& activation) {
     collect_replication(activation, peer);
     collect_migrate(activation, peer);
   }
+  // Follow the model's master as its replicas begin a full sync, complete it, or are detached.
   const node::VolatileState& after = activation.after.memory;
   if (const auto* request = message_as<protocol::SyncRequest>(activation.message)) {
     is_ahead_[activation.from] =
@@ -282,7 +294,7 @@ void DataProxy::collect(const Activation& activation) {
     count_for_setslot(model_.actor_of(replica), activation.node, true);
   }
   for (const protocol::NodeId replica : activation.before.memory.attached) {
-    if (activation.after.memory.attached.contains(replica)) continue;
+    if (after.attached.contains(replica)) continue;
     Connection* connection = find_replication(model_.actor_of(replica), activation.node);
     if (connection != nullptr) servers_.close(connection->acceptor);
   }
@@ -290,13 +302,13 @@ void DataProxy::collect(const Activation& activation) {
 
 void DataProxy::deliver(const Activation& activation) {
   const Transfer& transfer = in_flight_[{activation.message, activation.node}];
+  const Channel channel{
+      .receiver = activation.node, .sender = activation.from, .stream = activation.stream};
   if (transfer.is_partial) {
-    awaiting_remainder_.insert({activation.node, activation.from, activation.stream});
+    awaiting_remainder_.insert(channel);
     return;
   }
-  if (!transfer.chunks.empty()) {
-    awaiting_remainder_.erase({activation.node, activation.from, activation.stream});
-  }
+  if (!transfer.chunks.empty()) awaiting_remainder_.erase(channel);
   if (const auto* job = message_as<protocol::JobMessage>(activation.message)) {
     return deliver_job(activation, *job);
   }
@@ -496,11 +508,8 @@ void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId p
 void DataProxy::await_job_message(const Activation& activation, const sim::Output& output) {
   const JobMessage& message = *message_as<JobMessage>(output.message);
   const ActorId node = activation.node;
-  const bool by_source = is_source_driven(model_);
-  if (message.kind == (by_source ? JobKind::snapshot : JobKind::start)) {
-    open_job(message, node, output.to);
-  }
-  const std::string keyword = find_job_keyword(message.kind, by_source);
+  if (message.kind == find_opening_kind(model_)) open_job(message, node, output.to);
+  const std::string keyword = find_job_keyword(message.kind, is_source_driven(model_));
   const auto is_written = [&] {
     return std::ranges::any_of(find_job_connections(message, node, output.to), [&](auto* each) {
       return to_upper(each->end_at(node).input).find(keyword) != std::string::npos;
@@ -521,13 +530,13 @@ void DataProxy::collect_jobs(const Activation& activation) {
     await_job_message(activation, output);
     const MessageKey key{output.message, output.to};
     for (Connection* connection : find_job_connections(*message, activation.node, output.to)) {
-      if (message->kind == JobKind::close || message->kind == JobKind::reject) {
+      if (ends_job(message->kind)) {  // no bytes: deliver_job() closes the connection
         in_flight_[key].chunks.emplace_back(connection, "");
         continue;
       }
       messages[connection].push_back(key);
-      const bool uses_both = message->kind == JobKind::start || message->kind == JobKind::snapshot;
-      if (!uses_both) break;
+      // Of Redis's two connections, only these two kinds of message also use the second.
+      if (message->kind != JobKind::start && message->kind != JobKind::snapshot) break;
     }
   }
   for (Connection& each : connections_) {
@@ -537,7 +546,7 @@ void DataProxy::collect_jobs(const Activation& activation) {
 
 void DataProxy::deliver_job(const Activation& activation, const JobMessage& message) {
   const ActorId node = activation.node;
-  const JobKind opening = is_source_driven(model_) ? JobKind::snapshot : JobKind::start;
+  const bool opens_job = message.kind == find_opening_kind(model_);
   if (message.job.initiator == protocol::kNoNode) {
     // In the model, the notice of a restart also ends a connection that was opened since.
     for (Connection* each : find_job_connections(message, activation.from, node)) {
@@ -546,12 +555,12 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
   }
   // A paused target postpones its rejection, and would then write the keys of a slot that it owns.
   const node::DurableState& config = activation.before.config;
-  const bool is_rejected = message.kind == opening && is_source_driven(model_) &&
+  const bool is_rejected = opens_job && is_source_driven(model_) &&
                            config.owner.slots_of(config.me).overlaps(message.slots);
   for (const auto& [connection, bytes] : in_flight_[{activation.message, node}].chunks) {
     Socket& socket = connection->end_at(node);
-    if (message.kind == JobKind::close || message.kind == JobKind::reject) servers_.close(socket);
-    if (message.kind == opening && !socket.stream) socket = servers_.connect(node, Port::client);
+    if (ends_job(message.kind)) servers_.close(socket);
+    if (opens_job && !socket.stream) socket = servers_.connect(node, Port::client);
     if (&socket == &connection->initiator) {
       servers_.send(socket, bytes);
       continue;

@@ -4,10 +4,10 @@
 // when the model delivers that message, and never if the model loses it.
 #pragma once
 
+#include <compare>
 #include <deque>
 #include <map>
 #include <set>
-#include <tuple>
 #include <vector>
 
 #include "tools/analysis/replay/server_group.h"
@@ -75,6 +75,11 @@ class DataProxy {
     std::vector<std::pair<Connection*, std::string>> chunks;
     bool is_partial = false;  // a later message carries the bytes
   };
+  struct Channel {
+    ActorId receiver, sender;
+    std::uint8_t stream;
+    auto operator<=>(const Channel&) const = default;
+  };
   using Messages = std::vector<MessageKey>;
 
   void poll();
@@ -105,8 +110,7 @@ class DataProxy {
   ServerGroup& servers_;
   std::deque<Connection> connections_;  // oldest first; never removed
   std::map<MessageKey, Transfer> in_flight_;
-  // The links for which awaits_remainder() holds, as receiver, sender and stream.
-  std::set<std::tuple<ActorId, ActorId, std::uint8_t>> awaiting_remainder_;
+  std::set<Channel> awaiting_remainder_;  // see awaits_remainder()
   // By replica: whether the model has refused its last partial resync because periodic PINGs put it
   // ahead of its master. The servers send no such PINGs, so the proxy must force the full sync.
   std::map<ActorId, bool> is_ahead_;

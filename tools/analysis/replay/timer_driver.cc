@@ -105,14 +105,14 @@ void TimerDriver::warm_up(ActorId node, const node::NodeState& state, WallTime e
 // Makes the next CLUSTER FAILOVER time out 5 s after `start`, normally by setting the clock to
 // `start`. On a server that requests votes at once, that would also move the deadline of the
 // election, so there the clock stays and cluster-manual-failover-timeout is changed instead.
-void TimerDriver::date_manual_failover(const Activation& activation, WallTime start) {
+void TimerDriver::set_failover_deadline(const Activation& activation, WallTime start) {
   const ActorId node = activation.node;
   const WallTime now = plan_[activation].now;
-  const bool has_timeout =
-      activation.settings->dialect.has(protocol::Rule::forced_failover_immediate) &&
-      set_manual_failover_timeout(
-          node, std::max(start + kManualFailoverTime - now, static_cast<WallTime>(1)));
-  servers_.set_wall_clock(node, has_timeout ? now : start);
+  if (activation.settings->dialect.has(protocol::Rule::forced_failover_immediate)) {
+    const WallTime remaining = std::max<WallTime>(start + kManualFailoverTime - now, 1);
+    if (set_manual_failover_timeout(node, remaining)) return servers_.set_wall_clock(node, now);
+  }
+  servers_.set_wall_clock(node, start);
 }
 
 // Returns false if the server lacks the option, as Redis does when a probe assumes Valkey's rule.
@@ -125,12 +125,12 @@ bool TimerDriver::set_manual_failover_timeout(ActorId node, WallTime timeout) {
 
 // Starts a manual failover that may hold an election at once, and that times out 5 s after `start`.
 void TimerDriver::force_failover(const Activation& activation, WallTime start) {
-  date_manual_failover(activation, start);
+  set_failover_deadline(activation, start);
   servers_.execute(activation.node, {"CLUSTER", "FAILOVER", "FORCE"});
 }
 
 // Ends the server's manual failover by replacing it with one that has already timed out.
-void TimerDriver::end_manual_failover(const Activation& activation) {
+void TimerDriver::abort_manual_failover(const Activation& activation) {
   const ActorId node = activation.node;
   const WallTime before = plan_[activation].before;
   if (!activation.settings->dialect.has(protocol::Rule::forced_failover_immediate)) {
@@ -147,36 +147,40 @@ void TimerDriver::end_manual_failover(const Activation& activation) {
   servers_.set_wall_clock(node, before);
 }
 
-// In a manual failover, any tick would continue the election, and no option prevents that. The
-// driver therefore ends the server's manual failover, and starts it again when the model continues.
-// It also starts it again for a retry, which takes longer than one manual failover lasts.
-void TimerDriver::prepare_election(const Activation& activation) {
-  const ActorId node = activation.node;
+// Starts the server's manual failover again if the driver has suspended it, or if the election is
+// retried, because the wait for a retry is longer than one manual failover lasts.
+void TimerDriver::resume_manual_failover(const Activation& activation) {
   const Timing& timing = plan_[activation];
-  const node::VolatileState& before = activation.before.memory;
-  Overrides& overrides = overrides_[node];
-  const bool continues = activation.is_step(StepKind::election_scheduled) ||
-                         before.election != activation.after.memory.election ||
-                         !find_own_record(activation.after).replica;
+  Overrides& overrides = overrides_[activation.node];
+  if (timing.retries_election) overrides.manual_failover_start = timing.start;
+  const bool was_suspended = std::exchange(overrides.suspends_manual_failover, false);
+  if (was_suspended || timing.retries_election) {
+    force_failover(activation, overrides.manual_failover_start);
+  }
+}
+
+// In a manual failover, any tick would continue the election, and no option prevents that. The
+// driver therefore suspends the server's manual failover until the model continues the election.
+void TimerDriver::prepare_election(const Activation& activation) {
+  const Timing& timing = plan_[activation];
+  const node::NodeState& before = activation.before;
+  Overrides& overrides = overrides_[activation.node];
+  const bool continues_election = activation.is_step(StepKind::election_scheduled) ||
+                                  before.memory.election != activation.after.memory.election ||
+                                  !find_own_record(activation.after).replica;  // it has won
   if (timing.retries_election) overrides.awaits_retry = true;
-  if (!before.manual.can_start || !find_own_record(activation.before).replica) {
-    overrides.suspends_manual_failover = false;
-  } else if (starts_manual_failover(activation)) {
-    overrides.suspends_manual_failover = false;  // the input is another CLUSTER FAILOVER
-  } else if (continues) {
-    if (timing.retries_election) overrides.manual_failover_start = timing.start;
-    const bool was_suspended = std::exchange(overrides.suspends_manual_failover, false);
-    if (was_suspended || timing.retries_election) {
-      force_failover(activation, overrides.manual_failover_start);
-    }
+  const bool has_manual_election =
+      before.memory.manual.can_start && find_own_record(before).replica;
+  if (!has_manual_election || starts_manual_failover(activation)) {
+    overrides.suspends_manual_failover = false;  // there is none, or the input replaces it
+  } else if (continues_election) {
+    resume_manual_failover(activation);
   } else if (!overrides.suspends_manual_failover &&
-             is_enabled(StepKind::election_scheduled, activation.before, *activation.settings)) {
+             is_enabled(StepKind::election_scheduled, before, *activation.settings)) {
     overrides.suspends_manual_failover = true;
-    end_manual_failover(activation);
+    abort_manual_failover(activation);
   }
-  if (starts_manual_failover(activation)) {
-    overrides.manual_failover_start = timing.start;
-  }
+  if (starts_manual_failover(activation)) overrides.manual_failover_start = timing.start;
 }
 
 // In the model, PFAIL also represents the missing link for which FAILOVER is refused.
@@ -213,6 +217,22 @@ void TimerDriver::prepare_packet_timer(const Activation& activation) {
   }
 }
 
+// Lets the server request votes in this activation if the model does, and holds it back otherwise.
+void TimerDriver::prepare_vote_request(const Activation& activation) {
+  const ActorId node = activation.node;
+  const bool has_requested_votes = activation.after.memory.election.sent;
+  if (activation.kind == Activation::Kind::receive && has_requested_votes &&
+      overrides_[node].awaits_retry) {
+    // The packet must make the server retry its election, unless it has already done so.
+    overrides_[node].awaits_retry = false;
+    if (comparator_.compare_view(node, activation.after)) set_packet_timeout(node, kRetryTimeout);
+  }
+  if (!awaits_election(activation.after) && !has_requested_votes) return;
+  // Late votes can make a majority before the request, which must still be sent.
+  const bool requests_now = has_requested_votes && !activation.before.memory.election.sent;
+  hold_election(node, activation.after, awaits_election(activation.after) && !requests_now);
+}
+
 void TimerDriver::prepare(const Activation& activation) {
   SIM_ASSERT(!is_blocked(activation.before));
   const ActorId node = activation.node;
@@ -222,7 +242,7 @@ void TimerDriver::prepare(const Activation& activation) {
   const bool starts_by_force = timing.retries_election && activation.before.memory.manual.can_start;
   servers_.set_wall_clock(node, starts_by_force ? timing.now : timing.start);
   if (starts_manual_failover(activation) && find_own_record(activation.after).replica) {
-    date_manual_failover(activation, timing.start);
+    set_failover_deadline(activation, timing.start);
   }
   if (timing.now - overrides.last_keepalives > kDefaultTimeout / 4) {
     overrides.last_keepalives = timing.now;
@@ -239,18 +259,7 @@ void TimerDriver::prepare(const Activation& activation) {
   }
   close_link_to_suspected_master(activation);
   prepare_packet_timer(activation);
-  const bool has_requested_votes = activation.after.memory.election.sent;
-  if (activation.kind == Activation::Kind::receive && has_requested_votes &&
-      overrides.awaits_retry) {
-    // The packet must make the server retry its election, unless it has already done so.
-    overrides.awaits_retry = false;
-    if (comparator_.compare_view(node, activation.after)) set_packet_timeout(node, kRetryTimeout);
-  }
-  if (awaits_election(activation.after) || has_requested_votes) {
-    // Late votes can make a majority before the request, which must still be sent.
-    const bool requests_votes = has_requested_votes && !activation.before.memory.election.sent;
-    hold_election(node, activation.after, awaits_election(activation.after) && !requests_votes);
-  }
+  prepare_vote_request(activation);
   apply_coverage(node, activation.after);
 }
 

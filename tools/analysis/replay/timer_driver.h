@@ -45,12 +45,12 @@ class TimerDriver {
   // What the driver has changed on a server since it started.
   struct Overrides {
     bool holds_election = false;
-    bool has_packet_timeout = false;
-    bool has_manual_failover_timeout = false;
+    bool has_packet_timeout = false;           // the node timeout is changed until finish()
+    bool has_manual_failover_timeout = false;  // that option is changed until finish()
     WallTime last_failure{};    // the latest time at which the server has set a FAIL flag
-    bool awaits_retry = false;  // only the model's election has been scheduled again
-    bool suspends_manual_failover = false;  // it runs only in the model
-    WallTime manual_failover_start{};
+    bool awaits_retry = false;  // the model has retried its election, the server not yet
+    bool suspends_manual_failover = false;  // the failover runs only in the model
+    WallTime manual_failover_start{};       // the failover times out 5 s after this
     WallTime last_keepalives{};
     std::optional<bool> requires_coverage;
   };
@@ -61,10 +61,12 @@ class TimerDriver {
   void hold_replica_migration(ActorId node, bool hold);
   void apply_coverage(ActorId node, const node::NodeState& state);
   bool set_manual_failover_timeout(ActorId node, WallTime timeout);
-  void date_manual_failover(const Activation& activation, WallTime start);
+  void set_failover_deadline(const Activation& activation, WallTime start);
   void force_failover(const Activation& activation, WallTime start);
-  void end_manual_failover(const Activation& activation);
+  void abort_manual_failover(const Activation& activation);
+  void resume_manual_failover(const Activation& activation);
   void prepare_election(const Activation& activation);
+  void prepare_vote_request(const Activation& activation);
   void close_link_to_suspected_master(const Activation& activation);
   void prepare_packet_timer(const Activation& activation);
   void schedule_election(const Activation& activation);

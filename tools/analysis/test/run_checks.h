@@ -11,6 +11,9 @@
 
 namespace slotlab::test {
 
+// Call order: record_*() and sample() while the program runs, record_exit() and settle() after each
+// invocation, and check_end_state() last. observe_*() update is_violated() and may be called at any
+// time. check_*() add violations to the run, whereas find_*() return one for the caller to judge.
 class RunChecks final : private cluster::Participants {
  public:
   // Adds its results to `run`. `baseline` is the fault-free run, or null if this is one.
@@ -32,7 +35,8 @@ class RunChecks final : private cluster::Participants {
   void observe_views() { observe(/*with_keys=*/false); }
   // Whether the property was violated when the cluster was last observed.
   bool is_violated(const char* property) const { return invariants_.active().contains(property); }
-  // Returns the encoded topology if the goal holds and no property of the views is violated.
+  // If the goal holds and no property of the views is violated, returns the roles and slots in all
+  // views as an opaque string, which the caller compares with an earlier one to detect a change.
   std::optional<std::string> observe_goal();
 
   // Reports slots that only a crashed master claims, although its replica has been promoted.
@@ -52,7 +56,8 @@ class RunChecks final : private cluster::Participants {
   }
   properties::LossFacts describe_task(const std::string& property) const override;
   cluster::RoutingClient& prepare_reads() override { return traffic_.finish(); }
-  // The only actor is the traffic, whose reads are checked as they arrive.
+  // The monitor calls this for properties of operators and clients. The only client here is the
+  // traffic, which reports each wrong read itself when it arrives, so nothing is left to violate.
   properties::SnapshotResult evaluate(const properties::PropertyInfo&,
                                       const ClusterSnapshot&) const override {
     return {sim::Verdict::holds};

@@ -28,6 +28,10 @@ sim::Duration compute_failover_time(const ToolTestOptions& options) {
   return options.node_timeouts(2) + sim::seconds(3);
 }
 
+bool reaches_half_timeout(sim::Duration time, const ToolTestOptions& options) {
+  return static_cast<double>(time.us) >= options.timeout_seconds * 1e6 / 2;
+}
+
 // redis-cli colours its output even in a pipe.
 std::string remove_colour_codes(std::string text) {
   for (std::size_t start = 0; (start = text.find("\x1b[", start)) != std::string::npos;) {
@@ -101,7 +105,7 @@ Invocation Supervisor::invoke(const std::vector<std::string>& args) {
     outcome.add(
         {{.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::endless_loop}});
   }
-  if (invocation.ending == Ending::shortened) outcome.stopped_at = server_.command_count() + 1;
+  if (invocation.ending == Ending::shortened) outcome.stopped_at = next_command();
   return invocation;
 }
 
@@ -123,7 +127,7 @@ bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
     if (recent_requests_.size() >= kMaxRecentRequests) recent_requests_.clear();
     if (recent_requests_.insert(request).second) record_progress();
   }
-  record_faults(server_.command_count() + 1);
+  record_faults(next_command());
   return true;
 }
 
@@ -170,8 +174,7 @@ void Supervisor::wait(sim::Duration time, bool is_real) {
     run_.outcome.real_wait_us += time.us;
     real_wait_ = real_wait_ + time;
     // A controller that waits for a node must get it back before the timeout.
-    const bool is_late = static_cast<double>(real_wait_.us) >= options_.timeout_seconds * 1e6 / 2;
-    if (options_.controller && is_late && !recoveries_.empty())
+    if (options_.controller && reaches_half_timeout(real_wait_, options_) && !recoveries_.empty())
       time = compute_failover_time(options_);
   }
   const sim::Instant end = now().time + time;
@@ -196,7 +199,8 @@ void Supervisor::follow_controller() {
     server_.set_pace(sim::milliseconds(1));
   }
   const bool follows_mutation = current_ != nullptr && current_->is_mutating;
-  if (now().time < next_goal_check_ && !(goal_topology_ && follows_mutation)) return;
+  const bool may_have_lost_goal = goal_topology_ && follows_mutation;
+  if (now().time < next_goal_check_ && !may_have_lost_goal) return;
   next_goal_check_ = now().time + kGoalCheckInterval;
   std::optional<std::string> topology = checks_.observe_goal();
   if (!topology || topology != goal_topology_) last_change_ = now();
@@ -233,8 +237,7 @@ std::optional<Ending> Supervisor::find_ending() const {
     return Ending::goal_reached;
   }
   // A program with real timers may be waiting for one, however much cluster time has passed.
-  const bool can_stall =
-      (options_.controller || last_fault_command_ > 0) && !run_.outcome.used_real_time();
+  const bool can_stall = must_progress() && !run_.outcome.used_real_time();
   if (can_stall && !keeps_goal() &&
       has_elapsed(last_progress_, kStallPeriod + options_.node_timeouts(10))) {
     return Ending::stalled;
@@ -252,17 +255,15 @@ void Supervisor::stop_if_done() {
 // Decides what it means that the program made no progress for the timeout in wall-clock time.
 Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
   // After a fault, half the timeout in CPU time means an endless loop, as the fault-free run ended.
-  const bool is_busy = static_cast<double>(cpu_time.us) >= options_.timeout_seconds * 1e6 / 2;
-  if (is_busy && (last_fault_command_ > 0 || cpu_time >= kEndlessCpuTime)) return Ending::spinning;
-  const sim::Duration idle = now().time - last_progress_.time;
+  const bool is_busy = reaches_half_timeout(cpu_time, options_);
+  if (is_busy && (has_faults() || cpu_time >= kEndlessCpuTime)) return Ending::spinning;
   // A controller that still waits for a failed node cannot be judged.
   if (options_.controller && !recoveries_.empty()) return Ending::timed_out;
   // A controller that sends few commands, or none after its task, is stopped by the timeout.
   if (keeps_goal()) return Ending::goal_reached;
-  const bool can_stall = options_.controller || last_fault_command_ > 0;
-  const bool has_polled = now().command > last_progress_.command + 1;
-  if (can_stall && has_polled && idle >= compute_failover_time(options_)) return Ending::stalled;
-  return Ending::timed_out;
+  const bool has_polled = now().command > last_progress_.command + 1;  // beyond that request itself
+  const bool has_waited = now().time - last_progress_.time >= compute_failover_time(options_);
+  return must_progress() && has_polled && has_waited ? Ending::stalled : Ending::timed_out;
 }
 
 }  // namespace slotlab::test

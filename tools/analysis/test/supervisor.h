@@ -59,6 +59,10 @@ class Supervisor {
   Timestamp now() const {
     return {server_.cluster().now() + skipped_time_, server_.command_count()};
   }
+  std::uint64_t next_command() const { return server_.command_count() + 1; }
+  bool has_faults() const { return last_fault_command_ > 0; }
+  // A program without faults that need not reach a goal may be idle for any time.
+  bool must_progress() const { return options_.controller || has_faults(); }
   bool has_elapsed(Timestamp since, sim::Duration time) const;
   void wait(sim::Duration time, bool is_real);
   void record_progress();
@@ -83,7 +87,8 @@ class Supervisor {
   std::uint64_t last_fault_command_ = 0;
   std::vector<sim::Fault> recoveries_;        // for the injected faults, until recover_nodes()
   std::optional<std::string> goal_topology_;  // set while a controller's goal holds
-  Timestamp last_progress_, last_fault_, last_change_;
+  Timestamp last_progress_, last_fault_;
+  Timestamp last_change_;       // the last fault, recovery, change of topology or miss of the goal
   sim::Duration real_wait_;     // since the last progress
   sim::Duration skipped_time_;  // waits during which model nodes had no timer, and so no clock
   sim::Instant next_goal_check_;

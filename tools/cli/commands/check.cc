@@ -188,6 +188,23 @@ ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarge
   return to_exit_status(orders.status);
 }
 
+ExitStatus explain_trace_and_report(const CheckOptions& options) {
+  if (options.dialect) {
+    throw InputError("--dialect: a trace records its dialect; omit the option");
+  }
+  if (options.search.max_delays) {
+    throw InputError("--delays: explaining a trace needs the exhaustive search; omit the option");
+  }
+  // The trace may involve any node, so none is pruned.
+  const sim::Trace trace = read_trace_file(options.paths.front());
+  CheckTarget target = load_trace_target(trace, SearchKind::exact);
+  // The trace may need more delays than its scenario's `max-delays`.
+  if (target.scenario) target.scenario->max_delays.reset();
+  return check_and_report(options, std::move(target), &trace);
+}
+
+// Selects the mode for a single input: replay a trace on a server, explain a trace, check every
+// initial order of a scenario's config epochs and node IDs, or check the scenario as it is.
 ExitStatus check_one(const CheckOptions& options) {
   if (options.trace) require_writable("--trace", *options.trace);
   std::optional<std::string> path;
@@ -197,20 +214,7 @@ ExitStatus check_one(const CheckOptions& options) {
     throw InputError("a trace records its scenario; omit the options that vary or save it");
   }
   if (options.server && is_trace) return replay_trace_and_report(options);
-  if (options.explain && is_trace) {
-    if (options.dialect) {
-      throw InputError("--dialect: a trace records its dialect; omit the option");
-    }
-    if (options.search.max_delays) {
-      throw InputError("--delays: explaining a trace needs the exhaustive search; omit the option");
-    }
-    // The trace may involve any node, so none is pruned.
-    const sim::Trace trace = read_trace_file(*path);
-    CheckTarget target = load_trace_target(trace, SearchKind::exact);
-    // The trace may need more delays than its scenario's `max-delays`.
-    if (target.scenario) target.scenario->max_delays.reset();
-    return check_and_report(options, std::move(target), &trace);
-  }
+  if (options.explain && is_trace) return explain_trace_and_report(options);
   CheckTarget target =
       load_varied_target(path, options.variation, options.dialect, options.search.kind);
   save_scenario(options.out, target, options.search.max_delays);
@@ -295,7 +299,7 @@ void validate_suite_options(const CheckOptions& options) {
   if (options.sarif) validate_report_path("--sarif", *options.sarif, options.paths);
 }
 
-ExitStatus check_all(const CheckOptions& options) {
+ExitStatus check_as_suite(const CheckOptions& options) {
   validate_suite_options(options);
   const Interrupt interrupt;
   const Suite suite = make_suite(options.paths, options.dialect);
@@ -352,7 +356,7 @@ ExitStatus run_check(const CheckOptions& given) {
     options.server = make_server_check(options.server_options);
     if (!options.dialect) options.dialect = options.server->dialect();
   }
-  return is_single ? check_one(options) : check_all(options);
+  return is_single ? check_one(options) : check_as_suite(options);
 }
 
 void declare(CLI::App& command, CheckOptions& options) {

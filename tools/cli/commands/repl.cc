@@ -135,6 +135,17 @@ std::string format_changed_invariants(const learn::Driver& driver,
   return text;
 }
 
+// Throws unless the words after the command's name match its usage, such as "FILE" or "[N]".
+void validate_repl_arguments(const learn::ControlHelp& command,
+                             const std::vector<std::string_view>& words) {
+  const std::string_view usage = command.arguments;
+  const bool takes_number = usage == "N" || usage == "[N]";
+  if (words.size() == 1 && (usage.empty() || usage.starts_with('['))) return;
+  if (words.size() == 2 && !usage.empty() && (!takes_number || read_number<std::size_t>(words[1])))
+    return;
+  throw InputError(fmt::format("expected '{}{}{}'", command.name, usage.empty() ? "" : " ", usage));
+}
+
 }  // namespace
 
 Repl::Repl(learn::Setup setup, std::vector<std::string> future)
@@ -267,6 +278,7 @@ std::string Repl::execute(const std::string& line) {
   const std::vector<std::string_view> words = split_whitespace(line);
   if (words.empty()) return "";
   std::string name(words[0]);
+  // A line of only "B" or "B>" selects that node.
   if (words.size() == 1 && name.ends_with('>')) name.pop_back();
   if (words.size() == 1 && session_.scenario().node(name) != nullptr) {
     node_ = name;
@@ -274,16 +286,10 @@ std::string Repl::execute(const std::string& line) {
   }
   const auto* command = std::ranges::find(kReplCommands, name, &learn::ControlHelp::name);
   if (command == std::end(kReplCommands)) return run_session_line(line);
+  validate_repl_arguments(*command, words);
   const std::string argument(words.size() > 1 ? words[1] : "");
   const std::optional<std::size_t> count =
       argument.empty() ? 1 : read_number<std::size_t>(argument);
-  const std::string_view usage = command->arguments;
-  const bool has_surplus = words.size() > (usage.empty() ? 1 : 2);
-  const bool lacks_argument = argument.empty() && !usage.empty() && !usage.starts_with('[');
-  const bool lacks_number = (usage == "N" || usage == "[N]") && !count;
-  if (has_surplus || lacks_argument || lacks_number) {
-    throw InputError(fmt::format("expected '{}{}{}'", name, usage.empty() ? "" : " ", usage));
-  }
   const std::size_t position = session_.lines().size();
   if (name == "undo" && *count > position) {
     throw InputError(fmt::format("only {} can be undone", format_count(position, "command")));
@@ -309,27 +315,29 @@ std::vector<std::string> Repl::complete(const std::string& before,
   const std::vector<std::string> nodes = session_.scenario().node_names();
   std::string typed;  // The words so far in upper case, without the node that they address.
   for (std::string_view word : split_whitespace(before)) {
-    if (typed.empty() && (word.ends_with('>') || std::ranges::count(nodes, word) > 0)) continue;
+    const bool names_node = word.ends_with('>') || std::ranges::count(nodes, word) > 0;
+    if (typed.empty() && names_node) continue;
     typed += to_upper(word) + " ";
   }
   std::set<std::string> words;  // The next word of each Redis command that starts like this.
   for (const std::string& command : learn::list_redis_commands()) {
     if (!command.starts_with(typed)) continue;
-    words.insert(command.substr(typed.size(), command.find(' ', typed.size()) - typed.size()));
+    const std::string rest = command.substr(typed.size());
+    words.insert(rest.substr(0, rest.find(' ')));
   }
   if (typed.starts_with("CLUSTER SETSLOT ")) words = {"IMPORTING", "MIGRATING", "NODE", "STABLE"};
-  // Otherwise, and after "CLUSTER SETSLOT 7 NODE" (four words), the argument is probably a node.
+  // If no keyword fits, or after "CLUSTER SETSLOT 7 NODE" (four words), a node probably follows.
   if (words.empty() || split_whitespace(typed).size() > 3) words = {nodes.begin(), nodes.end()};
   if (split_whitespace(before).empty()) {
     for (const auto& each : learn::list_controls()) words.emplace(each.name);
     for (const auto& each : kReplCommands) words.emplace(each.name);
   }
-  std::vector<std::string> matches, exact;
+  std::vector<std::string> any_case, same_case;
   for (const std::string& word : words) {
-    if (to_upper(word).starts_with(to_upper(prefix))) matches.push_back(word);
-    if (word.starts_with(prefix)) exact.push_back(word);
+    if (to_upper(word).starts_with(to_upper(prefix))) any_case.push_back(word);
+    if (word.starts_with(prefix)) same_case.push_back(word);
   }
-  return exact.empty() ? matches : exact;  // Prefer the words that also match in case.
+  return same_case.empty() ? any_case : same_case;
 }
 
 }  // namespace slotlab::cli

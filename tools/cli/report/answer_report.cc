@@ -28,6 +28,7 @@ namespace {
 
 constexpr std::size_t kAnswerColumns = 100;
 constexpr std::size_t kMaxRunRows = 36;
+constexpr std::size_t kRunIndent = 2, kMaxRunKindWidth = 12;
 constexpr std::ptrdiff_t kMaxBannerLines = 4;
 constexpr const char* kDecisiveMark = "<- decisive";
 
@@ -69,50 +70,64 @@ std::vector<RunTable::Row> select_run_rows(std::vector<RunTable::Row> rows) {
   return rows;
 }
 
+struct RunTableLayout {
+  std::size_t event_width = 0;
+  bool has_mark_column = false;  // If false, the decisive event is marked within its own text.
+};
+
+// The columns are the kind, the event, one per node, and the mark if it fits. The events get the
+// width that the other columns leave.
+RunTableLayout lay_out_run_table(const std::vector<std::string>& nodes,
+                                 const std::vector<RunTable::Row>& rows) {
+  constexpr std::size_t kGap = 2, kMinEventWidth = 16, kMinEventWidthWithMark = 24;
+  std::size_t kind_width = 0, longest_event = 0;
+  for (const RunTable::Row& row : rows) {
+    kind_width = std::max(kind_width, row.kind.size());
+    longest_event = std::max(longest_event, row.event.size());
+  }
+  std::size_t used = kRunIndent + kind_width + 2 * kGap;  // A gap on each side of the event.
+  for (std::size_t node = 0; node < nodes.size(); ++node) {
+    std::size_t width = nodes[node].size();
+    for (const RunTable::Row& row : rows) width = std::max(width, row.cells[node].size());
+    used += width + kGap;
+  }
+  const std::size_t mark_width = std::string_view(kDecisiveMark).size();
+  const bool mark_fits = used + kMinEventWidthWithMark + mark_width <= kAnswerColumns;
+  if (mark_fits) used += mark_width;
+  const std::size_t available =
+      used + kMinEventWidth <= kAnswerColumns ? kAnswerColumns - used : kMinEventWidth;
+  return {.event_width = std::min(longest_event, available), .has_mark_column = mark_fits};
+}
+
 // An unchanged cell is a dot. The text of an event wraps within its column.
 std::string format_run_table(const RunTable& table) {
   if (table.rows.empty()) return {};
   std::vector<RunTable::Row> rows = select_run_rows(table.rows);
-  std::size_t kind_width = 0, event_width = 0, cells_width = 0;
-  for (std::size_t node = 0; node < table.nodes.size(); ++node) {
-    std::size_t width = table.nodes[node].size();
-    for (const RunTable::Row& row : rows) width = std::max(width, row.cells[node].size());
-    cells_width += width + 2;
-  }
-  for (RunTable::Row& row : rows) {
-    row.kind.resize(std::min<std::size_t>(row.kind.size(), 12));
-    kind_width = std::max(kind_width, row.kind.size());
-    event_width = std::max(event_width, row.event.size());
-  }
-  const std::size_t mark_width = std::string_view(kDecisiveMark).size();
-  constexpr std::size_t kGap = 2, kMinEventWidth = 16, kMinEventWidthWithMark = 24;
-  // The events get the width that the other columns leave. The mark is a column only if it fits.
-  std::size_t used = kGap + kind_width + kGap + kGap + cells_width;
-  const bool has_room = used + kMinEventWidthWithMark + mark_width <= kAnswerColumns;
-  if (has_room) used += mark_width;
-  event_width = std::min(event_width, std::max(kAnswerColumns, used + kMinEventWidth) - used);
+  for (RunTable::Row& row : rows) row.kind = row.kind.substr(0, kMaxRunKindWidth);
+  const RunTableLayout layout = lay_out_run_table(table.nodes, rows);
 
-  std::vector<TableRow> lines = {{"", ""}};
+  std::vector<TableRow> lines = {{"", ""}};  // The kind and the event have no column title.
   lines[0].insert(lines[0].end(), table.nodes.begin(), table.nodes.end());
   for (std::size_t i = 0; i < rows.size(); ++i) {
-    const bool is_inline_mark = rows[i].is_decisive && !has_room;
-    const std::string event =
-        wrap_text("", rows[i].event + (is_inline_mark ? " (decisive)" : ""), event_width);
-    const auto parts = split(std::string_view(event).substr(0, event.size() - 1), '\n');
-    TableRow& line = lines.emplace_back(TableRow{rows[i].kind, std::string(parts.front())});
+    const char* inline_mark = rows[i].is_decisive && !layout.has_mark_column ? " (decisive)" : "";
+    std::string event = wrap_text("", rows[i].event + inline_mark, layout.event_width);
+    event.pop_back();  // The final newline.
+    const auto event_lines = split(event, '\n');
+    TableRow& line = lines.emplace_back(TableRow{rows[i].kind, std::string(event_lines.front())});
     for (std::size_t node = 0; node < table.nodes.size(); ++node) {
       const bool is_same = i > 0 && rows[i].cells[node] == rows[i - 1].cells[node];
       line.push_back(is_same ? "." : rows[i].cells[node]);
     }
-    line.push_back(rows[i].is_decisive && has_room ? red(kDecisiveMark) : "");
-    for (std::size_t part = 1; part < parts.size(); ++part) {
-      lines.push_back({"", std::string(parts[part]), ""});
+    line.push_back(rows[i].is_decisive && layout.has_mark_column ? red(kDecisiveMark) : "");
+    for (std::size_t next = 1; next < event_lines.size(); ++next) {
+      lines.push_back({"", std::string(event_lines[next]), ""});
     }
   }
-  const std::string text = format_table(lines, 2);
-  const std::size_t first_cell = std::min(
-      text.find_first_not_of(' '), kAnswerColumns - std::min(table.heading.size(), kAnswerColumns));
-  return "\n" + std::string(first_cell, ' ') + table.heading + "\n" + text;
+  const std::string text = format_table(lines, kRunIndent);
+  // The heading starts above the name of the first node, or further left if it would not fit.
+  const std::size_t max_indent = kAnswerColumns - std::min(table.heading.size(), kAnswerColumns);
+  const std::size_t heading_indent = std::min(text.find_first_not_of(' '), max_indent);
+  return "\n" + std::string(heading_indent, ' ') + table.heading + "\n" + text;
 }
 
 class AnswerWriter {
@@ -203,7 +218,7 @@ class AnswerWriter {
                        format_dialect(find_release_name(target_.dialect)));
   }
 
-  // Returns the reasons for an exit status of 3.
+  // Returns the INCONCLUSIVE banner with each distinct reason, or "" if the result is known.
   std::string format_undecided() const {
     if (result_.status != Status::inconclusive && parts_.server_problem.empty()) return {};
     std::vector<std::string> reasons;
@@ -214,28 +229,32 @@ class AnswerWriter {
     add(parts_.server_problem);
     add(result_.unhonoured);
     for (std::size_t i = 0; i < properties_.size(); ++i) {
-      const sim::PropertyResult& property = properties_[i];
-      if (meets_expectation(target_, result_, i)) continue;
-      if (property.verdict == sim::Verdict::bounded && !result_.max_delays) {
-        add(fmt::format(
-            "no failure was found {}, which is not a proof. Add --delays {} to accept it",
-            sim::format_delay_bound(*result_.bounded), result_.bounded->level_states.size() - 1));
-      } else if (property.verdict != sim::Verdict::inconclusive) {
-        add(describe_mismatch(i));
-      } else {
-        add(property.modality == sim::Modality::sometimes && !property.explanation.empty()
-                ? property.name + ": " + property.explanation
-                : property.explanation);
-      }
+      if (!meets_expectation(target_, result_, i)) add(describe_unmet_expectation(i));
     }
     const std::optional<sim::StopCause> cause = result_.search.stopped_by;
-    if (result_.status == Status::inconclusive && cause && cause != sim::StopCause::delays &&
-        cause != sim::StopCause::decided) {
+    const bool stopped_early =
+        cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided;
+    if (result_.status == Status::inconclusive && stopped_early) {
       add(fmt::format("the search stopped after {} ({}){}",
                       format_count(result_.search.states, "state"), format_stop_cause(*cause),
                       cause == sim::StopCause::states ? "; raise --max-states" : ""));
     }
     return format_banner("INCONCLUSIVE", yellow, fmt::format("{}", fmt::join(reasons, "\n")));
+  }
+
+  std::string describe_unmet_expectation(std::size_t index) const {
+    const sim::PropertyResult& property = properties_[index];
+    // A bounded verdict counts as a pass only if the user has chosen the bound.
+    if (property.verdict == sim::Verdict::bounded && !result_.max_delays) {
+      const std::size_t delays = result_.bounded->level_states.size() - 1;  // Level 0 has no delay.
+      return fmt::format(
+          "no failure was found {}, which is not a proof. Add --delays {} to accept it",
+          sim::format_delay_bound(*result_.bounded), delays);
+    }
+    if (property.verdict != sim::Verdict::inconclusive) return describe_mismatch(index);
+    const bool is_goal = property.modality == sim::Modality::sometimes;
+    return is_goal && !property.explanation.empty() ? property.name + ": " + property.explanation
+                                                    : property.explanation;
   }
 
   std::string describe_mismatch(std::size_t index) const {

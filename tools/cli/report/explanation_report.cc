@@ -71,22 +71,28 @@ std::string format_fault_case(const ExplanationReport& report, const sim::FaultC
                      fault_case.exact ? "" : " (not sufficient)");
 }
 
+std::size_t find_fork_index(const sim::Explanation& explanation) {
+  return explanation.point_of_no_return - 1;  // Events are numbered from 1.
+}
+
 // Names an event of the safe run that avoids the violation. Prefers the first view-changing event
-// at the receiver of the decisive event, and falls back to the first one at any actor.
+// at the receiver of the violating run's event at the fork, and else takes the first at any actor.
 std::string format_safe_alternative(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (!explanation.safe_run) return "";
-  const std::size_t fork = explanation.point_of_no_return - 1;
-  const std::string& actor = report.run.events[fork].label.to;
-  std::optional<std::size_t> first;
+  const std::size_t fork = find_fork_index(explanation);
+  const std::string& receiver = report.run.events[fork].label.to;
+  const auto format_example = [&](std::size_t i) {
+    return ", for example if " + format_graph_edge(report, (*explanation.safe_run)[i]);
+  };
+  std::optional<std::size_t> first_change;
   for (std::size_t i = fork; i < explanation.safe_run->size(); ++i) {
     const TimelineEvent& event = report.safe_run.events[i];
     if (format_event_changes(event).empty()) continue;
-    if (!first || (event.label.to == actor && !actor.empty())) first = i;
-    if (event.label.to == actor) break;
+    if (!receiver.empty() && event.label.to == receiver) return format_example(i);
+    if (!first_change) first_change = i;
   }
-  return first ? ", for example if " + format_graph_edge(report, (*explanation.safe_run)[*first])
-               : "";
+  return first_change ? format_example(*first_change) : "";
 }
 
 std::string format_point_of_no_return(const ExplanationReport& report) {
@@ -94,7 +100,7 @@ std::string format_point_of_no_return(const ExplanationReport& report) {
   if (explanation.point_of_no_return == 0) return "the initial state: no run is safe";
   std::string text =
       fmt::format("event {}: {}", explanation.point_of_no_return,
-                  format_graph_edge(report, explanation.run[explanation.point_of_no_return - 1]));
+                  format_graph_edge(report, explanation.run[find_fork_index(explanation)]));
   text += "; before it, the violation is avoidable" + format_safe_alternative(report);
   if (!explanation.is_final) text += "; after it, only a further fault could make the run safe";
   return text;
@@ -115,7 +121,7 @@ std::string format_first_violation(const ExplanationReport& report) {
 std::string format_safe_run(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (!explanation.safe_run) return "none";
-  const std::size_t fork = explanation.point_of_no_return - 1;
+  const std::size_t fork = find_fork_index(explanation);
   if (explanation.safe_run->size() <= fork) {
     return fmt::format("identical up to event {}, where it ends", fork);
   }
@@ -169,7 +175,7 @@ Json point_of_no_return_to_json(const ExplanationReport& report) {
   json["event"] = explanation.point_of_no_return;
   json["label"] = Json();
   if (explanation.point_of_no_return > 0) {
-    const auto edge = explanation.run[explanation.point_of_no_return - 1];
+    const auto edge = explanation.run[find_fork_index(explanation)];
     json["label"] = report.graph.event_labels[report.graph.label[edge]].text();
   }
   json["text"] = format_point_of_no_return(report);
@@ -179,7 +185,7 @@ Json point_of_no_return_to_json(const ExplanationReport& report) {
 Json safe_run_to_json(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (!explanation.safe_run) return Json();
-  const std::size_t fork = explanation.point_of_no_return - 1;
+  const std::size_t fork = find_fork_index(explanation);
   Json json;
   json["first_difference"] = explanation.point_of_no_return;
   json["instead_of"] = event_to_json(report, report.graph.label[explanation.run[fork]]);
@@ -230,8 +236,9 @@ bool is_concise_case(const sim::FaultCase& fault_case) {
 std::string format_exact_condition(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (!std::ranges::all_of(explanation.cases, is_concise_case)) return "";
-  const bool is_exact = explanation.exact.value_or(explanation.cases.size() == 1);
-  std::string text = is_exact ? "" : "without other faults, ";
+  // If the cases were not tested against runs with other faults, only a sole case is unqualified.
+  const bool holds_with_any_faults = explanation.exact.value_or(explanation.cases.size() == 1);
+  std::string text = holds_with_any_faults ? "" : "without other faults, ";
   if (explanation.violation_kind == sim::ViolationKind::permanent) text += "permanently ";
   text += "violated exactly when";
   for (std::size_t i = 0; i < explanation.cases.size(); ++i) {

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
@@ -56,42 +57,45 @@ std::string describe_move(const oper::Step& step, const std::vector<std::string>
       keeps_source ? step.move->to.value : step.to.value);
 }
 
-// Returns one action per step that changes something. A step that only checks belongs to the next
-// action, so the last element of `actions` is always the one that is still being collected.
-std::vector<ActionText> list_actions(const PlanReport& report, const oper::Plan& plan) {
-  const auto resolve = [&](const oper::Step& step, std::vector<oper::CommandArg> args) {
+// Fills in the node, the command and the note from a step that changes something.
+void complete_action(const PlanReport& report, const oper::Step& step, ActionText& action) {
+  const auto resolve = [&](std::vector<oper::CommandArg> args) {
     for (oper::CommandArg& arg : args) {
       if (arg.kind == oper::CommandArg::Kind::slot && repeats_for_slots(report)) arg = "<slot>";
     }
     return repair::bind_plan(report.topology, {step}).resolve(args);
   };
-  std::vector<ActionText> actions(1);
-  for (const oper::Step& step : plan) {
-    ActionText& action = actions.back();
-    if (repair::is_check(step)) {
-      action.checks.push_back(describe_check(step));
-      if (step.until)
-        action.note = "First wait until it " + repair::describe_condition(step, *step.until) + ".";
-      continue;
-    }
-    action.node = step.to.value;
-    if (step.move) {
-      auto args = oper::make_migrate_args(*step.move, {"<keys>"}, report.evidence.migrate_auth);
-      if (step.each_database) args[3] = "<db>";  // MIGRATE host port key db
-      action.command = resolve(step, args);
-      action.keys_from = resolve(step, oper::make_getkeys_args(*step.move));
-      action.note = describe_move(step, action.keys_from);
-    } else {
-      action.command = resolve(step, step.send->args);
-    }
-    if (step.only_if) {
-      if (!action.note.empty()) action.note += ' ';
-      action.note += step.only_if->condition.tests_view() ? "Skip if it has closed the slot."
-                                                          : "Only if the count is not 0.";
-    }
-    actions.emplace_back();
+  action.node = step.to.value;
+  if (step.move) {
+    auto args = oper::make_migrate_args(*step.move, {"<keys>"}, report.evidence.migrate_auth);
+    if (step.each_database) args[3] = "<db>";  // MIGRATE host port key db
+    action.command = resolve(args);
+    action.keys_from = resolve(oper::make_getkeys_args(*step.move));
+    action.note = describe_move(step, action.keys_from);
+  } else {
+    action.command = resolve(step.send->args);
   }
-  actions.pop_back();
+  if (!step.only_if) return;
+  if (!action.note.empty()) action.note += ' ';
+  action.note += step.only_if->condition.tests_view() ? "Skip if it has closed the slot."
+                                                      : "Only if the count is not 0.";
+}
+
+// Returns one action per step that changes something. A step that only checks belongs to the next
+// action; checks after the last action are not shown.
+std::vector<ActionText> list_actions(const PlanReport& report, const oper::Plan& plan) {
+  std::vector<ActionText> actions;
+  ActionText next;
+  for (const oper::Step& step : plan) {
+    if (repair::is_check(step)) {
+      next.checks.push_back(describe_check(step));
+      if (step.until)
+        next.note = "First wait until it " + repair::describe_condition(step, *step.until) + ".";
+    } else {
+      complete_action(report, step, next);
+      actions.push_back(std::exchange(next, {}));
+    }
+  }
   return actions;
 }
 

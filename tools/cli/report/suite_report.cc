@@ -56,6 +56,19 @@ std::string indent_details(const std::string& text) {
   return indented;
 }
 
+// Replaces the summary by the property's violation, if it has one, and prefixes the severity.
+void summarize_failing_property(const CheckResult& check, std::size_t index, CaseReport& report) {
+  if (const auto& violation = check.violations[index]) {
+    report.summary = make_sentence(violation->headline);
+    if (!violation->cause.empty()) report.summary += " " + violation->cause;
+    report.line = violation->line;
+  }
+  report.severity = check.search.properties[index].severity;
+  if (report.severity) {
+    report.summary = fmt::format("{}: {}", severity_name(*report.severity), report.summary);
+  }
+}
+
 const char* case_label(const CaseReport& report) {
   if (report.server && report.server->diverged > 0) return "DIVERGED";
   if (report.status == CaseStatus::passed) return "ok";
@@ -128,30 +141,20 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   if (parts.explanation) {
     report.result->details["explanation"] = explanation_to_json(target, *parts.explanation);
   }
-  const bool passed = result.status == CaseStatus::passed;
   if (depends_on_bounded_search(check)) {
-    report.note = "bounded: " + describe_bounded_search(*check.bounded);
-    report.statistics += ", " + report.note;
-    report.note += "\n";
+    const std::string extent = "bounded: " + describe_bounded_search(*check.bounded);
+    report.statistics += ", " + extent;
+    report.note = extent + "\n";
   }
   const auto reported = find_reported_property(check);
   if (check.bounded || reported) report.note += strip_colours(format_verdicts(target, check));
+  const bool passed = result.status == CaseStatus::passed;
   report.details = passed && !parts.explanation ? format_assumptions(check.assumptions)
                                                 : format_answer(target, check, parts);
   if (passed) return report;
-  // Summarize the mismatch. The reported violation replaces it below, unless that one is expected.
   report.summary = describe_unexpected_result(target, check);
-  if (!reported || (target.has_expectations && !check.unexpected[*reported])) return report;
-  const sim::PropertyResult& property = check.search.properties[*reported];
-  if (const auto& violation = check.violations[*reported]) {
-    report.summary = make_sentence(violation->headline) + (violation->cause.empty() ? "" : " ") +
-                     violation->cause;
-    report.line = violation->line;
-  }
-  report.severity = property.severity;
-  if (report.severity) {
-    report.summary = fmt::format("{}: {}", severity_name(*report.severity), report.summary);
-  }
+  const bool reported_fails = reported && (!target.has_expectations || check.unexpected[*reported]);
+  if (reported_fails) summarize_failing_property(check, *reported, report);
   return report;
 }
 

@@ -64,9 +64,10 @@ std::vector<RunGroup> group_runs(const std::vector<TestRun>& runs) {
   for (const TestRun& run : runs) {
     const TestOutcome& outcome = run.outcome;
     if (is_clean(outcome)) continue;
-    groups[{outcome.severity(), outcome.timed_out, !outcome.inconclusive.empty(),
-            list_violated_properties(outcome, outcome.severity())}]
-        .push_back(&run);
+    const bool is_inconclusive = !outcome.inconclusive.empty();
+    const auto worst_properties = list_violated_properties(outcome, outcome.severity());
+    const Key key{outcome.severity(), outcome.timed_out, is_inconclusive, worst_properties};
+    groups[key].push_back(&run);
   }
   std::vector<RunGroup> out;
   for (auto& [key, group] : groups) out.push_back(std::move(group));
@@ -183,15 +184,15 @@ std::string format_run_group(const ToolTestOptions& options, const RunGroup& gro
          "\n";
 }
 
-// Lists the first and the last commands of a run.
+// Lists the commands of the program's first invocation, without the middle of a long list.
 std::string format_command_log(const TestRun& run) {
   const std::size_t count = run.first_commands().size();
+  const std::size_t omitted = count > kMaxCommandsShown ? count - kMaxCommandsShown : 0;
   std::string text;
   for (std::size_t i = 0; i < count; ++i) {
-    if (count > kMaxCommandsShown && i == kMaxCommandsShown / 2) {
-      text += fmt::format("      ({}; see --json)\n",
-                          format_count(count - kMaxCommandsShown, "other command"));
-      i += count - kMaxCommandsShown;
+    if (omitted > 0 && i == kMaxCommandsShown / 2) {
+      text += fmt::format("      ({}; see --json)\n", format_count(omitted, "other command"));
+      i += omitted;
     }
     text += fmt::format("{:>4}  {}\n", i + 1, run.commands[i].describe());
   }
@@ -216,15 +217,15 @@ std::string format_test_run(const ToolTestOptions& options, const TestRun& run) 
          format_program_output(options, run);
 }
 
-// Returns the first of the worst fault-free runs.
+// Returns the first of the worst baselines: failing, or else incomplete, then by severity.
 const TestRun& select_baseline(const ToolTestOptions& options, const CampaignResult& result) {
   return *std::ranges::max_element(result.baselines, {}, [&](const TestRun& run) {
-    return std::tuple(run.outcome.severity() >= options.fail_on, is_incomplete(run.outcome),
-                      run.outcome.severity());
+    const bool fails = run.outcome.severity() >= options.fail_on;
+    return std::tuple(fails, is_incomplete(run.outcome), run.outcome.severity());
   });
 }
 
-// Returns the run whose commands are reported.
+// Returns the run whose commands the JSON lists: that with user-chosen faults, or else a baseline.
 const TestRun& select_listed_run(const ToolTestOptions& options, const CampaignResult& result) {
   const bool is_requested = !options.requested.empty() && !result.runs.empty();
   return is_requested ? result.runs.front() : select_baseline(options, result);
@@ -304,7 +305,6 @@ std::set<std::string> list_unmodelled_commands(const CampaignResult& result) {
   return names;
 }
 
-// Qualifies a passing verdict.
 std::string format_pass_limits(const ToolTestOptions& options, const CampaignResult& result) {
   std::string text;
   if (result.coverage.groups_run < result.coverage.groups) {
@@ -335,9 +335,8 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options,
         fmt::format("the effect of {} (not modelled; use --server)", fmt::join(names, " and ")));
   }
   for (const scenario::CheckSpec& check : options.scenario.checks) {
-    if (check.modality != sim::Modality::sometimes || check.name() == properties::kProcedureDone)
-      continue;
-    out.push_back("whether a run reaches " + check.name());
+    if (check.modality == sim::Modality::sometimes && check.name() != properties::kProcedureDone)
+      out.push_back("whether a run reaches " + check.name());
   }
   if (!options.goal) out.emplace_back("the intended result (--goal)");
   if (result.runs.empty()) {
@@ -465,7 +464,8 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
   return cases;
 }
 
-// Counts the run in the findings that it has, and notes what it left unchecked.
+// Adds each failing violation to the finding with its property and severity, which describes the
+// first such run and counts them all. Also notes what the run left unchecked.
 void add_test_run(const ToolTestOptions& options, const TestRun& run, Report& report) {
   for (const test::TestViolation& each : run.outcome.violations) {
     if (each.severity < options.fail_on) continue;

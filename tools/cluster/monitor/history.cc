@@ -126,13 +126,14 @@ void History::update_key(const std::string& name, const std::string& key, const 
 void History::observe(const std::string& name, const std::vector<std::string>& keys) {
   if (cluster_.status(name) != sim::Status::up) return;
   NodeRecord& record = nodes_.at(name);
-  // If the node is a stale master, this is its record from before the observation.
-  const std::optional<NodeRecord> stale = record.is_stale() ? std::optional(record) : std::nullopt;
+  const bool was_stale = record.is_stale();
+  const NodeRecord before = was_stale ? record : NodeRecord{};  // copied only if it is needed
   auto view = cluster_.snapshot_node(name).view;
   if (!view) return;
   record.view = std::move(view);
   record.is_master = record.view->myself().master;
-  if (stale) record.replacement->has_yielded = !claims_slot(*record.view, stale->replacement->slot);
+  if (was_stale)
+    record.replacement->has_yielded = !claims_slot(*record.view, before.replacement->slot);
   const std::optional<StoredKeys> stored = cluster_.read_stored_keys(name, keys);
   if (!stored) {
     record.unreadable.insert(keys.begin(), keys.end());
@@ -142,18 +143,18 @@ void History::observe(const std::string& name, const std::vector<std::string>& k
     const auto entry = stored->find(key);
     update_key(name, key, entry == stored->end() ? nullptr : &entry->second);
     // A replaced master accepts writes and migrated keys until it learns of the failover.
-    if (stale && record.keys.contains(key) && (record.is_stale() || !record.serves(key))) {
+    if (was_stale && record.keys.contains(key) && record.is_replaced_for(key)) {
       for (const std::string& element : record.keys.at(key)) {
-        if (!stale->holds(key, element)) add_risk(key, element, record.replacement->facts);
+        if (!before.holds(key, element)) add_risk(key, element, record.replacement->facts);
       }
     }
-    update_risks(name, key);
+    mark_survivors(name, key);
   }
 }
 
 // Marks the risks of `key` whose content has survived on node `name`. That node must be a healthy
 // owner or, after a crash, a current master that is the crashed node or its successor.
-void History::update_risks(const std::string& name, const std::string& key) {
+void History::mark_survivors(const std::string& name, const std::string& key) {
   if (!risks_.contains(key)) return;
   const NodeRecord& record = nodes_.at(name);
   for (auto& [content, facts] : risks_.at(key)) {
@@ -179,7 +180,7 @@ bool History::is_healthy_owner(const std::string& name, const std::string& key) 
 }
 
 // Reads again the keys of each owner that was last seen with a content that is still at risk.
-void History::observe_risks() {
+void History::observe_keys_at_risk() {
   for (const auto& [name, record] : nodes_) {
     std::vector<std::string> keys;
     for (const auto& [key, risks] : risks_) {
@@ -209,16 +210,21 @@ void History::observe_persistence(const std::string& name) {
   }
 }
 
-// What a master has not written to disk is at risk.
 void History::on_crash(const std::string& name, bool is_power_loss) {
   const NodeRecord& record = nodes_.at(name);
   const bool is_durable =
       record.has_saved || (record.has_aof && (record.syncs_aof || !is_power_loss));
-  if (is_durable || !record.is_master || record.is_stale()) return;
+  if (!is_durable) add_unsaved_risks(name);
+}
+
+// What a master has not written to disk is at risk. With an AOF, a restart ignores the last SAVE.
+void History::add_unsaved_risks(const std::string& name) {
+  const NodeRecord& record = nodes_.at(name);
+  if (!record.is_master || record.is_stale()) return;
   for (const std::string& key : keys_) {
-    const auto saved = record.has_aof ? record.saved_keys.end() : record.saved_keys.find(key);
+    const bool restores_key = !record.has_aof && record.saved_keys.contains(key);
     for (const KeyContent& content : record.list_contents(key)) {
-      if (content && saved != record.saved_keys.end() && saved->second.contains(*content)) continue;
+      if (restores_key && content && record.saved_keys.at(key).contains(*content)) continue;
       add_risk(key, content, {.holder = name, .holder_was_master = true, .was_volatile = true});
     }
   }
@@ -228,15 +234,13 @@ void History::record_deletion(const std::string& node) {
   NodeRecord& record = nodes_.at(node);
   record.has_saved = false;
   record.saved_keys.clear();
-  const bool had_aof = std::exchange(record.has_aof, false);
-  on_crash(node, /*is_power_loss=*/false);
-  record.has_aof = had_aof;
+  add_unsaved_risks(node);
 }
 
 void History::on_fault(const sim::Fault& fault) {
   if (fault.recovery || !nodes_.contains(fault.actor)) return;
   was_disrupted_ = true;
-  observe_risks();
+  observe_keys_at_risk();
   for (const std::string& name : {fault.actor, fault.peer}) {
     if (!nodes_.contains(name)) continue;
     NodeRecord& record = nodes_.at(name);
@@ -249,20 +253,24 @@ void History::on_fault(const sim::Fault& fault) {
   if (fault.kind == sim::FaultKind::crash) on_crash(fault.actor, fault.power_loss);
 }
 
-// Records a failover. What only the old master `name` had is at risk.
-void History::replace(const std::string& name, const std::string& successor, protocol::Slot slot) {
+// What only the old master `name` had is at risk.
+void History::record_failover(const std::string& name, const std::string& successor,
+                              protocol::Slot slot) {
   NodeRecord& master = nodes_.at(name);
   const NodeRecord& promoted = nodes_.at(successor);
   const std::string& id = master.view->myself().id;
-  const protocol::NodeLine* const flags = promoted.view->find_node(id);
-  const protocol::NodeLine* const role = master.view->find_node(promoted.view->myself().id);
-  properties::LossFacts facts{.holder = name,
-                              .successor = successor,
-                              .holder_was_master = true,
-                              .holder_failed = cluster_.status(name) != sim::Status::up ||
-                                               (flags != nullptr && flags->fail),
-                              .failover_was_forced = promoted.is_forcing_failover,
-                              .was_unreplicated = true};
+  const protocol::NodeLine* const master_line = promoted.view->find_node(id);
+  const protocol::NodeLine* const successor_line =
+      master.view->find_node(promoted.view->myself().id);
+  const bool was_flagged = master_line != nullptr && master_line->fail;
+  const bool was_its_master = successor_line != nullptr && successor_line->master_id == id;
+  properties::LossFacts facts{
+      .holder = name,
+      .successor = successor,
+      .holder_was_master = true,
+      .holder_failed = cluster_.status(name) != sim::Status::up || was_flagged,
+      .failover_was_forced = promoted.is_forcing_failover,
+      .was_unreplicated = true};
   for (const std::string& key : keys_) {
     if (promoted.unreadable.contains(key)) continue;
     for (const KeyContent& content : master.list_contents(key)) {
@@ -273,8 +281,9 @@ void History::replace(const std::string& name, const std::string& successor, pro
   }
   // A partition keeps the master from learning of even a coordinated failover.
   if (cluster_.is_partitioned(name)) facts.holder_failed = true;
-  master.replacement = Replacement{facts, slot, role != nullptr && role->master_id == id};
-  failovers_.push_back({name, successor, master.had_fault});
+  master.replacement =
+      Replacement{.facts = facts, .slot = slot, .was_master_of_successor = was_its_master};
+  failovers_.push_back({.master = name, .successor = successor, .follows_fault = master.had_fault});
 }
 
 void History::on_promotion(const std::string& name) {
@@ -286,9 +295,9 @@ void History::on_promotion(const std::string& name) {
   for (const auto& [other, record] : nodes_) {
     if (other == name || !record.view || record.is_stale()) continue;
     const auto slot = find_common_slot(record.view->myself(), promoted.view->myself());
-    if (slot) replace(other, name, *slot);
+    if (slot) record_failover(other, name, *slot);
   }
-  for (const std::string& key : keys_) update_risks(name, key);
+  for (const std::string& key : keys_) mark_survivors(name, key);
   promoted.is_forcing_failover = false;
 }
 
@@ -317,7 +326,7 @@ void History::on_event(const NodeEvent& event) {
     observe(event.node, keys_);
   } else if (event.kind == Kind::last_save) {
     nodes_.at(event.node).has_saved = true;
-    for (const std::string& key : keys_) update_risks(event.node, key);
+    for (const std::string& key : keys_) mark_survivors(event.node, key);
   } else if (event.kind == Kind::promotion) {
     on_promotion(event.node);
   } else if (event.kind == Kind::follow) {
@@ -340,7 +349,7 @@ void History::record_command(const std::string& node, const protocol::Args& args
   }
   // Read the keys before MIGRATE, because a server does not reply while it executes that command.
   if (command == "MIGRATE" || record.is_stale() || !risks_.empty()) observe(node, keys_);
-  observe_risks();
+  observe_keys_at_risk();
 }
 
 void History::record_write(const std::string& name, const std::string& key,
@@ -348,7 +357,7 @@ void History::record_write(const std::string& name, const std::string& key,
   observe(name, {key});
   // The reply of a replaced master may arrive after it has become a replica.
   const NodeRecord& record = nodes_.at(name);
-  if (!record.replacement || (record.replacement->has_yielded && record.serves(key))) return;
+  if (!record.is_replaced_for(key)) return;
   const properties::LossFacts& facts = record.replacement->facts;
   add_risk(key, content, facts);
   if (content && !nodes_.at(facts.successor).holds(key, kKeyExists)) {
@@ -416,22 +425,21 @@ properties::Rating History::rate_wrong_read(const std::string& key,
   if (!read_commands_.contains(key)) return {};
   // The read was only stale if another node owns the key and has an expected value.
   for (const auto& entry : nodes_) observe(entry.first, {key});
-  const NodeRecord& reader = nodes_.at(read->second.node);
-  const bool was_replaced = reader.replacement && (reader.is_stale() || !reader.serves(key));
-  for (const auto& [name, record] : nodes_) {
-    const auto is_held = [&owner = record, &key](const KeyContent& content) {
-      return owner.holds(key, content);
-    };
-    if (&record == &reader || !record.owns(key) || std::ranges::none_of(expected, is_held))
+  const std::string& name = read->second.node;
+  const NodeRecord& server = nodes_.at(name);
+  for (const auto& entry : nodes_) {
+    const NodeRecord& other = entry.second;
+    const auto is_held = [&](const KeyContent& content) { return other.holds(key, content); };
+    if (entry.first == name || !other.owns(key) || std::ranges::none_of(expected, is_held))
       continue;
     properties::LossFacts facts =
-        was_replaced ? reader.replacement->facts : properties::LossFacts{};
+        server.is_replaced_for(key) ? server.replacement->facts : properties::LossFacts{};
     facts.key = key;
-    facts.holder = read->second.node;
+    facts.holder = name;
     facts.was_unreplicated = false;
     facts.is_stale_read = true;
     facts.replica_is_behind =
-        reader.view && reader.view->myself().master_id == record.view->myself().id;
+        server.view && server.view->myself().master_id == other.view->myself().id;
     return properties::classify(facts);
   }
   return {};

@@ -80,6 +80,10 @@ class History final : private ClusterListener {
     std::optional<Replacement> replacement = {};  // set from its replacement until it is promoted
 
     bool is_stale() const { return replacement && !replacement->has_yielded; }
+    // Whether the node was replaced, and has not since yielded and come to serve `key` again.
+    bool is_replaced_for(const std::string& key) const {
+      return replacement && (is_stale() || !serves(key));
+    }
     bool holds(const std::string& key, const KeyContent& content) const;
     bool owns(const std::string& key) const;
     bool serves(const std::string& key) const;  // owns or imports
@@ -91,17 +95,18 @@ class History final : private ClusterListener {
   void on_crash(const std::string& name, bool is_power_loss);
   void on_promotion(const std::string& name);
   void on_demotion(const std::string& name);
-  void replace(const std::string& name, const std::string& successor, protocol::Slot slot);
+  void record_failover(const std::string& name, const std::string& successor, protocol::Slot slot);
 
   void observe(const std::string& name, const std::vector<std::string>& keys);
-  void observe_risks();
-  void update_risks(const std::string& name, const std::string& key);
+  void observe_keys_at_risk();
+  void mark_survivors(const std::string& name, const std::string& key);
   bool is_healthy_owner(const std::string& name, const std::string& key) const;
   void observe_persistence(const std::string& name);
   void update_key(const std::string& name, const std::string& key, const StoredKey* stored);
   std::optional<Elements> read_elements(const std::string& name, const std::string& key);
   void record_write(const std::string& name, const std::string& key, const KeyContent& content);
   void add_risk(const std::string& key, const KeyContent& content, properties::LossFacts facts);
+  void add_unsaved_risks(const std::string& name);
 
   Cluster& cluster_;
   std::map<std::string, NodeRecord> nodes_;

@@ -99,8 +99,8 @@ SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const Cluster
 }  // namespace
 
 // Until the end, the monitor only records what happens. finish() then calls judge() for each check
-// that has a predicate: evaluate() finds a violation, and rate() looks for an excuse. The check_*
-// functions are the built-in checks, which need no predicate.
+// that has a predicate: evaluate_check() finds a violation, and rate() looks for an excuse. The
+// check_* functions are the built-in checks, which need no predicate.
 Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, properties::Backends backend,
                  std::vector<scenario::CheckSpec> named)
     : cluster_(cluster),
@@ -211,19 +211,22 @@ void Monitor::select_formed_cluster() {
     return node.joined && !removed_.contains(node.name.value) &&
            cluster_.status(node.name.value) < sim::Status::down;
   };
-  const bool had_members = std::ranges::any_of(scenario_.nodes, &scenario::NodeSpec::joined);
   if (std::ranges::any_of(scenario_.nodes, is_original_member)) return;
+  const bool had_members = std::ranges::any_of(scenario_.nodes, &scenario::NodeSpec::joined);
   const auto count_peers = [&](const NodeSnapshot& node) -> std::size_t {
-    if (had_members && (!removed_.contains(node.name) || node.status != sim::Status::up)) return 0;
-    return node.view && !node.view->myself().slots.empty() ? node.view->nodes.size() : 0;
+    const bool is_reused = removed_.contains(node.name) && node.status == sim::Status::up;
+    const bool is_candidate = is_reused || !had_members;
+    const bool owns_slots = node.view && !node.view->myself().slots.empty();
+    return is_candidate && owns_slots ? node.view->nodes.size() : 0;
   };
   const ClusterSnapshot all = cluster_.snapshot();
   const NodeSnapshot& owner = *std::ranges::max_element(all.nodes, {}, count_peers);
-  if (count_peers(owner) == 0) return;
+  if (count_peers(owner) == 0) return;  // no candidate owns slots
   if (had_members) {
-    removed_.erase(owner.name);
+    removed_.erase(owner.name);  // the script has formed the new cluster from removed nodes
     return;
   }
+  // The owner is now the only member. await_quiescence() adds the nodes that are linked to it.
   for (const NodeSnapshot& node : all.nodes) {
     if (node.name != owner.name) unjoined_.insert(node.name);
   }
@@ -272,8 +275,9 @@ SnapshotResult Monitor::find_lost_key(const ClusterSnapshot& members) const {
   return is_known ? worst : SnapshotResult{.unknown = kUnknownKeys};
 }
 
-SnapshotResult Monitor::evaluate(const std::string& property, const ClusterSnapshot& members,
-                                 const SlotRanges& slots) const {
+// Evaluates a property of the nodes. The key properties ignore `slots`.
+SnapshotResult Monitor::evaluate_slots(const std::string& property, const ClusterSnapshot& members,
+                                       const SlotRanges& slots) const {
   if (property == properties::kNoKeyLoss) return find_lost_key(members);
   if (property == properties::kNoOrphanedKeys) return find_orphaned_key(members);
   if (!is_snapshot_property(*properties::find_property(property))) {
@@ -299,20 +303,19 @@ SnapshotResult Monitor::evaluate(const std::string& property,
   const bool is_goal = row.modality == sim::Modality::sometimes && (row.backends & backend_) != 0;
   if (is_goal || row.input == properties::Input::actors)
     return participants_->evaluate(row, members);
-  return evaluate(property, members, participants_->list_slots(members));
+  return evaluate_slots(property, members, participants_->list_slots(members));
 }
 
 // `P leads to Q` is violated if Q is false in the end, and P has held since Q last did.
-SnapshotResult Monitor::evaluate(const scenario::CheckSpec& check,
-                                 const ClusterSnapshot& members) const {
+SnapshotResult Monitor::evaluate_check(const scenario::CheckSpec& check,
+                                       const ClusterSnapshot& members) const {
   if (check.modality == sim::Modality::sometimes)
     return {sim::Verdict::holds};  // no run violates it
   if (check.modality != sim::Modality::leads_to) return evaluate(check.property.value, members);
   const SnapshotResult consequent = evaluate(check.then, members);
-  if (consequent.verdict != sim::Verdict::violated || awaited_.contains(check.name()) ||
-      evaluate(check.property.value, members).verdict == sim::Verdict::holds) {
-    return consequent;
-  }
+  const bool has_premise_held = awaited_.contains(check.name());
+  if (consequent.verdict != sim::Verdict::violated || has_premise_held) return consequent;
+  if (evaluate(check.property.value, members).verdict == sim::Verdict::holds) return consequent;
   // Only steps and faults change the actors, so their premises are never missed.
   if (properties::find_property(check.property.value)->input == properties::Input::actors) {
     return {sim::Verdict::holds};
@@ -340,15 +343,13 @@ properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapsh
   const std::string& property = violation.row();
   if (property == properties::kNoKeyLoss) return {violation.severity, violation.excuse};
   if (const auto rating = participants_->rate(property)) return *rating;
-  const auto holds_in = [&](const SlotRanges& part) {
-    return evaluate(property, members, part).verdict == sim::Verdict::holds;
-  };
   const bool needs_owners =
       property == kSlotHasOwner || property == kViewsAgree || property == kStateOk;
   SlotRanges unexcused = participants_->list_slots(members);
+  if (!needs_owners) return rate_by_task(property, members, unexcused);
   std::map<protocol::Slot, properties::Rating> excuses;  // by the first slot of each lost master
   for (const NodeSnapshot& node : members.nodes) {
-    if (!needs_owners || node.status != sim::Status::permanently_down || !node.view) continue;
+    if (node.status != sim::Status::permanently_down || !node.view) continue;
     const SlotRanges owned =
         subtract_ranges(node.view->myself().slots, list_reassigned_slots(node, members));
     const properties::Rating rating =
@@ -357,29 +358,39 @@ properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapsh
                               .holder_is_gone = true,
                               .is_only_copy = !has_surviving_replica(node, members)});
     if (rating.excuse.empty() || owned.empty()) continue;
-    if (property == kStateOk &&
-        evaluate(kSlotHasOwner, members, owned).verdict == sim::Verdict::violated) {
-      return rating;
-    }
     excuses.emplace(owned.front().first, rating);
     unexcused = subtract_ranges(std::move(unexcused), owned);
-    if (property != kStateOk && holds_in(unexcused)) return excuses.begin()->second;
+    if (property == kStateOk) {
+      // One slot without an owner can take the whole cluster down.
+      if (evaluate_slots(kSlotHasOwner, members, owned).verdict == sim::Verdict::violated)
+        return rating;
+    } else if (evaluate_slots(property, members, unexcused).verdict == sim::Verdict::holds) {
+      return excuses.begin()->second;
+    }
   }
+  return rate_by_task(property, members, unexcused);
+}
+
+// Rates a violation in `slots` that only an unfinished task or a partition can excuse.
+properties::Rating Monitor::rate_by_task(const std::string& property,
+                                         const ClusterSnapshot& members, const SlotRanges& slots) {
   properties::LossFacts task = participants_->describe_task(property);
   const auto is_cut_off = [&](const NodeSnapshot& node) {
     return node.status == sim::Status::up && cluster_.is_partitioned(node.name);
   };
-  task.is_partitioned = property != kSlotHasOwner && std::ranges::any_of(members.nodes, is_cut_off);
+  task.is_partitioned =
+      property != properties::kSlotHasOwner && std::ranges::any_of(members.nodes, is_cut_off);
   // Open slots mean that the task is unfinished. They also explain differing views, because a node
   // ignores gossip about a slot that it is importing.
   const SlotRanges open = list_open_ranges(members);
-  if (property == properties::kNoOpenSlots) task.is_unfinished = true;
-  if (property == kViewsAgree && holds_in(subtract_ranges(unexcused, open)))
-    task.is_unfinished = true;
-  if (property == properties::kNoOrphanedKeys &&
-      find_orphaned_key(members, open).verdict == sim::Verdict::holds) {
-    task.is_unfinished = true;
+  bool is_only_in_open_slots = property == properties::kNoOpenSlots;
+  if (property == properties::kViewsAgree) {
+    const SnapshotResult rest = evaluate_slots(property, members, subtract_ranges(slots, open));
+    is_only_in_open_slots = rest.verdict == sim::Verdict::holds;
+  } else if (property == properties::kNoOrphanedKeys) {
+    is_only_in_open_slots = find_orphaned_key(members, open).verdict == sim::Verdict::holds;
   }
+  if (is_only_in_open_slots) task.is_unfinished = true;
   return properties::classify(task);
 }
 
@@ -388,7 +399,7 @@ Judgement Monitor::judge(const scenario::CheckSpec& check, const ClusterSnapshot
     return values_.read_all(participants_->prepare_reads(), members, is_final());
   }
   Judgement result;
-  SnapshotResult found = evaluate(check, members);
+  SnapshotResult found = evaluate_check(check, members);
   if (found.verdict == sim::Verdict::violated) {
     found.violation.rate(rate(found.violation, members));
     result.violations.push_back(std::move(found.violation));
@@ -444,7 +455,7 @@ bool Monitor::should_serve(const ClusterSnapshot& members) {
       if (!line.slots.empty() && std::ranges::none_of(running.nodes, is_owner)) return false;
     }
   }
-  return evaluate(properties::kViewsAgree, running, required).verdict == sim::Verdict::holds;
+  return evaluate_slots(properties::kViewsAgree, running, required).verdict == sim::Verdict::holds;
 }
 
 void Monitor::check_replica(const std::string& replica, const std::string& master,
@@ -465,7 +476,7 @@ void Monitor::check_replica(const std::string& replica, const std::string& maste
 }
 
 void Monitor::check_service(const ClusterSnapshot& members, Judgement& result) {
-  SnapshotResult state = evaluate(properties::kStateOk, members, {{0, protocol::kSlots - 1}});
+  SnapshotResult state = evaluate_slots(properties::kStateOk, members, {{0, protocol::kSlots - 1}});
   if (state.verdict != sim::Verdict::violated || !should_serve(members)) return;
   state.violation.kind = Violation::Kind::needless_outage;
   add(result, state.violation);
@@ -529,7 +540,7 @@ Judgement Monitor::check_topology(const ClusterSnapshot& members) {
 bool Monitor::is_healthy() {
   const ClusterSnapshot members = take_final_members();
   for (const scenario::CheckSpec& check : checks_) {
-    const SnapshotResult found = evaluate(check, members);
+    const SnapshotResult found = evaluate_check(check, members);
     // Only a lost key can have an excuse at this point. Waiting would not bring that key back.
     if (found.verdict == sim::Verdict::violated && found.violation.excuse.empty()) return false;
   }

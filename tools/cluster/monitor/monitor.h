@@ -108,12 +108,15 @@ class Monitor {
   bool is_checked(const std::string& name) const;
 
   properties::SnapshotResult find_lost_key(const properties::ClusterSnapshot& members) const;
-  properties::SnapshotResult evaluate(const std::string& property,
-                                      const properties::ClusterSnapshot& members,
-                                      const SlotRanges& slots) const;
-  properties::SnapshotResult evaluate(const scenario::CheckSpec& check,
-                                      const properties::ClusterSnapshot& members) const;
+  properties::SnapshotResult evaluate_slots(const std::string& property,
+                                            const properties::ClusterSnapshot& members,
+                                            const SlotRanges& slots) const;
+  properties::SnapshotResult evaluate_check(const scenario::CheckSpec& check,
+                                            const properties::ClusterSnapshot& members) const;
   properties::Rating rate(const Violation& violation, const properties::ClusterSnapshot& members);
+  properties::Rating rate_by_task(const std::string& property,
+                                  const properties::ClusterSnapshot& members,
+                                  const SlotRanges& slots);
   Judgement judge(const scenario::CheckSpec& check, const properties::ClusterSnapshot& members);
   void prefer_unchecked_damage(Violation& violation, const properties::ClusterSnapshot& members);
 

@@ -211,13 +211,14 @@ void ClusterServer::log_command(ConnectionId id, std::size_t node, const Args& a
   if (log_.size() > kMaxLogEntries) log_.pop_front();
 }
 
+// admit_command(), a trigger and the time of apply_pace() can each close the connection.
 void ClusterServer::submit(ConnectionId id, Args args) {
   SIM_ASSERT(!clients_.at(id).busy && !args.empty());
   const std::size_t node = clients_.at(id).node;
   if (options_.admit_command && !options_.admit_command(node, args))
-    return close_connection(id, false);
+    return close_connection(id, /*abruptly=*/false);
   log_command(id, node, args);
-  if (!clients_.contains(id)) return;  // closed during admit_command()
+  if (!clients_.contains(id)) return;
   Client& client = clients_.at(id);
   client.busy = true;
   client.command_number = command_count_;
@@ -227,12 +228,17 @@ void ClusterServer::submit(ConnectionId id, Args args) {
     if (!clients_.contains(id) || status(node) != sim::Status::up) return;
   }
   if (manual_clock_ && pace_.us > 0) apply_pace(client, args);
-  if (!clients_.contains(id)) return;  // the node has closed the connection meanwhile
+  if (!clients_.contains(id)) return;
   if (options_.prepare_command) options_.prepare_command(args);
+  execute_or_intercept(id, client, std::move(args));
+}
+
+// A `reply` or `block` fault keeps the command from the node. Other faults wait for its reply.
+void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args args) {
   if (!faults_.empty() && !client.fault) client.fault = take_fault(client.node, args[0]);
   if (client.fault && client.fault->kind == CommandFault::Kind::reply) {
     const std::string bytes = std::exchange(client.fault, std::nullopt)->bytes;
-    log_reply(id, client, bytes.substr(0, bytes.find("\r\n")), true);
+    log_reply(id, client, bytes.substr(0, bytes.find("\r\n")), /*injected=*/true);
     return finish_command(id, bytes);
   }
   if (client.fault && client.fault->kind == CommandFault::Kind::block) {

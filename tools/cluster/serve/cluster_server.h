@@ -161,6 +161,7 @@ class ClusterServer {
   void resume_clients(std::size_t node);
   void fire_triggers(ConnectionId id, std::uint64_t number);
   std::optional<CommandFault> take_fault(std::size_t node, const std::string& command);
+  void execute_or_intercept(ConnectionId id, Client& client, Args args);
   void execute(ConnectionId id, Client& client, Args args);
   void run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway, std::size_t keys);
   std::size_t key_count() const;  // summed over all nodes

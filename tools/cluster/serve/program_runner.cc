@@ -31,7 +31,7 @@ ProgramRunner::ProgramRunner(boost::asio::io_context& io, const ProgramOptions& 
   });
   if (const int listener = interceptor_.receive_listener(); listener >= 0) {
     sleep_event_.assign(dup(listener));
-    handle_sleeps();
+    intercept_sleeps();
   }
 }
 
@@ -40,23 +40,24 @@ void ProgramRunner::kill() {
   process_.kill();
 }
 
-void ProgramRunner::handle_sleeps() {
+// Stores each sleep of the program in `sleep_`, where poll() finds it and calls try_skip_sleep().
+void ProgramRunner::intercept_sleeps() {
   sleep_event_.async_wait(kReadable, [this](auto error) {
     if (error || killed_ || interceptor_.has_child_exited()) return;
     if (const auto sleep = interceptor_.next()) {
-      if (sleep_) release_sleeps();  // two threads sleep at once
+      if (sleep_) stop_skipping_sleeps();  // two threads sleep at once
       if (skips_sleeps_) {
         sleep_ = sleep;
       } else {
         interceptor_.release(*sleep);
       }
     }
-    handle_sleeps();
+    intercept_sleeps();
   });
 }
 
-// From now on, all sleeps take real time.
-void ProgramRunner::release_sleeps() {
+// Lets the pending sleep and all later ones take real time.
+void ProgramRunner::stop_skipping_sleeps() {
   skips_sleeps_ = false;
   sleep_cpu_time_.reset();
   interceptor_.release(*std::exchange(sleep_, std::nullopt));
@@ -64,16 +65,17 @@ void ProgramRunner::release_sleeps() {
 
 // Completes the pending sleep at once, but only when no other thread or process of the program is
 // runnable. A shell, for example, may not yet have begun to wait for its `sleep` child.
-void ProgramRunner::skip_sleep() {
+void ProgramRunner::try_skip_sleep() {
   // Each io_.poll() handles input of the program, which may end the sleep or the program.
-  if (!sleep_cpu_time_) io_.poll();
+  if (!has_sleep_begun()) io_.poll();
   const os::ChildProcess::Activity activity = process_.read_activity();
-  if (!sleep_ || killed_ || exited_) return;
-  if (!sleep_cpu_time_) sleep_cpu_time_ = activity.cpu_time;
-  if (activity.cpu_time.us > sleep_cpu_time_->us + kMaxCpuDuringSleep.us) return release_sleeps();
+  if (!is_sleeping()) return;
+  if (!has_sleep_begun()) sleep_cpu_time_ = activity.cpu_time;
+  const bool is_computing = activity.cpu_time.us > sleep_cpu_time_->us + kMaxCpuDuringSleep.us;
+  if (is_computing) return stop_skipping_sleeps();
   if (activity.is_runnable) return;
   io_.poll();
-  if (!sleep_ || killed_ || exited_) return;
+  if (!is_sleeping()) return;
   const os::SleepInterceptor::Sleep sleep = *std::exchange(sleep_, std::nullopt);
   sleep_cpu_time_.reset();
   end_wait();
@@ -88,7 +90,7 @@ void ProgramRunner::report_real_wait() {
 }
 
 void ProgramRunner::end_wait() {
-  if (sleep_cpu_time_) release_sleeps();  // the program has sent input during a sleep
+  if (has_sleep_begun()) stop_skipping_sleeps();  // the program has sent input during a sleep
   if (std::exchange(is_waiting_, false) && !killed_) report_real_wait();
   idle_samples_ = 0;
   busy_time_ = {};
@@ -99,9 +101,10 @@ void ProgramRunner::end_wait() {
 // timeout, which excludes time in which the program or Slotlab is starved of CPU.
 sim::Duration ProgramRunner::poll() {
   const std::uint64_t start = os::monotonic_us();
+  const auto measure_elapsed = [start] { return sim::microseconds(os::monotonic_us() - start); };
   if (sleep_) {
-    skip_sleep();
-    if (!sleep_) return std::min(sim::microseconds(os::monotonic_us() - start), kSampleInterval);
+    try_skip_sleep();
+    if (!sleep_) return std::min(measure_elapsed(), kSampleInterval);
     io_.run_one_for(boost::asio::chrono::milliseconds(1));
     return {};
   }
@@ -109,10 +112,8 @@ sim::Duration ProgramRunner::poll() {
   // Output does not postpone a sample, because a program may log while it waits.
   const std::uint64_t due = std::max(accounted_us_, sampled_us_) + interval.us;
   const sim::Duration remaining = sim::microseconds(due - std::min(due, start));
-  if (io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0) {
-    return std::min(sim::microseconds(os::monotonic_us() - start), remaining);
-  }
-  return sample_activity(remaining);
+  const bool had_event = io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0;
+  return had_event ? std::min(measure_elapsed(), remaining) : sample_activity(remaining);
 }
 
 // Decides whether the program waits. Returns `waited` if it is idle, and else the CPU time it used.
@@ -130,8 +131,8 @@ sim::Duration ProgramRunner::sample_activity(sim::Duration waited) {
   sampled_us_ = os::monotonic_us();
   if (is_waiting_ && is_idle) busy_time_ = {};
   if (is_idle) return waited;
-  const sim::Duration used = std::min(
-      sim::Duration{cpu_time_.us - std::min(previous, cpu_time_).us}, kWaitingSampleInterval);
+  const sim::Duration growth{cpu_time_ > previous ? cpu_time_.us - previous.us : 0};
+  const sim::Duration used = std::min(growth, kWaitingSampleInterval);
   busy_time_ = busy_time_ + used;
   return used;
 }

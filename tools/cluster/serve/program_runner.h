@@ -35,9 +35,11 @@ class ProgramRunner {
   void kill();
 
  private:
-  void handle_sleeps();
-  void skip_sleep();
-  void release_sleeps();
+  void intercept_sleeps();
+  void try_skip_sleep();
+  void stop_skipping_sleeps();
+  bool is_sleeping() const { return sleep_ && !killed_ && !exited_; }
+  bool has_sleep_begun() const { return sleep_cpu_time_.has_value(); }
   sim::Duration poll();
   sim::Duration sample_activity(sim::Duration waited);
   void report_real_wait();

@@ -140,15 +140,17 @@ class SocketFrontend::Impl final : public Transport {
   void set_port_state(std::size_t node, PortState port_state) override {
     Port& port = ports_[node];
     const bool was_refusing = std::exchange(port.port_state, port_state) == PortState::refusing;
-    if (was_refusing == (port_state == PortState::refusing)) return;
+    const bool is_refusing = port_state == PortState::refusing;
+    if (is_refusing == was_refusing) return;
     // A refusing port stays bound without SO_REUSEADDR, so that no other process can take it.
-    port.acceptor.set_option(tcp::acceptor::reuse_address(was_refusing));
-    if (was_refusing) {
+    port.acceptor.set_option(tcp::acceptor::reuse_address(!is_refusing));
+    if (is_refusing) {
+      port.acceptor.cancel();
+      os::stop_listening(port.acceptor.native_handle());
+    } else {
       port.acceptor.listen(tcp::acceptor::max_listen_connections);
-      return accept(node);
+      accept(node);
     }
-    port.acceptor.cancel();
-    os::stop_listening(port.acceptor.native_handle());
   }
   bool kill_program() override {
     if (!program_) return false;
@@ -214,12 +216,16 @@ class SocketFrontend::Impl final : public Transport {
     process_work();
   }
 
+  // For each queued peer: submits its buffered commands, awaits more input, and sends its output.
   void process_work() {
     while (!work_queue_.empty()) {
       const PeerPtr peer = std::move(work_queue_.front());
       work_queue_.pop_front();
-      if (peer->id != 0) submit_commands(peer);
-      peer->queued = false;
+      if (peer->id != 0) {
+        submit_commands(peer);
+        read(peer);
+      }
+      peer->queued = false;  // only now, so that the replies above do not queue the peer again
       flush(peer);
     }
     arm_timer();
@@ -292,7 +298,6 @@ class SocketFrontend::Impl final : public Transport {
       server_->disconnect(peer->id);
       close(peer->id, false);
     }
-    read(peer);
   }
 
   void flush(const PeerPtr& peer) {
@@ -308,7 +313,7 @@ class SocketFrontend::Impl final : public Transport {
       peer->written = 0;
       if (peer->out.capacity() > kMaxIdleOutputBytes) peer->out.shrink_to_fit();
       if (peer->closing) return close_socket(peer, false);
-      // The output has drained, so resume any input that backpressure suspended.
+      // If read() has stopped for backpressure, another turn in process_work() restarts it.
       if (peer->id != 0 && !peer->reading && server_->is_ready(peer->id)) enqueue(peer);
       return;
     }

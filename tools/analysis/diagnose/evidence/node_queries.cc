@@ -110,7 +110,8 @@ class CountQuery {
     std::vector<Args> commands = commands_;
     commands.push_back(make_scan());
     std::vector<Reply> results = run_transaction(session, commands);
-    if (results.empty() || results.back() != scan || scan.items[0].text != "0") return std::nullopt;
+    if (results.empty() || results.back() != scan) return std::nullopt;
+    if (scan.items[0].text != "0") return std::nullopt;  // the cursor of an incomplete SCAN
     results.pop_back();
     if (results.back().text.find(",expires=0,") == std::string::npos) return std::nullopt;
     return parse(results, 0);
@@ -156,6 +157,7 @@ std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t dat
   const CountQuery scanned(std::vector(slots.begin(), slots.end()));
   auto counts = scanned.run_atomically(session, database);
   if (!counts || counts->uncounted == 0) return counts;
+  // The other keys are hidden, or in slots that the SCAN did not show. A second SCAN decides.
   return hides_keys ? scanned.run_with_scan(session, scan) : std::nullopt;
 }
 
@@ -169,6 +171,7 @@ KeyCounts count_all_slots(Session& session, std::uint32_t database, bool hides_k
   // Concurrent writes can mask hidden keys in one pass, so confirm the counts with a second.
   if (counts.uncounted == 0 && (!hides_keys || is_unchanged())) return counts;
   if (auto atomic = all_slots.run_atomically(session, database)) return *std::move(atomic);
+  // The server refuses transactions, so only a second, equal pass can confirm the counts.
   if (is_unchanged()) return counts;
   if (hides_keys) throw QueryRefused("key counts are changing, and the server refuses MULTI/EXEC");
   counts.uncounted = 0;  // every slot was counted, and writes explain the difference

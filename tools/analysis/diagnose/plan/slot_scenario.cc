@@ -43,7 +43,8 @@ class SlotScenarioBuilder {
       for (const std::string& name : nodes_) {
         const Member& member = topology_.at(name);
         if (member.line.replica != replicas) continue;
-        out.nodes.push_back(make_node(member, static_cast<int>(out.nodes.size()) + 1));
+        const int key_number = static_cast<int>(out.nodes.size()) + 1;
+        out.nodes.push_back(make_node(member, key_number));
         add_view(member, out);
       }
     }
@@ -99,7 +100,8 @@ class SlotScenarioBuilder {
     return epoch;
   }
 
-  // Each holder has a key of its own. If duplicates are possible, all also have a common key.
+  // Each holder has its own key, `number` (from 1). If duplicates are possible, all also have key
+  // 0.
   scenario::KeysInSlot make_keys(int number) const {
     scenario::KeysInSlot keys{.slot = {context_.slot}, .names = {}};
     keys.names.push_back({make_key_in_slot(context_.slot, number)});
@@ -107,7 +109,7 @@ class SlotScenarioBuilder {
     return keys;
   }
 
-  scenario::NodeSpec make_node(const Member& member, int number) const {
+  scenario::NodeSpec make_node(const Member& member, int key_number) const {
     scenario::NodeSpec node;
     node.name.value = member.name;
     node.id = {{.value = member.line.id, .at = {}}};
@@ -117,11 +119,10 @@ class SlotScenarioBuilder {
       return node;
     }
     node.epoch = {{.value = member.line.epoch, .at = {}}};
-    // An anchor is a slot that stands for all other slots of the master, so that it remains a
-    // voter.
-    node.anchor = member.slots.count() > (member.slots[context_.slot] ? 1u : 0u);
+    // An anchor is one slot that stands for the master's other slots, so that it remains a voter.
+    node.anchor = SlotSet(member.slots).reset(context_.slot).any();
     if (member.name == owner_) node.slots.push_back(slot_range());
-    if (status_.holders.contains(member.name)) node.keys = {make_keys(number)};
+    if (status_.holders.contains(member.name)) node.keys = {make_keys(key_number)};
     return node;
   }
 
@@ -159,17 +160,18 @@ class SlotScenarioBuilder {
   void add_view(const Member& member, scenario::Scenario& out) const {
     scenario::ViewSpec view;
     view.node.value = member.name;
-    const scenario::ViewSpec converged = view;
-    std::string owner = member.replied ? "" : owner_;
+    const scenario::ViewSpec converged = view;  // a view lists only its deviations
+    std::string seen_owner = member.replied ? "" : owner_;
     for (const std::string& name : nodes_) {
       const Member& peer = topology_.at(name);
       const auto seen = peer.seen_by.find(member.name);
       if (seen == peer.seen_by.end() || peer.line.replica || seen->second.replica) continue;
       if (seen->second.epoch != peer.line.epoch) view.epochs.emplace_back(name, seen->second.epoch);
-      if (make_slot_set(seen->second)[context_.slot]) owner = name;
+      if (make_slot_set(seen->second)[context_.slot]) seen_owner = name;
     }
-    if (status_.claimants.contains(member.name)) owner = member.name;
-    if (owner != owner_ || owner.empty()) view.owners.push_back({slot_range(), owner});
+    if (status_.claimants.contains(member.name)) seen_owner = member.name;
+    if (seen_owner != owner_ || seen_owner.empty())
+      view.owners.push_back({slot_range(), seen_owner});
     // No plan can close a state that only a replica has; it has no effect until a promotion.
     const std::string& master = member.line.replica ? member.master : member.name;
     if (status_.migrating.contains(master))

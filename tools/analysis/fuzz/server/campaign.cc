@@ -88,8 +88,9 @@ void require_bound_binaries(const scenario::Scenario& scenario,
   }
 }
 
-// search() groups the failures of all runs by signature. One run of each group is then shrunk; the
-// shrunk runs that no simpler one explains are the candidates, and each becomes a finding.
+// search() groups the failures of all runs by signature, and one run of each group is then shrunk.
+// A shrunk run explains each failure whose signature it covers. The shrunk runs that no simpler one
+// explains are kept, and each becomes a finding.
 class Campaign {
  public:
   Campaign(const CampaignOptions& options, const AnalysisContext& context)
@@ -131,7 +132,7 @@ class Campaign {
   RunRequest make_request(std::uint64_t seed) const {
     return {.seed = seed, .samples_every_run = options_.fail_on == sim::Severity::transient};
   }
-  bool is_new(const FailingRun& failure) const {
+  bool is_reportable(const FailingRun& failure) const {
     return failure.signature.severity >= options_.fail_on && failure.origin == Origin::new_binary;
   }
 
@@ -144,12 +145,7 @@ class Campaign {
     for (const auto& goal : list_coverage_goals(make_scenario(options_.seed), is_generated)) {
       if (!covered_.contains(goal)) return "no run " + goal;
     }
-    for (const auto& [kind, count] : result_.operations) {
-      const std::string goal = make_operation_goal(kind);
-      if (!kind.ends_with("migration") || covered_.contains(goal)) continue;
-      if (is_generated && count >= kMaxFailedMigrations) return "no run " + goal;
-    }
-    if (is_generated) return "";
+    if (is_generated) return find_migration_gap();
     if (runs_without_verdict_ == 0) {
       return describe_unexpected_goal(*options_.scenario, options_.binaries.at("").dialect,
                                       covered_);
@@ -158,12 +154,21 @@ class Campaign {
            " did not reach the final state or a verdict";
   }
 
+  std::string find_migration_gap() const {
+    for (const auto& [kind, count] : result_.operations) {
+      const std::string goal = make_operation_goal(kind);
+      const bool must_succeed = kind.ends_with("migration") && count >= kMaxFailedMigrations;
+      if (must_succeed && !covered_.contains(goal)) return "no run " + goal;
+    }
+    return "";
+  }
+
   // Lists as unchecked the script steps whose errors are ignored and that failed in every run.
   void report_failing_steps() {
     for (const auto& [index, error] : ignored_errors_) {
       if (covered_.contains(make_step_goal(index))) continue;
       result_.unchecked[fmt::format("step {} never succeeded ({})", index + 1, error)] = {
-          result_.runs, options_.seed};
+          .runs = result_.runs, .seed = options_.seed};
     }
   }
 
@@ -261,7 +266,7 @@ class Campaign {
 
   void find_origins(RunSummary& run, OriginTest& test) const {
     for (FailingRun& failure : run.failures) {
-      if (options_.old_binaries.empty() || !is_new(failure)) continue;
+      if (options_.old_binaries.empty() || !is_reportable(failure)) continue;
       failure.origin = test.find_origin(make_scenario(run.seed), make_request(run.seed),
                                         failure.violation, failure.signature);
     }
@@ -278,8 +283,8 @@ class Campaign {
       RunSummary run = run_seed(runner, seed);
       find_origins(run, origins);
       runs.push_back(std::move(run));
-      const auto is_new_failure = [&](const FailingRun& failure) { return is_new(failure); };
-      if (options_.scenario && std::ranges::any_of(runs.back().failures, is_new_failure)) return;
+      const auto reportable = [&](const FailingRun& failure) { return is_reportable(failure); };
+      if (options_.scenario && std::ranges::any_of(runs.back().failures, reportable)) return;
     }
   }
 
@@ -298,7 +303,7 @@ class Campaign {
       ignored_errors_.emplace(error.index, error.text);
     for (const FailingRun& failure : run.failures) {
       const Signature& signature = failure.signature;
-      if (is_new(failure)) {
+      if (is_reportable(failure)) {
         failures_[signature].add(failure);
       } else if (failure.origin == Origin::old_binary) {
         result_.known[{signature.check, signature.severity, signature.detail, {}}].add(run.seed);
@@ -312,11 +317,12 @@ class Campaign {
     }
   }
 
+  // Runs the seeds in batches. A worker's task is a group: consecutive seeds that share one Runner.
   void search() {
-    const std::uint64_t first = options_.seed / kSeedsPerGroup;
+    const std::uint64_t first_group = options_.seed / kSeedsPerGroup;
     const std::uint64_t last_seed =
         options_.seed + std::min(options_.runs - 1, UINT64_MAX - options_.seed);
-    const std::uint64_t groups = last_seed / kSeedsPerGroup - first + 1;
+    const std::uint64_t groups = last_seed / kSeedsPerGroup - first_group + 1;
     const std::uint64_t workers = workers_.count();
     for (std::uint64_t done = 0; done < groups && !result_.stopped_by;) {
       context_.on_progress(fmt::format("{}, {} before shrinking", format_count(result_.runs, "run"),
@@ -325,7 +331,7 @@ class Campaign {
       const std::uint64_t size =
           std::min(std::clamp(done, workers, workers * kMaxGroupsPerWorker), groups - done);
       const auto batch = run_tasks<std::vector<RunSummary>>(
-          size, [&](std::size_t i, auto& runs) { run_group(first + done + i, runs); });
+          size, [&](std::size_t i, auto& runs) { run_group(first_group + done + i, runs); });
       for (const auto& task : batch) {
         for (const RunSummary& run : task.value) add_run(run);
         check_completion(task);
@@ -347,6 +353,7 @@ class Campaign {
       old_runner.emplace(scenario, options_.old_binaries, failure.seed / kSeedsPerGroup,
                          options_.budget.interrupt);
     }
+    // Whether the candidate still has the failure. If so, `signature` becomes that of its run.
     const auto fails = [&](const scenario::Scenario& candidate, std::uint64_t seed) {
       request.seed = seed;
       const RunOutcome outcome = runner.run(candidate, request);
@@ -368,6 +375,7 @@ class Campaign {
                                   .max_runs = runs,
                                   .count_work = [&] { return runner.count_work(); },
                                   .max_work = runs * kWorkPerShrinkRun};
+    // Shrink with a shortened wait for recovery first.
     request.is_provisional = !is_server_failure;
     Reduction reduction = reduce_scenario(scenario, failure.seed, limits, fails);
     // If the full wait for recovery does not confirm the result, shrink again with that wait.
@@ -376,7 +384,7 @@ class Campaign {
       signature = failure.signature;
       reduction = reduce_scenario(scenario, failure.seed, limits, fails);
     }
-    return {failure, reduction, signature};
+    return {.original = failure, .reduction = reduction, .signature = signature};
   }
 
   // Sets `best` to the smallest shrunk run with the signature of `first`. It is an output parameter
@@ -399,7 +407,7 @@ class Campaign {
     std::vector<const FailingRun*> round;
     for (const auto& entry : failures_) {
       const FailingRun& failure = entry.second.examples.front();
-      if (find_candidate(failure.signature) < candidates_.size()) continue;
+      if (is_explained(failure.signature)) continue;
       // failures_ is sorted by signature, so failures with the same violation are adjacent.
       if (round.empty() || !round.back()->violation.is_like(failure.violation)) {
         round.push_back(&failure);
@@ -409,45 +417,44 @@ class Campaign {
     }
     if (round.empty()) return false;
     context_.on_progress(
-        fmt::format("shrinking, {} done", format_count(candidates_.size(), "failure")));
+        fmt::format("shrinking, {} done", format_count(shrunk_runs_.size(), "failure")));
     const auto batch = run_tasks<ShrunkRun>(
         round.size(), [&](std::size_t i, ShrunkRun& shrunk) { shrink(*round[i], shrunk); });
     for (const auto& task : batch) {
       check_completion(task);
-      candidates_.push_back(task.value);
+      shrunk_runs_.push_back(task.value);
     }
     return true;
   }
 
-  // Returns candidates_.size() if no candidate covers the signature.
-  std::size_t find_candidate(const Signature& signature) const {
+  std::vector<ShrunkRun>::const_iterator find_explanation(const Signature& signature) const {
     const auto covers = [&](const ShrunkRun& each) { return each.signature.covers(signature); };
-    return static_cast<std::size_t>(std::ranges::find_if(candidates_, covers) -
-                                    candidates_.begin());
+    return std::ranges::find_if(shrunk_runs_, covers);
+  }
+  bool is_explained(const Signature& signature) const {
+    return find_explanation(signature) != shrunk_runs_.end();
   }
 
-  // Sorts the candidates, and removes those that a simpler one explains.
+  // Sorts the shrunk runs, and removes those that a simpler one explains.
   void merge_shrunk_runs() {
-    std::ranges::stable_sort(candidates_, {}, [](const ShrunkRun& each) {
+    std::ranges::stable_sort(shrunk_runs_, {}, [](const ShrunkRun& each) {
       const RunViolation& violation = each.original.violation;
       // Crashes and hangs first, then undocumented causes; within a check, the simplest first.
       return std::tuple(!violation.is_server_failure(), !violation.cause.entry.empty(),
                         each.signature.check, each.signature.operations.size());
     });
-    for (ShrunkRun& each : std::exchange(candidates_, {})) {
-      if (find_candidate(each.signature) == candidates_.size()) {
-        candidates_.push_back(std::move(each));
-      }
+    for (ShrunkRun& each : std::exchange(shrunk_runs_, {})) {
+      if (!is_explained(each.signature)) shrunk_runs_.push_back(std::move(each));
     }
   }
 
   // Repeats the shrunk run on new servers, as the user will. An interrupt does not cancel this.
-  Finding record(const ShrunkRun& candidate) const {
-    const Reduction& reduction = candidate.reduction;
-    const scenario::Scenario original = make_scenario(candidate.original.seed);
+  Finding record(const ShrunkRun& shrunk) const {
+    const Reduction& reduction = shrunk.reduction;
+    const scenario::Scenario original = make_scenario(shrunk.original.seed);
     Finding finding;
-    finding.signature = candidate.signature;
-    finding.occurrences.seed = candidate.original.seed;
+    finding.signature = shrunk.signature;
+    finding.occurrences.seed = shrunk.original.seed;
     finding.operations_before = make_identity_reduction(original, 0).operations.size();
     finding.operations_after = reduction.operations.size();
     finding.scenario = apply_reduction(original, reduction);
@@ -457,10 +464,10 @@ class Campaign {
         Runner(original, options_.binaries, reduction.seed / kSeedsPerGroup, nullptr)
             .run(finding.scenario, request);
     const auto violation = std::ranges::find_if(outcome.violations, [&](const RunViolation& each) {
-      return each.is_like(candidate.original.violation);
+      return each.is_like(shrunk.original.violation);
     });
     finding.has_recurred = violation != outcome.violations.end();
-    const RunViolation& shown = finding.has_recurred ? *violation : candidate.original.violation;
+    const RunViolation& shown = finding.has_recurred ? *violation : shrunk.original.violation;
     finding.violation = shown;
     finding.cause = shown.cause;
     finding.logs = std::move(outcome.logs);
@@ -477,13 +484,14 @@ class Campaign {
     return finding;
   }
 
+  // The runs of a failure count for the finding shrunk from them, else the first to explain them.
   void collect_findings() {
-    result_.findings = sim::run_local_batch(workers_, candidates_.size(),
-                                            [&](std::size_t i) { return record(candidates_[i]); });
+    result_.findings = sim::run_local_batch(workers_, shrunk_runs_.size(),
+                                            [&](std::size_t i) { return record(shrunk_runs_[i]); });
     for (const auto& [signature, failure] : failures_) {
-      std::size_t position = find_candidate(signature);
-      for (std::size_t i = 0; i < candidates_.size(); ++i) {
-        if (candidates_[i].original.signature == signature) position = i;  // shrunk from these runs
+      auto position = static_cast<std::size_t>(find_explanation(signature) - shrunk_runs_.cbegin());
+      for (std::size_t i = 0; i < shrunk_runs_.size(); ++i) {
+        if (shrunk_runs_[i].original.signature == signature) position = i;
       }
       result_.findings[position].occurrences.runs += failure.runs;
     }
@@ -496,9 +504,9 @@ class Campaign {
   std::set<std::string> covered_;
   std::map<std::size_t, std::string> ignored_errors_;  // the first one of each script step
   std::uint64_t runs_without_verdict_ = 0;
-  std::map<Signature, FailureClass> failures_;  // the new ones, by their signature before shrinking
+  std::map<Signature, FailureClass> failures_;  // reportable, by signature before shrinking
   bool has_unknown_origin_ = false;
-  std::vector<ShrunkRun> candidates_;
+  std::vector<ShrunkRun> shrunk_runs_;
 };
 }  // namespace
 

@@ -226,31 +226,40 @@ void PropertyChecks::add_own_checks(const ClusterSnapshot& members, cluster::Jud
   }
 }
 
+// Marks each check that has reached a verdict as covered. sample_goals() covers `sometimes` checks.
 void PropertyChecks::record_coverage(const cluster::FinalJudgement& result) {
-  RunOutcome& outcome = context_.outcome;
   std::vector<std::string> completed = properties::list_default_checks(properties::kServerFuzz);
   completed.emplace_back(properties::kWorkloadValues);
   for (const scenario::CheckSpec& check : monitor_.checks()) {
     if (check.modality != sim::Modality::sometimes) completed.push_back(check.name());
+  }
+  const bool has_damage = std::ranges::any_of(result.violations, [](const Violation& each) {
+    return each.severity > sim::Severity::transient;
+  });
+  for (const auto& [check, reason] : result.unchecked) {
+    // A lost slot or master explains why a key cannot be read, so that check still counts.
+    const bool is_explained =
+        has_damage && check == properties::kNoLostWrites && reason == cluster::kUnservedKey;
+    if (!is_explained) std::erase(completed, check);
+  }
+  for (const std::string& name : completed) context_.outcome.covered.insert(make_check_goal(name));
+}
+
+void PropertyChecks::record_unchecked(const cluster::FinalJudgement& result) {
+  RunOutcome& outcome = context_.outcome;
+  for (const scenario::CheckSpec& check : monitor_.checks()) {
     if (check.name() != properties::kNoLostWrites) continue;
     for (const auto& [key, command] : context_.direct_writes.unknown_values()) {
       outcome.unchecked.insert(fmt::format("{}: the value of {} after {}", check.name(),
                                            printable(key), printable(command)));
     }
   }
-  // A lost slot or master explains why a key cannot be read.
-  const bool has_damage = std::ranges::any_of(result.violations, [](const Violation& each) {
-    return each.severity > sim::Severity::transient;
-  });
   for (const auto& [check, reason] : result.unchecked) {
     outcome.unchecked.insert(check + ": " + reason);
-    const bool is_unserved = check == properties::kNoLostWrites && reason == cluster::kUnservedKey;
-    if (!is_unserved || !has_damage) std::erase(completed, check);
+    // "P leads to Q" is not the name of a property. Without its verdict, the run is incomplete.
     const bool is_leads_to = properties::find_property(check) == nullptr;
-    // Without a verdict on a leads-to check, the run does not count as fully checked.
     if (is_leads_to) outcome.has_final_state = false;
   }
-  for (const std::string& check : completed) outcome.covered.insert(make_check_goal(check));
   if (list_slots(result.members).empty())
     outcome.unchecked.insert("the owners of slots: none was assigned");
   for (const std::string& node : result.foreign_nodes) {
@@ -302,6 +311,7 @@ void PropertyChecks::check_end_state() {
   }
   const cluster::FinalJudgement result = monitor_.finish();
   record_coverage(result);
+  record_unchecked(result);
   report_worst(result);
   for (const Violation& defect : result.defects) context_.report({defect});
 }

@@ -43,6 +43,7 @@ class PropertyChecks final : private cluster::Participants {
   void sample_goals();
   bool has_redirection_loop() const;
   void record_coverage(const cluster::FinalJudgement& result);
+  void record_unchecked(const cluster::FinalJudgement& result);
   void report_worst(const cluster::FinalJudgement& result);
 
   RunContext& context_;

@@ -32,6 +32,11 @@ bool ends_fault(const sim::Fault& fault, const sim::Fault& active) {
   return fault.recovery && fault.kind == active.kind && (is_same || (is_reverse && !fault.one_way));
 }
 
+// Whether `args` is the two-word command `name`, with at least `min_operands` further arguments.
+bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands) {
+  return args.size() >= 2 + min_operands && to_upper(args[0] + " " + args[1]) == name;
+}
+
 std::string describe_injection(const sim::Fault& fault) {
   std::string text = fmt::format("{} {}", scenario::fault_keyword(fault), fault.actor);
   if (is_network_fault(fault)) {
@@ -136,7 +141,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
   }
   const DirectWrites::Digests digests = direct_writes.read_digests(node, args);
   const bool may_write = scenario::may_write_keys(args[0]);
-  const std::int64_t old_size =
+  const std::int64_t keys_before =
       may_write && loop.foreign_nodes.contains(node) ? count_keys(node) : 0;
   const auto on_result = [=, this](const std::optional<protocol::Reply>& reply) {
     if (request.records) {
@@ -144,25 +149,26 @@ void RunContext::call(const std::string& caller, const std::string& node,
       record({sim::EventKind::reply, caller, node, {text}},
              fmt::format("{} <- {}: {}", caller, node, text));
     }
-    if (!reply || !reply->is_error()) observe_command(node, args);
-    timeline.record_reply(node, args, reply && reply->is_error());
+    const bool is_refused = reply && reply->is_error();  // without a reply, it may have executed
+    if (!is_refused) observe_command(node, args);
+    timeline.record_reply(node, args, is_refused);
     if (equals_ignore_case(args[0], "MIGRATE")) observe_terminating_nodes();
     observe_reply({node, args, reply});
-    // Of a write to another cluster, only note whether it has left keys; see note_merged_keys().
     if (may_write && is_member(node)) {
       for (const auto& key : direct_writes.record_reply({node, args, reply}, connection, digests)) {
         timeline.record_write(node, key, /*element=*/"");
       }
     } else if (may_write) {
-      const std::int64_t size = count_keys(node);
-      if (size > old_size) foreign_writers_.insert(node);
-      if (reply && size == 0) foreign_writers_.erase(node);
+      // Of a write to another cluster, only note whether it has left keys; see note_merged_keys().
+      const std::int64_t keys_after = count_keys(node);
+      if (keys_after > keys_before) foreign_writers_.insert(node);
+      if (reply && keys_after == 0) foreign_writers_.erase(node);
     }
     on_reply(reply);
   };
   monitor.record_command(node, args);
   timeline.record_request(node, args);
-  const bool is_setslot = args.size() > 2 && to_upper(args[0] + " " + args[1]) == "CLUSTER SETSLOT";
+  const bool is_setslot = is_call_of(args, "CLUSTER SETSLOT", 1);
   if (const auto slot = is_setslot ? protocol::parse_slot(args[2]) : std::nullopt) {
     setslot_times[*slot] = cluster.now();
     std::erase_if(left_open, [&](const LeftOpenSlot& open) { return open.slot == *slot; });
@@ -199,13 +205,13 @@ void RunContext::observe_reply(const cluster::Exchange& exchange) {
 }
 
 void RunContext::observe_command(const std::string& node, const protocol::Args& args) {
-  if (args.size() > 3 && to_upper(args[0] + " " + args[1]) == "CONFIG SET") {
+  if (is_call_of(args, "CONFIG SET", 2)) {
     for (std::size_t i = 3; i < args.size(); i += 2) observe_option(to_lower(args[i - 1]), args[i]);
   }
-  if (args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CLUSTER RESET") update_id(node);
+  if (is_call_of(args, "CLUSTER RESET", 0)) update_id(node);
   // Only the MEET of a script obliges two nodes to join. An operator of the model may send one
   // whose handshake times out.
-  if (scenario.script && args.size() > 3 && to_upper(args[0] + " " + args[1]) == "CLUSTER MEET") {
+  if (scenario.script && is_call_of(args, "CLUSTER MEET", 2)) {
     const std::string peer = cluster.find_name(args[2] + ":" + args[3]);
     if (!peer.empty()) monitor.record_link({node, peer});
   }
@@ -240,7 +246,7 @@ bool RunContext::terminate(const std::string& node) {
 }
 
 void RunContext::record_exit(const std::string& node) {
-  const sim::Fault crash{.actor = node};
+  const sim::Fault crash{.kind = sim::FaultKind::crash, .actor = node};
   observe_terminating_nodes();
   terminating_.erase(node);
   std::erase_if(active_faults_, [&](const sim::Fault& each) { return ends_fault(crash, each); });
@@ -270,7 +276,7 @@ bool RunContext::move_node(const std::string& node, const std::string& former_ho
 void RunContext::delete_files(const std::string& node, scenario::DeletedFiles files) {
   using enum scenario::DeletedFiles;
   monitor.history().record_deletion(node);
-  if (files != data) {
+  if (files != data) {  // without nodes.conf, the node restarts with a new ID and no peers
     monitor.record_new_identity(node);
     loop.foreign_nodes.insert(node);
   }

@@ -152,24 +152,22 @@ std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) co
   const std::string literal = expand_placeholders(text);
   if (literal.find(".old.id>") != std::string::npos) return {};
   constexpr std::size_t kMaxPatterns = 256;  // further names stand only for IDs
+  const protocol::Directory& nodes = context_.binding.nodes;
   std::vector<std::string> patterns = {""};
-  // Each word, or other character, extends every pattern by each of its forms.
-  for (std::size_t start = 0; start < literal.size();) {
-    std::size_t end = start;
-    while (end < literal.size() && is_name_character(literal[end])) ++end;
-    const protocol::Directory& nodes = context_.binding.nodes;
-    const bool is_old = literal.compare(end, 4, ".old") == 0 &&
-                        context_.is_node(literal.substr(start, end - start));
-    if (is_old) end += 4;
-    const std::string word = literal.substr(start, std::max<std::size_t>(end - start, 1));
-    start += word.size();
-    const protocol::NodeId node = nodes.by_name(word);
-    if (is_old && node == protocol::kNoNode) return {};
-    std::vector<std::string> forms = {node == protocol::kNoNode ? word : nodes[node].id};
-    if (node != protocol::kNoNode && word != literal && patterns.size() < kMaxPatterns) {
-      for (const char separator : {':', ' '}) {
-        forms.push_back(fmt::format("{}{}{}", nodes[node].ip, separator, nodes[node].port));
-      }
+  // A token is a word, "NODE.old" or one other character. Each of its forms extends every pattern.
+  for (std::string rest = literal; !rest.empty();) {
+    std::string token(rest.begin(), std::ranges::find_if_not(rest, is_name_character));
+    const bool is_old_name = rest.starts_with(token + ".old") && context_.is_node(token);
+    if (is_old_name) token += ".old";
+    if (token.empty()) token = rest.substr(0, 1);
+    rest.erase(0, token.size());
+    const protocol::NodeId node = nodes.by_name(token);
+    const bool is_name = node != protocol::kNoNode;
+    if (is_old_name && !is_name) return {};
+    std::vector<std::string> forms = {is_name ? nodes[node].id : token};
+    if (is_name && token != literal && patterns.size() < kMaxPatterns) {
+      forms.push_back(fmt::format("{}:{}", nodes[node].ip, nodes[node].port));
+      forms.push_back(fmt::format("{} {}", nodes[node].ip, nodes[node].port));
     }
     for (const std::string& prefix : std::exchange(patterns, {})) {
       for (const std::string& form : forms) patterns.push_back(prefix + form);
@@ -393,35 +391,44 @@ void ScriptRunner::note_open_slots(const Task& task, const std::string& subcomma
 
 void ScriptRunner::wait_for_tool(Task& task) {
   const bool is_running = context_.is_up(task.name);
-  if (is_running && context_.cluster.now() < task.start + kToolTimeout) {
+  const bool has_timed_out = is_running && context_.cluster.now() >= task.start + kToolTimeout;
+  if (is_running && !has_timed_out) {
     return context_.loop.schedule(kToolPollInterval, [this, &task] { wait_for_tool(task); });
   }
-  if (is_running) context_.cluster.inject({.kind = sim::FaultKind::crash, .actor = task.name});
+  if (has_timed_out) context_.cluster.inject({.kind = sim::FaultKind::crash, .actor = task.name});
   const cluster::ToolStatus status = context_.cluster.tool_status(task.name);
   const std::string exit_text =
       fmt::format("the tool exited with status {}: {}", status.exit_status.value_or(-1),
                   context_.summarize(find_last_line(status.output)));
-  const std::string outcome = is_running ? "the tool timed out" : exit_text;
+  const std::string outcome = has_timed_out ? "the tool timed out" : exit_text;
   context_.record({sim::EventKind::step, task.name}, task.name + " ends, " + outcome);
   if (context_.request.records) {
     context_.outcome.logs[fmt::format("step.{}", task.index + 1)] = status.output;
   }
+  record_tool_effects(task, status);
+  // SOURCE: valkey-cli 9.1.0 exits with status 0 after this message.
+  const bool has_failed =
+      status.exit_status != 0 || status.output.find("slot migration failed") != std::string::npos;
+  finish_part(task, has_failed ? outcome : "");
+}
+
+// Infers from the exit status and the output how the tool has changed the membership and the slots.
+void ScriptRunner::record_tool_effects(const Task& task, const cluster::ToolStatus& status) {
   const std::string& subcommand =
       std::get<scenario::CliAction>(steps_[task.index].action).args.front();
   const auto has_printed = [&](const char* text) {
     return status.output.find(text) != std::string::npos;
   };
-  const bool may_have_sent_meet = status.exit_status != 1 || has_printed("CLUSTER MEET");
+  const bool has_given_up = status.exit_status == 1;  // as opposed to success or being killed
+  const bool may_have_sent_meet = !has_given_up || has_printed("CLUSTER MEET");
   context_.timeline.record_tool_end(task.name, subcommand, may_have_sent_meet);
   // The tool refuses an unknown node, and one that has slots, before it changes anything.
-  const bool is_refused = status.exit_status == 1 && !has_printed("FORGET");
+  const bool is_refused = has_given_up && !has_printed("FORGET");
   if (subcommand == "del-node" && !is_refused) context_.monitor.record_removal(task.removed_node);
+  if (status.exit_status != 0) return;
   const bool joins = subcommand == "create" || subcommand == "add-node" || subcommand == "call";
-  if (status.exit_status == 0 && joins) context_.monitor.record_link(task.nodes);
-  if (status.exit_status == 0) note_open_slots(task, subcommand, status.output);
-  // SOURCE: valkey-cli 9.1.0 exits with status 0 after this message.
-  const bool has_failed = status.exit_status != 0 || has_printed("slot migration failed");
-  finish_part(task, has_failed ? outcome : "");
+  if (joins) context_.monitor.record_link(task.nodes);
+  note_open_slots(task, subcommand, status.output);
 }
 
 void ScriptRunner::execute(Task& task, const scenario::WorkloadAction& spec) {

@@ -84,6 +84,7 @@ class ScriptRunner {
   void note_call(Task& task, const protocol::Args& command);
   void run_plan(Task& task, oper::Plan plan, const std::string& purpose);
   void wait_for_tool(Task& task);
+  void record_tool_effects(const Task& task, const cluster::ToolStatus& status);
   std::vector<RunContext::LeftOpenSlot> list_open_slots() const;  // of the running masters
   void note_open_slots(const Task& task, const std::string& subcommand, const std::string& output);
   // Counts an atomic migration as completed once the destination's shard claims the slot.

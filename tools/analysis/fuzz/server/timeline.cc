@@ -13,6 +13,14 @@ bool has_owners(const properties::LocalView& view) {
   return std::ranges::any_of(view.nodes, [](const auto& line) { return !line.slots.empty(); });
 }
 
+// Whether `peer` knows a slot owner of `view` other than that view's own node. Nodes that have
+// never known each other's owners belong to different clusters.
+bool has_common_owner(const properties::LocalView& view, const properties::LocalView& peer) {
+  return std::ranges::any_of(view.nodes, [&](const protocol::NodeLine& line) {
+    return !line.slots.empty() && !line.myself && peer.find_node(line.id) != nullptr;
+  });
+}
+
 }  // namespace
 
 Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
@@ -298,17 +306,14 @@ void Timeline::add_merges(Node& node, const cause::SharedView& before) {
     if (before->find_node(line.id) != nullptr) continue;
     const Node* const peer = find_node(find_name(line.id));
     if (peer == nullptr || peer == &node || !peer->view) continue;
-    // Nodes that have never known each other's owners belong to different clusters.
-    bool shares_owner = false;
-    protocol::SlotRanges contested;
+    protocol::SlotRanges contested;  // the slots that the two views assign to different nodes
     for (const protocol::NodeLine& own : before->nodes) {
-      if (own.slots.empty()) continue;
-      shares_owner = shares_owner || (!own.myself && peer->view->find_node(own.id) != nullptr);
       for (const protocol::NodeLine& other : peer->view->nodes) {
-        if (own.id == other.id) continue;
+        if (own.slots.empty() || own.id == other.id) continue;
         std::ranges::copy(intersect_ranges(own.slots, other.slots), std::back_inserter(contested));
       }
     }
+    const bool has_conflict = !contested.empty() && !has_common_owner(*before, *peer->view);
     // Valkey invites the new node at a known address, which does no harm while it is empty.
     const bool is_requested = is_merge_requested(node, *peer) ||
                               (get_server(node).has_new_id && !has_owners(*before)) ||
@@ -318,9 +323,10 @@ void Timeline::add_merges(Node& node, const cause::SharedView& before) {
     for (Server& server : servers_) {
       if (server.component == from) server.component = to;
     }
-    if (is_requested && (contested.empty() || shares_owner)) continue;
-    const Change::Reason reason = is_requested ? Change::Reason::command : Change::Reason::other;
-    add(node, {Change::Kind::merge, {}, peer->name, contested, reason}, before);
+    if (is_requested && !has_conflict) continue;
+    Change merge{.kind = Change::Kind::merge, .peer = peer->name, .slots = contested};
+    merge.reason = is_requested ? Change::Reason::command : Change::Reason::other;
+    add(node, std::move(merge), before);
   }
 }
 

@@ -119,7 +119,7 @@ def test_forms_of_saved_output(slotlab, tmp_path):
     for text in "".join(plain), "\n".join(plain), format_views(), prompts:
         assert diagnose(slotlab, text)["status"] == "passed"
     (tmp_path / "views.txt").write_text(format_views(), encoding="utf-16", newline="\r\n")
-    assert "Keys were not checked" in slotlab.output("diagnose", tmp_path / "views.txt")
+    slotlab.expect(0, "Keys were not checked", "diagnose", tmp_path / "views.txt")
     assert slotlab.run("route", "b", "--nodes", "-", input=format_views()).returncode == 0
 
 

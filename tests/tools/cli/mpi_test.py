@@ -78,7 +78,7 @@ def test_ranks_share_a_large_level(slotlab, pytestconfig):
 
 
 def test_ranks_share_generated_scenarios(slotlab, pytestconfig):
-    args = ["fuzz", "--json", "--count", "12", "--runs", "8"]
+    args = ["fuzz", "--json", "--dialect", "redis-7.0", "--count", "12", "--runs", "8"]
     status, report = run_ranks(slotlab, args)
     assert report["findings"]
     for ranks in pytestconfig.getoption("ranks").split(","):

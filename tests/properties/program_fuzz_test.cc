@@ -186,7 +186,8 @@ bool run_mutated_scenario(const std::vector<std::string>& texts) {
   std::ofstream(file, std::ios::binary) << text;
   Argv args = kCommandLines[random_index(kCommandLines.size())];
   args.insert(args.begin() + 1, file);
-  if (args[0] != "step") args.insert(args.end(), {"--max-time", "3s"});
+  const bool is_search = args[0] != "step" && args[0] != "show";
+  if (is_search) args.insert(args.end(), {"--max-time", "3s"});
 
   ::testing::internal::CaptureStdout();
   ::testing::internal::CaptureStderr();

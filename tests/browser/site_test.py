@@ -44,7 +44,7 @@ def test_links_resolve_and_resources_are_local():
         for path in SITE.rglob("*.html")
         if path not in (SITE / "learn.html", SITE / "404.html")
     }
-    assert len(pages) > 50
+    assert len(pages) >= len(list((ROOT / "docs").rglob("*.md")))
     broken = []
     for path, page in pages.items():
         for tag, link in page.links:

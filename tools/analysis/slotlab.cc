@@ -131,7 +131,7 @@ Report make_report(const CheckTarget& target, const CheckResult& result) {
 }  // namespace
 
 Scenario Scenario::from_file(const std::string& path) {
-  // read_file() would fall back to a built-in scenario with the same name.
+  // Check this first, because read_file() would fall back to a built-in scenario of that name.
   std::error_code ignored;
   if (!std::filesystem::exists(path, ignored)) throw Error(path + ": file not found");
   return from_text(translate_errors([&] { return scenario::read_file(path); }), path);

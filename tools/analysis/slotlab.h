@@ -53,13 +53,13 @@ struct CheckOptions {
   // Explores only the runs with at most this many delays; 0 to 100. A delay is one deviation from a
   // default schedule, such as a slow link. Overrides the scenario's `max-delays`.
   std::optional<std::uint32_t> max_delays = {};
-  // Called about twice a second during the exhaustive search, on the calling thread. Must not
-  // throw.
+  // The exhaustive search calls this about twice a second on the calling thread. Must not throw.
   std::function<void(const SearchProgress&)> on_progress = {};
   // Set the flag from any thread to stop the search. It must outlive the call to check().
   const std::atomic<bool>* cancel = nullptr;
 };
 
+// A `sometimes` property asks whether at least one run reaches a condition.
 enum class Verdict : std::uint8_t {
   holds,         // Holds in all runs under Report::assumptions. For `sometimes`: reachable.
   violated,      // There is a counterexample. For `sometimes`: no run reaches the condition.
@@ -79,7 +79,7 @@ struct EventSequence {
   // Labels for display, such as "operator -> A: CLUSTER SETSLOT 7 NODE B". Their wording may change
   // between versions.
   std::vector<std::string> events;
-  // Set for a lasso: the events from this index on repeat forever.
+  // Set for an infinite run: the events from this index on repeat forever.
   std::optional<std::size_t> cycle_start;
   // True if the exhaustive search found the run. Other runs are shrunk, but need not be shortest.
   bool is_shortest = false;
@@ -90,7 +90,7 @@ struct PropertyReport {
   Verdict verdict = Verdict::inconclusive;
   std::optional<Verdict> expected;   // From `expect`; unset for a dialect that is not listed.
   std::string summary;               // One line, such as "holds in all 1,909 states (as expected)".
-  std::optional<Severity> severity;  // Of the counterexample, which is the worst one found.
+  std::optional<Severity> severity;  // That of `counterexample`, the worst violation found.
   // A violating run. Set if a property other than `sometimes` is violated.
   std::optional<EventSequence> counterexample;
   // A run that reaches the condition. Set if a `sometimes` property holds.

@@ -88,7 +88,7 @@ class MpiCommunicator final : public sim::Communicator {
     return static_cast<int>(bytes);
   }
 
-  std::vector<sim::SendBuffer> outgoing_;
+  std::vector<sim::SendBuffer> outgoing_;  // The results of transfer() point into these buffers.
   sim::SendBuffer incoming_;
 };
 #endif

@@ -1,6 +1,5 @@
-// Parses the command line, dispatches to a command and maps exceptions to exit statuses: 2 for
-// invalid input, 3 for exhausted resources, 70 for internal errors. A property violation is an
-// ordinary result, not an exception.
+// Parses the command line, runs a command and maps exceptions to the exit statuses in kFooter. A
+// property violation is an ordinary result, not an exception.
 #include "tools/cli/program.h"
 
 #include <fmt/format.h>
@@ -60,7 +59,7 @@ std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error
   const auto commands = app.get_subcommands();
   const std::string prefix = commands.empty() ? "" : commands.front()->get_name() + ": ";
   std::vector<std::string> unknown_args = app.remaining(/*recurse=*/true);
-  std::erase(unknown_args, "--");  // the separator before a program
+  std::erase(unknown_args, "--");  // separates the options from a program to run
   if (unknown_args.empty() && commands.empty()) return "missing command; see 'slotlab --help'";
   if (unknown_args.empty()) return prefix + error.what();
   const std::string& arg = unknown_args.front();
@@ -76,7 +75,7 @@ std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error
   return fmt::format("unknown command '{}'{}", arg, format_name_hint(arg, names));
 }
 
-// Recent versions of CLI11 treat an empty value, such as an unset shell variable, as no option.
+// Rejects an empty value, as from an unset shell variable. Recent CLI11 would ignore the option.
 void require_nonempty_values(const CLI::App& command) {
   for (const CLI::Option* option : command.get_options()) {
     const bool takes_value = !option->get_positional() && option->get_expected_min() > 0;
@@ -99,7 +98,7 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
         add_learn, add_step, add_list, add_route, add_diagnose, add_repair}) {
     add(program);
   }
-  if (!args.empty() && args.front() == "--complete") {
+  if (!args.empty() && args.front() == "--complete") {  // used by the shell completion scripts
     write_out(format_completions(app, {args.begin() + 1, args.end()}));
     return ExitStatus::success;
   }

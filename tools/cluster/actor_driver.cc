@@ -62,7 +62,7 @@ void ActorDriver::schedule_enabled_steps() {
       if (!is_guard_met(id, step)) continue;
       const StepKey key{id, step.code};
       if (const auto running = previous.find(key); running != previous.end()) {
-        scheduled_.insert(*running);
+        scheduled_.insert(*running);  // A step that stays enabled keeps its timer.
         continue;
       }
       const std::uint64_t timer = scheduled_[key] = ++timer_count_;
@@ -116,7 +116,7 @@ void ActorDriver::call_node(sim::ActorId actor, sim::ActorId node,
 void run_actor(sim::Process& actor, const std::function<bool()>& before_step,
                const BlockingSend& send) {
   BlockingHost host(before_step, send);
-  ActorDriver driver(host, {{sim::kNoActor, &actor}});
+  ActorDriver driver(host, {{sim::kNoActor, &actor}});  // an ID that no node has
   driver.schedule_enabled_steps();
   host.run();
 }

@@ -50,10 +50,10 @@ class ActorDriver {
 
   ActorHost& host_;
   std::map<sim::ActorId, sim::Process*> actors_;
-  // The timer number of each scheduled step. A callback with another number is obsolete.
+  // The timer number of each scheduled step. take_step() ignores a timer with any other number.
   std::map<StepKey, std::uint64_t> scheduled_;
-  std::uint64_t timer_count_ = 0;
-  std::size_t outstanding_ = 0;
+  std::uint64_t timer_count_ = 0;  // the last timer number that was issued
+  std::size_t outstanding_ = 0;    // commands to nodes that await a reply
 };
 
 // Runs one actor with blocking calls until it has no enabled step. `before_step` runs before each

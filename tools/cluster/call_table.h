@@ -17,12 +17,12 @@ class CallTable {
  public:
   // Adds a pending call, and forgets the results on this connection that poll() has returned.
   CallId add(const ConnectionKey& connection);
-  // These have no effect if no call is pending.
+  // These complete pending calls, if any. A call fails if it gets nullopt, as in fail_node().
   void complete_oldest(const ConnectionKey& connection, protocol::Reply reply);
   void complete_all(const ConnectionKey& connection, const std::optional<protocol::Reply>& reply);
   void fail_node(const std::string& node);
 
-  // REQUIRES: the call has not been forgotten.
+  // REQUIRES: add() has not forgotten the call.
   CallResult poll(CallId call);
 
  private:

@@ -48,7 +48,7 @@ void check_partition(const sim::Fault& fault, bool is_open) {
 
 void check_process_fault(const sim::Fault& fault, sim::Status status) {
   bool applies = false;
-  if (fault.kind == sim::FaultKind::crash) {
+  if (fault.kind == sim::FaultKind::crash) {  // a node can crash while it is up or paused
     applies = fault.recovery ? status == sim::Status::down : status <= sim::Status::paused;
   } else if (fault.kind == sim::FaultKind::pause) {
     applies = status == (fault.recovery ? sim::Status::paused : sim::Status::up);

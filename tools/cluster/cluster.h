@@ -49,7 +49,7 @@ struct StoredKey {
 };
 using StoredKeys = std::map<std::string, StoredKey>;
 
-// A step in the life of a node that no sequence of snapshots would show reliably.
+// A restart, a change of role or a similar event of a node, which periodic snapshots could miss.
 struct NodeEvent {
   enum class Kind : std::uint8_t {
     start,      // it has restarted and loaded its keys
@@ -88,7 +88,7 @@ class ClusterListener {
  public:
   // Called just before a fault or a recovery takes effect.
   virtual void on_fault(const sim::Fault& fault) = 0;
-  // Called before any more time passes.
+  // Called after the event, before virtual time advances further.
   virtual void on_event(const NodeEvent& event) = 0;
 
  protected:
@@ -109,7 +109,7 @@ class Cluster {
   virtual sim::Instant now() const = 0;
   // Returns the time of the next event, or nullopt if none is scheduled.
   virtual std::optional<sim::Instant> next_due() const = 0;
-  // Returns the 40 hexadecimal digits with which a node started. REQUIRES: `node` exists.
+  // Returns the node ID (40 hex digits) with which a node started. REQUIRES: `node` exists.
   virtual const std::string& initial_id(const std::string& node) const = 0;
   // Returns the failures so far, oldest first. Model nodes have none. The call is cheap.
   virtual const std::vector<ServerFailure>& failures();
@@ -125,8 +125,8 @@ class Cluster {
   // REQUIRES: `node` exists, and the previous call on this connection is complete.
   virtual CallId send_async(const std::string& node, protocol::Args args,
                             std::uint32_t connection = 0) = 0;
-  // Returns the state of a call without waiting. May be used in the predicate of advance(). The
-  // result stays available until it has been returned and the connection is used again.
+  // Returns the state of a call without waiting. May be used in the predicate of advance(). A
+  // result is discarded only after poll() has returned it and the connection has been used again.
   virtual CallResult poll(CallId call) = 0;
   // Closes a connection, if it is open. A pending call completes without a reply.
   virtual void disconnect(const std::string& node, std::uint32_t connection) = 0;
@@ -136,7 +136,6 @@ class Cluster {
   // REQUIRES: `node` exists.
   virtual properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) = 0;
-  // Calls snapshot_node() for every node.
   properties::ClusterSnapshot snapshot(const std::vector<protocol::Slot>& key_slots = {});
 
   virtual sim::Status status(const std::string& node) const = 0;
@@ -191,7 +190,7 @@ inline bool is_process_fault(sim::FaultKind kind) {
 }
 
 // Checks that a partition applies to an open link between two nodes, and a heal to a blocked one.
-// ERRORS: throws FaultError otherwise.
+// `is_open` is the current state of the link. ERRORS: throws FaultError otherwise.
 void check_partition(const sim::Fault& fault, bool is_open);
 
 // Checks that a crash, a pause or a recovery from one applies to a node with this status.

@@ -110,7 +110,7 @@ class Connection::Stream {
     if (options.verify_name) verify_server_name(tls_->native_handle(), names);
   }
 
-  // Also sets the deadline that all reads share until the next write.
+  // Sends `bytes`. All reads until the next write share one deadline: the timeout plus `grace`.
   void write(const std::string& bytes, os::Milliseconds grace = 0) {
     restart_deadline();
     if (tls_) {
@@ -151,7 +151,7 @@ class Connection::Stream {
 
   void restart_deadline() { deadline_ = os::monotonic_ms() + timeout_; }
 
-  // Returns the result of the pending operation. At the deadline, closes the socket instead.
+  // Waits for the pending operation. At the deadline, closes the socket and returns timed_out.
   error_code wait() {
     result_.reset();
     io_.restart();

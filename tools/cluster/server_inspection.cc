@@ -89,7 +89,7 @@ bool is_unavailable(const Cluster& cluster, const properties::ClusterSnapshot& s
 // Returns true if no failure detection, handshake or synchronization is visibly in progress.
 // REQUIRES: the views of all running nodes are known.
 bool is_settled(const Cluster& cluster, const properties::ClusterSnapshot& state) {
-  std::map<std::string, bool> fail_flags;  // by ID of an unavailable node; all views must agree
+  std::map<std::string, bool> fail_flags;  // by unavailable node; all views must agree on FAIL
   for (const properties::NodeSnapshot& observer : state.nodes) {
     if (observer.status != sim::Status::up) continue;
     for (const protocol::NodeLine& line : observer.view->nodes) {
@@ -117,7 +117,7 @@ std::optional<std::string> encode_views(const Cluster& cluster,
     if (!observer.view) return std::nullopt;
     out += fmt::format("\n{} {}", observer.view->state_ok, observer.view->current_epoch);
     for (const protocol::NodeLine& line : observer.view->nodes) {
-      // The link to an unavailable node changes with every attempt to reconnect.
+      // A link to an unavailable node counts as connected, since each reconnection flips it.
       out += fmt::format("\n{} {} {} {}{}{}{}{}{}{}", line.id, line.epoch, line.master_id,
                          line.connected || is_unavailable(cluster, state, line), line.master,
                          line.replica, line.pfail, line.fail, line.handshake, line.no_addr);

@@ -21,7 +21,7 @@ bool takes_slot(const Change& change, const std::string& node, protocol::Slot sl
          change.node == node && contains_slot(change.slots, slot);
 }
 
-// Whether `change` is about the key of `damage`, or if it has none, about any key of its slot.
+// Whether `change` lists the damaged key, or if that is unknown, any key of the damaged slot.
 bool lists_key(const Change& change, const Damage& damage) {
   return std::ranges::any_of(change.keys, [&](const std::string& key) {
     return damage.key.empty() ? protocol::key_slot(key) == damage.slot : key == damage.key;
@@ -54,6 +54,7 @@ bool Candidate::has_key() const {
 }
 
 bool Candidate::is_command() const {
+  // On binaries, Reason::fix only means that `--cluster fix` was running at the time.
   return reason == Reason::command || (reason == Reason::fix && history->is_complete());
 }
 
@@ -184,7 +185,8 @@ const Change* Candidate::find_undone_promotion() const {
 
 const Change* Candidate::find_undone_gain() const {
   const Change* const claim = find_claim(node);
-  // Valkey may save the claim of a destination only after the source has given up the slot.
+  // A migrating source undoes nothing. It can seem to, because Valkey may save the destination's
+  // claim only after the source has given up the slot.
   if (claim == nullptr || claim->kind != Kind::gain || is_migrating(before)) return nullptr;
   const bool is_undone = !peer.empty() && claim->peer == peer && !find_new_claim();
   return is_undone && !find_undone_promotion() ? claim : nullptr;
@@ -217,7 +219,7 @@ const Change* Candidate::find_source_promotion() const {
 const History::Node* Candidate::find_foreign_epoch() const {
   // The nodes.conf of a replica does not show its own epoch, which `fix` can raise.
   if (reason == Reason::command || !peer_view || peer_view->myself().replica) return nullptr;
-  // Valkey can send a new epoch shortly before it saves it.
+  // Slightly later changes count too, because Valkey can send a new epoch before saving it.
   protocol::Epoch greatest = peer_view->myself().epoch;
   for (const Change& each : history->changes()) {
     if (each.node != peer || each.time > time + kMaxReplyLatency || !each.after) continue;

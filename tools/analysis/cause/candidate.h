@@ -1,6 +1,5 @@
-// One change of a history, considered as the reason for one violation. The rows of the table of
-// mechanisms are predicates on a candidate, built from the queries here. Internal to this
-// directory.
+// One change of a history, considered as the cause of one violation. Each row of the table in
+// mechanisms.cc is a predicate on a candidate, built from these queries. Internal to the directory.
 #pragma once
 
 #include <functional>
@@ -24,7 +23,7 @@ struct Damage {
   std::optional<AcknowledgedWrite> write = {};  // a lost one, of `key`
 };
 
-// Whether `a` is later than `b`, which belong to one history. Null precedes every change.
+// Whether `a` is later than `b`. Both must be in one history. Null precedes every change.
 inline bool is_after(const Change* a, const Change* b) {
   return a != nullptr && (b == nullptr || a > b);
 }
@@ -43,7 +42,7 @@ struct Candidate : Change {
   Damage damage = {};
   std::size_t index = 0;  // in History::changes(); one past the end for Kind::final_view
 
-  // The change itself.
+  // Queries about this change.
   bool has_slot(const Change& change) const { return contains_slot(change.slots, damage.slot); }
   bool has_slot() const { return has_slot(*this); }
   // Whether `keys` has the key. If `damage` names no key, any key of the slot counts.
@@ -78,16 +77,17 @@ struct Candidate : Change {
   bool has_claimed(const std::string& name) const;       // before this change
   bool has_ever_claimed(const std::string& name) const;  // in the whole run
 
-  // The key and its write, in the whole run.
+  // Queries about the key and its lost write. They consider the whole run.
   bool has_ever_stored(const std::string& name) const;
   bool deletes_key() const;  // `node` deletes it at the time of this change.
   // Whether the node acknowledged the lost write before it next imported or claimed the slot.
   bool has_acknowledged(const std::string& name) const;
 
-  // For a release, in which `node` gives up the slot to `peer`.
+  // The following queries apply to a release, in which `node` gives up the slot to `peer`.
+
   // The claim of `peer`, if it is more recent than that of `node`.
   const Change* find_new_claim() const;
-  // The promotion or the gain by which `node` had taken the slot from `peer`, which now prevails.
+  // The promotion or the gain by which `node` had taken the slot from `peer`, if this undoes it.
   const Change* find_undone_promotion() const;
   const Change* find_undone_gain() const;
   // The change that gave `peer` a config epoch at least as great as that of the undone promotion or
@@ -95,14 +95,14 @@ struct Candidate : Change {
   const Change* find_winning_epoch() const;
   // The promotion of `peer`, if the slot has been migrated to the shard of `node` from another.
   const Change* find_source_promotion() const;
-  // The node of another cluster with whose config epoch `node` lists `peer`, or null.
+  // If `node` lists `peer` with the config epoch of a node of another cluster, returns that node.
   const History::Node* find_foreign_epoch() const;
   // The nodes that have imported the slot from one source at the same time, or none.
   std::vector<std::string> list_rival_importers() const;
 
   // For a vote: an earlier one in the same epoch, by another node of the shard.
   const Change* find_other_vote() const;
-  // Describes the last three changes: those of `node` if it has failed, or else of any node.
+  // Describes the last three changes of `node`, or of any node if a script's assertion has failed.
   std::vector<std::string> describe_last_changes() const;
 };
 

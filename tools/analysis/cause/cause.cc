@@ -1,5 +1,5 @@
-// The table says what a mechanism is. This file says where to look for one: the violation selects
-// the changes and the groups of rows, and the first match is the cause.
+// Searches a history for a change that matches a row of the table in mechanisms.cc. The violation
+// determines which changes and groups of rows are tried, and the first match is the cause.
 #include "tools/analysis/cause/cause.h"
 
 #include <algorithm>
@@ -39,8 +39,8 @@ class MechanismFinder {
     }
     const auto merge = std::ranges::find(changes_, Kind::merge, &Change::kind);
     if (merge == changes_.end()) return find_for_property();
-    // Two clusters have merged. That explains damage to the slots that both had, and any violation
-    // that has no other explanation.
+    // Two clusters have merged. The merge is the cause of damage to a slot that both had. For other
+    // damage, and for an undone failover, it is reported only if no other cause is found.
     Result other;
     if (violates(properties::kScriptAssertion)) {
       other = find_any_damage(merge->slots);
@@ -78,14 +78,12 @@ class MechanismFinder {
     return std::nullopt;
   }
 
-  // Matching the table.
-
   static Result match(Group group, const Candidate& candidate) {
     const Mechanism* const row = find_mechanism(group, candidate);
     return row == nullptr ? Result() : Match{row, candidate};
   }
 
-  // Without `damage`, the change is tested for damage to its own first key or slot.
+  // Tests the change at `index`. Without `damage`, it uses the slot that the change itself affects.
   Result match(Group group, std::size_t index, const std::optional<Damage>& damage) const {
     const Change& change = changes_[index];
     Damage own;
@@ -143,7 +141,7 @@ class MechanismFinder {
                      [](const Change& change) { return change.kind != Kind::refusal; });
   }
 
-  // Tests each running node against the owner of the slot.
+  // Returns the first match among the final views of the running nodes, with `owner` as the peer.
   Result find_in_views(Group group, const Node* owner, protocol::Slot slot) const {
     if (owner == nullptr) return {};
     for (const Node* node : running_) {
@@ -152,8 +150,7 @@ class MechanismFinder {
     return {};
   }
 
-  // One function for each kind of violation.
-
+  // Selects the search that suits the violated property and the known damage.
   Result find_for_property() const {
     if (violates(properties::kTopologyRepliesAgree)) return find_for_topology_reply();
     if (violates(properties::kFailuresDetected)) return find_for_failure_flag();
@@ -179,7 +176,7 @@ class MechanismFinder {
   Result find_for_key(const Damage& damage) const {
     Result result;
     if (violates(properties::kNoKeyLoss) || violates(properties::kNoOrphanedKeys)) {
-      // The last change that left the key behind decides.
+      // The cause is the last change that put the key at risk; a deletion is only its effect.
       result = find_last({Group::decisive, Group::risk}, damage, [&](const Change& change) {
         return change.kind != Kind::deletion && std::ranges::count(change.keys, damage.key) > 0;
       });
@@ -198,8 +195,7 @@ class MechanismFinder {
   Result find_for_slot(protocol::Slot slot) const {
     const Node* const claimant = find_claimant(history_, slot);
     if (const Result result = find_for_final_owner(slot)) return result;
-    // A claim gives the slot an owner, so the cause is most likely the last claim or a later
-    // change.
+    // A claim gives the slot an owner, so the cause is unlikely to precede the last claim.
     std::size_t last_claim = 0;
     for (std::size_t i = 0; i < changes_.size(); ++i) {
       const bool is_claim = changes_[i].kind == Kind::gain || changes_[i].kind == Kind::promotion;
@@ -220,7 +216,8 @@ class MechanismFinder {
     return result || !history_.is_complete() ? result : find_for_stalled_progress();
   }
 
-  // A node does not list the slot under its claimant, or no replica replaces its failed owner.
+  // Finds a node that does not list the slot under its claimant. If no running node claims the
+  // slot, finds a replica that has not replaced the failed owner.
   Result find_for_final_owner(protocol::Slot slot) const {
     const Node* const claimant = find_claimant(history_, slot);
     const std::string owner = claimant == nullptr ? "" : claimant->name;
@@ -246,7 +243,7 @@ class MechanismFinder {
     return {};
   }
 
-  // For a violation that names no slot and no key. Skips the changes of the `ignored` slots.
+  // Finds a harmful change to any slot or key, except to those of the `ignored` slots.
   Result find_any_damage(const protocol::SlotRanges& ignored = {}) const {
     return find_first({Group::decisive, Group::risk}, std::nullopt, 0, [&](const Change& change) {
       if (!change.keys.empty()) return !contains_slot(ignored, protocol::key_slot(change.keys[0]));
@@ -266,7 +263,7 @@ class MechanismFinder {
     return {};
   }
 
-  // A procedure or a client does not finish.
+  // Finds the reason why a procedure or a client does not finish.
   Result find_for_stalled_progress() const {
     for (const Kind kind : {Kind::block, Kind::redirection, Kind::crash, Kind::refusal}) {
       if (kind == Kind::crash && !violates(properties::kProcedureTerminates)) continue;
@@ -278,6 +275,7 @@ class MechanismFinder {
     return {};
   }
 
+  // Finds a redirection by another node or with another error than `first`.
   std::vector<Match> find_other_redirection(const Change& first) const {
     const Result other = find_first({Group::symptom}, std::nullopt, 0, [&](const Change& change) {
       return change.kind == Kind::redirection &&
@@ -343,8 +341,8 @@ class MechanismFinder {
   const History& history_;
   const std::vector<Change>& changes_;
   const properties::Violation& violation_;
-  const std::optional<Damage> damage_;
-  std::vector<const Node*> running_;  // those whose view is known
+  const std::optional<Damage> damage_;  // unset if the violation has no tracked key and no slot
+  std::vector<const Node*> running_;    // the running nodes whose view is known
 };
 
 }  // namespace

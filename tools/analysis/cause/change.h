@@ -1,6 +1,5 @@
-// A change of a role, a config epoch, an owner or the stored keys, as a value. Runs of the model
-// and of server binaries are recorded as lists of these (history.h), and causes are found in the
-// list.
+// A change of a role, a config epoch, an owner or the stored keys. A run of the model or of
+// binaries is recorded as a list of changes (history.h), which is searched for a violation's cause.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +22,7 @@ inline bool is_claimed(const SharedView& view, protocol::Slot slot) {
 }
 
 struct Change {
+  // Below, "it" is `node`, the node that changes.
   enum class Kind : std::uint8_t {
     promotion,         // `node` replaces its master `peer`, and claims `slots`
     detachment,        // it leaves its master `peer` without a failover, as in CLUSTER RESET
@@ -49,10 +49,10 @@ struct Change {
     full_sync,      // it completes a full synchronization with its master
     partial_sync,   // it completes a partial resynchronization
     atomic_import,  // it starts the import of an atomic slot migration
-    log_line,       // it logs another line that a trace shows
+    log_line,       // it logs a line of none of these kinds, which a trace shows
     // Only in the model, where every event is visible:
     crash,         // it goes down while it claims `slots`
-    relisting,     // it moves `slots` from one other node to `peer` in its view
+    relisting,     // its view reassigns `slots` from a third node to `peer`
     lost_vote,     // a crash makes it forget its last vote
     leftover,      // it starts with keys of `slots`, which `peer` owns
     stray_copy,    // it stores a key although the MIGRATE times out
@@ -61,7 +61,7 @@ struct Change {
     missed_key,    // it serves a key, but lacks the value that `peer` stores
     redirection,   // it replies with the error in `args`, which may name `peer`
     refusal,       // it replies to `args` with the error in `text`, which ends the procedure
-    block,         // in the end, it is blocked in a MIGRATE to `peer`
+    block,         // at the end of the run, it is blocked in a MIGRATE to `peer`
     // Never recorded:
     final_view,  // stands for the last view of a running node
   };
@@ -72,7 +72,7 @@ struct Change {
     manual,
     forced,
     takeover,
-    old_votes,  // it did not start an election
+    old_votes,  // it is promoted without a new election
     // Of the other kinds:
     import,     // the end of a migration with SETSLOT
     atomic,     // the end of an atomic migration; for a block, its write pause
@@ -87,23 +87,26 @@ struct Change {
     transaction,  // EXEC
     retry,        // the client repeats a redirected command, and never uses another node
   };
-  // Why a replica may lack its master's data.
+  // Unless `done`, why a replica may lack its master's data: since its last sync, it has joined
+  // another shard, has restarted, or has been demoted from master within its shard.
   enum class Sync : std::uint8_t { done, new_shard, restarted, demoted };
 
   Kind kind = Kind::log_line;
   std::string node = {}, peer = {};  // `peer` may be empty
   protocol::SlotRanges slots = {};
   Reason reason = Reason::other;
-  // The keys that the change puts at risk. Promotion: those that only `peer` stores. Release,
-  // closure, follow: those of `slots` that `node` has stored and `peer` lacks. Rollback: those that
-  // `peer` has stored and `node` lacks. Request: those that the command deletes.
+  // The keys that the change puts at risk, by kind:
+  //   promotion                 those that only `peer` stores
+  //   release, closure, follow  those of `slots` that `node` has stored and `peer` lacks
+  //   rollback                  those that `peer` has stored and `node` lacks
+  //   request                   those that the command deletes
   std::vector<std::string> keys = {};
   protocol::Args args = {};
   protocol::Epoch epoch = 0;
   std::string text = {};  // the line of the log that shows the change, if any; only for display
   // At the time of the change:
   sim::Instant time = {};
-  std::string sender = {};             // of the message that causes it; empty if unknown
+  std::string sender = {};             // of the message that causes the change; empty if unknown
   SharedView before = {}, after = {};  // the views of `node`; null if they are unknown
   SharedView peer_view = {};
   bool is_peer_down = false;

@@ -50,7 +50,7 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   if (command == "MIGRATESLOTS" || command == "SETSLOT MIGRATING")
     return from_to(receiver, operand);
   if (command == "SETSLOT IMPORTING") return from_to(operand, receiver);
-  // SETSLOT NODE counts only as a step of the documented procedure that names a new owner.
+  // A lone SETSLOT NODE is no migration. It must be a step of the documented six-step procedure.
   const oper::Plan& plan = history.target().scenario->operators[*op].steps;
   const std::size_t step = history.event(position - 1).operators[*op].phase;
   const bool is_handover = command == "SETSLOT NODE" && step < plan.size() &&
@@ -60,7 +60,7 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   return from_to(owner, operand);
 }
 
-// Returns the last atomic migration of history.slot(), or else its first one by SETSLOT.
+// Returns the last atomic migration of history.slot(), or else its first migration by SETSLOT.
 std::optional<StartedMigration> find_main_migration(const RunHistory& history) {
   if (history.target().roles->slots.count() == 0) return std::nullopt;
   const protocol::SlotClass slot = history.slot();
@@ -107,7 +107,8 @@ bool is_auxiliary_command(const std::string& command) {
   return name != "MIGRATE" && (!to_upper(command).starts_with("CLUSTER ") || kReads.contains(name));
 }
 
-// Words a command by which a master takes history.slot() outside a migration. Empty otherwise.
+// Describes a command by which the master `node` takes history.slot(), if the master had given the
+// slot away or another node still claims it. Returns an empty string otherwise.
 std::string describe_forced_claim(const RunHistory& history, std::size_t position, std::size_t node,
                                   const std::string& command) {
   if (history.target().roles->slots.count() == 0) return {};
@@ -127,7 +128,7 @@ std::string describe_forced_claim(const RunHistory& history, std::size_t positio
   return {};
 }
 
-// Returns a node other than `owner` under which some node lists the slot at the start, or kNoNode.
+// Returns a node other than `owner` that owns the slot in some initial view, or kNoNode.
 protocol::NodeId find_wrongly_listed_owner(const RunHistory& history, std::size_t owner) {
   for (std::size_t node = 0; node < history.node_count(); ++node) {
     const protocol::NodeId listed = history.state(0, node).config.owner[history.slot()];
@@ -212,7 +213,7 @@ std::string describe_next_step(const RunHistory& history, std::size_t position, 
 
 std::string describe_timing(const RunHistory& history, std::size_t position) {
   if (history.event(0).operators.size() != 1) return {};
-  // The event is dated by the last command before it that marks progress.
+  // The phrase refers to the last command before the event that is not auxiliary.
   const std::size_t sent_at = RunHistory::find_last(position - 1, [&](std::size_t p) {
     return history.find_operator(p) && !history.event(p).label.to.empty() &&
            !is_auxiliary_command(history.event(p).label.description);
@@ -229,7 +230,7 @@ std::string describe_timing(const RunHistory& history, std::size_t position) {
   const RunHistory::OperatorState& before_command = history.event(sent_at - 1).operators.front();
   const bool is_in_same_step = before_command.phase == before_event.phase;
   if (is_in_same_step) return " during " + command;
-  // The command's step is named only if it is the last finished one, and the next number follows.
+  // Give the step's number only if it is the last finished step and the next one has number + 1.
   const auto previous = read_number<unsigned>(before_event.previous_step);
   const auto next = read_number<unsigned>(before_event.next_step);
   const bool names_step = before_command.next_step == before_event.previous_step && previous &&
@@ -239,7 +240,7 @@ std::string describe_timing(const RunHistory& history, std::size_t position) {
 
 std::string describe_rule(protocol::Rule rule, bool is_enabled) {
   std::string_view text = protocol::rule_description(rule);
-  text = text.substr(0, text.find(". "));
+  text = text.substr(0, text.find(". "));  // Keep only the first sentence.
   if (text.ends_with('.')) text.remove_suffix(1);
   const bool is_command = text[1] >= 'A' && text[1] <= 'Z';  // "SETSLOT ..." keeps its case.
   return fmt::format(
@@ -248,7 +249,7 @@ std::string describe_rule(protocol::Rule rule, bool is_enabled) {
 }
 
 std::string describe_versions(const RunHistory& history) {
-  const auto others = protocol::find_dialect(history.target().dialect);
+  const auto others = protocol::find_dialect(history.target().dialect);  // the default dialect
   std::vector<std::string> versions;
   for (const scenario::NodeSpec& node : history.target().scenario->nodes) {
     if (node.dialect.value.empty()) continue;
@@ -275,7 +276,7 @@ std::string describe_initial_views(const RunHistory& history) {
   const protocol::NodeId assumed =
       owner ? find_wrongly_listed_owner(history, *owner) : protocol::kNoNode;
   if (assumed == protocol::kNoNode) return "the nodes start with different views of the cluster";
-  std::vector<std::string> names;  // of the nodes that list the slot under `assumed`
+  std::vector<std::string> names;  // the nodes in whose view `assumed` owns the slot
   for (std::size_t node = 0; node < history.node_count(); ++node) {
     if (history.state(0, node).config.owner[history.slot()] == assumed)
       names.push_back(mention(history.name(node)));

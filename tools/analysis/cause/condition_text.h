@@ -33,8 +33,7 @@ std::string describe_next_step(const RunHistory& history, std::size_t position, 
 // operator. REQUIRES: position > 0.
 std::string describe_timing(const RunHistory& history, std::size_t position);
 
-// Names as the cause a rule that the checked server has (`is_enabled`) or lacks, unlike its
-// release.
+// Names `rule` as the cause, for a server that was modified to have it (`is_enabled`) or lack it.
 std::string describe_rule(protocol::Rule rule, bool is_enabled);
 
 // For example "A runs redis-7.2.11". Empty if no node has a dialect of its own.

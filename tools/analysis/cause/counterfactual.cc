@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::size_t kMaxInsertedCommands = 200;  // An operator may retry forever.
 
-// Repeats the events of a run in the changed scenario. An event that is no longer possible is
-// skipped, and an operator with a changed plan keeps the pace of the original one.
+// Repeats the events of a run in the changed scenario, and skips those that are no longer possible.
+// A changed plan sends each command at the point of the run where the original plan sent it.
 class CounterfactualReplay {
  public:
   CounterfactualReplay(const RunHistory& history, Continuation& continuation,
@@ -34,7 +34,7 @@ class CounterfactualReplay {
   void repeat_event(std::size_t position) {
     const std::optional<sim::Action> action = translate(history_.event(position).action);
     if (!action) return;
-    replay_.catch_up(delays_, position - 1, *action);
+    replay_.catch_up(delays_, position - 1, *action);  // Positions start at 1, indices at 0.
     if (change_.omitted.contains(position)) return;
     const auto op = history_.find_operator(position);
     if (op && has_changed_plan(*op)) {
@@ -44,7 +44,7 @@ class CounterfactualReplay {
     }
   }
 
-  // Runs the steps that the operator still lacks after the last of `events` events.
+  // After the replay, runs the operator to its end if requested, or else the added steps now due.
   void finish_operator(std::size_t op, std::size_t events) {
     const bool was_omitted = std::ranges::any_of(change_.omitted, [&](std::size_t position) {
       return history_.find_operator(position) == op;
@@ -59,8 +59,7 @@ class CounterfactualReplay {
     return op == change_.changed_operator && !change_.step_positions.empty();
   }
 
-  // Returns the same action in the changed scenario, whose links may have other indices or be
-  // absent.
+  // Maps a delivery to its link's index in the changed scenario; nullopt if that link is absent.
   std::optional<sim::Action> translate(sim::Action action) const {
     if (action.kind() != sim::ActionKind::deliver || !change_.scenario) return action;
     const sim::LinkSpec& link = history_.target().system->spec().links[action.a()];
@@ -85,8 +84,7 @@ class CounterfactualReplay {
         });
   }
 
-  // Runs the operator until it has finished `phase` steps, under the delays of the event at
-  // `index`.
+  // Runs the operator until `phase` steps are finished, with the delays in effect at event `index`.
   void advance(std::size_t op, std::size_t phase, std::size_t index) {
     for (std::size_t i = 0; i < kMaxInsertedCommands && replay_.phase(actor(op)) < phase; ++i) {
       if (!send_next_command(op)) return;
@@ -110,7 +108,8 @@ class CounterfactualReplay {
   const Counterfactual& change_;
 };
 
-// A procedure that ends early avoids a violation without addressing its cause.
+// Whether an operator is refused that had no error in the original run. Such an operator ends
+// early, which avoids the violation without addressing its cause.
 bool has_new_refusal(const RunHistory& history, Continuation& continuation) {
   bool found = false;
   continuation.space().visit_state(continuation.state().components, [&](const auto& view) {
@@ -126,7 +125,8 @@ bool has_new_refusal(const RunHistory& history, Continuation& continuation) {
 // Returns nullopt if the scenario is invalid, because a step refers to one that was dropped.
 std::optional<CheckTarget> make_changed_target(scenario::Scenario scenario) {
   scenario.expects.clear();
-  for (scenario::FaultSpec& fault : scenario.faults) fault.window.reset();  // The run times them.
+  // The replayed events determine when the faults occur, so no window must restrict them.
+  for (scenario::FaultSpec& fault : scenario.faults) fault.window.reset();
   try {
     return make_target(scenario);
   } catch (const std::invalid_argument&) {
@@ -144,6 +144,7 @@ bool is_gone_or_different(const Classification& outcome, const Classification& o
 
 scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
                                const PlanChange& change) {
+  // The default of this setting depends on the plan, so keep the value of the original scenario.
   scenario.servers.failure_detection = scenario::has_failure_detection(scenario);
   scenario::OperatorSpec& spec = scenario.operators[op];
   spec.steps = change.plan;
@@ -156,7 +157,7 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
     if (find(window.after) == spec.steps.end()) window.after.reset();
     if (find(window.before) == spec.steps.end()) window.before.reset();
     if (window.after && find(window.after) > find(window.before)) {
-      std::swap(window.after, window.before);
+      std::swap(window.after, window.before);  // The new plan has these steps in reverse order.
     }
   }
   return scenario;

@@ -19,6 +19,7 @@ bool has_scope(const std::string& property, properties::Scope scope) {
   return info != nullptr && info->scope == scope;
 }
 
+// Describes the violation after the first `events` events of `run`, or returns "".
 std::string explain_state(Classifier& classifier, const sim::Property& property,
                           const Classification& run, std::size_t events) {
   const std::optional<Violation> violation = find_violation_at(classifier, property, run, events);
@@ -67,7 +68,7 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
                           const sim::Property& property) {
   const Classification& run = history.run();
   if (is_hang(run, property)) return describe_hang(history);
-  // The violation persists, and at most a documented loss of a slot remains besides it.
+  // The violation persists, and the only damage, if any, is to a slot and of severity `documented`.
   const bool is_lasting = run.severity != sim::Severity::transient &&
                           (!run.damage || run.damage == DamageKind::documented_slot);
   const bool is_about_views = properties::has_row(property, properties::kViewsAgree);
@@ -79,6 +80,8 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
     const bool is_one = history.target().roles->slots.size(history.slot()) == 1;
     return history.slot_name() + (is_one ? " is" : " are") + " left without an owner";
   }
+  // Prefer a description of the violating state: the final state if the violation persists, and the
+  // first one for a documented data loss or for a transient violation that occurs only once.
   std::string text;
   if (is_lasting && !has_scope(property.name, properties::Scope::history)) {
     text = explain_state(classifier, property, run, run.actions.size());

@@ -60,8 +60,7 @@ std::optional<AcknowledgedWrite> History::find_write(const std::string& key,
   return write == writes_.end() ? std::nullopt : std::optional(write->second);
 }
 
-// Callers often give the members of `change` in order: kind, node (left empty), peer, slots,
-// reason.
+// Callers often initialize `change` by position: {kind, node (left empty), peer, slots, reason}.
 void History::add(const Node& node, Change change, const SharedView& before) {
   change.node = node.name;
   change.time = now();
@@ -142,7 +141,7 @@ void History::record_differences(Node& node, const SharedView& before) {
   node.has_collision = node.has_atomic_import = false;
 }
 
-// `commands` are the CLUSTER subcommands that can cause the change.
+// Infers why the node's view has changed. `commands` are the CLUSTER subcommands that can cause it.
 Change::Reason History::find_reason(const Node& node,
                                     std::initializer_list<const char*> commands) const {
   if (node.reason) return *node.reason;
@@ -156,7 +155,7 @@ void History::add_promotion(Node& node, const SharedView& before) {
   const protocol::NodeLine& myself = node.view->myself();
   const std::string master = find_name(before->myself().master_id);
   const std::optional<Change::Reason> failover = std::exchange(node.promotion, std::nullopt);
-  if (!failover && myself.slots.empty()) {
+  if (!failover && myself.slots.empty()) {  // no failover, as after CLUSTER RESET
     add(node, {.kind = Change::Kind::detachment, .peer = master}, before);
     node.shard = next_group_++;
   } else {
@@ -167,13 +166,13 @@ void History::add_promotion(Node& node, const SharedView& before) {
       for (const protocol::SlotRanges* own : {&holder->view->myself().slots, &myself.slots}) {
         slots.insert(slots.end(), own->begin(), own->end());
       }
-      compare_keys(*holder, &node, slots);
+      compare_keys(*holder, &node, slots);  // finds the keys that only the old master has
     }
   }
   node.sync = Change::Sync::done;
 }
 
-// Returns the reason of the last gain.
+// Records the slots that the node newly claims, and returns the reason of the last such change.
 Change::Reason History::add_gains(Node& node, const SharedView& before) {
   const protocol::SlotRanges gained =
       subtract_ranges(node.view->myself().slots, before->myself().slots);
@@ -198,7 +197,7 @@ void History::add_epoch(Node& node, const SharedView& before, Change::Reason gai
   Change::Reason reason = gain != Change::Reason::other ? gain : find_reason(node, {"BUMPEPOCH"});
   // A master can be demoted and promoted again between two observed views (saves of nodes.conf).
   if (node.promotion) reason = *std::exchange(node.promotion, std::nullopt);
-  // Redis 8 logs a collision only at the level verbose, so it is inferred from the equal epochs.
+  // Redis 8 logs a collision only at verbose level, so infer it if a master has the old epoch.
   const auto has_old_epoch = [&](const protocol::NodeLine& line) {
     return line.master && line.epoch == old.epoch;
   };
@@ -216,7 +215,7 @@ void History::add_releases(Node& node, const SharedView& before) {
   for (const auto& [id, slots] : group_by_owner(lost, *node.view)) {
     const std::string owner = find_name(id);
     Node* const peer = find_mutable_node(owner);
-    if (peer != nullptr) catch_up(*peer);  // The claim must precede the release.
+    if (peer != nullptr) catch_up(*peer);  // records the peer's gain before this release
     const Change::Reason reason =
         find_reason(node, {"SETSLOT", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"});
     add(node, {Change::Kind::release, {}, owner, slots, reason}, before);
@@ -239,7 +238,8 @@ void History::add_open_slots(Node& node, const SharedView& before) {
     if (contains_slot(myself.importing, open.slot) || is_claimed(node.view, open.slot)) continue;
     add_closure(node, before, open);
   }
-  // `fix` reopens and closes slots as it moves their keys, faster than binaries are observed.
+  // A rollback ends a migration while the source keeps the slot. On binaries, none is recorded
+  // during `redis-cli --cluster fix`, which reopens and closes slots faster than they are observed.
   const Change::Reason reason = find_reason(node, {"SETSLOT"});
   if (reason == Change::Reason::fix && !is_complete()) return;
   for (const protocol::OpenSlot& open : old.migrating) {

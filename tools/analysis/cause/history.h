@@ -1,6 +1,6 @@
-// The changes of one run. A backend passes each new view of a node to this class, which derives the
-// changes by comparing it with the previous one. The backends are ModelHistory for the model and
-// fuzz::server::Timeline for binaries.
+// The changes of one run. A backend passes each new view of a node (its CLUSTER NODES table) to
+// this class, which derives the changes by comparing that view with the previous one. The backends
+// are the subclasses: ModelHistory for the model and fuzz::server::Timeline for binaries.
 #pragma once
 
 #include <initializer_list>
@@ -26,35 +26,35 @@ class History {
     SharedView first_view = {}, view = {};  // the first and the last; null if unknown
     std::set<std::string> keys = {};        // as last observed
     Change::Sync sync = Change::Sync::done;
-    unsigned shard = 0;
+    unsigned shard = 0;    // see Change::shard
     unsigned cluster = 0;  // equal for nodes that an operator has asked to meet, or that have met
-    protocol::SlotRanges never_owned = protocol::kEverySlot;  // no view has listed an owner
+    protocol::SlotRanges never_owned = protocol::kEverySlot;  // unassigned in all its views
 
-    // A view does not show why it has changed, so the backend notes that here beforehand.
-    std::vector<std::string> requests = {};  // the CLUSTER subcommands that await a reply
-    std::optional<Change::Reason> promotion = {};
-    std::optional<Change::Reason> reason = {};  // takes precedence over `requests`
-    bool has_collision = false, has_atomic_import = false;
+    // A view does not show why it has changed, so the backend notes the cause here beforehand.
+    std::vector<std::string> requests = {};        // the CLUSTER subcommands that await a reply
+    std::optional<Change::Reason> promotion = {};  // the kind of failover that promotes it
+    std::optional<Change::Reason> reason = {};     // takes precedence over `requests`
+    bool has_collision = false, has_atomic_import = false;  // see Reason::collision and ::atomic
   };
 
   virtual ~History() = default;
 
-  // An operator sends `args` to `node`, or gets the reply. `step` names the operator's step.
+  // Record that an operator sends `args` to `node` in the step named `step`, or gets the reply.
   void record_request(const std::string& node, const protocol::Args& args, std::string step = {});
   void record_reply(const std::string& node, const protocol::Args& args);
-  // `node` acknowledges a write. `element` identifies the write among those to `key`, or is empty.
+  // Records that `node` acknowledges a write. `element`, if set, distinguishes the writes to `key`.
   void record_write(const std::string& node, const std::string& key, const std::string& element);
 
   const std::vector<Change>& changes() const { return changes_; }  // oldest first
   const std::vector<Node>& nodes() const { return nodes_; }
   const Node* find_node(const std::string& name) const;  // null if there is none
-  std::string find_name(const std::string& id) const;    // "" if no node has had it
+  std::string find_name(const std::string& id) const;    // "" if no node has had this ID
   std::optional<AcknowledgedWrite> find_write(const std::string& key,
                                               const std::string& element) const;
 
-  // Whether every event is visible, as in the model. What is not recorded has then not happened.
+  // Whether every event is visible, as in the model. If so, an unrecorded change did not happen.
   virtual bool is_complete() const = 0;
-  virtual const std::vector<std::string>& keys() const = 0;  // those that are tracked
+  virtual const std::vector<std::string>& keys() const = 0;  // the keys that are tracked
   virtual bool is_running(const Node& node) const = 0;
   // Whether `line`, an entry of some view, has the present address of `node`.
   virtual bool has_address(const Node& /*node*/, const protocol::NodeLine& /*line*/) const {
@@ -75,8 +75,7 @@ class History {
   void add(const Node& node, Change change, const SharedView& before = {});
   // Replaces the node's view, and returns the previous one. Records no change.
   SharedView set_view(Node& node, SharedView view);
-  // Each appends the changes from `before`, the previous view (not null), to the node's present
-  // one.
+  // These two append the changes between `before` (not null) and the node's present view.
   void record_differences(Node& node, const SharedView& before);
   void record_new_id(Node& node, const SharedView& before, const std::string& old_name);
   void record_start(Node& node);
@@ -87,7 +86,7 @@ class History {
   std::map<std::string, std::string> names_;  // by ID
   std::string sender_;                        // see Change::sender
   unsigned next_group_ = 1;                   // the next unused number of a shard or cluster
-  unsigned running_fixes_ = 0;
+  unsigned running_fixes_ = 0;                // of redis-cli --cluster fix
 
  private:
   Change::Reason find_reason(const Node& node, std::initializer_list<const char*> commands) const;
@@ -98,7 +97,7 @@ class History {
   void add_open_slots(Node& node, const SharedView& before);
   void add_closure(Node& node, const SharedView& before, const protocol::OpenSlot& open);
   void add_follow(Node& node, const SharedView& before);
-  // Sets the keys of the last change to those of `slots` that only `holder` has stored.
+  // Adds to the last change the keys in `slots` that `holder` has stored and `other` lacks.
   void compare_keys(Node& holder, Node* other, const protocol::SlotRanges& slots);
 
   std::vector<Change> changes_;

@@ -1,6 +1,6 @@
-// The placeholders in the texts of the table of mechanisms. {name} is replaced with the result of
-// the function of that name, and {Name} also capitalizes it. A function may rely on the predicates
-// of the rows that use it.
+// The placeholders in the texts of the table in mechanisms.cc. {name} is replaced with the result
+// of its function in kPhrases, and {Name} also capitalizes it. A function omits the null checks
+// that the predicates of its rows imply. `node` and `peer` are members of the Candidate `c`.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -22,7 +22,6 @@ using Kind = Change::Kind;
 using Reason = Change::Reason;
 using Text = std::string;
 
-// Replaces the placeholders of `text`.
 Text expand(C c, std::string_view text);
 
 Text name_id(C c, const std::string& id) { return mention(c.history->find_name(id)); }
@@ -103,15 +102,15 @@ Text describe_epoch_origins(C c) {
                      describe_origin(c, c.find_new_epoch(c.node)));
 }
 
-// Releases.
+// Releases: `node` gives up its claim to the slot.
 
-// Says how `node` has got the slot that it returns to the source, or returns "".
+// Says how `node` took the slot that it now returns to the source `peer`, or returns "".
 Text describe_import(C c) {
   const Change* const gain = c.find_undone_gain();
-  // If the source has bumped its epoch later, a new one for the destination would not have helped.
+  // A missing bump matters only if the source still claims the slot and has not bumped since.
   const bool has_decided = c.peer_claims() && !is_after(c.find_new_epoch(c.peer), gain);
   const Text missing_bump = has_decided ? describe_missing_bump(c, gain) : "";
-  // A cause in the model already begins with "In a migration from A to B", so it needs no sentence.
+  // In the model, the cause already begins with "In a migration from A to B", which says this.
   if (!missing_bump.empty() || c.history->is_complete()) return missing_bump;
   return expand(c, "{node} takes the slot from {peer}. ");
 }
@@ -181,7 +180,7 @@ Text describe_drop(C c) {
 Text describe_missing_claim(C c) {
   if (c.has_claimed(c.peer)) return "no longer claims it";
   Text reasons;
-  Candidate end = c;  // Its find functions search backwards from the end of the run.
+  Candidate end = c;  // A copy whose find functions search from the end of the run.
   end.index = c.history->changes().size();
   const Change* const abort = end.find_last_for_slot(c.peer, Kind::closure);
   const Change* const request = end.find_request(c.peer, {"SETSLOT STABLE", "SETSLOT NODE"});
@@ -214,6 +213,7 @@ Text describe_unaware_master(C c) {
                                      : "just before its {replica} replaces it");
 }
 
+// Says how the promoted `node` loses to the config epoch of its old master `peer`.
 Text describe_defeat(C c) {
   const protocol::Epoch elected = get_epoch(*c.find_undone_promotion());
   const bool restarts = is_after(c.find_last(c.peer, Kind::start), c.find_winning_epoch());
@@ -258,7 +258,7 @@ Text describe_reverted_view(C c) {
                      mention(change->sender), compare_epochs(c, *change));
 }
 
-// Empty unless `node` lists no owner because the last one has become a replica.
+// Says that `node` has unassigned the slot because its owner became a replica, or returns "".
 // SOURCE: Redis 7.0.15, the role change in clusterProcessPacket in src/cluster.c.
 Text describe_unassignment(C c) {
   const Change* const change = c.find_last_for_slot(c.node, Kind::relisting);

@@ -1,7 +1,8 @@
 // The predicates come first, and then the table, kMechanisms. Each predicate takes a Candidate `c`:
 // a change of the node `c.node`, with `c.peer` as change.h defines it for each kind. "The slot" and
 // "the key" are the damaged ones. Within a group, the first row that matches wins, so a row may
-// assume that those above it do not match. Only a history of the model is_complete().
+// assume that those above it do not match. "The node" is `c.node`. History::is_complete()
+// is true for the model, which records every event, and false for server binaries.
 #include "tools/analysis/cause/mechanisms.h"
 
 #include <algorithm>
@@ -39,12 +40,12 @@ bool ends_import(const Change* change) {
   return has_reason(change, Reason::import) || has_reason(change, Reason::atomic);
 }
 
-// Whether the node still has the key in the end, as far as that is known.
+// Whether the node still has the key at the end. Also true on binaries, or if no key is damaged.
 bool strands_key(C c) {
   return !c.history->is_complete() || !is_about_key(c) || keeps_key(c, c.node);
 }
 
-// Predicates on a promotion.
+// Predicates on a promotion, in which the node replaces its master `peer`.
 
 bool lacks_first_sync(C c) { return c.sync == Sync::new_shard && c.has_key(); }
 
@@ -70,7 +71,7 @@ bool misses_migration(C c) {
   return may_be_read && c.is_migrating(c.peer_view) && !c.is_migrating(c.after);
 }
 
-// Whether the old master had acknowledged the lost write. A manual failover waits for such writes.
+// Whether `peer` had acknowledged the lost write, and no manual failover has waited for that write.
 bool misses_write(C c) {
   const bool has_waited = c.reason == Reason::manual && c.sync == Sync::done;
   return c.has_acknowledged(c.peer) && c.damage.write->time <= c.time && !has_waited;
@@ -80,7 +81,7 @@ bool misses_data(C c) {
   return c.peer_view && (c.has_key() || misses_write(c)) && !c.has_acknowledged(c.node);
 }
 
-// Predicates on a release.
+// Predicates on a release, in which the node gives up the slot and lists it under `peer`.
 
 bool undoes_failover(C c) { return c.find_undone_promotion() != nullptr; }
 bool undoes_import(C c) { return c.find_undone_gain() != nullptr; }
@@ -91,7 +92,7 @@ bool is_by_promotion(const Change* bump) {
   return bump && (bump->kind == promotion || bump->reason == Reason::takeover);
 }
 
-// Whether the old master had the greater config epoch before it was replaced.
+// Whether the old master `peer` already had the winning config epoch when the node replaced it.
 bool is_outranked_at_once(C c) {
   const Change *const own = c.find_undone_promotion(), *const bump = c.find_winning_epoch();
   if (own == nullptr) return false;
@@ -161,7 +162,7 @@ bool yields_with_write(C c) {
   return has_write_after_claim(c) && (!c.history->is_complete() || c.damage.write->time <= c.time);
 }
 
-// Whether the new owner does not claim the slot, and that does lasting harm.
+// Whether `peer` does not claim the slot, and either lacks the key or no node takes the slot later.
 bool yields_in_vain(C c) {
   const auto takes_slot = [&](const Change& each) { return each.kind == gain && c.has_slot(each); };
   return !c.peer.empty() && !c.peer_claims() && (c.has_key() || !c.find_next(takes_slot));
@@ -169,7 +170,7 @@ bool yields_in_vain(C c) {
 
 bool keeps_orphan(C c) { return violates(c, properties::kNoOrphanedKeys) && keeps_key(c, c.node); }
 
-// Whether this has ended the node's last claim to a slot that no node claims in the end.
+// Whether the node never claims the slot after this change, and no running node does at the end.
 bool ends_last_claim(C c) {
   const auto claims_again = [&](const Change& each) {
     return each.node == c.node && (each.kind == gain || each.kind == promotion) && c.has_slot(each);
@@ -199,7 +200,7 @@ bool is_last_deletion(C c) {
     return each.kind == deletion && each.after->myself().master && each.keys == c.keys;
   };
   const Change* const loss = c.find_last(c.node, release);
-  const bool is_part_of_release = loss && loss->time == c.time;  // which has rows of its own
+  const bool is_part_of_release = loss && loss->time == c.time;  // left to the release rows
   return has_lost_key(c) && c.after->myself().master && !is_part_of_release &&
          !c.find_next(deletes_again);
 }
@@ -247,7 +248,7 @@ bool is_in_peers_cluster(C c) {
   return peer && peer->cluster == c.history->find_node(c.node)->cluster;
 }
 
-// A node that knows no other one has left the cluster.
+// Whether the node is in the cluster of `peer`. A node that lists only itself has left the cluster.
 bool is_member(C c) { return is_in_peers_cluster(c) && c.after->nodes.size() > 1; }
 
 bool has_tied_claim(C c) {
@@ -298,7 +299,7 @@ constexpr const char* kNoElection = "A replica wins no election";
 constexpr const char* kUnfinished = "A migration is left unfinished";
 constexpr const char* kLateClaim = "A claim does not reach a node";
 
-// Each row has the name, the entry, the group, the kinds of change, the predicate and the text.
+// See Mechanism for the columns. mechanism_text.cc expands the {placeholders} of each text.
 // clang-format off
 const std::vector<Mechanism> kMechanisms = {
     // Promotions. SOURCE: Redis 7.0.15, clusterHandleSlaveFailover; Valkey 9.1.0,
@@ -357,7 +358,7 @@ const std::vector<Mechanism> kMechanisms = {
      "{peer} becomes a master without a failover, and keeps its shard ID and its own config epoch "
      "{peer_epoch}. {node} takes that for a failover, and becomes its replica."},
 
-    // Releases that no valid claim causes.
+    // The node gives up the slot, or forgets its open state, without a valid claim by another node.
     {"A node is listed with the epoch of another cluster", kCampaign, decisive, {release},
      [](C c) { return c.find_foreign_epoch() != nullptr; },
      "{node} lists {peer} with config epoch {listed_epoch}, which is that of {foreign_node}, a "
@@ -637,7 +638,6 @@ const std::vector<Mechanism> kMechanisms = {
      }, "{node} imports the empty slot from {peer} instead of {peer_source}."},
     {"", kUnlisted, context, {deletion}, [](C c) { return discards_data(c) && is_replaced(c); },
      "{Discard}."},
-
     {"", kUnlisted, context, {deletion},
      [](C c) { return c.reason == Reason::atomic && is_last_deletion(c); },
      "{node} abandons its import and deletes its copy."},

@@ -10,28 +10,28 @@
 
 namespace slotlab::cause {
 
-// The role of a row. In the comments, "it" is the change or the node that the row matches. cause.cc
-// decides in which order it tries the groups, and on which changes.
+// The role of a row (a Mechanism) of the table. A row matches a Change in the history of a run, or
+// the final view of a node. cause.cc decides which groups to try, in which order and on what.
 enum class Group : std::uint8_t {
-  // On any change:
-  decisive,  // It is the decisive step of a known mechanism.
-  risk,      // It can do the damage, but also occurs in harmless runs.
-  symptom,   // It shows how the damage appears. This needs a complete history.
-  context,   // It adds a sentence to another mechanism. These rows have no name.
-  // On the changes that concern one property:
-  joined_clusters,
-  payload,
-  election,
-  // On the final view of a node, where `peer` is the owner of the slot or the node in question:
-  view,       // It does not list the slot under its owner.
-  rival,      // It lists another owner, with a config epoch that is at least as great.
-  address,    // It lacks the address of `peer`.
-  failover,   // It is a replica of `peer`, which is down.
-  departure,  // The owner has been forgotten, or (on a change) has a new ID.
-  open_slot,
-  topology,
-  failure_flag,
-  summary,  // No mechanism is known. These rows have no name.
+  // Rows that match any kind of change:
+  decisive,  // The change is the decisive step of a known mechanism.
+  risk,      // The change can do the damage, but also occurs in harmless runs.
+  symptom,   // The change shows how the damage appears. Needs History::is_complete().
+  context,   // The row adds a sentence to another mechanism. These rows have no name.
+  // Rows for one kind of violation:
+  joined_clusters,  // Two clusters that own the same slots have merged.
+  payload,          // A node rejects the RDB version of a migrated key.
+  election,         // An election has two winners or too few votes.
+  // Rows that match the final view of a node. Change::peer is the slot's owner or another node:
+  view,          // The node does not list the slot under its owner.
+  rival,         // The node lists another owner, with a config epoch that is at least as great.
+  address,       // The node lacks the address of `peer`.
+  failover,      // The node is a replica of `peer`, which is down.
+  departure,     // The owner has been forgotten, or a change has given it a new ID.
+  open_slot,     // The node is left in the migrating or importing state.
+  topology,      // The node gives a wrong reply about the topology.
+  failure_flag,  // The node has the wrong failure flag for `peer`.
+  summary,       // No mechanism is known. These rows have no name.
 };
 
 // Values of Mechanism::entry: not documented, or listed in docs/campaign.md. A positive value is
@@ -39,10 +39,10 @@ enum class Group : std::uint8_t {
 inline constexpr int kUnlisted = 0, kCampaign = -1;
 
 struct Mechanism {
-  // The signature of a failure. On docs/campaign.md, it is the title of a row, without markup. Rows
-  // that share a name are one mechanism with different effects.
+  // Identifies a failure. If docs/campaign.md lists the mechanism, this is its title there, without
+  // markup. Rows that share a name are one mechanism with different effects.
   const char* name;
-  int entry;
+  int entry;  // where the mechanism is documented; see kUnlisted
   Group group;
   std::vector<Change::Kind> kinds;  // of the changes to which the row applies
   bool (*matches)(const Candidate&);
@@ -52,7 +52,7 @@ struct Mechanism {
 // Returns the first row of the group that matches, or null.
 const Mechanism* find_mechanism(Group group, const Candidate& candidate);
 
-// Returns the text of a row for a candidate that matches it. Names are marked; see mention.h.
+// Returns the text of a row for a candidate that matches it. Node names are marked by mention().
 std::string describe_mechanism(const Mechanism& mechanism, const Candidate& candidate);
 
 }  // namespace slotlab::cause

@@ -5,7 +5,7 @@
 namespace slotlab {
 namespace {
 
-// No name contains these characters.
+// No name contains these characters. A bare mention is one that never gets a role.
 constexpr char kMentionStart = '\1', kBareMentionStart = '\2', kMentionEnd = '\3';
 
 }  // namespace

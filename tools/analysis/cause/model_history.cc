@@ -12,7 +12,7 @@
 namespace slotlab::cause {
 namespace {
 
-// The model has no clock. This is longer than kMaxReplyLatency, so no two events are simultaneous.
+// The model has no clock. Events are spaced beyond kMaxReplyLatency, so none count as simultaneous.
 constexpr sim::Duration kEventInterval = sim::milliseconds(100);
 
 // Returns the commands of a client's event. The first two arguments are "send" and the client.
@@ -47,7 +47,7 @@ bool has_migrate_timeout(const RunHistory& run) {
          }) > 0;
 }
 
-// Whether the live nodes list the slot under one node, which claims it.
+// Whether all live nodes list the same owner for the slot, and the slot is claimed.
 bool has_agreed_owner(const RunHistory& run, std::size_t position) {
   std::set<protocol::NodeId> owners;
   for (std::size_t node = 0; node < run.node_count(); ++node) {
@@ -91,7 +91,7 @@ std::optional<std::string> ModelHistory::get_value(std::size_t position, std::si
   return found == stored.end() ? std::nullopt : std::optional(found->second);
 }
 
-// A copy of the lost key counts only if it has the last write.
+// A node counts as storing the lost key only if its copy has the value of the last write.
 std::optional<std::set<std::string>> ModelHistory::read_keys(const Node& node,
                                                              const std::vector<std::string>& keys) {
   if (!is_running(node)) return std::nullopt;
@@ -136,7 +136,7 @@ SharedView ModelHistory::make_view(const node::DurableState& config) const {
   return std::make_shared<const properties::LocalView>(std::move(view));
 }
 
-// The damage that a run leaves matters more than the property that has led the search to it.
+// Sets `violation_`. If the run leaves damage, that is explained instead of the checked `property`.
 void ModelHistory::identify_violation(const sim::Property& property) {
   using DamageKind = properties::Damage::Kind;
   const Classification& run = run_.run();
@@ -161,7 +161,7 @@ void ModelHistory::identify_violation(const sim::Property& property) {
   }
 }
 
-// Returns the first read of the key that a node answers after the violation, or 0.
+// Returns the position of the first successful read of the key from the violation onwards, or 0.
 std::size_t ModelHistory::find_wrong_read() const {
   const auto reads_key = [&](const protocol::Args& args) {
     return to_upper(args[0]).ends_with("GET") &&
@@ -199,7 +199,8 @@ void ModelHistory::find_last_write() {
 std::size_t ModelHistory::find_end() const {
   if (read_ > 0) return read_;
   const std::size_t outcome = run_.outcome_position();
-  // The failover after a crash and the replies to a redirected command belong to the outcome.
+  // Record the whole run if a fault leaves the slot without an owner, to include the failover, or
+  // if the violation names no slot, to include the replies to a redirected command.
   const bool is_crash =
       outcome > 0 && run_.is_restart(outcome) && !run_.has_owner(outcome, run_.slot());
   return is_crash || !violation_.slots ? run_.size() : outcome;
@@ -229,7 +230,7 @@ void ModelHistory::record_initial_state() {
   for (const Node& node : nodes_) {
     const State& state = get_state(node);
     const protocol::NodeId owner = state.config.owner[run_.slot()];
-    // A master starts with keys of a slot that another node owns and that is not open.
+    // Detect a master that starts with keys of a slot that another node owns and that is not open.
     if (state.is_master() && !state.keys[run_.slot()].empty() && !state.is_open(run_.slot()) &&
         owner != state.config.me && owner != protocol::kNoNode) {
       add(node,
@@ -243,7 +244,7 @@ void ModelHistory::record_event() {
   const bool is_delivery = event.action.kind() == sim::ActionKind::deliver;
   sender_ = is_delivery ? event.label.from : "";
   const std::optional<std::size_t> op = run_.find_operator(position_);
-  if (op && requests_.contains(*op)) {  // The operator has given up waiting.
+  if (op && requests_.contains(*op)) {  // The operator acts again, so it has stopped waiting.
     record_reply(requests_[*op].peer, requests_[*op].args);
     requests_.erase(*op);
   }
@@ -291,7 +292,7 @@ void ModelHistory::record_node(std::size_t index) {
   observe_keys(node, protocol::kEverySlot, old.has_job ? Reason::atomic : Reason::other);
 }
 
-// Notes what a server's log and the running tools would show about the present event.
+// Notes why the node's view changes. On binaries, the log and the running tools show these reasons.
 void ModelHistory::note_reasons(std::size_t index) {
   Node& node = nodes_[index];
   const State &old = run_.state(position_ - 1, index), &state = get_state(node);
@@ -309,6 +310,7 @@ void ModelHistory::note_reasons(std::size_t index) {
   if (!is_gossip) return;
   const bool was_importing = old.config.importing_from[slot] != protocol::kNoNode;
   if (was_importing && state.claims(slot) && old.is_master()) add(node, {Kind::unprompted_claim});
+  // Without a higher config epoch, a claim can win because the slot was marked as unclaimed.
   const auto winner = state.config.nodes.find(state.config.owner[slot]);
   const bool is_outranked =
       winner != state.config.nodes.end() && winner->second.config_epoch > old.self().config_epoch;
@@ -324,9 +326,9 @@ Change::Reason ModelHistory::find_failover_kind(std::size_t index) const {
   for (const Change& change : changes()) {
     if (change.node != nodes_[index].name) continue;
     if (change.kind == Kind::promotion && change.after->myself().epoch == epoch)
-      return Reason::old_votes;
+      return Reason::old_votes;  // The node was already promoted once in this epoch.
     if (change.args.size() > 1 && equals_ignore_case(change.args[1], "FAILOVER")) {
-      requested = change.args.size() > 2 ? Reason::forced : Reason::manual;  // FORCE is the third.
+      requested = change.args.size() > 2 ? Reason::forced : Reason::manual;  // args[2] is FORCE.
     }
   }
   return run_.state(position_ - 1, index).has_manual_failover ? requested : Reason::election;
@@ -356,7 +358,7 @@ void ModelHistory::record_key(std::size_t index) {
     payload_version_ = run_.state(position_, *sender).rdb_version;
     if (has_migrate_timeout(run_)) add(nodes_[index], {Kind::stray_copy});
   }
-  // A replica does not get its master's key, because it cannot load the payload of the MIGRATE.
+  // Detect a replica that lacks its master's key because it cannot load the payload of the MIGRATE.
   if (is_replication(run_, position_) && !state.is_master() && !has_key &&
       get_value(position_, *sender) &&
       !protocol::can_load_rdb(state.rdb_version, payload_version_)) {
@@ -410,7 +412,7 @@ void ModelHistory::record_redirections() {
   }
 }
 
-// Compares the copy on the node that serves the key with those of the other masters.
+// Records whether the node that serves the key lacks its last write, or another master's value.
 void ModelHistory::record_served_key() {
   std::optional<std::size_t> server;
   for (std::size_t index = 0; !server && index < nodes_.size(); ++index) {
@@ -435,7 +437,7 @@ void ModelHistory::record_served_key() {
   }
 }
 
-// Records the nodes that are blocked in the end, and the commands that have ended a procedure.
+// Records the nodes that remain blocked in MIGRATE, and the errors that have ended a procedure.
 void ModelHistory::record_stalls() {
   for (const Node& node : nodes_) {
     const State& state = get_state(node);

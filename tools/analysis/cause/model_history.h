@@ -1,5 +1,4 @@
-// Records a run of the model as a history of changes, and states its outcome in the terms of that
-// history. Internal to this directory.
+// Converts a run of the model (RunHistory) to a list of changes (History). Internal to `cause`.
 #pragma once
 
 #include <map>
@@ -19,7 +18,7 @@ class ModelHistory : public History {
   // run.slot() and run.key(). REQUIRES: `run` violates `property`, and outlives this object.
   ModelHistory(const RunHistory& run, const sim::Property& property);
 
-  // The violation to explain. It names the slot or the key only if that is damaged.
+  // Returns the violation to explain. Its slot and key are set only if the violation concerns them.
   const properties::Violation& violation() const { return violation_; }
 
   bool is_complete() const override { return true; }
@@ -39,34 +38,35 @@ class ModelHistory : public History {
   const State& get_state(const Node& node) const;
   std::optional<std::string> get_value(std::size_t position, std::size_t node) const;  // of the key
   SharedView make_view(const node::DurableState& config) const;
-  protocol::SlotRanges get_slot() const;
+  protocol::SlotRanges get_slot() const;  // the slot, as a list of one range
   bool has_lost_key() const { return !violation_.key.empty(); }
 
   void identify_violation(const sim::Property& property);
   std::size_t find_wrong_read() const;
   void find_last_write();
-  std::size_t find_end() const;
+  std::size_t find_end() const;  // the position of the last event to record
 
+  // `index` is the number of a node. A position is the number of an event; 0 is the initial state.
   void record_initial_state();
   void record_event();
   void record_node(std::size_t index);
-  void note_reasons(std::size_t index);
+  void note_reasons(std::size_t index);  // why the node changes, as a server would log it
   Reason find_failover_kind(std::size_t index) const;
-  void record_relisting(std::size_t index, const SharedView& before);
+  void record_relisting(std::size_t index, const SharedView& before);  // see Kind::relisting
   void record_key(std::size_t index);
   void record_client_write(std::size_t index);
   void record_redirections();
-  void record_served_key();
-  void record_stalls();
+  void record_served_key();  // whether the node that serves the key lacks its latest value
+  void record_stalls();      // nodes that stay blocked, and errors that have ended a procedure
 
   const RunHistory& run_;
   properties::Violation violation_;
-  std::vector<std::string> keys_;       // of the slot
+  std::vector<std::string> keys_;       // all keys that the slot has during the run
   std::size_t position_ = 0;            // of the event that is being recorded
   std::size_t read_ = 0;                // the position of the wrong read of the key, or 0
-  std::size_t write_ = 0, writer_ = 0;  // the position of its last write (or 0), and the node
-  std::uint8_t payload_version_ = 0;    // the RDB version with which MIGRATE has last sent it
-  std::map<std::size_t, sim::EventId> requests_;  // those that await a reply, by operator
+  std::size_t write_ = 0, writer_ = 0;  // the position (or 0) and node of the key's last write
+  std::uint8_t payload_version_ = 0;    // the RDB version of the last MIGRATE of the key
+  std::map<std::size_t, sim::EventId> requests_;  // the unanswered command of each operator
 };
 
 }  // namespace slotlab::cause

@@ -8,7 +8,7 @@
 namespace slotlab {
 namespace {
 
-constexpr std::size_t kMaxPromptEvents = 2000;  // Between two events of the counterexample.
+constexpr std::size_t kMaxPromptEvents = 2000;  // The limit for one call of catch_up().
 
 Delay::Kind classify_link(const sim::LinkSpec& link) {
   if (link.stream <= protocol::kReplies) return Delay::Kind::bus;  // either stream of the bus
@@ -55,7 +55,8 @@ class DelayReducer {
     std::ranges::stable_sort(delays_, {}, &Delay::to);
   }
 
-  // One slow sender or receiver is the simplest explanation, which remove_chunks() can miss.
+  // Tries to keep only the delays whose `end` (sender or receiver) is one actor. That is the
+  // simplest explanation, and remove_chunks() can miss it.
   bool try_single_actor(sim::ActorId Delay::* end) {
     for (std::size_t i = 0; i < space_.system().actor_count(); ++i) {
       std::vector<Delay> fewer = delays_;
@@ -65,6 +66,7 @@ class DelayReducer {
     return false;
   }
 
+  // Removes each block of `count` consecutive delays that the outcome does not need.
   void remove_chunks(std::size_t count) {
     for (std::size_t first = 0; first + count <= delays_.size();) {
       std::vector<Delay> fewer = delays_;
@@ -132,7 +134,7 @@ void PromptReplay::catch_up(std::vector<Delay> active, std::size_t index, sim::A
                 [&](const Delay& delay) { return index < delay.first || index >= delay.end; });
   suspend_links(active);
   for (std::size_t i = 0; i < kMaxPromptEvents; ++i) {
-    scheduler_.list_choices(state_, 0, choices_);
+    scheduler_.list_choices(state_, 0, choices_);  // The first choice is the default action.
     if (choices_.empty()) return;
     const sim::Choice::Kind kind = choices_[0].kind;
     if (kind != sim::Choice::Kind::standard && kind != sim::Choice::Kind::heartbeat) return;
@@ -165,8 +167,8 @@ void PromptReplay::suspend(sim::Suspension suspension) {
   state_.suspended.insert(std::ranges::lower_bound(state_.suspended, suspension), suspension);
 }
 
-// Whether `timer` expires before `next` and is not delayed. Commands and faults take no time, so
-// this is only possible if `next` is a longer timer.
+// Whether `timer` expires before `next` and is not delayed. Commands (Guard::can_send) and faults
+// take no time, so this is only possible if `next` is a longer timer.
 bool PromptReplay::fires_first(sim::Action timer, sim::Action next,
                                const std::vector<Delay>& active) const {
   const sim::EnabledStep* const later = find_step(next);
@@ -188,7 +190,7 @@ const sim::EnabledStep* PromptReplay::find_step(sim::Action action) const {
 }
 
 bool PromptReplay::is_enabled(sim::Action action) {
-  if (action.kind() != sim::ActionKind::drop_reply) {
+  if (action.kind() != sim::ActionKind::drop_reply) {  // The stepper cannot test a drop_reply.
     return scheduler_.stepper().is_enabled(state_, action);
   }
   scheduler_.list_choices(state_, 0, choices_);

@@ -1,7 +1,7 @@
-// Determines which delays a counterexample needs. Its events are replayed with all messages, gossip
-// and shorter timers handled promptly, except for a set of delays. That set starts as everything
-// and is reduced until any further reduction changes the outcome. Internal to
-// tools/analysis/cause.
+// Determines which delays a counterexample needs. Before each of its events, a replay delivers all
+// messages, exchanges gossip and fires the timers that expire earlier, except on delayed links and
+// actors. At first all are delayed; the set of delays is then reduced until any further reduction
+// changes the outcome. Internal to tools/analysis/cause.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@
 
 namespace slotlab {
 
-struct Delay {
+struct Delay {  // Holds back one kind of message between two actors, or the timers of one actor.
   enum class Kind : std::uint8_t { bus, replication, connection, timers };
   Kind kind = Kind::bus;
   sim::ActorId from = sim::kNoActor, to = sim::kNoActor;  // Equal for timers.
@@ -22,13 +22,13 @@ struct Delay {
 };
 
 // Builds a run without unnecessary delays. For each event of the original run, call catch_up(),
-// which handles the pending messages, gossip and shorter timers, and then try_take().
+// which handles the pending messages, gossip and earlier timers, and then try_take().
 class PromptReplay {
  public:
   explicit PromptReplay(Continuation& continuation);
 
-  // Takes the actions that would precede `next`, the event at `index` of the original run. Those of
-  // the `active` delays that are in effect at `index` hold back their links and timers.
+  // Takes the actions that would precede `next`, the event at `index` of the original run. A delay
+  // in `active` holds back its links or timers only if it is in effect at `index`.
   void catch_up(std::vector<Delay> active, std::size_t index, sim::Action next);
   bool try_take(sim::Action action);              // Returns false if the action is not enabled.
   std::uint32_t phase(sim::ActorId actor) const;  // An operator's number of finished steps.
@@ -49,7 +49,7 @@ class PromptReplay {
   std::vector<sim::Choice> choices_;
 };
 
-// Returns the reduced set. REQUIRES: `actions` is a path, and has_same_outcome() is true for it.
+// Returns the needed delays. REQUIRES: `actions` is a run for which has_same_outcome() is true.
 std::vector<Delay> find_needed_delays(Continuation& continuation,
                                       const std::vector<sim::Action>& actions,
                                       const std::function<bool(const sim::Run&)>& has_same_outcome);

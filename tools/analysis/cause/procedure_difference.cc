@@ -15,7 +15,7 @@
 namespace slotlab {
 namespace {
 
-// A step that opens a slot, moves its keys or assigns it. Unknown ends are empty.
+// A step that opens a slot, moves its keys or assigns it. `source` is empty for SETSLOT NODE.
 struct MigrationStep {
   protocol::Slot slot = 0;
   std::string action;  // "IMPORTING", "MIGRATING", "MIGRATE" or "NODE"
@@ -82,7 +82,7 @@ class MigrationComparer {
   }
 
  private:
-  static constexpr std::size_t kSteps = 5;
+  static constexpr std::size_t kSteps = 5;  // step 6 (NODE on the other masters) is not compared
 
   // Returns the number of the step in the documented procedure, or 0.
   std::size_t find_number(const oper::Step& step) const {
@@ -121,7 +121,7 @@ class MigrationComparer {
       return change.plan.begin() + static_cast<std::ptrdiff_t>(*indices_[number]);
     };
     change.line = at(late)->label.at.line;
-    std::rotate(at(late), at(early), at(early) + 1);
+    std::rotate(at(late), at(early), at(early) + 1);  // moves step `early` before step `late`
     change.difference = fmt::format("{} runs before {}", format_step(late), format_step(early));
     change.advice = fmt::format("send step {} before step {}", early, late);
     return change;
@@ -131,7 +131,7 @@ class MigrationComparer {
     PlanChange change = copy_plan(plan_);
     std::vector<std::string> names, commands;
     for (const std::size_t number : numbers) {
-      // After the documented steps that precede it; without any, at the start.
+      // Insert the step after all of the plan's lower-numbered steps, or else at the start.
       std::size_t index = 0;
       for (std::size_t earlier = 1; earlier < number; ++earlier) {
         if (indices_[earlier]) index = std::max(index, *indices_[earlier] + 1);
@@ -159,7 +159,7 @@ class MigrationComparer {
   const protocol::Slot slot_;
   std::string source_;
   const std::string destination_;
-  bool is_valid_ = false;
+  bool is_valid_ = false;  // the source and the destination are two different, known nodes
   std::array<std::optional<std::size_t>, kSteps + 1> indices_ = {};  // in plan_, by step number
 };
 

@@ -1,7 +1,6 @@
-// Compares an operator's steps with the documented migration procedure. Internal to
-// tools/analysis/cause.
-// Its steps: 1 IMPORTING, 2 MIGRATING, 3 MIGRATE, then NODE on 4 the destination, 5 the source and
-// 6 the other masters.
+// Compares an operator's steps with the documented migration procedure: (1) SETSLOT IMPORTING,
+// (2) SETSLOT MIGRATING, (3) MIGRATE, and SETSLOT NODE on (4) the destination, (5) the source and
+// (6) the other masters. Internal to tools/analysis/cause.
 // SOURCE: the documentation of CLUSTER SETSLOT, "Redis Cluster live resharding explained".
 #pragma once
 
@@ -16,23 +15,24 @@ namespace slotlab {
 
 // A plan that differs from the operator's in one respect.
 struct PlanChange {
-  std::string difference;      // of the operator's plan: "step 5 runs before step 4"
+  std::string difference;      // The fault in the operator's plan: "step 5 runs before step 4"
   std::string advice;          // "send step 4 before step 5"
   std::uint32_t line = 0;      // in the scenario file
   bool is_unfinished = false;  // The operator's plan merely ends before the added steps.
   oper::Plan plan;
-  // For each step of the operator's plan, and for its end: the index in `plan` of the step that
-  // runs at that time, or kDropped.
+  // Maps each index of the operator's plan, and its size, to the corresponding index of `plan`, or
+  // to kDropped. Adding or dropping a step shifts the later indices; reordering changes none.
   std::vector<std::size_t> positions;
   static constexpr std::size_t kDropped = SIZE_MAX;
 };
 
-// Returns a change for each two steps that are out of order, then for each step that is missing,
+// Returns a change for each pair of steps that is out of order, then for each missing step,
 // then for all missing steps together. Covers steps 1 to 5 of the first migration of each slot.
 std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
                                          const oper::Plan& plan);
 
-// Whether plan[index] is one of steps 1 to 6 for some slot. A lone SETSLOT NODE is no migration.
+// Whether plan[index] is one of steps 1 to 6 for some slot. A SETSLOT NODE counts only if another
+// step has the same slot and destination.
 bool is_documented_step(const oper::Plan& plan, std::size_t index);
 
 // Returns the plan without the step at `index`. Does not set `difference` and `advice`.

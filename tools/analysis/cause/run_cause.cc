@@ -19,7 +19,7 @@ namespace slotlab {
 namespace {
 
 constexpr std::size_t kMaxNamedCommands = 2, kMaxTestedCommands = 8;
-constexpr std::size_t kMaxCauseSize = 275;         // three lines of a report
+constexpr std::size_t kMaxCauseSize = 275;         // in characters; three lines of a report
 constexpr std::size_t kAfterAllEvents = SIZE_MAX;  // a position in Conditions::events
 
 // REQUIRES: `kind` delays messages, not timers.
@@ -46,8 +46,8 @@ std::string describe_policy(const client::Policy& policy) {
 
 // Circumstances without which a run does not have its outcome.
 struct Conditions {
-  std::multimap<std::size_t, std::string> events;  // by position; 0 for the setup
-  std::vector<std::string> rules;
+  std::multimap<std::size_t, std::string> events;  // by position in the run; 0 for the setup
+  std::vector<std::string> rules;                  // protocol rules that differ from the release
 };
 
 // Each test_*() function changes one circumstance of the scenario or the run, and replays the run.
@@ -161,12 +161,11 @@ class ConditionFinder {
          "wait until the masters have distinct config epochs");
   }
 
-  // Tests each rule in which the scenario or its dialect differs from the release.
+  // Tests each protocol rule that the scenario or its dialect sets differently from the release.
   void test_rules() {
     const std::string& name = history_.target().dialect;
     const auto actual = protocol::find_dialect(name);
-    // The name of a dialect is that of a release ("redis-7.0"), then any switches ("+rule",
-    // "-rule").
+    // A dialect's name is a release ("redis-7.0"), followed by any switches ("+rule", "-rule").
     const std::size_t first_switch = name.find_first_of("+-", name.find('-') + 1);
     const auto release = protocol::find_dialect(name.substr(0, first_switch));
     for (std::size_t i = 0; actual && release && i < protocol::kRuleCount; ++i) {
@@ -220,7 +219,7 @@ class ConditionFinder {
     std::size_t op = 0, index = 0, position = 0;
   };
 
-  // Returns the steps that have changed a node up to the outcome, the latest first.
+  // Returns the steps up to the outcome that have sent a modifying command, the latest first.
   std::vector<ExecutedStep> list_executed_steps() const {
     std::vector<ExecutedStep> steps;
     std::set<std::pair<std::size_t, std::size_t>> seen;
@@ -426,17 +425,17 @@ class ConditionFinder {
 
   const RunHistory& history_;
   Classifier& classifier_;
-  const std::size_t property_, events_;
+  const std::size_t property_, events_;  // the property's index; the counterexample's length
   const std::vector<Delay>& delays_;
   const sim::Budget& budget_;
   ViolationSummary& summary_;
-  scenario::Scenario scenario_;  // in the checked dialect
-  bool finishes_procedures_ = false;
+  scenario::Scenario scenario_;       // in the checked dialect
+  bool finishes_procedures_ = false;  // whether every replay lets the operators finish
   Conditions conditions_;
   std::set<std::string> implied_;  // conditions that are named only if there is no other
 };
 
-// Whether `delay` lasts from a fault until a node suspects another, which takes the node timeout.
+// Whether `delay` spans a fault and a later suspicion (PFAIL), and so outlasts the node timeout.
 bool outlasts_detection(const RunHistory& history, const Delay& delay) {
   bool has_fault = false;
   for (std::size_t position = delay.first + 1; position <= delay.end; ++position) {
@@ -472,7 +471,7 @@ void find_run_cause(const RunHistory& history, Classifier& classifier, std::size
   }
   if (!mechanism.empty()) sentences.push_back(mechanism);
   std::string text = introduce_nodes(history, join_with_spaces(sentences));
-  // A rule takes a long sentence, and a report lists the modified rules anyway.
+  // A rule is omitted if it makes the cause too long, as the report lists modified rules anyway.
   for (const std::string& rule : conditions.rules) {
     if (!triggers.empty() && text.size() + rule.size() >= kMaxCauseSize) continue;
     text += (text.empty() ? "" : " ") + make_sentence(rule);

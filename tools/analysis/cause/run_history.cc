@@ -35,8 +35,8 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
       at_violation = properties::inspect_keys(*target.roles, world);
   }
   select_subject(world);
-  // A key can be readable again in the end, so the keys at the first violation may be a better
-  // choice.
+  // select_subject() sees only the final state. Prefer a key for which a client got a wrong reply
+  // or, if no damage remains, a key that was lost or unreadable at the first violation.
   for (const properties::KeyStatus& key : at_violation) {
     if (key.slot != slot_ || has_wrong_reply_) continue;
     if (target.roles->clients != sim::kNoActor) {
@@ -66,7 +66,7 @@ void RunHistory::record(const sim::World& world, Event event) {
       next.blocked_slot = now.memory.migration->slot;
     }
     std::shared_ptr<const NodeState> state;
-    if (!events_.empty()) state = events_.back().nodes[event.nodes.size()];
+    if (!events_.empty()) state = events_.back().nodes[event.nodes.size()];  // of the same node
     if (!state || *state != next) state = std::make_shared<const NodeState>(std::move(next));
     event.nodes.push_back(std::move(state));
   }
@@ -109,7 +109,9 @@ void RunHistory::select_subject(const sim::World& end) {
     });
     using Kind = properties::Damage::Kind;
     const bool loses_data = run_.damage == Kind::data || run_.damage == Kind::documented_data;
-    // The criteria, most important first. An anchor slot exists only so that a master has a slot.
+    // The criteria, most important first: the slot has lost a key; is not an anchor (a slot that
+    // exists only so that its master owns one); has no owner; shows the differing views; is open;
+    // was open or was migrated; has keys; has different owners in the views of live nodes.
     return std::tuple(loses_data && has_lost_key, roles.anchor_owner[slot] == sim::kNoActor,
                       !has_owner(position, slot), run_.damage == Kind::views && is_disputed,
                       on_any_node(position, [&](const auto& node) { return node.is_open(slot); }),

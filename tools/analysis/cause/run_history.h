@@ -31,12 +31,12 @@ class RunHistory {
     std::uint8_t rdb_version = 0;
     bool has_job = false;         // It takes part in an atomic slot migration.
     bool pauses_writes = false;   // for the handoff of that migration
-    protocol::SlotSet unclaimed;  // Any claim to these slots is accepted.
+    protocol::SlotSet unclaimed;  // It has seen their owner drop these slots, so accepts any claim.
     bool operator==(const NodeState&) const = default;
 
     const node::NodeRecord& self() const { return config.nodes.at(config.me); }
     bool is_master() const { return !self().replica; }
-    bool is_live() const { return status <= sim::Status::paused; }
+    bool is_live() const { return status <= sim::Status::paused; }  // up or paused
     bool claims(protocol::SlotClass slot) const { return config.owner[slot] == config.me; }
     bool is_open(protocol::SlotClass slot) const;
   };
@@ -67,10 +67,10 @@ class RunHistory {
   const NodeState& state(std::size_t position, std::size_t node) const {
     return *events_[position].nodes[node];
   }
-  // The position at which the outcome is visible: the end of the run, or for a violation that ends
-  // without damage, the position at which it last began.
+  // The position at which the outcome is visible. This is the end of the run or, if the violation
+  // ends without damage, the position at which the violation last began.
   std::size_t outcome_position() const;
-  // The slot class that the violation, or else the procedure, is about.
+  // The slot class that is most affected by the violation, or else by the operators.
   protocol::SlotClass slot() const { return slot_; }
   // A key of slot() that is lost or unreadable in the end, or else any of its keys, or "".
   const std::string& key() const { return key_; }
@@ -85,7 +85,7 @@ class RunHistory {
   // An operator that has steps left after the event, and has not been refused.
   std::optional<std::size_t> find_unfinished_operator(std::size_t position) const;
   bool is_fix(std::size_t position) const;  // redis-cli --cluster fix acts in the event.
-  // For example "step 4", or "one's step 4" if there are several operators.
+  // For example "step 4", or "NAME's step 4" with the operator's name if there are several.
   std::string format_step(std::size_t op, const std::string& label) const;
   // The step of the event's operator. REQUIRES: find_operator(position) has a value.
   std::string format_step(std::size_t position) const;
@@ -96,7 +96,7 @@ class RunHistory {
   bool resolves_collision(std::size_t position, std::size_t node) const;
   bool has_owner(std::size_t position, protocol::SlotClass slot) const;
   bool is_client(std::size_t position) const;   // A client acts in the event.
-  bool is_restart(std::size_t position) const;  // The event is any fault or recovery.
+  bool is_restart(std::size_t position) const;  // Despite the name: any fault or recovery.
   // For example "SETSLOT NODE". REQUIRES: an operator or a client acts in the event.
   std::string command_name(std::size_t position) const;
   std::size_t to_node(protocol::NodeId id) const;  // REQUIRES: `id` is not kNoNode.

@@ -15,7 +15,7 @@
 namespace slotlab {
 namespace {
 
-// Limits events times links for probe(), which replays the run many times with all its gossip.
+// The maximum of (events * links) for probe(), which replays a run many times with all its gossip.
 constexpr std::size_t kMaxProbedSize = 200'000;
 
 // Sets `mechanism` and `finding` of `summary`, and returns the sentences that describe them.
@@ -76,16 +76,15 @@ class RunDescriber {
     return classifier_.evaluate(property_, run).has_same_outcome(result_);
   }
 
-  // Finds the event from which on the default schedule leads to the outcome, the delays and the
-  // cause.
+  // Replays variants of the run to set `decisive_event`, `delays` and `cause` in `summary`.
   void probe(const RunHistory& history, RunSummary& summary) {
     if (!has_same_outcome(stem_)) {
       summary.delays = {"the order of events in the cycle must repeat forever"};
       summary.cause = "Messages and timers keep occurring in one unfavourable order.";
       return;
     }
-    // `fork` is the shortest prefix with the outcome, extended to an event that a reader would
-    // notice.
+    // `fork` is the length of the shortest prefix that still has the outcome under the default
+    // schedule. It is then extended to a fault, a recovery or a milestone such as a promotion.
     std::size_t fork = stem_.actions.size();
     while (fork > 0 && has_same_outcome(make_prefix(stem_.actions, fork - 1))) --fork;
     if (fork > 0) {
@@ -111,8 +110,8 @@ class RunDescriber {
   const std::size_t property_;
   const sim::Budget& budget_;
   const Classification result_;
-  const sim::Run stem_;    // the counterexample without its cycle and its continuation
-  std::string mechanism_;  // its sentences
+  const sim::Run stem_;    // the counterexample without its cycle, and not continued to quiescence
+  std::string mechanism_;  // the sentences from find_mechanism()
 };
 
 }  // namespace
@@ -128,7 +127,7 @@ void explain_violations(const CheckTarget& target, const sim::Budget& budget, Ch
 RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run) {
   Classifier classifier(target);
   Classification continued = classifier.evaluate(property, run);
-  // A witness is no violation, so the table must not be chosen for any damage.
+  // A witness (a run that reaches a goal) is no violation, so the table must not focus on damage.
   continued.is_violation = false;
   continued.damage.reset();
   return make_run_table(RunHistory(target, classifier, continued), 0);

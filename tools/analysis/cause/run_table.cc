@@ -115,7 +115,7 @@ class RunTableBuilder {
                                [&](const char* name) { return command.starts_with(name); });
   }
 
-  // Returns the replies that a reader needs: errors, and those to reads and writes.
+  // Returns " -> REPLY, ..." for errors and for the replies to reads and writes, or "" if none.
   std::string format_replies(std::size_t position) const {
     std::vector<std::string> texts;
     for (const TimelineEvent::Reply& reply : history_.event(position).replies) {
@@ -201,7 +201,7 @@ class RunTableBuilder {
 
   void update_row(std::size_t position) {
     table_.rows.back().cells = format_cells(position);
-    // A decisive event without a row of its own takes effect in the next one.
+    // If the decisive event has no row, mark the first row that is added or updated after it.
     if (decisive_ == 0 || position < decisive_) return;
     table_.rows.back().is_decisive = true;
     decisive_ = 0;
@@ -264,9 +264,9 @@ class RunTableBuilder {
 
   const RunHistory& history_;
   const protocol::SlotClass slot_;
-  std::size_t decisive_;  // 0 once it is marked
+  std::size_t decisive_;  // the position of the event to mark; 0 once a row is marked
   bool shows_keys_ = false, shows_epochs_ = false;
-  std::vector<std::size_t> columns_;
+  std::vector<std::size_t> columns_;              // the nodes that are shown
   std::vector<std::string> senders_, receivers_;  // of the last row, if it has deliveries
   RunTable table_;
 };

@@ -61,8 +61,8 @@ void compare_with_expected(const CheckTarget& target, CheckResult& result) {
   const auto& properties = result.search.properties;
   for (std::size_t i = 0; i < properties.size(); ++i) {
     if (meets_expectation(target, result, i)) continue;
-    // An expected violation may need more delays, so `bounded` does not contradict it. Neither does
-    // a violation that is milder than expected, unless the search has covered all requested runs.
+    // An expected violation may need more delays than were searched, so `bounded` does not refute
+    // it. Nor does a milder violation than expected, unless all requested runs were searched.
     const bool may_be_worse =
         properties[i].severity && properties[i].severity < target.expected_severity[i] &&
         !result.search.complete && result.search.stopped_by != sim::StopCause::delays;
@@ -84,7 +84,7 @@ std::optional<Timeline> make_property_timeline(const CheckTarget& target,
   return timeline;
 }
 
-// REQUIRES: `run` violates the invariant.
+// Counts the events before the first violating state. REQUIRES: `run` violates the invariant.
 std::uint32_t count_events_to_violation(const CheckTarget& target, std::size_t property,
                                         const sim::Run& run) {
   sim::World world(target.system);
@@ -104,7 +104,7 @@ std::optional<CheckResult> validate_reduced_result(const CheckTarget& target, Ch
     const std::size_t events = property.run->actions.size();
     property.run = validate_counterexample(target, *result.timelines[i], i);
     if (!property.run) return std::nullopt;
-    // Events that involve pruned nodes.
+    // Validation has inserted the operators' commands to the pruned nodes.
     const std::size_t added_events = property.run->actions.size() - events;
     if (property.depth) *property.depth += static_cast<std::uint32_t>(added_events);
     if (property.modality == sim::Modality::always) {
@@ -153,7 +153,7 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
   return list;
 }
 
-// Replaces each violation that is not permanent with the verdict of the search for one that is.
+// Moves non-permanent violations to `tolerated`; their verdict becomes bounded or inconclusive.
 void tolerate_mild_violations(const CheckTarget& target, CheckResult& result) {
   const std::size_t levels = result.bounded ? result.bounded->level_states.size() : 0;
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
@@ -164,7 +164,7 @@ void tolerate_mild_violations(const CheckTarget& target, CheckResult& result) {
     result.tolerated.push_back(violation);
     std::string gap = result.unchecked();  // why a permanent violation may have been missed
     if (gap.empty() && i < result.gaps.size()) gap = result.gaps[i];
-    if (gap.empty() && levels <= result.max_delays.value_or(0)) {
+    if (gap.empty() && levels <= result.max_delays.value_or(0)) {  // levels are numbered from 0
       gap = "the search for a permanent violation is incomplete";
     }
     property = {.name = property.name,
@@ -199,7 +199,7 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
       validated->assumptions.push_back({"pruned-nodes", "pruned: " + target.pruned_description});
       return std::move(*validated);
     }
-    target.reduced = nullptr;
+    target.reduced = nullptr;  // the reduction is not valid here, so search the full cluster
     target.pruned_nodes.clear();
   }
   const std::uint64_t default_max_states = choose_default_max_states(target, options);
@@ -217,9 +217,9 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
     request = StagedSearch{options, explore};
   }
   CheckResult result = search(target, request, context);
-  if (choose_stop_severity(target)) tolerate_mild_violations(target, result);
-  // Under MPI there is no budget here: the ranks would exhaust it at different points, and then
-  // report different runs.
+  if (choose_stop_severity(target)) tolerate_mild_violations(target, result);  // default checks
+  // Under MPI this step gets no budget, because the ranks would exhaust it at different points, and
+  // then report different runs.
   summarize_violations(target, context.communicator ? sim::Budget{} : options.budget, result);
   result.assumptions = select_assumptions(target, result.search);
   std::ranges::move(find_restrictions(target, result), std::back_inserter(result.assumptions));

@@ -21,32 +21,32 @@ inline constexpr std::uint64_t kDefaultMaxStates = 10'000'000;
 // The description of a counterexample. Its severity is in sim::PropertyResult.
 // check_target() sets only `outcome`; explain_violations() adds the rest.
 struct ViolationSummary {
-  // A variant of the scenario in which the same run does not have the outcome.
+  // A variant of the scenario in which the same run no longer ends in this violation.
   struct Change {
     std::string advice;  // "send step 4 before step 5"
     scenario::Scenario scenario;
   };
-  std::string outcome = {};   // The reason for the severity.
+  std::string outcome = {};   // How the run ends, which is the reason for the severity.
   std::string headline = {};  // The outcome as a clause for a user: "slot 7 is left without ..."
-  std::string cause = {};     // Sentences; empty if no cause passes the counterfactual test.
-  std::uint32_t line = 0;     // Of the cause in the scenario file, or 0.
-  std::vector<std::string> delays = {};  // Deviations from the default schedule that it needs.
+  std::string cause = {};     // Sentences; empty unless removing a cause avoids the outcome.
+  std::uint32_t line = 0;     // The line of the scenario file that has the cause, or 0.
+  std::vector<std::string> delays = {};  // The delays (see max_delays) that the outcome needs.
   std::vector<Change> changes = {};
   RunTable table = {};
-  properties::Violation violation = {};  // The value behind `outcome`.
-  std::string mechanism = {};  // Its name in the table of tools/analysis/cause, if one is known.
+  properties::Violation violation = {};  // The structured form of `outcome`.
+  std::string mechanism = {};  // The name of the known failure mechanism (see ../cause), or "".
   std::optional<int> finding = {};  // The number of that mechanism in docs/findings.md.
 };
 
 struct CheckResult {
   sim::ExploreResult search;  // Its bounds include the limits from SearchOptions.
   // The requested delay bound. A delay is one deviation from the default schedule, and level N has
-  // the runs with up to N delays. If set, `search` has the counts of the levels, and otherwise
-  // those of the exhaustive search.
+  // the runs with up to N delays. The statistics in `search` describe these levels if the bound
+  // is set, and the exhaustive search otherwise.
   std::optional<std::uint32_t> max_delays;
   std::optional<sim::BoundedSummary> bounded;  // Set if delay-bounded levels were searched.
-  sim::WalkStatistics walks;                   // Of a BoundedSearch.
-  std::vector<std::string> gaps;               // See sim::BoundedResult::gaps.
+  sim::WalkStatistics walks;                   // The random walks of a BoundedSearch.
+  std::vector<std::string> gaps;               // Per property: why `bounded` is unreliable.
   std::string unhonoured;                      // What the model ignores in the scenario, or "".
   std::string unreached_step;                  // "no run completes step 2", or empty.
   sim::Verdict verdict = sim::Verdict::inconclusive;
@@ -57,9 +57,9 @@ struct CheckResult {
   std::vector<bool> unexpected;  // Per property: conclusive, but not the expected verdict.
   std::vector<std::optional<Timeline>> timelines;  // Per property: counterexample or witness.
   std::vector<std::optional<ViolationSummary>> violations;  // Per property: set with a severity.
-  // A scenario without `check` has the default properties, which fail only on a permanent
-  // violation. These are their milder violations. In `search`, each such property has the verdict
-  // of the search for a permanent one: bounded or inconclusive.
+  // Violations that are too mild to fail the check. A scenario without a `check` key has the
+  // default properties, which fail only on a permanent violation. In `search`, a property listed
+  // here has the verdict of the search for a permanent violation: bounded or inconclusive.
   std::vector<properties::Violation> tolerated;
   // The target's assumptions, followed by the restrictions that arose during the search.
   std::vector<scenario::Assumption> assumptions;
@@ -79,9 +79,10 @@ std::optional<std::size_t> find_reported_property(const CheckResult& result);
 // answered by the witness of its first one.
 std::optional<std::size_t> find_displayed_property(const CheckResult& result);
 
-// Explores the target and evaluates its properties. If `target.reduced` is set, explores that
-// instead and validates its traces on the full cluster. If validation fails, discards the reduction
-// and explores the full cluster. See stages.h for the searches that `options.allow_bounded` adds.
+// Explores the target and evaluates its properties. If `target.reduced` (the cluster without its
+// uninvolved nodes) is set, explores that instead and validates its traces on the full cluster. If
+// validation fails, discards the reduction and explores the full cluster. See stages.h for the
+// searches that `options.allow_bounded` adds.
 // With the default properties, only a permanent violation counts, and the first ends the search.
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
                          const AnalysisContext& context = {});

@@ -22,7 +22,7 @@ properties::Scope find_scope(const sim::Property& property) {
   return info == nullptr ? properties::Scope::cluster : info->scope;
 }
 
-// Records the value of the predicate after the last event of result.actions.
+// Updates the positions in `result`, given whether the property holds after its last action.
 void record_truth(bool holds, Classification& result) {
   const std::size_t position = result.actions.size();
   const bool held = !result.is_violation || result.recovery;
@@ -69,14 +69,15 @@ Classifier::Classifier(const CheckTarget& target)
 
 Classifier::~Classifier() = default;
 
-// For `P leads to Q`, evaluates Q.
+// Evaluates the property in the current state. For `P leads to Q`, evaluates Q; see PropertyBits.
 bool Classifier::holds(std::size_t property) const {
   const bool is_leads_to = target_.properties[property].modality == sim::Modality::leads_to;
   const std::size_t bit = is_leads_to ? property + sim::kMaxProperties : property;
   return (continuation_->space().check(continuation_->state().components) >> bit & 1) != 0;
 }
 
-// Returns the number of events before the first fault that follows the last violating state.
+// Returns the length of the prefix of `run` to classify. For an invariant, the prefix ends before
+// the first fault after the last violating state, since that fault is unrelated to the violation.
 std::size_t Classifier::count_related_events(std::size_t property, const sim::Run& run) {
   std::size_t count = run.actions.size();
   if (target_.properties[property].modality != sim::Modality::always) return count;
@@ -101,13 +102,14 @@ std::optional<Damage> Classifier::select_damage(const sim::Property& property,
   const bool is_documented_loss =
       find_scope(property) == properties::Scope::data &&
       std::ranges::count(list, Damage::Kind::documented_data, &Damage::kind) > 0;
-  // A documented loss of data stays documented if another property reports the ownership problem.
+  // If a data property finds a documented loss, an unowned slot or differing views must not raise
+  // its severity, provided that the check includes the property `name`, which reports that damage.
   const auto is_reported_by = [&](const char* name) {
     return is_documented_loss && std::ranges::any_of(target_.properties, [&](const auto& other) {
              return other.name == name && other.modality != sim::Modality::sometimes;
            });
   };
-  // Also ignores initial damage, and views that may differ because heartbeats are suppressed.
+  // Initial damage is ignored too, and so are differing views if heartbeats are suppressed.
   std::erase_if(list, [&](const Damage& damage) {
     if (std::ranges::count(initial_damage_, damage.violation, &Damage::violation) > 0) return true;
     if (damage.kind == Damage::Kind::unowned_slot) return is_reported_by(properties::kSlotHasOwner);
@@ -139,11 +141,11 @@ void Classifier::decide(const sim::Property& property, const properties::DamageM
   const bool is_data = scope == properties::Scope::data;
   const bool is_permanent = damage && damage->violation.severity == sim::Severity::permanent;
   const bool is_excused_loss = damage && is_data && damage->kind == Damage::Kind::documented_data;
-  // Only these two kinds of damage take precedence over a violation that persists.
+  // If the violation persists, only permanent damage or an excused loss replaces it as the outcome.
   if (damage && (!persists || is_permanent || is_excused_loss)) {
     result.damage = damage->kind;
     result.outcome = damage->violation;
-    // A lasting violation is evidence enough, except that it does not show an undone failover.
+    // The counterexample must reach the damage, unless a lasting violation already shows it.
     const bool needs_damage_event = !persists || damage->kind == Damage::Kind::undone_failover;
     if (needs_damage_event) result.evidence = std::max(result.evidence, damage->event);
   } else {
@@ -174,8 +176,8 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
 
   const sim::Property& checked = target_.properties[property];
   const bool is_liveness = checked.modality != sim::Modality::always;
-  bool has_ended = is_liveness && run.cycle_start != SIZE_MAX;
-  if (has_ended) result.recovery.reset();  // The cycle repeats the violation.
+  bool has_ended = is_liveness && run.cycle_start != SIZE_MAX;  // A lasso is not continued.
+  if (has_ended) result.recovery.reset();                       // The cycle repeats the violation.
   while (!has_ended && result.actions.size() < related + kMaxContinuationEvents) {
     const std::optional<sim::Action> action = continuation_->choose_action(is_liveness);
     if (action) take(*action);

@@ -24,8 +24,8 @@ struct Classification {
   std::vector<sim::Action> actions = {};               // The run, continued until it is quiescent.
   std::vector<properties::Milestone> milestones = {};  // Notable events, such as promotions.
   std::size_t first_violation = 0;
-  std::size_t onset = 0;                     // The property last becomes false.
-  std::optional<std::size_t> recovery = {};  // It then becomes true again.
+  std::size_t onset = 0;                     // Where the property last becomes false.
+  std::optional<std::size_t> recovery = {};  // Where it becomes true again after `onset`.
   std::size_t evidence = 0;                  // The shortest prefix that shows the outcome.
 
   bool has_same_outcome(const Classification& other) const {
@@ -39,19 +39,19 @@ std::string format_outcome(const Classification& run);
 
 class Continuation;
 
-// Caches transitions, so it is not thread-safe. Results do not depend on earlier calls.
+// Not thread-safe, because it caches transitions. Results do not depend on earlier calls.
 class Classifier {
  public:
   // REQUIRES: `target` is a scenario and outlives the classifier.
   explicit Classifier(const CheckTarget& target);
   ~Classifier();
 
-  // Returns nullopt unless `run` or its continuation violates the property. `run` may go past the
-  // violation of an invariant; a fault after the final recovery is unrelated to it and ends the
-  // run. REQUIRES: `run` is a path of the unreduced system, and a counterexample if it is a lasso.
+  // Returns nullopt unless `run` or its continuation violates the property. If an invariant becomes
+  // true again and stays so, the next fault is unrelated to the violation, and `run` is cut there.
+  // REQUIRES: `run` is a path of the unreduced system, and a counterexample if it ends in a cycle.
   // `property` equals an element of target.properties that is not a `sometimes` property.
   std::optional<Classification> classify(const sim::Property& property, const sim::Run& run);
-  // Like classify(), but takes an index and also describes a run without a violation.
+  // Like classify(), but takes an index of target.properties, and also describes a passing run.
   Classification evaluate(std::size_t property, const sim::Run& run);
 
   Continuation& continuation() { return *continuation_; }
@@ -66,7 +66,7 @@ class Classifier {
 
   const CheckTarget& target_;
   std::unique_ptr<Continuation> continuation_;
-  std::vector<properties::Damage> initial_damage_;
+  std::vector<properties::Damage> initial_damage_;  // Present before any event, so it is ignored.
 };
 
 }  // namespace slotlab

@@ -19,7 +19,7 @@ std::shared_ptr<const sim::System> allow_retries(const sim::System& system) {
   return std::make_shared<const sim::System>(std::move(spec));
 }
 
-// Earlier turns are taken first.
+// The priority of a choice, highest first.
 enum class Turn : std::uint8_t { scheduler_default, recovery, fair_step, optional_step };
 
 Turn find_turn(const sim::Choice& choice) {
@@ -36,7 +36,7 @@ Continuation::Continuation(const CheckTarget& target)
       space_(system_, target.properties),
       scheduler_(space_, nodes_, meter_),
       state_(scheduler_.initial()) {
-  scheduler_.set_free_interruptions(true);
+  scheduler_.set_free_interruptions(true);  // offers external events even while nodes are busy
 }
 
 void Continuation::restart() {
@@ -49,7 +49,8 @@ std::optional<sim::Action> Continuation::choose_action(bool is_fair_only) {
   const std::size_t earlier_visits = visits_[state_.fingerprint]++;
   const bool has_default = !choices_.empty() && find_turn(choices_[0]) == Turn::scheduler_default;
   if (earlier_visits == 0 && has_default) return choices_[0].action;
-  // Of the choices that a fair run may omit, only the steps of operators and clients can remain.
+  // Keep the choices that fairness requires. Unless `is_fair_only`, also keep the optional steps of
+  // operators and clients.
   std::erase_if(choices_, [&](const sim::Choice& choice) {
     if (choice.is_fair) return false;
     const auto actor = static_cast<sim::ActorId>(choice.action->a());

@@ -1,6 +1,5 @@
 // Executes a run and continues it without further faults, to see whether the cluster recovers. It
-// uses the default scheduler of sim/bounded, which delays nothing. Internal to
-// tools/analysis/check.
+// uses the default scheduler of sim/bounded, which delays nothing. Internal to this directory.
 #pragma once
 
 #include <cstddef>
@@ -29,8 +28,8 @@ class Continuation {
   void restart();  // Returns to the initial state.
   void take(sim::Action action) { scheduler_.stepper().take(state_, action); }
   // Returns the next action, or nullopt if the cluster is quiescent or only repeats its states.
-  // Nodes go first, then recoveries, then operators and clients. Unless `is_fair_only` is set, an
-  // operator continues even if the scenario lets it wait forever.
+  // Nodes go first, then recoveries, then operators and clients. `is_fair_only` omits the steps
+  // that fairness does not require, such as those of an operator that may wait forever.
   std::optional<sim::Action> choose_action(bool is_fair_only);
 
  private:
@@ -41,7 +40,7 @@ class Continuation {
   sim::DelayScheduler scheduler_;
   sim::ScheduledState state_;
   std::vector<sim::Choice> choices_;
-  std::map<sim::Fingerprint, std::size_t> visits_;
+  std::map<sim::Fingerprint, std::size_t> visits_;  // A state that recurs gets its next choice.
 };
 
 }  // namespace slotlab

@@ -64,7 +64,7 @@ std::string abbreviate_command(const std::string& command) {
   if (words.empty()) return {};
   if (words[0] == "CONFIG") return upper;
   // An operand may be spelled like a subcommand, so only its position identifies one.
-  const std::size_t next = words[0] == "SETSLOT" ? 2 : 1;
+  const std::size_t next = words[0] == "SETSLOT" ? 2 : 1;  // SETSLOT has the slot first
   const bool has_subcommand =
       is_cluster_command && kWithSubcommand.contains(words[0]) && next < words.size();
   return has_subcommand ? fmt::format("{} {}", words[0], words[next]) : std::string(words[0]);

@@ -32,7 +32,7 @@ sim::Run edges_to_run(const sim::EventGraph& graph, const std::vector<std::uint3
   return run;
 }
 
-// Returns why the search does not decide whether there is a violation to explain, or "".
+// Returns why the search leaves open whether there is a violation to explain, or "" if it does not.
 std::string find_undecided_reason(const sim::ExploreResult& search,
                                   std::optional<std::size_t> selected) {
   if (search.stopped_by == sim::StopCause::delays || search.stopped_by == sim::StopCause::decided) {
@@ -57,7 +57,7 @@ std::string describe_violating_state(const CheckTarget& target, const Explanatio
       sim::states_along(*target.space, edges_to_run(report.graph, report.explanation->run));
   const bool leads_to = target.space->property_modality(property) == sim::Modality::leads_to;
   for (std::size_t i = states.size(); i-- > 0;) {
-    // Bit N of check() is the value of property N. No single state decides a leads-to property.
+    // Bit N of check() is the value of property N. For a leads-to property, try every state.
     const bool holds = !leads_to && (target.space->check(states[i]) >> property & 1) != 0;
     if (holds) continue;
     std::string text = target.space->explain(property, states[i]);
@@ -66,7 +66,7 @@ std::string describe_violating_state(const CheckTarget& target, const Explanatio
   return fmt::format("'{}' does not hold", target.space->property_name(property));
 }
 
-// Builds and analyses the event graph. REQUIRES: report.property is violated.
+// REQUIRES: report.property is violated. `target.reduced`, if set, omits the uninvolved nodes.
 void explain_graph(const CheckTarget& target, const ExplainOptions& options,
                    ExplanationReport& report) {
   const CheckTarget& explored = target.reduced ? *target.reduced : target;

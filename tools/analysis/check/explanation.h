@@ -14,17 +14,16 @@ namespace slotlab {
 // Default state limit. It is lower than that of a search, because the graph stores all transitions.
 inline constexpr std::uint64_t kDefaultMaxGraphStates = 200'000;
 
-// There are three outcomes: `explanation` is set, `inconclusive_reason` is set, or neither is set
-// because there is no violation to explain.
+// Either `explanation` or `inconclusive_reason` is set, or neither if nothing is violated.
 struct ExplanationReport {
-  std::optional<std::size_t> property;  // nullopt if none was selected and none is violated.
+  std::optional<std::size_t> property;  // Its index; nullopt if none is selected or violated.
   std::string inconclusive_reason;
   std::optional<sim::Explanation> explanation;
 
   // The remaining members are valid if `explanation` is set.
   sim::EventGraph graph;
-  std::string violation;  // For example "slot 7 has no owner".
-  Timeline run, safe_run;
+  std::string violation;   // For example "slot 7 has no owner".
+  Timeline run, safe_run;  // The counterexample, and a run without the violation if there is one.
 };
 
 struct ExplainOptions {
@@ -36,7 +35,8 @@ struct ExplainOptions {
 
 // Explains the selected or reported property of `result` without repeating the search. If
 // uninvolved nodes were pruned (prune_bystanders()), the explanation refers to the smaller cluster.
-// REQUIRES: `result` is from check_target(target). With options.trace, target.reduced is null.
+// REQUIRES: `result` is from check_target(target). If options.trace is set, no node was pruned
+// (target.reduced is null), because the trace may involve any node.
 ExplanationReport explain_result(const CheckTarget& target, const CheckResult& result,
                                  const ExplainOptions& options,
                                  const AnalysisContext& context = {});

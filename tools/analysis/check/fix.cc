@@ -30,7 +30,7 @@ Status check_change(scenario::Scenario scenario, const sim::PropertyResult& viol
     return property.severity && property.severity < violated.severity;
   });
   if (!is_milder) return result.status;
-  // Only milder violations were found. That is a pass if all runs within the delay bound were seen.
+  // Only milder violations remain. That is a pass if the search covered its whole delay bound.
   const bool is_complete = result.search.stopped_by == sim::StopCause::delays;
   return is_complete && result.unchecked().empty() ? Status::passed : Status::inconclusive;
 }
@@ -40,7 +40,8 @@ SearchOptions limit_variant_search(SearchOptions options) {
   return options;
 }
 
-// Returns nullopt if the scenario chooses its config epochs, or has no two masters.
+// Gives the masters the config epochs N down to 1. Returns nullopt if the scenario sets an epoch or
+// a view, or has fewer than two masters.
 std::optional<scenario::Scenario> reverse_epochs(scenario::Scenario scenario) {
   protocol::Epoch next = 1;
   for (auto node = scenario.nodes.rbegin(); node != scenario.nodes.rend(); ++node) {
@@ -67,8 +68,7 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
                                   ? " That prevents this run, but not every failure."
                                   : " That prevents this run; not all others were checked."));
   }
-  // No change is a proven fix. For a permanent violation in a delay-bounded check, tries an
-  // upgrade.
+  // No change passed. If the violation is permanent and the check has a delay bound, try Valkey 9.
   const auto newest = protocol::find_dialect(kNewestValkey);
   if (!result.max_delays || violated.severity != sim::Severity::permanent ||
       protocol::find_dialect(target.dialect)->release == newest->release ||

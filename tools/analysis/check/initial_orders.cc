@@ -17,7 +17,7 @@ namespace {
 using NodeIds = std::vector<std::string>;  // by NodeId; includes the ids after CLUSTER RESET HARD
 using MasterEpochs = std::vector<protocol::Epoch>;  // in file order
 
-// A finished search, which stands for all orders of ids that it cannot distinguish from its own.
+// A finished search. Its verdicts apply to each order of ids that agrees on the `compared` pairs.
 struct OrderSearch {
   NodeIds ids;
   protocol::IdComparisons::Pairs compared;
@@ -40,7 +40,7 @@ MasterEpochs list_master_epochs(const scenario::Scenario& scenario) {
   return epochs;
 }
 
-// A view with an epoch or a stale owner would become impossible under other epochs.
+// An initial view that sets an epoch or a slot owner could be impossible with permuted epochs.
 bool depends_on_epochs(const scenario::ViewSpec& view) {
   return !view.epochs.empty() || !view.owners.empty() || view.current_epoch || view.last_vote_epoch;
 }
@@ -70,7 +70,8 @@ void reject_literal_ids(const CheckTarget& target) {
   }
 }
 
-// Verdicts in descending precedence. For `sometimes`, `holds` means that there is a witness.
+// The first of these verdicts that any order has is the combined verdict. For a `sometimes`
+// property, `holds` comes first, because one witness suffices.
 std::array<sim::Verdict, 4> list_by_precedence(sim::Modality modality) {
   using Verdict = sim::Verdict;
   if (modality == sim::Modality::sometimes) {
@@ -79,7 +80,7 @@ std::array<sim::Verdict, 4> list_by_precedence(sim::Modality modality) {
   return {Verdict::violated, Verdict::inconclusive, Verdict::bounded, Verdict::holds};
 }
 
-// How well a result suits as the example of the report. Earlier members take precedence.
+// The report shows the result with the highest rank. Earlier members take precedence.
 struct ExampleRank {
   bool has_selected_run = false;  // a run for the property that the caller has selected
   bool has_unexpected_run = false;
@@ -126,7 +127,7 @@ class InitialOrderChecker {
     return std::span(ids_).first(target_.scenario->nodes.size());
   }
 
-  // Returns false if the budget is exhausted.
+  // Checks each order of ids with the current epochs. Returns false if the budget is exhausted.
   bool check_id_orders() {
     std::vector<OrderSearch> searches;
     std::ranges::sort(initial_ids());
@@ -267,7 +268,7 @@ InitialOrdersResult check_initial_orders(const CheckTarget& target, const Search
     throw InputError(
         fmt::format("the textbook model '{}' has no epochs or node IDs to reorder", target.name));
   }
-  // Each rank would record only its own comparisons of ids.
+  // OrderSearch needs all comparisons of ids, but each MPI process would record only its own.
   if (context.communicator != nullptr) {
     throw InputError("a check of all orders cannot use MPI; run it as one process");
   }

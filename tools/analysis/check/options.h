@@ -1,5 +1,4 @@
-// Options of a search. All search kinds give the same verdicts; see
-// docs/internals/search.md.
+// Options of a search. All search kinds give the same verdicts; see docs/internals/search.md.
 #pragma once
 
 #include <array>
@@ -22,7 +21,7 @@ constexpr const char* search_kind_name(SearchKind kind) {
 
 struct SearchOptions {
   unsigned threads = 1;                    // 1 to 64.
-  std::optional<SearchKind> kind;          // For the default, see load_target().
+  std::optional<SearchKind> kind;          // Default: exact, or full for a textbook model.
   std::optional<std::uint32_t> max_depth;  // In events from the initial state.
   std::optional<std::uint64_t> max_states;
   sim::Budget budget;  // Shared by all searches that use these options.

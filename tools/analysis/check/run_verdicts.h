@@ -21,9 +21,9 @@ struct RunVerdict {
   // Number of events before the first state in which P is false (`always`) or true (`sometimes`).
   // nullopt if there is no such state, and for other modalities.
   std::optional<std::size_t> event = {};
-  std::string explanation = {};
-  bool holds_at_end = true;                    // Value of P in the last observed state.
-  bool violated = false;                       // True if this run is a counterexample.
+  std::string explanation = {};  // Of the state at `event`, or the last state with P false.
+  bool holds_at_end = true;      // Value of P in the last observed state.
+  bool violated = false;         // True if this run is a counterexample.
   std::optional<sim::Severity> severity = {};  // Of a violation, if the caller has classified it.
 };
 

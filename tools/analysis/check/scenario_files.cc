@@ -16,7 +16,7 @@ bool is_scenario_file(const std::filesystem::path& path) {
   return path.extension() == ".yaml" || path.extension() == ".yml";
 }
 
-// The built-in scenarios in large/ are slow, so a directory with other scenarios omits them.
+// Whether `file` is one of the built-in scenarios in large/, which are slow.
 bool is_builtin_large(const std::filesystem::path& file) {
   return file.parent_path().filename() == "large" &&
          scenario::find_builtin("large/" + file.stem().string()) != nullptr;

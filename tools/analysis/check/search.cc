@@ -18,14 +18,15 @@
 namespace slotlab {
 namespace {
 
-// The budget of a check without limits. It counts states and work, so that results are equal on
-// every machine.
+// The budget of a check without limits. It counts states and work (transitions) instead of time, so
+// that results are equal on every machine. See BoundedSearch for levels and walks.
 constexpr std::uint64_t kFirstStageStates = 1'200'000;
 constexpr std::uint64_t kLevelWork = 10'000'000;
 constexpr std::uint64_t kLevelAndWalkWork = 50'000'000;
-// The first stage if has_deep_failover().
+// Replaces kFirstStageStates if a failover is too deep to be reached; see has_deep_failover().
 constexpr std::uint64_t kFirstStageStatesWithFailover = 200'000;
-// After a complete exhaustive search, the levels and walks get work in proportion to its size.
+// A complete exhaustive search is followed by levels and walks that look for a more severe
+// violation. Their work is proportional to the size of that search, within these limits.
 constexpr std::uint64_t kMinFollowUpWork = 20'000, kMaxFollowUpWork = 2'000'000;
 constexpr std::uint32_t kFollowUpDelays = 2;
 
@@ -73,20 +74,20 @@ class StageRunner {
   bool is_decided() { return must_stop() || std::ranges::all_of(merged().properties, has_run); }
   bool hit_state_limit() { return merged().stopped_by == sim::StopCause::states; }
   bool can_explore_more() { return hit_state_limit() && explored_limit_ < options_.max_states; }
-  // A search that is likely to finish goes before the levels and walks. With an explicit state
-  // limit, it runs even if all is decided, because --explain needs a complete search.
+  // An exhaustive search that is likely to finish precedes the levels and walks. With an explicit
+  // state limit, it runs even if is_decided(), because --explain needs a complete search.
   bool should_finish_exhaustive_search() {
     if (!can_explore_more() || !is_converging(merged())) return false;
     return !is_decided() || limits_.max_states.has_value();
   }
 
-  // Runs the exhaustive search from the start, and keeps what earlier stages add to its result.
+  // Runs the exhaustive search from the start, and merges the results of earlier stages into it.
   void search_exhaustively(std::uint64_t max_states) {
     const bool is_repeated = explored_limit_ != 0;
     explored_limit_ = max_states;
     if (is_repeated) {
-      // The inert-message reduction learns during a search. A new space makes the result equal to
-      // that of a single exhaustive search.
+      // A space learns during a search which messages are inert (cannot change their receiver). A
+      // new space makes the result equal to that of a single exhaustive search.
       target_.space = std::make_unique<sim::SystemSpace>(
           target_.system, target_.properties, sim::SystemSpaceOptions{.drop_inert = true});
     }
@@ -164,8 +165,7 @@ class StageRunner {
       options.max_level_work = kLevelWork;
       options.max_total_work = uses_all_time ? UINT64_MAX : kLevelAndWalkWork;
     }
-    // Without a deep failover the exhaustive search may finish, so this stage must not delay it
-    // long.
+    // Without a deep failover, the final exhaustive search may finish, so keep this stage short.
     if (!has_deep_failover(target_)) {
       options.max_level_work = std::min(options.max_level_work, kLevelWork / 2);
       options.max_total_work = std::min(options.max_total_work, kLevelAndWalkWork / 2);
@@ -181,8 +181,9 @@ class StageRunner {
     context_.on_violation(property);
   }
 
-  // Merges the result of another stage. A run replaces no run or a milder one. A result without a
-  // run replaces only an inconclusive verdict, and not that of an approximated property.
+  // Merges the result of another stage. A result with a run replaces one that has no run or a less
+  // severe one. A result without a run replaces only an inconclusive verdict, and only if the
+  // property was evaluated exactly (see sim::Space::describe_approximation()).
   void merge(std::size_t index, const sim::PropertyResult& other) {
     sim::PropertyResult& property = merged().properties[index];
     if (other.run) {
@@ -243,7 +244,7 @@ struct SearchDispatcher {
     result.walks = std::move(bounded.walks);
     result.gaps = std::move(bounded.gaps);
     if (!request.is_bound_requested) return result;
-
+    // A `bounded` verdict needs all levels from 0 to max_delays, that is max_delays + 1 of them.
     result.max_delays = request.options.max_delays;
     const std::size_t completed = result.bounded->level_states.size();
     for (sim::PropertyResult& property : result.search.properties) {
@@ -270,7 +271,7 @@ void reject_overflowing_runs(const CheckTarget& target, sim::ExploreResult& resu
   for (sim::PropertyResult& property : result.properties) {
     if (!property.run || property.verdict != sim::Verdict::violated) continue;
     sim::World world(target.system);
-    // A cycle may keep sending to a node that never reads; that loses nothing.
+    // Check only the events before a cycle, which may keep sending to a node that never reads.
     const std::size_t stem = std::min(property.run->cycle_start, property.run->actions.size());
     for (const sim::Action action : std::span(property.run->actions).first(stem)) {
       world.take(action, sim::TraceLevel::none);
@@ -302,8 +303,8 @@ std::string find_unreached_step(const CheckTarget& target, const sim::SearchCove
   });
 }
 
-// Changes `verdict` to inconclusive if `coverage` lacks a step or a fault. `scope` is appended to
-// the explanation.
+// If `coverage` lacks a step or a fault, makes each property inconclusive that has `verdict` and
+// no run. `scope`, the bound of the search, is appended to the explanation.
 void withdraw_uncovered(const CheckTarget& target, const sim::SearchCoverage& coverage,
                         sim::Verdict verdict, const std::string& scope,
                         sim::ExploreResult& result) {
@@ -319,7 +320,7 @@ void withdraw_uncovered(const CheckTarget& target, const sim::SearchCoverage& co
   }
   if (gap.empty()) return;
   for (sim::PropertyResult& property : result.properties) {
-    // That a goal is unreachable is a claim about all runs too.
+    // A violated `sometimes` property says that no run reaches a state, so it needs coverage too.
     const bool is_unreachable = verdict == sim::Verdict::holds &&
                                 property.modality == sim::Modality::sometimes &&
                                 property.verdict == sim::Verdict::violated;

@@ -1,10 +1,10 @@
 // The only entry point to the search engines of sim/. Every command gets its verdicts from
-// search(), and so cannot bypass its guards. A verdict without a run becomes inconclusive if
+// search(). A verdict that has no counterexample or witness becomes inconclusive if
 //
 //   - the model does not honour a part of the scenario (describe_unhonoured()),
 //   - a run reaches a server rule that the model lacks (sim::Actor::describe_omission()), or
-//   - no run injects one of the faults or completes one of the steps. The latter is accepted if a
-//     property reports it (procedure-done, command-refused).
+//   - no run injects one of the faults or completes one of the steps. An unreached step is allowed
+//     if procedure-done or command-refused is checked, since these properties report it.
 //
 // A counterexample that overflows a link also becomes inconclusive, since TCP drops no messages.
 #pragma once
@@ -25,7 +25,7 @@ struct ExhaustiveSearch {
 // Explores a space for sim::build_event_graph(). The result has no properties.
 struct GraphSearch {
   sim::ExploreOptions options;
-  sim::Space* space = nullptr;  // of the target's actors; null selects target.space
+  sim::Space* space = nullptr;  // must have the target's actors; null selects target.space
 };
 
 // Searches level by level, where level N has the runs with up to N deviations ("delays") from a
@@ -33,11 +33,11 @@ struct GraphSearch {
 struct BoundedSearch {
   sim::BoundedOptions options;
   std::vector<std::size_t> properties = {};  // indices of the properties to check; empty: all
-  bool is_bound_requested = false;           // if set, an incomplete level is inconclusive
+  bool is_bound_requested = false;  // if set, `bounded` requires all levels up to the bound
 };
 
-// Runs a small exhaustive search, then the levels and the walks, then the exhaustive search up to
-// options.max_states, until all properties are decided. May replace target.space.
+// Runs a small exhaustive search, then the levels and walks of a BoundedSearch, then an exhaustive
+// search up to options.max_states. Stops once all properties are decided. May replace target.space.
 // REQUIRES: uses_stages(target, limits).
 struct StagedSearch {
   SearchOptions limits;  // the user's explicit limits
@@ -46,8 +46,8 @@ struct StagedSearch {
 
 using SearchRequest = std::variant<ExhaustiveSearch, GraphSearch, BoundedSearch, StagedSearch>;
 
-// Sets the members of CheckResult that precede `verdict`. All runs are paths of the unreduced
-// system.
+// Sets only the members of CheckResult that are declared before `verdict`. Each returned run is a
+// path of the unreduced system, even if the search has used a reduction.
 CheckResult search(const CheckTarget& target, const SearchRequest& request,
                    const AnalysisContext& context = {});
 

@@ -12,12 +12,13 @@
 namespace slotlab {
 namespace {
 
+// The default state limit of the exhaustive search in a staged check with has_deep_failover().
 constexpr std::uint64_t kLastStageStatesWithFailover = 2'000'000;
-// An explicit state limit gives the levels and walks this much work per state.
+// Transitions per state of an explicit state limit: for the levels, and for levels plus walks.
 constexpr std::uint64_t kLevelWorkPerState = 2, kTotalWorkPerState = 10;
 
-// A node's view of slot owners, roles and the masters' epochs. Walks look for new ways in which two
-// views disagree.
+// Encodes a node's view of the slot owners, the roles and the masters' config epochs. The guided
+// walks look for new ways in which two such views disagree.
 std::string encode_node_view(const sim::Actor& actor) {
   const auto& config = static_cast<const node::Node&>(actor).state().config;
   sim::Encoder out;

@@ -15,7 +15,7 @@
 namespace slotlab {
 namespace {
 
-// Whether a copy of the node replies that it lacks the command, or one of its options.
+// Whether the node rejects the command, or one of its options, as not modelled. Runs on a copy.
 bool is_unmodelled_on(const sim::Actor& node, sim::ActorId caller,
                       const protocol::Command& command) {
   sim::Effects effects;

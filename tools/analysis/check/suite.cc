@@ -7,7 +7,7 @@ namespace {
 
 std::vector<std::optional<std::string>> select_dialects(const std::string& file,
                                                         const std::optional<std::string>& dialect) {
-  if (dialect || is_textbook(file)) return {dialect};
+  if (dialect || is_textbook(file)) return {dialect};  // A single case, even for nullopt.
   try {
     const std::vector<std::string> listed = read_scenario_dialects(file);
     return {listed.begin(), listed.end()};

@@ -12,7 +12,7 @@
 namespace slotlab {
 
 struct SuiteCase {
-  std::string file;                    // A scenario file or textbook:SPEC.
+  std::string file;                    // A scenario file, or "textbook:SPEC" (models/textbook).
   std::optional<std::string> dialect;  // nullopt for a textbook model or an invalid file.
 };
 
@@ -35,8 +35,8 @@ struct CaseResult {
 // ERRORS: throws InputError for a path that does not exist or a directory without scenarios.
 Suite make_suite(const std::vector<std::string>& paths, const std::optional<std::string>& dialect);
 
-// Loads and checks one case, with the bystander reduction if `prune` is true. If the budget is
-// already cancelled, the case is inconclusive and is not loaded.
+// Loads and checks one case. `prune` removes equivalent uninvolved masters; see prune_bystanders().
+// If the search's budget is already cancelled, the case is inconclusive and is not loaded.
 CaseResult check_case(const SuiteCase& test_case, const SearchOptions& options, bool prune,
                       const AnalysisContext& context = {});
 

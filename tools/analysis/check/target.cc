@@ -37,7 +37,7 @@ bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& di
 }
 
 // Returns the listed release whose rules differ least from those of the release `dialect`. Returns
-// an empty string if there is none, or if `dialect` has rule switches.
+// an empty string if there is none, or if `dialect` is a release with rules switched on or off.
 std::string find_closest_release(const scenario::Scenario& scenario, const std::string& dialect) {
   const std::vector<std::string> releases = protocol::version_names();
   const auto is_release = [&](const protocol::Dialect& each) {
@@ -96,7 +96,7 @@ CheckTarget make_textbook_target(const std::string& path, const std::optional<st
   return target;
 }
 
-// Builds both state spaces from the target's system and properties.
+// Builds `space` and `full_space`. `drop_inert` omits messages that cannot change their receiver.
 void make_system_spaces(bool drop_inert, CheckTarget& target) {
   target.space = std::make_unique<sim::SystemSpace>(
       target.system, target.properties, sim::SystemSpaceOptions{.drop_inert = drop_inert});
@@ -143,7 +143,7 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
 }
 
 // Returns a property that `goal` names and whose predicate can be approximate, or null. A node or
-// key with the name of a property also matches, which can only make a result inconclusive.
+// key named like a property also matches. That is safe: at worst, a result becomes inconclusive.
 const properties::PropertyInfo* find_approximate_property(std::string_view goal) {
   for (std::size_t begin = 0; begin < goal.size();) {
     const std::size_t end = std::min(goal.find_first_of(" \t(),", begin), goal.size());

@@ -1,5 +1,5 @@
-// The input of the model checker. Scenarios and textbook models both compile to a CheckTarget: a
-// state space with properties and optional expected verdicts.
+// The input of the model checker: a state space with properties and optional expected verdicts. It
+// is compiled from a scenario, or from one of the test models in models/textbook.
 #pragma once
 
 #include <functional>
@@ -22,7 +22,7 @@ struct CheckTarget {
   std::string title;
   std::string dialect;  // Empty for textbook models.
   SearchKind search = SearchKind::exact;
-  // Reduced or not, according to `search`. It caches transitions, and a search may replace it.
+  // Reduced unless `search` is full. It caches transitions, and a running search may replace it.
   mutable std::unique_ptr<sim::Space> space;
   // Creates the unreduced state space.
   std::function<std::unique_ptr<sim::Space>()> full_space;
@@ -35,7 +35,7 @@ struct CheckTarget {
   bool must_reach = true;
   std::vector<sim::Verdict> expected;  // Per property; valid if has_expectations.
   std::vector<std::optional<sim::Severity>> expected_severity;  // Per property; unset accepts any.
-  // For a release that the scenario does not list: the listed dialect that `expected` is from.
+  // If the scenario does not list `dialect`: the listed dialect from which `expected` is taken.
   std::string expected_dialect;
   // Model settings in display order, such as {"heartbeats", "merged"}.
   std::vector<std::pair<std::string, std::string>> settings;
@@ -45,7 +45,7 @@ struct CheckTarget {
   // The same target without the nodes removed by prune_bystanders(); null if none were removed.
   std::unique_ptr<CheckTarget> reduced;
   std::vector<std::string> pruned_nodes;  // Names of the removed nodes.
-  std::string pruned_description;         // "D to T (represented by C)"
+  std::string pruned_description;         // For example "D to T (represented by C)".
 };
 
 // Returns the expected verdict of the property at `index`, whose actual verdict is `found`. This is
@@ -54,8 +54,8 @@ struct CheckTarget {
 sim::Verdict find_expected_verdict(const CheckTarget& target, std::size_t index,
                                    sim::Verdict found);
 
-// Returns what a scenario expects of a check in `dialect`, in the closest listed release, or else
-// in its first dialect. Returns nullopt if it has no expectations.
+// Returns what the scenario expects of `check` in `dialect`, or nullopt if it has no expectations.
+// For an unlisted dialect, it uses the closest listed release, or else the first listed dialect.
 // REQUIRES: `check` belongs to the scenario, and `dialect` is known.
 std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& scenario,
                                                       const scenario::CheckSpec& check,
@@ -65,14 +65,14 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
 // scenario can be pruned. Has no effect on a full search or a textbook model.
 void prune_bystanders(CheckTarget& target);
 
-// Replaces a scenario's properties, and rebuilds `space` for them without inert messages.
+// Replaces a scenario's properties, and rebuilds `space` with the reduction of SearchKind::exact.
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target);
 
 // Replaces a scenario's properties and expectations with a `sometimes` property that is named
 // `goal`. The grammar is in models/properties/goal.h.
 // ERRORS: throws InputError for an invalid goal or a textbook model.
 void set_reachability_goal(const std::string& goal, CheckTarget& target);
-// Names an invariant whose counterexample is only a way to reach a state, and has no severity.
+// The name of the invariant that tests the goals of a `learn` level. A violation has no severity.
 inline constexpr const char* kGoal = "goal";
 
 // Loads a scenario file or textbook:SPEC. `search` defaults to exact for scenarios, and to full for

@@ -26,7 +26,7 @@ std::string format_lost_fact(sim::Fact fact) {
   return sim::format_fact(fact);
 }
 
-// When an actor's status changes, as in a crash, its other view changes follow from that.
+// Whether the fact is routine, or follows from a change of its actor's status, such as a crash.
 bool is_implied_change(const TimelineEvent& event, const sim::Fact& fact) {
   return fact.routine || (fact.subject != sim::kStatus && gains_subject(event, fact, sim::kStatus));
 }
@@ -38,8 +38,8 @@ std::string format_endpoints(const sim::EventLabel& label) {
   return label.from + instance + " -> " + label.to;
 }
 
-// Returns the end of the routine events that start at `first`, if they are worth folding, and
-// otherwise `first`. A cycle is never folded.
+// Returns the end of the routine events that start at `first`, if there are enough to fold them
+// into one line, and otherwise `first`. The events of a cycle are never folded.
 std::size_t find_fold_end(const Timeline& timeline, std::size_t first) {
   constexpr std::size_t kMinFoldedEvents = 3;
   const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
@@ -174,7 +174,7 @@ std::string format_timeline(const Timeline& timeline) {
       for (const sim::Note& note : timeline.events[i].notes)
         lines.push_back("(" + sim::format_note(note) + ")");
     }
-    // The first line follows the label if that fits into its column. Each other starts a new row.
+    // The first line shares the label's row unless the label is too long. Others get a new row.
     for (const std::string& line : lines) {
       if (used > left_columns) {
         text += '\n';

@@ -1,5 +1,5 @@
 // A run annotated for display: each event has a label and the changes it made to the actors' local
-// views. A timeline can be built from a Space or from a World.
+// views. A timeline is built from a searched state space, or by executing the run again.
 #pragma once
 
 #include <cstddef>
@@ -53,7 +53,6 @@ std::vector<std::string> format_event_changes(const TimelineEvent& event);
 std::vector<TimelineEvent::Reply> select_notable_replies(const TimelineEvent& event);
 // For example "reply to operator: []".
 std::string format_timeline_reply(const TimelineEvent::Reply& reply);
-// Returns the label text of each event.
 std::vector<std::string> format_event_labels(const Timeline& timeline);
 
 }  // namespace slotlab

@@ -124,7 +124,7 @@ sim::Run project_trace(const sim::Space& reduced, const sim::Trace& trace) {
   std::vector<std::uint32_t> state = reduced.initial().front();
   for (const sim::TraceEvent& event : trace.events) {
     const auto action = find_action_by_id(reduced, state, event.id);
-    if (!action) continue;  // Delivery of an inert message.
+    if (!action) continue;  // The event delivers an inert message, which `reduced` drops.
     run.actions.push_back(*action);
     state = successor(reduced, state, *action);
   }

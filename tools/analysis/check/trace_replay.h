@@ -14,7 +14,7 @@ namespace slotlab {
 // Returns true if the file is readable and starts with the trace header.
 bool is_trace_file(const std::string& path);
 
-// ERRORS: throws InputError for an unreadable or malformed trace, or an unknown driver.
+// ERRORS: throws InputError for an unreadable or malformed trace, or an unknown `driver` header.
 sim::Trace read_trace_file(const std::string& path);
 
 // Returns the source location of `event`, such as "run.trace:14:3", or just `path` if the event was
@@ -22,7 +22,7 @@ sim::Trace read_trace_file(const std::string& path);
 std::string locate_trace_event(const std::string& path, const sim::TraceEvent& event);
 
 // Compiles the scenario or textbook model that the trace was recorded from.
-// ERRORS: throws InputError for an invalid scenario, an unknown property or a `serve` session.
+// ERRORS: throws InputError for an invalid scenario or property, or a run of `serve` or binaries.
 CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search);
 
 // Returns the actions that correspond to the trace's events.
@@ -42,7 +42,7 @@ std::size_t find_violated_property(const sim::Space& space, const sim::Run& run,
                                    const sim::Trace& trace, const std::string& path);
 
 // Returns the index of the property `name`.
-// ERRORS: throws InputError that names `flag` if `space` has no such property.
+// ERRORS: throws InputError if there is none. Its message starts with `flag`, the name's origin.
 std::size_t find_property_index(const sim::Space& space, const std::string& name,
                                 const std::string& flag);
 

@@ -28,7 +28,7 @@ class CounterexampleValidator {
       }
       return std::move(run_);
     }
-    // A cycle may need several iterations until it also closes on the pruned nodes.
+    // Repeats the cycle until the whole state recurs, including that of the pruned nodes.
     const bool has_cycle = stem < timeline.events.size();
     for (int i = 0; has_cycle; ++i) {
       if (i == kMaxCycleIterations) return std::nullopt;
@@ -42,7 +42,7 @@ class CounterexampleValidator {
   }
 
  private:
-  // Whether the state violates the invariant, or reaches the `sometimes` property.
+  // Whether the current state violates the invariant, or satisfies the `sometimes` property.
   bool is_decided() const {
     return property_.holds(world_) == (property_.modality == sim::Modality::sometimes);
   }
@@ -53,6 +53,7 @@ class CounterexampleValidator {
     run_.actions.push_back(action);
   }
 
+  // Replays events [from, to). Returns false if steps of the pruned nodes cannot enable one.
   bool take(const Timeline& timeline, std::size_t from, std::size_t to) {
     for (std::size_t i = from; i < to; ++i) {
       const sim::EventId& id = timeline.events[i].label.id;
@@ -85,7 +86,7 @@ class CounterexampleValidator {
     return is_operator && is_pruned(world_.identify(action).peer);
   }
 
-  // Executes one such action, which may unblock an operator. Returns false if none is enabled.
+  // Executes an action for which involves_pruned_node() holds. Returns false if none is enabled.
   bool step_pruned_nodes() {
     for (const sim::Action action : world_.enabled_actions()) {
       if (!involves_pruned_node(action)) continue;
@@ -141,7 +142,7 @@ class CounterexampleValidator {
   const sim::Property& property_;
   sim::World world_;
   sim::Run run_;
-  bool was_decided_ = false;  // In an earlier state: a run may continue past its violation.
+  bool was_decided_ = false;  // is_decided() held earlier; a run may continue past that.
 };
 
 }  // namespace

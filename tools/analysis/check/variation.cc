@@ -77,7 +77,7 @@ scenario::Scenario make_default_scenario(const Variation& variation) {
       kDefaultName);
 }
 
-// With an empty `prefix`, names a master: A to Z, then M26 and so on. Otherwise a replica: A1, A2.
+// Names a master (A to Z, then M26 and so on), or a replica of the master `prefix` (A1, A2).
 std::string find_unused_name(const scenario::Scenario& scenario, const std::string& prefix) {
   for (int i = 0;; ++i) {
     std::string name =
@@ -87,8 +87,8 @@ std::string find_unused_name(const scenario::Scenario& scenario, const std::stri
   }
 }
 
-// A new master takes the last slot of the longest range, unless the scenario uses that slot. If no
-// range can spare one, it gets an anchor slot, which exists only so that the master has a slot.
+// A new master takes the last slot of the longest range whose last slot the scenario does not use.
+// If no range can spare one, it gets an anchor slot, whose only purpose is to make it an owner.
 void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
   const auto is_master = [](const scenario::NodeSpec& node) { return !node.replica_of; };
   auto count = static_cast<std::uint32_t>(std::ranges::count_if(scenario.nodes, is_master));
@@ -195,7 +195,7 @@ void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
     if (actors.size() > 2 || nodes.size() < 2) {
       reject_option("--partition", "expected one node to cut off, or two nodes to separate");
     }
-    if (actors.size() != 1) continue;
+    if (actors.size() != 1) continue;  // Only a single node is cut off from all others.
     for (const std::string& node : nodes) {
       if (node != list) actors.push_back({node, {}});
     }
@@ -234,7 +234,7 @@ void restrict_faults(const std::string& list, scenario::Scenario& scenario) {
   scenario::repeat_fault_windows(scenario);
 }
 
-// A new order may remove or swap the ends of a window in the file.
+// Rejects an --order that removes or swaps the two steps between which a fault may occur.
 void validate_windows(const scenario::Scenario& scenario) {
   const oper::Plan& steps = scenario.operators.front().steps;
   for (const scenario::FaultSpec& fault : scenario.faults) {
@@ -289,7 +289,7 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
   replace_faults(variation, scenario);
   if (variation.between) restrict_faults(*variation.between, scenario);
   if (variation.order) validate_windows(scenario);
-  // The file's bound was chosen for other faults. A fault needs one delay to overtake a message.
+  // Allows at least one delay, which a fault needs in order to occur before a message arrives.
   if (needs_delay_bound(scenario))
     scenario.max_delays = std::max(scenario.max_delays.value_or(1), 1u);
   // The loader rejects what an option may have broken, such as an 'if' on a step that is gone.

@@ -40,7 +40,8 @@ std::string describe_property_result(const sim::PropertyResult& property,
   return "";
 }
 
-// Whether the scenario has expectations, but none for this dialect or for a similar release.
+// Whether the user tries out other server rules than the scenario lists: the scenario has
+// expectations, but none for this dialect or for a similar release.
 bool is_rule_experiment(const CheckTarget& target) {
   if (!target.scenario || target.scenario->expects.empty()) return false;
   const auto is_checked = [&](const auto& listed) {
@@ -138,7 +139,7 @@ std::string format_counterexample(const CheckResult& result) {
     return fmt::format("{} is {} in the initial state\n", property.name,
                        violated ? "violated" : "reached");
   }
-  const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
+  const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());  // before a cycle
   return fmt::format(
       "{} {} for {} ({}{}):\n{}", is_shortest_run(property) ? "Shortest" : "Shrunk",
       violated ? "counterexample" : "witness", property.name, format_count(stem, "event"),

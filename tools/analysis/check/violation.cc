@@ -29,8 +29,8 @@ bool fits_scenario(const CheckTarget& target, const sim::Run& run) {
   return !world.capacity_hit();
 }
 
-// Moves operator commands before the first fault, as long as they make no node send a message. The
-// fault then occurs at the step where it matters, and no delay is added.
+// Moves later operator commands ahead of the first fault, so that it occurs at the step where it
+// matters. Stops at a command that makes a node send a message, so that no delay is added.
 sim::Run postpone_fault(const CheckTarget& target, sim::Run run,
                         const std::function<bool(const sim::Run&)>& keeps_outcome) {
   const auto is_command = [&](sim::Action action) {
@@ -55,7 +55,7 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
                           const sim::PropertyResult& result, const sim::Budget& budget) {
   sim::Run run = *result.run;
   const Classification original = classifier.evaluate(property, run);
-  bool shows_outcome = false;  // whether `run` is long enough to show it, which shrinking must keep
+  bool shows_outcome = false;  // `run` is long enough to show the outcome, and must remain so
   if (result.modality == sim::Modality::always && original.evidence <= run.actions.size()) {
     shows_outcome = true;
   } else if (result.modality == sim::Modality::always) {
@@ -63,7 +63,7 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
     shows_outcome = fits_scenario(target, extended);
     if (shows_outcome) run = extended;
   }
-  // A run of the breadth-first search is already the shortest.
+  // A run of the breadth-first search is already the shortest, unless it was extended above.
   if (result.found_by == sim::SearchStage::exhaustive && run == *result.run) return run;
   const auto keeps_outcome = [&](const sim::Run& candidate) {
     const Classification found = classifier.evaluate(property, candidate);
@@ -96,7 +96,8 @@ void hide_anchor_slot(const std::string& slot, TimelineEvent& event) {
   replace_all(event.label.description, "{" + slot + "}", "{}");
 }
 
-// Returns the activity to which a timer or packet of a node belongs, or "".
+// Returns the activity to which an internal step or a message of a node belongs. Returns "" for
+// other events, including calls, which are steps with a peer. args[0] names the step or message.
 std::string find_routine_activity(const sim::EventId& id) {
   static const std::map<std::string, std::set<std::string>> kActivities = {
       {"gossip", {"heartbeat", "heartbeat-reply", "ping", "HEARTBEAT", "PING", "PONG", "UPDATE"}},
@@ -142,6 +143,7 @@ std::optional<properties::Violation> find_violation_at(Classifier& classifier,
 
 properties::Violation select_outcome(Classifier& classifier, const sim::Property& property,
                                      const Classification& run) {
+  // Transient violations and documented data losses are described as they first appeared.
   const bool has_lasted = run.severity != sim::Severity::transient &&
                           run.damage != properties::Damage::Kind::documented_data;
   properties::Violation outcome = run.outcome;
@@ -157,6 +159,7 @@ std::string format_headline(const properties::Violation& outcome) {
   const std::string text = format_violation(outcome);
   if (outcome.severity == sim::Severity::transient &&
       outcome.kind != properties::Violation::Kind::recovered) {
+    // A property of the history records a past event, which cannot be true only "for a while".
     const properties::PropertyInfo* const row = properties::find_property(outcome.property);
     const bool is_record = row != nullptr && row->scope == properties::Scope::history;
     return (is_record ? "" : "for a while, ") + text + ", but nothing is lost";

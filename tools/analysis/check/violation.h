@@ -12,7 +12,7 @@
 namespace slotlab {
 
 // Extends result.run until it shows the outcome, shrinks it without changing that outcome, and sets
-// the severity, depth and explanation. An exhausted `budget` leaves a longer run.
+// the severity, depth and explanation. If `budget` runs out, shrinking stops early.
 // REQUIRES: `target` is a scenario, and result.run violates target.properties[property].
 ViolationSummary summarize_violation(const CheckTarget& target, std::size_t property,
                                      const sim::Budget& budget, sim::PropertyResult& result);
@@ -25,15 +25,15 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
 properties::Violation summarize_outcome(const CheckTarget& target, std::size_t property,
                                         const sim::PropertyResult& result);
 
-// Returns the violation that states the outcome of `run` to a user: the one that lasts, or else the
-// first. REQUIRES: `run` is a result of `classifier`, and violates `property`.
+// Returns the violation to report for `run`: the one that remains at its end, or else the first.
+// REQUIRES: `run` is a result of `classifier`, and violates `property`.
 properties::Violation select_outcome(Classifier& classifier, const sim::Property& property,
                                      const Classification& run);
-// Formats a result of select_outcome(), with the fact that makes a loss documented: "the key k is
-// lost: B crashed and does not persist k".
+// Formats a result of select_outcome(), and the reason why a loss is a documented risk: "the key k
+// is lost: B crashed and does not persist k".
 std::string format_headline(const properties::Violation& outcome);
 
-// Returns the violation in the state after `events` events of `run`, if it has a message.
+// Returns the violation after `events` events of `run`, or nullopt if there is none with a message.
 std::optional<properties::Violation> find_violation_at(Classifier& classifier,
                                                        const sim::Property& property,
                                                        const Classification& run,

@@ -14,12 +14,12 @@
 namespace slotlab::compare {
 namespace {
 
-// A patch that draws one more random number changes gossip and election delays. A mismatch counts
-// only if the old side has the same value with all seeds, and the new side with none of them. For a
-// random value, the probability of that is at most 4^-seeds. A replay needs fewer seeds, because
-// the model chooses its timers and messages.
+// A patch that draws one more random number changes gossip and election delays. So a mismatch
+// counts only if the old side has the same value with every seed, and the new side never has that
+// value. If the value is random, the probability of that is at most 4^-seeds. A replayed run needs
+// fewer seeds than a timed one, because the model chooses its timers and messages.
 constexpr std::uint64_t kTimedSeeds = 8, kReplaySeeds = 5;
-// Once the comparison has failed, further changes cannot affect the exit status.
+// Fewer seeds suffice once the comparison has failed: more changes cannot affect the exit status.
 constexpr std::uint64_t kSeedsAfterFailure = 3;
 // How many shorter runs shrinking may execute for the first, second and third change.
 constexpr std::size_t kShrinkBudgets[] = {24, 8, 8};
@@ -68,9 +68,9 @@ void ChangeFinder::attribute_runs(std::span<const TestRunPtr> runs,
   });
 }
 
-// Only the first mismatch of a run counts, and any crash: later mismatches are probably its
-// consequences. A mismatch in the initial state is the exception, because it would hide all others
-// in every run. It counts, but only later mismatches with the same subject are skipped.
+// Counts the first mismatch of a run and any crash. Other mismatches are probably consequences of
+// the first. A mismatch in the initial state (event 0) would then hide all others in every run, so
+// it hides only those with the same Mismatch::subject().
 void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& result,
                                  ClusterCache& cache) {
   const std::string group = run->name.substr(0, run->name.find('/'));
@@ -80,11 +80,11 @@ void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& res
   if (!result.lost.empty()) result_.lost[run->name] = result.lost;
 
   Repetitions repetitions;
-  std::set<std::string> initial_subjects;  // that differ from the start
+  std::set<std::string> initial_subjects;  // those that differ in the initial state
   bool has_first_difference = false, is_unstable = false;
   for (const Mismatch& mismatch : result.mismatches) {
     const std::string subject = mismatch.subject();
-    // The first difference in the initial state stands for all others there.
+    // Of the mismatches in the initial state, only the first is counted.
     if (mismatch.event == 0 && !initial_subjects.empty()) initial_subjects.insert(subject);
     const bool is_consequence = has_first_difference || initial_subjects.contains(subject);
     if (is_consequence && subject != "crash") continue;
@@ -121,8 +121,8 @@ bool ChangeFinder::attribute_mismatch(const TestRunPtr& run, const Mismatch& mis
 }
 
 // A binary, the model and a recording do not support the same events. If the sides are of different
-// kinds, an event that one cannot execute is therefore no change, and this returns that side's
-// reason. Returns nullopt for any other mismatch.
+// kinds, an event that one side cannot execute is therefore not a change. Returns that side's
+// reason for such a mismatch, and nullopt for any other.
 std::optional<std::string> ChangeFinder::find_unsupported_event(const Mismatch& mismatch) const {
   if (mismatch.field != kImpossibleField) return std::nullopt;
   if (result_.has_recordings()) {
@@ -137,8 +137,8 @@ std::optional<std::string> ChangeFinder::find_unsupported_event(const Mismatch& 
 std::optional<protocol::Rule> ChangeFinder::find_cause(const TestRun& run,
                                                        const Mismatch& mismatch) const {
   if (changed_rules_.empty() || mismatch.subject() == "crash") return std::nullopt;
-  // A probe run is designed to depend on its rule, so the rule explains its mismatch. The exception
-  // is an observation that does not end the run: binaries may differ in those for other reasons.
+  // A probe is a run that is designed to depend on one rule, so that rule explains its mismatch.
+  // But if the old side is a binary, a mismatch that does not end the run may have another cause.
   const bool can_trust_probe =
       mismatch.event > 0 && (mismatch.ends_run || !result_.old_side.binary);
   for (const protocol::Rule rule : changed_rules_) {
@@ -164,7 +164,7 @@ std::optional<protocol::Rule> ChangeFinder::find_cause(const TestRun& run,
 }
 
 // Returns the name of the change for a mismatch that no rule explains. After a wait in a timed run,
-// the event that caused it is unknown, so it joins an existing change with the same subject.
+// the causing event is unknown, so the mismatch joins an existing change with the same subject.
 std::string ChangeFinder::select_name(const Mismatch& mismatch) const {
   if (mismatch.event_kind != "timed") return mismatch.name();
   for (const Change& change : result_.changes) {
@@ -183,7 +183,7 @@ std::uint64_t ChangeFinder::count_seeds(const TestRun& run) const {
   return run.is_timed() ? kTimedSeeds : kReplaySeeds;
 }
 
-// `repetitions` caches the executions of `run`.
+// Whether `mismatch` also occurs with other seeds. `repetitions` caches the executions of `run`.
 bool ChangeFinder::is_repeatable(const TestRun& run, const Mismatch& mismatch,
                                  Repetitions& repetitions, ClusterCache& cache) const {
   const auto is_same = [&](const Mismatch& other) {

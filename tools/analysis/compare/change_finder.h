@@ -1,7 +1,7 @@
 // Reduces the mismatches of many runs to a few changes. A mismatch is one value in which the two
-// sides differ in one run. Mismatches form one change if the same version rule explains them, or
-// else if they have the same kind of event and field. A change is reported only if its first
-// mismatch repeats with other seeds. Each change gets one shrunk example.
+// sides (old and new) differ in one run. Mismatches form one change if the same protocol::Rule
+// explains them, or else if they have the same kind of event and field. A change is reported only
+// if its first mismatch repeats with other seeds. Each change gets one shrunk example.
 //
 // Call find_changed_rules() once both dialects are known, attribute_runs() for each batch of runs,
 // and describe_changes() at the end.
@@ -32,11 +32,10 @@ class ChangeFinder {
   // Assigns each run to the changes that it shows. The shortest run becomes the example.
   // REQUIRES: `results` has one element per run.
   void attribute_runs(std::span<const TestRunPtr> runs, std::span<const RunComparison> results);
-  // Returns the change with this name, or null.
-  Change* find_change(const std::string& name);
+  Change* find_change(const std::string& name);  // null if there is none
   // Adds a change that no run has shown yet.
   Change& add_change(const std::string& name, std::optional<protocol::Rule> rule);
-  // Whether CompareOptions::stops_early applies by now.
+  // Whether the comparison has already failed and the caller asked to stop in that case.
   bool should_stop() const { return options_.stops_early && result_.has_failed(); }
 
   // Sorts the changes, and shrinks and describes their examples.
@@ -46,7 +45,7 @@ class ChangeFinder {
  private:
   // The mismatches of a run with another seed.
   struct Repetition {
-    std::size_t last_event = 0;
+    std::size_t last_event = 0;  // the run was executed only up to this event
     std::vector<Mismatch> mismatches;
   };
   using Repetitions = std::map<std::uint64_t, Repetition>;  // by the number of the attempt, from 1
@@ -68,7 +67,7 @@ class ChangeFinder {
   const SideRunner& runner_;
   const CompareOptions& options_;
   const AnalysisContext& context_;
-  std::vector<protocol::Rule> changed_rules_;   // measured or assumed
+  std::vector<protocol::Rule> changed_rules_;   // see find_changed_rules()
   std::map<std::string, TestRunPtr> examples_;  // by the name of the change
 };
 

@@ -1,7 +1,7 @@
 // Decides which runs a comparison executes, and in which order:
 //
-//   1. the probes, which show the version rules in which the sides differ
-//   2. the directed runs, the timed runs and the walks
+//   1. the probes, each of which tests one rule (a behaviour that differs between releases)
+//   2. the directed runs, the timed runs and the random walks (see suite.h)
 //
 // If a side is recorded, its transcripts are the only runs. SideRunner executes the runs, and
 // ChangeFinder turns their mismatches into changes.
@@ -23,7 +23,7 @@
 namespace slotlab::compare {
 namespace {
 
-constexpr std::size_t kEarlyStopBatch = 16, kMaxBatch = 256;
+constexpr std::size_t kEarlyStopBatch = 16, kMaxBatch = 256;  // in runs
 
 replay::RuleEvidence find_evidence(const Side& side, protocol::Rule rule) {
   if (!side.binary) return replay::RuleEvidence::measured;  // the rules of the model are known
@@ -31,7 +31,7 @@ replay::RuleEvidence find_evidence(const Side& side, protocol::Rule rule) {
   return side.measured->rules[static_cast<std::size_t>(rule)].evidence;
 }
 
-// Returns the rules whose probe was executed, and in which both sides agree with the model.
+// Returns the rules whose probe was compared to its end without a mismatch.
 std::set<protocol::Rule> find_equal_probes(std::span<const TestRunPtr> probes,
                                            std::span<const RunComparison> results) {
   std::set<std::string> equal_runs;
@@ -114,7 +114,7 @@ class SideComparer {
       evaluate_probes(probes, runner_.compare_batch(probes));
       compare_runs(directed);
     } else {
-      // Many of these have the same cluster, so one batch is faster.
+      // One batch is faster, because runs with the same cluster can share one start of the servers.
       const std::vector<RunComparison> results = runner_.compare_batch(replayed);
       evaluate_probes(probes, std::span(results).first(probes.size()));
       finder_.attribute_runs(directed, std::span(results).subspan(probes.size()));
@@ -126,7 +126,7 @@ class SideComparer {
   void compare_walks(const std::vector<TestRunPtr>& replayed) {
     context_.on_progress("selecting walks");
     const std::vector<std::uint64_t> seeds = select_walks(suite_, replayed);
-    // A walk is generated when it is constructed, so only one batch exists at a time.
+    // The constructor of a walk generates its events, so construct only one batch at a time.
     for (std::size_t first = 0; first < seeds.size() && !finder_.should_stop();
          first += kMaxBatch) {
       std::vector<TestRunPtr> walks;
@@ -173,7 +173,7 @@ class SideComparer {
     runner_.check_interrupt();
   }
 
-  // Measures only the rules whose probe differed. In the others, the new binary equals the old one.
+  // Measures the rules of the new binary. For `equal_probes`, it can reuse those of the old one.
   void measure_new_binary(const std::set<protocol::Rule>& equal_probes) {
     std::set<protocol::Rule> suspects;
     for (const replay::Probe& probe : replay::list_probes()) {
@@ -197,7 +197,7 @@ class SideComparer {
     }
   }
 
-  // Adds a change if the measurements of a rule differ, although no probe has shown that.
+  // Adds a change if the sides' measurements of a rule differ, but no compared run has shown it.
   void report_unseen_rule(protocol::Rule rule, bool has_equal_probe) {
     using enum replay::RuleEvidence;
     const std::string name(rule_name(rule));
@@ -211,8 +211,8 @@ class SideComparer {
         find_evidence(new_, rule) == undecided && result_.count_binaries() == 2 && has_equal_probe;
     if (!is_changed && !is_undecided) return;
     if (is_changed && result_.count_binaries() != 1) {
-      // A replay ignores surplus heartbeats, so some rules show only in a run of the side that has
-      // them.
+      // A replay ignores heartbeats that the model does not send, so some rules show only if the
+      // model has the rule. Look for an example with the probe in the dialect of the new side.
       const std::vector<TestRunPtr> runs =
           make_probe_runs({.dialect = new_.dialect, .only = new_probe}, kNewProbeSuffix);
       finder_.attribute_runs(runs, runner_.compare_batch(runs));

@@ -20,9 +20,9 @@ namespace slotlab::compare {
 // A side without a binary or recordings is the model.
 struct Side {
   std::optional<cluster::ServerBinary> binary = {};
-  std::vector<Transcript> recordings = {};  // their steps replace the suite
-  std::string dialect = {};  // of the model; empty: that of the binary or the recorded server
-  std::optional<replay::MeasuredDialect> measured = {};  // set by the comparison, if it is needed
+  std::vector<Transcript> recordings = {};  // if any, they are run instead of the built-in runs
+  std::string dialect = {};  // of a model side; if empty, it is taken from the other side
+  std::optional<replay::MeasuredDialect> measured = {};  // a binary's probed rules; set on demand
 
   bool is_recorded() const { return !recordings.empty(); }
   bool is_model() const { return !binary && !is_recorded(); }
@@ -34,26 +34,26 @@ struct CompareOptions {
   std::string only = {};                // `only`, `walks` and `seed`: see SuiteOptions
   std::optional<std::size_t> walks = {};
   std::uint64_t seed = 1;
-  bool stops_early = false;  // soon after the first change that is not accepted
+  bool stops_early = false;  // stop soon after the first change that is not accepted
   unsigned threads = 1;      // ignored under MPI
   const std::atomic<bool>* interrupt = nullptr;
-  // If set, the example of the first change is executed again on the new binary. This is called
-  // before the event that differs, so that a debugger can attach.
+  // If set, the example run of the first change is executed again on the new binary, and this
+  // function is called before the event that differs, so that a debugger can attach.
   std::function<void(std::size_t event, const std::string& label,
                      const std::vector<replay::DebugTarget>&)>
       on_stop = {};
 };
 
 // One difference in behaviour between the sides. It groups the runs whose first mismatch has the
-// same kind of event and field, or is explained by the same version rule.
+// same kind of event and field, or is explained by the same version rule (a protocol::Rule).
 struct Change {
   std::string name;  // Mismatch::name(), or the name of the rule
   std::optional<protocol::Rule> rule = {};
-  bool new_has_rule = false;
-  bool is_undecided = false;  // the new binary agrees with neither value of the rule
+  bool new_has_rule = false;  // true: the new side has gained `rule`; false: it has lost it
+  bool is_undecided = false;  // the new binary matches the model neither with nor without `rule`
   bool is_accepted = false;
-  std::size_t runs = 0;  // 0: only the measurement of the rule shows it, and there is no example
-  // The shortest of these runs, shrunk.
+  std::size_t runs = 0;  // that show the change; 0 if only the probe of `rule` shows it
+  // The remaining members describe the example: the shortest of these runs, shrunk.
   std::string run = {};
   Mismatch mismatch = {};
   std::vector<std::string> cluster = {};           // see describe_cluster()
@@ -67,13 +67,13 @@ struct Comparison {
   Status status = Status::inconclusive;
   Side old_side, new_side;
   std::vector<Change> changes = {};              // crashes first, accepted ones last
-  std::map<std::string, std::size_t> runs = {};  // that were executed, by group
+  std::map<std::string, std::size_t> runs = {};  // the number of executed runs, by group
   std::size_t events = 0;
-  std::size_t replies_and_views = 0;  // that timed runs have compared
+  std::size_t replies_and_views = 0;  // how many were compared in the runs in virtual time
   // By the name of a run: why it could not be compared to its end. The result is inconclusive if
   // more than 10 % of the runs are lost, or if any is lost and a side is recorded.
   std::map<std::string, std::string> lost = {};
-  std::size_t unstable_runs = 0;  // with a mismatch that depends on the servers' random numbers
+  std::size_t unstable_runs = 0;  // runs whose mismatch depends on the servers' random numbers
   bool is_interrupted = false;
   bool stopped_early = false;
 

@@ -1,4 +1,5 @@
-// The table of list_directed_runs(): clusters, functions that spell events, then runs by topic.
+// The table of list_directed_runs(). Each run is {name, cluster as YAML, events}; for the events,
+// see replay/event_script.h. "deliver/2" is a delivery on stream 2, which carries replication.
 // The hash tag {b} is slot 3300, and {c} is slot 7365.
 #include <fmt/format.h>
 
@@ -228,7 +229,7 @@ std::vector<SuiteEntry> list_failure_detection() {
   };
 }
 
-// These end where the servers' own timers decide: see Replayer::observe_idle_servers().
+// After these runs, the servers continue on their own timers: Replayer::observe_idle_servers().
 std::vector<SuiteEntry> list_idle_states() {
   const std::string shards = kTrio + kA1 + kA2 + kB1;
   const std::string orphan =

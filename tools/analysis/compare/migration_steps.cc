@@ -10,7 +10,7 @@ namespace slotlab::compare {
 namespace {
 
 constexpr sim::Duration kHandoffTimeout = sim::seconds(40);
-constexpr std::uint8_t kQueryConnection = 255;  // a transcript's connections count from 0
+constexpr std::uint8_t kQueryConnection = 255;  // a transcript numbers its connections from 0
 
 // Returns a field of a map encoded as a flat array, or "" if the field is missing.
 std::string find_reply_field(const protocol::Reply& map, std::string_view name) {
@@ -54,7 +54,7 @@ Json MigrationSteps::query_jobs(const std::string& node) {
 // If two tasks have the same ID, the newer one is reported.
 Json MigrationSteps::query_tasks(const std::string& node) {
   std::map<std::string, Json> tasks;
-  if (cluster_.node(node).settings().migrations == node::AtomicMigration::by_target) {
+  if (cluster_.node(node).settings().migrations == node::AtomicMigration::by_target) {  // Redis 8
     const protocol::Reply reply = query(node, {"CLUSTER", "MIGRATION", "STATUS", "ALL"});
     for (const protocol::Reply& task : reply.items) {
       tasks.emplace(names_.normalize(find_reply_field(task, "id")),
@@ -86,7 +86,7 @@ void MigrationSteps::hold(const HoldStep& step) {
       {{"handoff", "PREVENT-PAUSE"},
        {"snapshot", "PREVENT-SNAPSHOT"},
        {"trimming", "PREVENT-TRIM"}}};
-  // A hold sets the flag of its point. A release clears all flags.
+  // Set the DEBUG flag of the phase `step.before`, or clear all flags if that is empty.
   for (const auto& [point, arg] : kPoints) {
     if (!step.before.empty() && step.before != point) continue;
     query(step.node, {"DEBUG", "SLOTMIGRATION", std::string(arg), step.before.empty() ? "0" : "1"});

@@ -22,13 +22,13 @@ class MigrationSteps {
   // Releases a suspended migration source, and runs until it has paused writes to hand the slots
   // over. The target has not received the source's last message yet.
   void run_until_handoff(const std::string& node);
-  Json find_stored_keys(const StoredKeysStep& step);
-  bool is_satisfied(const Condition& condition) const;  // REQUIRES: a job or task condition
+  Json find_stored_keys(const StoredKeysStep& step);    // those of `step.keys` that the node stores
+  bool is_satisfied(const Condition& condition) const;  // REQUIRES: it is about a migration
 
   // Converts a CLUSTER GETSLOTMIGRATIONS reply, omitting times and sizes.
   Json make_jobs_json(const protocol::Reply& reply);
-  Json query_jobs(const std::string& node);   // Valkey migrations
-  Json query_tasks(const std::string& node);  // Redis migrations
+  Json query_jobs(const std::string& node);   // Valkey calls a migration a job
+  Json query_tasks(const std::string& node);  // Redis calls it a task
 
  private:
   protocol::Reply query(const std::string& node, std::vector<std::string> args);

@@ -105,8 +105,8 @@ bool is_same_end(const Observation& a, const Observation& b) {
          (ignores_value || a.value == b.value);
 }
 
-// Returns the mismatch for two records that end differently. It takes its node and field from the
-// end of the new record, or of the old one if only that ends here or its server has crashed.
+// Returns the mismatch for two records that end differently. Its node and field come from the new
+// record's end, unless only the old record ends at `event` or the old server has crashed.
 // REQUIRES: at least one record has an end at `event`, and none has an earlier one.
 Mismatch describe_ends(const Record& old_record, const Record& new_record, std::size_t event) {
   const auto ends = [&](const Record& record) { return record.end && record.end->event == event; };
@@ -187,7 +187,7 @@ std::vector<std::string> list_log_messages(const Mismatch& mismatch, const Recor
   for (const Observation& log : record.logs) {
     if (log.event != mismatch.event || log.node != mismatch.node) continue;
     for (const std::string_view line : split(log.value, '\n')) {
-      // "1:M 14 Nov 2023 22:13:22.000 * text"
+      // In "1:M 14 Nov 2023 22:13:22.000 * text", the log level is * (notice) or # (warning).
       const std::size_t level = std::min(line.find(" * "), line.find(" # "));
       if (level != line.npos) messages.emplace_back(line.substr(level + 3));
     }
@@ -245,7 +245,7 @@ std::vector<std::string> list_server_functions(const Mismatch& mismatch,
                                                const cluster::ServerBinary& binary) {
   const std::string subject = mismatch.subject();
   const bool is_valkey = binary.product == "valkey" && binary.is_at_least(8, 0);
-  // A name without an event kind does not depend on the event, so only its subject's row applies.
+  // If name() omits the event kind, the event is irrelevant, so only the subject's row applies.
   const bool takes_first_match = !mismatch.name().ends_with("/" + subject);
   std::string text;
   for (const FunctionRow& row : kFunctions) {

@@ -1,4 +1,4 @@
-// Finds and names the values in which two records of one run differ.
+// Finds and names the values in which the old and the new side of a comparison differ in one run.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ namespace slotlab::compare {
 // One value that differs between the sides after an event. Its texts may come from a server, and
 // are untrusted.
 struct Mismatch {
-  std::size_t event = 0;  // 0 denotes the initial state
+  std::size_t event = 0;  // its number, 1-based; 0 denotes the initial state
   std::string event_kind = {}, node = {}, field = {};
   std::string old_value = {}, new_value = {};
   bool ends_run = false;  // nothing later can be compared
@@ -28,10 +28,10 @@ struct Mismatch {
 };
 
 struct RunComparison {
-  std::vector<Mismatch> mismatches = {};  // the first of each field, by ascending event
-  std::string lost = {};                  // why both sides ended early, or ""
-  std::size_t events = 0;                 // that were compared
-  std::size_t replies_and_views = 0;      // see Record
+  std::vector<Mismatch> mismatches = {};  // the earliest one per field, in event order
+  std::string lost = {};                  // why both sides ended early in the same way, or ""
+  std::size_t events = 0;                 // the number of events that were compared
+  std::size_t replies_and_views = 0;      // the smaller count of the two Records
   auto members() { return std::tie(mismatches, lost, events, replies_and_views); }
 };
 

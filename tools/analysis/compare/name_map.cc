@@ -73,7 +73,7 @@ Json NameMap::normalize(const Json& reply) const {
   Json out = reply;
   if (reply.is_structured()) {
     for (auto& [key, item] : out.items()) {
-      if (key != "type") item = normalize(item);
+      if (key != "type") item = normalize(item);  // "type" holds the RESP type, not server text
     }
   }
   return out;

@@ -19,12 +19,12 @@ class NameMap {
   // Records a node's new ID after a hard reset.
   void change_id(const std::string& name, const std::string& new_id);
 
-  // Registers `name`, such as "#T1", as the placeholder for an atomic slot migration task ID.
+  // Registers `name`, such as "#T1", as the placeholder for the ID of a Redis migration task.
   void add_task(const std::string& name, const std::string& id) { tasks_.emplace_back(name, id); }
-  // Returns the placeholder for a migration job: "#1", "#2" and so on, in order of first use.
+  // Returns the placeholder for the name of a Valkey migration job: "#1" for the first, and so on.
   std::string intern_job(const std::string& name);
 
-  // Returns the value of a placeholder. Other command arguments are returned unchanged.
+  // Returns the value of a placeholder. @B.old, jobs and all other arguments are left unchanged.
   std::string expand(const std::string& arg) const;
   // Replaces IDs and addresses with their placeholders.
   std::string normalize(std::string text) const;
@@ -41,7 +41,7 @@ class NameMap {
   };
   const Node* find(std::string_view name) const;
   std::vector<Node> nodes_;
-  std::vector<std::pair<std::string, std::string>> tasks_;
+  std::vector<std::pair<std::string, std::string>> tasks_;  // (placeholder, task ID)
   std::vector<std::string> jobs_;
   std::vector<std::pair<std::string, std::string>> ids_;  // (ID, name), including former IDs
 };

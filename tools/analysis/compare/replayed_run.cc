@@ -1,4 +1,4 @@
-// Runs of the model: their execution on each kind of side, and their shrinking.
+// Implements ReplayedRun (test_run.h): executes a model run on a binary or a model, and shrinks it.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -88,7 +88,7 @@ void observe_model_outputs(const replay::ModelRun& model, const Activation& acti
   replay::Fields fields;
   for (const sim::Output& output : activation.outputs) {
     const auto* reply = replay::message_as<protocol::ReplyMessage>(output.message);
-    // The texts of INFO and CLUSTER NODES differ in ways that the state does not.
+    // Skip multi-line replies (INFO, CLUSTER NODES), which can differ although the states agree.
     if (reply != nullptr && reply->reply.text.find('\n') != std::string::npos) continue;
     const bool is_packet = replay::message_as<protocol::Packet>(output.message) != nullptr;
     const std::string kind = is_packet ? "packet to " : "message to ";
@@ -101,7 +101,7 @@ void observe_model_outputs(const replay::ModelRun& model, const Activation& acti
   }
 }
 
-// Returns one character per member, which tells whether it has changed.
+// Returns one character per member of State: 'x' if the member has changed, and '.' if not.
 template <class State>
 std::string mark_changes(const State& before, const State& after) {
   const auto left = before.members(), right = after.members();
@@ -236,12 +236,12 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
   auto best = std::make_shared<ReplayedRun>(*this);
   if (event < actions_.size()) {
     best->actions_.resize(event);
-    if (!accept(*best)) best->actions_ = actions_;  // later events affect the ClockPlan
+    if (!accept(*best)) best->actions_ = actions_;  // later events affect the servers' clocks
   }
   if (best->actions_.empty()) return best;
   // try_run() replaces `best` with a candidate that is shorter and accepted. It first cuts the
-  // candidate after its last event of `last_kind`: a run without such an event is useless, and
-  // checking that on the model is much cheaper than `accept`.
+  // candidate after its last event of `last_kind`, the kind that ends `best`. A run without such an
+  // event is rejected on the model, which is much cheaper than calling `accept`.
   const std::string last_kind = list_event_kinds(best->system_, best->actions_).back();
   std::set<std::vector<std::string>> tried;
   const auto try_run = [&](ReplayedRun candidate) {
@@ -299,7 +299,7 @@ std::vector<std::size_t> ReplayedRun::list_idle_events() const {
 }
 
 std::string ReplayedRun::format_trace() const {
-  if (scenario_.checks.empty()) return {};
+  if (scenario_.checks.empty()) return {};  // a script has no check, which `check` requires
   sim::Trace trace = make_empty_trace(make_target(scenario_, dialect, SearchKind::full), "random");
   sim::World world(system_);
   for (const sim::RunStep& step : sim::execute_actions(world, actions_)) {

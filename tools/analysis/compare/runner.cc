@@ -13,11 +13,11 @@
 namespace slotlab::compare {
 namespace {
 
-// Delays that occur naturally in real time. Commands are a few milliseconds apart, so only messages
-// that a node sends immediately arrive between them.
+// These delays imitate the timing of a recording on real servers. Commands are a few milliseconds
+// apart, so only the messages that a node sends immediately arrive between them.
 constexpr sim::Duration kCommandInterval = sim::milliseconds(3);
 constexpr sim::Duration kRestartDelay = sim::milliseconds(20);
-constexpr sim::Duration kPollLatency = sim::milliseconds(50);
+constexpr sim::Duration kPollLatency = sim::milliseconds(50);  // until a poll notices a condition
 constexpr sim::Duration kDeferredReplyTimeout = sim::seconds(40);
 
 bool is_cluster_command(const std::vector<std::string>& args) {
@@ -56,6 +56,7 @@ class TranscriptRunner {
     const auto next_number = static_cast<std::uint32_t>(connections_.size());
     const std::uint32_t connection =
         connections_.emplace(step.connection, next_number).first->second;
+    // These commands belong to an atomic slot migration, which only the model can run here.
     if (!step.task.empty() || step.record == RecordMode::status) require_model();
     Json result;
     if (!step.deferred_name.empty()) {
@@ -75,8 +76,8 @@ class TranscriptRunner {
       has_timed_out_ = !cluster_.wait_until_stable(limit);
     } else if (cluster_.advance(limit, [&] { return is_satisfied(step.condition); })) {
       cluster_.advance(kPollLatency);
-      // Jobs are numbered in the order in which they are first seen. The program that recorded the
-      // transcript saw them while it polled, so this query numbers them at the same point.
+      // Valkey's migration jobs are numbered in order of first appearance. The recorder
+      // saw them while it polled, so this query numbers them at the same point.
       if (step.condition.kind == Condition::Kind::job_is) {
         require_model().query_jobs(step.condition.node);
       }
@@ -107,7 +108,7 @@ class TranscriptRunner {
     return nullptr;
   }
 
-  // Returns null if the reply has not arrived.
+  // Waits only if the transcript expects a reply. Returns null if the reply has not arrived.
   Json execute(const DeferredReplyStep& step) {
     const auto call = deferred_.find(step.name);
     if (call == deferred_.end()) return nullptr;

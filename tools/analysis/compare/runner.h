@@ -1,5 +1,5 @@
-// Runs the steps of a transcript on any backend, and gives their results in the form that the
-// transcript has recorded.
+// Runs the steps of a transcript (transcript.h) on any backend. The results have the same form as
+// the recorded ones, so that the two can be compared.
 #pragma once
 
 #include <functional>
@@ -37,7 +37,7 @@ using StepListener = std::function<bool(const StepResult&, const NameMap&)>;
 // ERRORS: throws InputError if the backend cannot execute a step.
 void run_steps(const Transcript& transcript, cluster::Cluster& cluster,
                const StepListener& on_step);
-// Like run_steps(), but with the results that the transcript has recorded.
+// Executes nothing, and passes the results that the transcript has recorded to `on_step`.
 void read_recorded_steps(const Transcript& transcript, const StepListener& on_step);
 
 }  // namespace slotlab::compare

@@ -32,8 +32,8 @@ RecordPair SideRunner::execute(const TestRun& run, std::uint64_t seed, std::size
   const auto execute_side = [&](const Side& side) {
     if (side.binary) return run.execute(*side.binary, execution, cache);
     if (side.is_recorded()) return run.read_recording(execution);
-    // This side is the model. A replay on the other side's binary compares it with the model by
-    // itself, and ends at a difference, so the model needs no record of its own.
+    // This side is the model. It needs no record if the other side is a binary that replays the
+    // run: a replay already compares the binary with the model, and ends at the first difference.
     if (!run.is_timed() && comparison_.count_binaries() > 0) return Record();
     return run.execute_model(side.dialect.empty() ? run.dialect : side.dialect, execution);
   };
@@ -58,7 +58,7 @@ std::vector<RunComparison> SideRunner::compare_batch(std::span<const TestRunPtr>
   return results;
 }
 
-// `task` has the indices of runs that share one start of their servers.
+// `task` holds indices into `runs`. These runs use the same cluster, which is started only once.
 SideRunner::TaskOutput SideRunner::execute_task(std::span<const TestRunPtr> runs,
                                                 const std::vector<std::size_t>& task) {
   TaskOutput output;

@@ -19,7 +19,7 @@ struct RecordPair {
 // throw InputError if a side cannot be simulated.
 class SideRunner {
  public:
-  // Keeps a reference to `comparison`, because the dialects of its sides are set later.
+  // Keeps a reference to `comparison`, because the caller sets its sides' dialects afterwards.
   SideRunner(const Comparison& comparison, const CompareOptions& options,
              const AnalysisContext& context)
       : comparison_(comparison), options_(options), context_(context) {}
@@ -39,7 +39,7 @@ class SideRunner {
   const Comparison& comparison_;
   const CompareOptions& options_;
   const AnalysisContext& context_;
-  std::mutex progress_mutex_;  // guards the callback and `finished_runs_`
+  std::mutex progress_mutex_;  // guards context_.on_progress and `finished_runs_`
   std::size_t finished_runs_ = 0;
 };
 

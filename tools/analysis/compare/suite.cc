@@ -66,8 +66,8 @@ void insert_by_cluster(std::vector<TestRunPtr>& runs, TestRunPtr run) {
   runs.insert(similar == runs.rend() ? runs.end() : similar.base(), std::move(run));
 }
 
-// Whether to use a run that was generated for another dialect. Those for the latest release of
-// Redis or Valkey are used for all its releases; the others only for their own release.
+// Whether a generated run applies to `dialect`. A run for Redis 8 applies to every Redis release,
+// one for Valkey 9 to every Valkey release, and any other run only to its own release.
 bool suits_dialect(const std::string& generated_for, const protocol::Dialect& dialect) {
   using enum protocol::Release;
   const protocol::Release release = protocol::find_dialect(generated_for)->release;
@@ -172,7 +172,7 @@ std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
                                            const std::vector<Transcript>& transcripts) {
   std::vector<TestRunPtr> runs;
   for (Transcript transcript : transcripts) {
-    // The final views were recorded after convergence.
+    // The final views were recorded after convergence, so wait for it before comparing them.
     transcript.steps.push_back({.action = WaitStep{.condition = {}, .text = "converged"}});
     transcript.steps.push_back(
         {.action = ViewStep{transcript.cluster.node_names(), transcript.final_views}});

@@ -1,4 +1,5 @@
-// Builds the runs of `slotlab compare` for one dialect. A run is named "GROUP/NAME".
+// Builds the runs of `slotlab compare` for one dialect. A run is named "GROUP/NAME". The groups
+// "timed" and "transcript" run in virtual time. The other built-in groups replay runs of the model.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,7 @@ struct SuiteOptions {
   std::string only = {};   // a group or a run; empty: all
   std::uint64_t seed = 1;  // of the first walk
   // How many random walks to run, with consecutive seeds. If unset, 20 are generated, and the two
-  // that add the most kinds of transition to the other runs are selected.
+  // with the most kinds of transition that the other runs lack are selected.
   std::optional<std::size_t> walks = {};
   bool has_only_binaries = true;  // if false, omits the group "timed", which the model cannot run
 
@@ -28,13 +29,13 @@ struct SuiteOptions {
 // The probe, directed and timed runs below are ordered so that such runs are adjacent.
 std::vector<std::vector<std::size_t>> group_by_cluster(std::span<const TestRunPtr> runs);
 
-// Returns "probe/bump-on-import".
+// Returns the name of the run that tests `rule`, such as "probe/bump-on-import".
 std::string make_probe_name(protocol::Rule rule);
 inline constexpr const char* kNewProbeSuffix = "/new";  // a probe in the dialect of the new side
-// Returns one run for each probe. A `suffix` distinguishes those of another dialect.
+// Returns one run for each probe. `suffix` is appended to the name of each run.
 std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options,
                                         const std::string& suffix = {});
-// Returns the groups "directed" and "generated".
+// Returns the groups "directed" (hand-written lists of events) and "generated".
 std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options);
 // Returns the groups "timed" and "transcript".
 std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options);
@@ -43,7 +44,7 @@ std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options);
 // ERRORS: throws InputError if the server matches no dialect.
 std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
                                            const std::vector<Transcript>& transcripts);
-// Returns the seeds of the walks. `others` are the replayed runs of the suite.
+// Returns the seeds of the walks. `others` are the probe and directed runs (ReplayedRun only).
 std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
                                         const std::vector<TestRunPtr>& others);
 

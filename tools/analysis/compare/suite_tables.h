@@ -1,5 +1,5 @@
-// The fixed runs of `slotlab compare`, besides the probes. A run states no outcome: the other side
-// of the comparison supplies it.
+// The fixed runs of `slotlab compare`, besides the probes (replay/probe_table.h). A run has no
+// expected outcome, because the two sides of the comparison are checked against each other.
 #pragma once
 
 #include <span>
@@ -10,8 +10,8 @@ namespace slotlab::compare {
 
 struct SuiteEntry {
   std::string name;
-  std::string cluster;  // YAML, without title, operators and checks
-  std::string events;
+  std::string cluster;          // YAML, without title, operators and checks
+  std::string events;           // in one of the two notations below
   bool needs_valkey_9 = false;  // other servers do not start with the cluster's options
 };
 
@@ -21,10 +21,10 @@ std::vector<SuiteEntry> list_directed_runs();
 
 // Runs in virtual time, for the length of timers and for commands that the model lacks:
 //
-//   A: GET k          sends a command, with the placeholders of a transcript
-//   A/&1: BLPOP k 0   sends a command on its own connection, and does not wait
-//   reply &1          compares its reply so far
-//   wait 3 A is ok    waits up to 3 s for a condition of a transcript
+//   A: GET k          sends a command, with the placeholders of name_map.h
+//   A/&1: BLPOP k 0   sends a command on a separate connection named 1, and does not wait
+//   reply &1          compares what that connection has received so far
+//   wait 3 A is ok    waits up to 3 s for a wait condition of transcript.h
 //   look A B          compares these nodes, or all if none is named
 //   settle            waits for convergence, and compares all nodes
 //   sleep 500         in ms

@@ -1,5 +1,6 @@
-// One run of `slotlab compare`. Executing it on each side gives two records, which are compared.
-// A run is either replayed (ReplayedRun), or timed: the steps of a transcript in virtual time.
+// One run of `slotlab compare`. Each of the two sides (such as two binaries) executes it, and their
+// records are compared. A run is either a replay of model events (ReplayedRun), or timed: it
+// executes a transcript, which is a list of commands and other steps, in virtual time.
 #pragma once
 
 #include <atomic>
@@ -31,11 +32,11 @@ inline constexpr const char* kImpossibleField = "run";
 
 // What one side did in one run.
 struct Record {
-  std::vector<RecordedEvent> events = {};  // those that were started; the first has number 1
+  std::vector<RecordedEvent> events = {};  // the events that were started, numbered from 1
   std::vector<replay::Observation> observations = {}, logs = {};  // by ascending event
   // Why the run could not continue: a crash, a timeout, or a value that the model does not predict.
   std::optional<replay::Observation> end = {};
-  std::string expected = {};          // the value of `end->field` that would not have ended it
+  std::string expected = {};          // the value of `end->field` that the run needs to continue
   std::size_t replies_and_views = 0;  // of a timed run: one per command, and per inspected node
 };
 
@@ -53,12 +54,11 @@ struct ClusterCache {
   replay::ServerCache replayed;
 };
 
-// The options for executing a run on one side.
 struct Execution {
   std::uint64_t seed = 1;
-  bool observes = false;  // also record what only another binary can be compared with
-  bool is_exact = false;  // record all that a transcript has, such as the types of replies
-  std::size_t last_event = SIZE_MAX;
+  bool observes = false;  // also record values that the model does not predict
+  bool is_exact = false;  // record as much detail as a transcript, such as the types of replies
+  std::size_t last_event = SIZE_MAX;  // later events are not executed
   const std::atomic<bool>* interrupt = nullptr;
   // If set, it is called before `last_event`, and the servers wait until it returns.
   std::function<void(const std::string&, const std::vector<replay::DebugTarget>&)> on_stop = {};
@@ -86,8 +86,8 @@ class TestRun {
     SIM_ASSERT(false, name + " has no recording");
   }
 
-  // Returns a run from which events were removed, and that satisfies `accept`, or null if there is
-  // none. `event` is the last one that matters.
+  // Returns a shorter run that satisfies `accept`, or null if none is found. The events after
+  // number `event` do not matter.
   virtual TestRunPtr shrink(std::size_t event,
                             const std::function<bool(const TestRun&)>& accept) const = 0;
   // Returns the numbers of the commands that change no node.
@@ -99,8 +99,8 @@ class TestRun {
   const std::string dialect;  // of the model from which it was made
 };
 
-// Removes one item after another, from the last to the first, while `accept` holds. Returns true if
-// any was removed.
+// Tries to remove each item, from the last to the first, and keeps the removal if `accept` holds
+// for the remaining items. Returns true if any was removed.
 template <class Item, class Predicate>
 bool remove_items(std::vector<Item>& items, const Predicate& accept) {
   const std::size_t size = items.size();
@@ -122,7 +122,7 @@ class ReplayedRun final : public TestRun {
   // `cluster` is the result of load_script_cluster().
   ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
               replay::EventScript script);
-  ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect);
+  ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect);  // a random walk
 
   bool is_timed() const override { return false; }
   const scenario::Scenario& scenario() const override { return scenario_; }

@@ -1,5 +1,5 @@
-// Runs in virtual time, which execute the steps of a transcript. TimedRun passes the results of a
-// binary, the model or a recording to StepRecorder. The last functions parse timed_table.cc.
+// A timed run executes a transcript's steps in virtual time. StepRecorder records the results of a
+// binary, the model or a recording. The last functions parse the notation of suite_tables.h.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -91,7 +91,6 @@ struct StepDescriber {
   }
 };
 
-// Turns the output of a transcript's steps into a record.
 class StepRecorder {
  public:
   // `servers` is null for the model and for a recording.
@@ -192,8 +191,8 @@ class StepRecorder {
       const std::string name = names.find_name(id);
       return name.starts_with('?') ? id : name;  // '?' marks an unknown ID
     };
-    // Only the runs of timed_table.cc, which name no server, get reads of their two keys. A
-    // recorded transcript has its own reads, and a further one could delete an expired key.
+    // Read keys only in the runs of timed_table.cc, whose `servers` is empty. A recorded transcript
+    // has its own reads, and an additional read could delete an expired key.
     std::vector<std::string> keys;
     if (transcript_.servers.empty()) keys = {"{b}1", "{b}2"};
     log_.update(record_.events.size(), node, "replies",
@@ -222,7 +221,7 @@ class StepRecorder {
   Record& record_;
   replay::ObservationLog log_;
   std::map<std::string, std::size_t> log_sizes_;
-  std::map<std::string, const CommandStep*> deferred_;
+  std::map<std::string, const CommandStep*> deferred_;  // by CommandStep::deferred_name
 };
 
 class TimedRun final : public TestRun {
@@ -266,7 +265,7 @@ class TimedRun final : public TestRun {
     };
     if (!execution.is_exact) return record_run(run);
     Record record;
-    run(record);  // a transcript that the model rejects is bad input
+    run(record);  // an InputError propagates: a transcript that the model rejects is bad input
     return record;
   }
 
@@ -278,7 +277,7 @@ class TimedRun final : public TestRun {
 
   TestRunPtr shrink(std::size_t event,
                     const std::function<bool(const TestRun&)>& accept) const override {
-    if (event == 0) return nullptr;
+    if (event == 0) return nullptr;  // `event` counts from 1; 0 is before the first step
     const auto make_run = [&](const std::vector<Step>& earlier) {
       auto run = std::make_shared<TimedRun>(*this);
       run->transcript_.steps = earlier;
@@ -325,7 +324,7 @@ CommandStep make_timed_command(const replay::ScriptEvent& event) {
   for (const std::string& word : std::span(event).subspan(1)) {
     command.args.push_back(word == "''" ? "" : word);
   }
-  const std::size_t mark = command.connection.find('&');
+  const std::size_t mark = command.connection.find('&');  // "A/&1": the reply is read later
   if (mark != std::string::npos) command.deferred_name = command.connection.substr(mark);
   return command;
 }

@@ -1,6 +1,7 @@
 // The table of list_timed_runs(), in the notation that suite_tables.h describes.
 // The node timeout is 1 s. A step that tests the length of a timer keeps a margin of several ticks,
-// so that its result does not depend on the seed. {b} is slot 3300 of A, and foo belongs to C.
+// so that its result does not depend on the seed. Keys with the tag {b} are in slot 3300, which A
+// owns; C owns the key foo. @B is the ID of node B, and %B.ip and %B.port are its address.
 #include <utility>
 
 #include "sim/base/text.h"
@@ -29,6 +30,7 @@ const std::string kLastLogged = "A: EVAL return(redis.call('slowlog','get',1)[1]
 // The following functions return events of a run. The notation splits at spaces, so their Lua
 // scripts contain none.
 
+// Restores a dump of {b}1 as {b}2 on A.
 std::string restore_key(const std::string& ttl, const std::string& options) {
   return "A: EVAL return(redis.pcall('restore',KEYS[2],ARGV[1],redis.call('dump',KEYS[1]),"
          "unpack(ARGV,2))) 2 {b}1 {b}2 " +

@@ -1,5 +1,5 @@
 // The parser of transcripts, in the order of the file: settings, nodes, then each kind of step.
-// `value.map({...})` without a result only rejects the keys that it does not list.
+// `value.map({...})` throws for a key that is not listed, and some calls are only for this check.
 #include "tools/analysis/compare/transcript.h"
 
 #include <fmt/format.h>
@@ -28,7 +28,6 @@ std::string parse_string(const Value& value) {
   return value.tree().text;
 }
 
-// Parses one server, or a list of them.
 std::vector<std::string> parse_servers(const Value& value) {
   if (value.is_scalar()) return {parse_string(value)};
   std::vector<std::string> servers;
@@ -63,8 +62,8 @@ void parse_config(const Value& value, Transcript& transcript) {
   };
   number("cluster-node-timeout", 100, servers.node_timeout_ms);
   number("cluster-slot-migration-write-pause-timeout", 1, servers.write_pause_timeout_ms);
-  // The model has one setting for the pause of writes: Redis's option above, or twice Valkey's
-  // manual failover timeout.
+  // The model has one timeout for the pause of writes. It is twice Valkey's manual failover timeout
+  // if that option is given, and otherwise Redis's option above.
   std::uint32_t failover_ms = servers.write_pause_timeout_ms / 2, repl_timeout_s = 60;
   number("cluster-manual-failover-timeout", 1, failover_ms);
   number("repl-timeout", 1, repl_timeout_s);
@@ -195,7 +194,7 @@ CommandStep parse_command(const Transcript& transcript, const Value& value) {
     step.args.push_back(parse_string(arg));
   if (step.args.empty()) map.require("cmd").expected("a command and its arguments");
   if (const auto connection = map.find("conn")) step.connection = connection->text();
-  if (const auto record = map.find("record")) {  // the modes after RecordMode::all, in their order
+  if (const auto record = map.find("record")) {  // names follow RecordMode, without `all`
     step.record =
         static_cast<RecordMode>(1 + record->choice({"sorted", "length", "type", "jobs", "status"}));
   }
@@ -413,7 +412,7 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
   transcript.json = tree_to_json(tree);
   transcript.name = map.require("name").text();
   transcript.servers = parse_servers(map.require("server"));
-  transcript.cluster.servers.node_timeout_ms = 1000;  // the defaults during recording
+  transcript.cluster.servers.node_timeout_ms = 1000;  // the recorder's defaults for `config`
   transcript.cluster.servers.replica_validity_factor = 0;
   if (const auto config = map.find("config")) parse_config(*config, transcript);
   const auto persistence = map.find("persistence");

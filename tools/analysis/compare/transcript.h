@@ -24,16 +24,16 @@ namespace slotlab::compare {
 // Selects the part of a reply that is compared.
 enum class RecordMode : std::uint8_t {
   all,
-  sorted,
-  length,
-  type,
+  sorted,  // an array, regardless of its order
+  length,  // only the length of an array
+  type,    // only the RESP type
   jobs,    // CLUSTER GETSLOTMIGRATIONS, without times and sizes
   status,  // CLUSTER MIGRATION STATUS, without integers other than 0 and -1
 };
 
 struct CommandStep {
   std::string node;
-  std::vector<std::string> args;  // may contain placeholders such as @B and %B
+  std::vector<std::string> args;  // may contain @B (the ID of node B) and %B (its address)
   std::string connection = "main";
   RecordMode record = RecordMode::all;
   std::string deferred_name;  // if set, the DeferredReplyStep of this name reads the reply
@@ -112,11 +112,11 @@ struct Step {
 struct Transcript {
   std::string file;
   std::string name;
-  std::vector<std::string> servers;             // that gave these results, such as "redis 7.0.15"
+  std::vector<std::string> servers;             // the recorded releases, such as "redis 7.0.15"
   std::vector<scenario::ServerOption> options;  // the settings as written, for server binaries
   scenario::Scenario cluster;                   // initial nodes and parsed settings
-  std::vector<protocol::Slot> watched_slots;
-  bool jobs = false;  // views include atomic slot migration jobs
+  std::vector<protocol::Slot> watched_slots;    // the slots whose keys are read for a view
+  bool jobs = false;                            // views include atomic slot migration jobs
   std::vector<Step> steps;
   Json final_views;  // by node name
   Json json;         // the complete source document
@@ -137,7 +137,7 @@ std::vector<std::string> find_transcript_files(const std::vector<std::string>& p
 // The result may be unknown to protocol::find_dialect().
 std::string make_dialect_name(std::string_view server);
 
-// Returns a fault without a target. Transcripts are recordings, and call a crash "kill".
+// Returns the fault for a keyword, without its nodes. Transcripts use "kill" for a crash.
 // REQUIRES: `keyword` is "kill", or valid for scenario::parse_fault_keyword().
 sim::Fault parse_recorded_fault(const std::string& keyword);
 

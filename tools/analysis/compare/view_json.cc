@@ -36,7 +36,7 @@ Json open_slots_to_json(const std::vector<protocol::OpenSlot>& open_slots, const
   return out;
 }
 
-// "0-99,101"
+// Returns the ranges in the form "0-99,101".
 std::string format_ranges(const std::vector<SlotRange>& slots) {
   std::string out;
   for (const SlotRange& range : slots)

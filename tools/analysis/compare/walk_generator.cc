@@ -33,7 +33,7 @@ void add_replicas(scenario::Scenario& scenario, sim::Random& random) {
   }
 }
 
-// Where SETSLOT is replicated, a replica that is in sync has the open slots of its master.
+// Gives each replica its master's open slots, as in the dialects that replicate SETSLOT.
 void copy_open_slots(scenario::Scenario& scenario) {
   // Iterates over a copy, because the loop appends to the views.
   for (scenario::ViewSpec view : std::vector(scenario.views)) {
@@ -75,7 +75,7 @@ oper::Step make_arbitrary_step(const scenario::Scenario& scenario, sim::Random& 
   const std::vector<std::string> nodes = scenario.node_names();
   const std::string to = pick_one(nodes, random);
   const oper::CommandArg peer = oper::id_arg(pick_one(nodes, random));
-  // Commands about a slot use one that has keys, because the procedures move those.
+  // Commands about a slot use one that has keys, because the scenario migrates such slots.
   std::vector<scenario::KeysInSlot> used;
   for (const scenario::NodeSpec& node : scenario.nodes) {
     used.insert(used.end(), node.keys.begin(), node.keys.end());
@@ -178,7 +178,8 @@ class SwarmChooser final : public sim::Chooser {
   }
 
  private:
-  // Faults, recoveries and timeouts are rarer, so that elections and migrations can complete.
+  // Faults, recoveries, timeouts, false suspicions and idle heartbeats get low weights, so that
+  // elections and migrations can complete.
   std::size_t find_weight(const std::string& kind, sim::Action action) const {
     // The stream depends only on the seed and `kind`, so the weight is constant during a walk.
     sim::Random random = random_.stream(kind);

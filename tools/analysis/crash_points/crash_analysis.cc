@@ -27,7 +27,7 @@ namespace {
 using protocol::Slot;
 
 struct CrashTarget {
-  scenario::Scenario scenario;  // Has no faults, clients, checks or tools.
+  scenario::Scenario scenario;  // Has no faults, clients or checks; tools are expanded to steps.
   std::string dialect;
   RepairKind repair = RepairKind::fix;
   bool runs_fix = false;  // The procedure or the repair uses `--cluster fix`.
@@ -97,7 +97,7 @@ CheckTarget compile_with_crash(const CrashTarget& target, const CrashSpec& crash
 
 // Maps each state that is reachable without faults to its position in the procedure. The operator's
 // phase is the index of its current step. The phase does not show whether that step has sent a
-// command yet, so the constructor propagates this along the edges, as flags.
+// command yet, so the constructor propagates kNotStarted and kStarted along the fault-free edges.
 class CrashPointIndex {
  public:
   CrashPointIndex(const QuiescenceSearch& search, sim::ActorId op, std::size_t steps)
@@ -247,14 +247,14 @@ CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
   for (const sim::ActorId op : compiled.roles->operators) {
     out.completed_steps.push_back(search.space().max_phase(op));
   }
-  // Under a positive delay bound, delays can defeat every permitted election. As in `check`, such
-  // runs do not make the result incomplete.
+  // A blocked state needs more elections or timeouts than allowed. As in `check`, it is ignored if
+  // both delays and elections are allowed, because delays can defeat every permitted election.
   out.has_blocked_states =
       search.has_blocked_states() &&
       (max_delays.value_or(0) == 0 || scenario::compute_max_elections(*compiled.scenario) == 0);
   std::optional<RepairSimulator> repair;
   if (target.repair != RepairKind::none) {
-    // The repair continues with the same nodes.
+    // The repair continues with the same nodes, so it needs their setting for failure detection.
     scenario::Scenario base = target.scenario;
     base.servers.failure_detection = scenario::has_failure_detection(*compiled.scenario);
     repair.emplace(std::move(base), target.dialect, target.repair, list_affected_slots(target));
@@ -311,7 +311,7 @@ std::vector<std::string> list_unchecked(const scenario::Scenario& original,
                                         const std::vector<CrashResult>& results) {
   using enum scenario::Feature;
   std::vector<std::string> unchecked;
-  // These features stay in the scenario, so search() itself reports any that the model lacks.
+  // These features stay in the scenario, so CrashResult::unchecked names any that the model lacks.
   const scenario::Feature honoured[] = {server_options, client_access, full_sync};
   const sim::FaultKind faults[] = {sim::FaultKind::crash, sim::FaultKind::abort};
   if (const auto ignored = scenario::list_unhonoured(original, honoured, faults);
@@ -339,7 +339,7 @@ std::vector<std::string> list_unchecked(const scenario::Scenario& original,
   return unchecked;
 }
 
-// Returns the scenario with a fault that stands for all of `crashes`.
+// Adds one fault that stands for all of `crashes`. The last entry is an abort only if it is alone.
 scenario::Scenario add_any_crash(scenario::Scenario scenario,
                                  const std::vector<CrashSpec>& crashes) {
   scenario::FaultSpec& fault = scenario.faults.emplace_back();
@@ -353,7 +353,7 @@ std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& targ
                                                          const std::vector<CrashSpec>& crashes) {
   scenario::Scenario scenario = add_any_crash(target.scenario, crashes);
   if (target.runs_fix) scenario.operators.emplace_back().tool.emplace().kind = oper::ToolKind::fix;
-  // Of the assumptions that the default checks add, only the one on keys is reported.
+  // The default checks add further assumptions, of which only "untracked-keys" is reported.
   auto list = scenario::assumptions(scenario, target.dialect);
   scenario.checks = scenario::make_default_checks(scenario);
   for (const scenario::Assumption& each : scenario::assumptions(scenario, target.dialect)) {

@@ -21,7 +21,7 @@ enum class CrashKind : std::uint8_t {
   restart,    // A node crashes and restarts at any later time.
 };
 
-// Returns the word that follows the process in a row of the grid.
+// Returns the word for a row of the report's grid, such as "crashes" in "B crashes".
 constexpr const char* crash_kind_name(CrashKind kind) {
   constexpr const char* kNames[] = {"stops", "crashes", "restarts"};
   return kNames[static_cast<std::size_t>(kind)];
@@ -60,17 +60,17 @@ struct CrashPoint {
 
 // One possible end state after a crash, with all outcomes of repairing it.
 struct CrashOutcome {
-  properties::ClusterSummary summary;       // Excludes operators.
+  properties::ClusterSummary summary;       // The end state, without the operators.
   std::set<std::string> operator_statuses;  // The operator statuses that occur with this state.
-  std::vector<std::string> violated;
-  std::optional<sim::Severity> severity;  // nullopt without a violation or damage.
+  std::vector<std::string> violated;        // The default checks that this state violates.
+  std::optional<sim::Severity> severity;    // nullopt without a violation or damage.
   std::optional<properties::Violation> undone_failover;
-  EndResult result = EndResult::ok;
+  EndResult result = EndResult::ok;  // The worst problem of this state.
   std::set<RepairedState> repaired;  // Empty for RepairKind::none.
   bool operator==(const CrashOutcome&) const = default;
 };
 
-// Omits the points at which the process cannot crash.
+// The possible outcomes of each crash point. Omits the points at which the process cannot crash.
 using CrashRows = std::map<CrashPoint, std::vector<CrashOutcome>>;
 
 struct CrashRun {
@@ -94,10 +94,10 @@ struct CrashResult {
 struct CrashOptions {
   RepairKind repair = RepairKind::fix;
   std::optional<std::string> process = {};  // The process to crash; if unset, each in turn.
-  // Searches restarts with a delay bound of 0, because one delay multiplies their runs by several
-  // hundred. A delay is one deviation from the default order of events; see sim/bounded.
+  // If true, CrashKind::restart is searched with a delay bound of 0, because one delay (a deviation
+  // from the default order of events; see sim/bounded) multiplies its runs by several hundred.
   bool restarts_without_delays = false;
-  bool records_runs = false;  // Requires a delay bound.
+  bool records_runs = false;  // Fills CrashResult::worst_runs. Requires a delay bound.
   SearchOptions search = {};  // The depth and state limits apply to each search separately.
 };
 

@@ -19,7 +19,7 @@ namespace slotlab::crash_points {
 namespace {
 
 constexpr std::size_t kMaxPermutedSteps = 10;
-constexpr std::size_t kMaxOrders = 5040;
+constexpr std::size_t kMaxOrders = 5040;     // All orders of 7 steps.
 constexpr std::size_t kOrderBatchSize = 16;  // Orders checked between two progress reports.
 
 using StepOrder = std::vector<std::size_t>;  // Step indices in execution order.
@@ -164,6 +164,7 @@ OrderResult check_order(const OrderTarget& target, const StepOrder& order,
     if (!space.was_injected(rule)) result.unreachable_faults.insert(faults[rule].name);
   }
   sim::EventGraph graph;
+  // build_event_graph() returns its reason for stopping early, or "" if the graph is complete.
   if (!sim::build_event_graph(space, {.budget = options.budget}, graph).empty()) return result;
   const properties::ActorRoles& roles = *compiled.roles;
   result.end_states = summarize_end_states(space, roles, graph, sim::allow_faults(graph, {}));
@@ -225,8 +226,7 @@ OrderSafety classify_order(const scenario::Scenario& scenario, const OrderResult
   return is_blocked ? OrderSafety::blocked : OrderSafety::safe;
 }
 
-// Records the constraint if it is necessary for safety.
-// REQUIRES: no order's safety is unknown.
+// Records the constraint if it is necessary for safety. REQUIRES: every order is decided.
 void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analysis) {
   SIM_ASSERT(analysis.status == Status::passed);
   const auto has_order = [&](OrderSafety safety, bool satisfied) {

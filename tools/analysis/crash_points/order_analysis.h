@@ -39,7 +39,7 @@ struct OrderResult {
 };
 
 struct OrderAnalysis {
-  Status status = Status::inconclusive;     // Passed if every order was decided, even as unsafe.
+  Status status = Status::inconclusive;     // Passed if all orders are decided, safe or not.
   std::optional<std::uint32_t> max_delays;  // From the options or the scenario.
   std::string coverage_gap;                 // What the orders leave untested, or empty.
   std::size_t order_count = 0;              // The number of orders that satisfy the constraints.
@@ -47,11 +47,12 @@ struct OrderAnalysis {
   // The constraints that every safe order satisfies and some unsafe order does not. Empty if the
   // analysis is inconclusive or no order is safe.
   std::vector<OrderConstraint> necessary;
-  std::vector<OrderConstraint> sufficient;  // The necessary ones that no unsafe order satisfies.
+  // The necessary constraints that no unsafe order satisfies. Empty under a delay bound.
+  std::vector<OrderConstraint> sufficient;
 };
 
-// Permutes the steps of the first operator that has at least two or, if there is none, the steps of
-// the first operator's tool. The depth and state limits of `options` apply to each order.
+// Permutes the steps of the first operator with two or more steps. Without such an operator, uses
+// the steps of the first operator's tool. The depth and state limits apply to each order.
 // REQUIRES: `target` is a scenario, not a textbook model.
 // ERRORS: throws InputError if there are no such steps, more than 10 steps or 5040 orders, or only
 // `sometimes` properties, or if the constraints name an unknown step or form a cycle.

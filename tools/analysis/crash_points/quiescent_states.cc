@@ -44,8 +44,8 @@ sim::ExploreOptions make_worker_options(const SearchOptions& options) {
 
 std::vector<GraphState> find_quiescent_states(const sim::EventGraph& graph,
                                               const sim::LabelMask& allowed) {
-  // compute_outcome() marks each quiescent state as safe or violating for one property. Both marks
-  // count here, so any property will do, and this passes the first.
+  // compute_outcome() marks each quiescent state as safe or violating for a given property. Either
+  // mark identifies a quiescent state, so the choice of property 0 is arbitrary.
   const sim::Outcome outcome =
       sim::compute_outcome(graph, 0, sim::ViolationKind::permanent, allowed);
   std::vector<GraphState> states;
@@ -73,7 +73,8 @@ bool QuiescenceSearch::run(const CheckTarget& target, const sim::ExploreOptions&
   unchecked_ = result.unchecked();
   if (!result.search.complete) return false;
   if (!sim::build_event_graph(space, {.budget = options.budget}, graph_).empty()) return false;
-  // States are numbered breadth-first, so the smallest predecessor is on a shortest path.
+  // States are numbered breadth-first, so the smallest predecessor is on a shortest path. The loop
+  // descends, so that this predecessor is assigned last.
   parent_.assign(graph_.state_count(), 0);
   for (auto state = graph_.state_count(); state-- > 0;) {
     for (GraphEdge e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
@@ -86,7 +87,7 @@ bool QuiescenceSearch::run(const CheckTarget& target, const sim::ExploreOptions&
 
 void QuiescenceSearch::mark_end_states() {
   is_end_state_.assign(graph_.state_count(), 0);
-  std::vector<GraphState> drained;
+  std::vector<GraphState> drained;  // The quiescent states without messages in flight.
   for (const GraphState state : find_quiescent_states(graph_, sim::allow_all(graph_))) {
     is_end_state_[state] = 1;
     if (has_empty_channels(state)) drained.push_back(state);
@@ -240,7 +241,7 @@ std::vector<GraphEdge> QuiescenceSearch::find_path(const std::vector<GraphEdge>&
   GraphState state = to;
   do {
     path.push_back(last_edge[state]);
-    // Edges are sorted by source, so the source precedes the first state whose edges start later.
+    // Edges are sorted by source, so a binary search of first_edge finds this edge's source.
     const auto after_source = std::ranges::upper_bound(graph_.first_edge, path.back());
     state = static_cast<GraphState>(after_source - graph_.first_edge.begin() - 1);
   } while (std::ranges::count(via, path.back()) == 0);
@@ -263,9 +264,8 @@ std::vector<sim::EventId> QuiescenceSearch::find_run(const std::vector<GraphEdge
   sim::World world(system_);
   std::vector<sim::EventId> events;
   for (const GraphEdge edge : find_path(via, to)) {
-    // The scheduler may send a heartbeat just before an edge's action, and the edge does not record
-    // that. So try the action alone, then after each step of a node, until the target state
-    // results.
+    // An edge does not record a heartbeat that the scheduler sent just before its action. Try the
+    // action alone, and then preceded by each step of a node, until the edge's target results.
     std::vector<std::vector<sim::Action>> candidates = {{graph_.action[edge]}};
     for (const sim::ActorId node : roles_->nodes) {
       for (const sim::EnabledAction& step : stepper.list_steps(state, node)) {

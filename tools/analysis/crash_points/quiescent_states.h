@@ -22,8 +22,8 @@ namespace slotlab::crash_points {
 using GraphState = std::uint32_t;  // The index of a state in a sim::EventGraph.
 using GraphEdge = std::uint32_t;   // The index of an edge in a sim::EventGraph.
 
-// The worst problem of a quiescent state, from the mildest to the worst. `check` fails on those
-// from `left_open` on.
+// The worst problem of a quiescent state. The values are in ascending order of severity, and
+// `check` fails on `left_open` and all later ones.
 enum class EndResult : std::uint8_t {
   ok,
   open,             // The procedure is unfinished, and a slot is open.
@@ -63,7 +63,7 @@ struct QuiescentState {
 // most one million states.
 sim::ExploreOptions make_worker_options(const SearchOptions& options);
 
-// Returns the reachable quiescent states of the subgraph that `allowed` selects.
+// Returns the reachable quiescent states if only the edges with an `allowed` label are followed.
 std::vector<GraphState> find_quiescent_states(const sim::EventGraph& graph,
                                               const sim::LabelMask& allowed);
 
@@ -79,14 +79,15 @@ class QuiescenceSearch {
 
   const sim::EventGraph& graph() const { return graph_; }
   const sim::SystemSpace& space() const { return space_; }
-  // Returns the same state as space() encodes it: one number for each component of the system.
+  // Converts a graph state to the encoding of space(): one number for each part of the system.
   std::span<const std::uint32_t> system_state(GraphState state) const {
     return graph_.state(state).first(space_.width());
   }
   // Whether a quiescent state is blocked: it needs more elections or timeouts than allowed.
   bool has_blocked_states() const { return has_blocked_states_; }
-  // Returns the end states that are reachable from `from` without faults. Of a quiescent component,
-  // these are the states without messages in flight, or all if it has none, except blocked states.
+  // Returns the end states that are reachable from `from` without faults. The end states of a
+  // quiescent component are those without messages in flight, or all its states if each has such
+  // messages. Blocked states are never end states.
   std::vector<QuiescentState> find_end_states(const std::vector<GraphState>& from) const;
   // Returns the events of a run that takes one of the edges `via`, and then reaches the state `to`
   // without faults. REQUIRES: there is such a run, and the search has a delay bound.
@@ -107,7 +108,7 @@ class QuiescenceSearch {
   std::vector<sim::Property> properties_;
   std::shared_ptr<const sim::System> system_;
   sim::SystemSpace space_;
-  std::unique_ptr<sim::Space> scheduled_;  // Null without a delay bound.
+  std::unique_ptr<sim::Space> scheduled_;  // space_ under the delay bound; null without one.
   sim::EventGraph graph_;
   std::vector<GraphState> parent_;  // By state: its predecessor on a shortest path.
   std::string unchecked_;

@@ -24,8 +24,7 @@ std::string make_unique_operator_name(const scenario::Scenario& scenario) {
   return name;
 }
 
-// Returns an operator that reruns the procedure from its first step, ignoring errors and missing
-// replies.
+// Returns an operator that reruns the whole procedure, ignoring errors and missing replies.
 scenario::OperatorSpec make_rerun_operator(const scenario::OperatorSpec& procedure) {
   scenario::OperatorSpec rerun = procedure;
   rerun.may_abort = false;
@@ -70,8 +69,8 @@ scenario::OperatorSpec make_takeover_operator(const scenario::Scenario& base,
   return out;
 }
 
-// Returns a canonical encoding of `end`. Omits the state of finished actors whose index is at least
-// `first_ignorable`.
+// Returns a canonical encoding of `end`. Omits the state of finished actors (those that cannot
+// abort) whose index is at least `first_ignorable`.
 std::string encode_quiescent_state(const QuiescentState& end, std::size_t first_ignorable) {
   sim::Encoder out;
   for (std::size_t a = 0; a < end.actors.size(); ++a) {
@@ -148,7 +147,7 @@ std::vector<QuiescentState> RepairSimulator::run_operator(
   QuiescenceSearch search(std::make_shared<const sim::System>(std::move(spec)), compiled.roles,
                           base_.max_delays ? std::optional(0u) : std::nullopt);
   if (!search.run(compiled, options)) return {};
-  std::vector<QuiescentState> end_states = search.find_end_states({0});
+  std::vector<QuiescentState> end_states = search.find_end_states({0});  // 0 is the initial state.
   // Carry the used step budgets over to the next slot's repair.
   for (QuiescentState& state : end_states) {
     for (std::size_t b = 0; b < budgets; ++b) {
@@ -160,7 +159,7 @@ std::vector<QuiescentState> RepairSimulator::run_operator(
 
 const std::set<RepairedState>& RepairSimulator::simulate(const QuiescentState& end,
                                                          const sim::ExploreOptions& options) {
-  // Finished operators do not affect a repair, so the key omits them.
+  // Finished operators (the actors after the nodes) do not affect a repair, so the key omits them.
   const auto [entry, inserted] =
       cache_.try_emplace(encode_quiescent_state(end, base_.nodes.size()));
   if (!inserted) return entry->second;

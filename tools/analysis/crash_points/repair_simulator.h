@@ -35,7 +35,7 @@ struct RepairedState {
   std::string status;                  // For display: "done", "step 10 refused: ...".
   bool finished = false;               // The repair executed all of its steps.
   properties::ClusterSummary summary;  // Excludes operators.
-  std::vector<std::string> violated;
+  std::vector<std::string> violated;   // The names of the default checks that the state violates.
   auto operator<=>(const RepairedState&) const = default;
 };
 
@@ -46,8 +46,8 @@ class RepairSimulator {
   // REQUIRES: `base` has no faults or clients; `kind` is not RepairKind::none.
   RepairSimulator(scenario::Scenario base, std::string dialect, RepairKind kind,
                   std::vector<protocol::Slot> slots);
-  // Returns every outcome of repairing `end`, or an empty set if a search was incomplete. Results
-  // are memoized.
+  // Returns every outcome of a repair that starts in `end`, an end state of the crashed run. The
+  // set is empty if a search was incomplete. Results are memoized.
   const std::set<RepairedState>& simulate(const QuiescentState& end,
                                           const sim::ExploreOptions& options);
 

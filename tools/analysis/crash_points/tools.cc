@@ -42,7 +42,7 @@ scenario::KeysInSlot make_keys(ExampleSlot slot, std::initializer_list<const cha
 std::vector<scenario::NodeSpec> make_three_masters() {
   std::vector nodes = {make_master("A", {kMigratedSlot.number}), make_master("B", {}),
                        make_master("C", {})};
-  for (scenario::NodeSpec& node : nodes) node.anchor = true;
+  for (scenario::NodeSpec& node : nodes) node.anchor = true;  // an extra slot that never moves
   return nodes;
 }
 
@@ -79,7 +79,6 @@ void set_up_rebalance(scenario::Scenario& scenario, scenario::ToolSpec& tool) {
   tool.kind = oper::ToolKind::rebalance;
 }
 
-// Returns the operator's first enabled step, if any.
 std::optional<sim::Action> find_next_step(const sim::World& world, sim::ActorId operator_id) {
   const std::vector<sim::Action> enabled = world.enabled_actions();
   const auto next = std::ranges::find_if(enabled, [&](sim::Action action) {
@@ -101,7 +100,7 @@ std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
   scenario::Scenario scenario;
   scenario::OperatorSpec& op = scenario.operators.emplace_back();
   op.name.value = "operator";
-  op.fair = true;
+  op.fair = true;  // the operator does not idle forever
   scenario::ToolSpec& tool = op.tool.emplace();
   tool.version = select_tool_version(dialect);
   if (name == "reshard") {
@@ -113,9 +112,10 @@ std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
   } else {
     return std::nullopt;
   }
+  // Indexed by the values of oper::ToolVersion that select_tool_version() returns.
   static constexpr const char* kPrograms[] = {"redis-trib.rb", "redis-cli --cluster",
                                               "valkey-cli --cluster"};
-  scenario.file = name;
+  scenario.file = name;                        // error messages quote it
   scenario.servers.failure_detection = false;  // keeps the searches exhaustive
   scenario.title = fmt::format("{} {}", kPrograms[static_cast<std::size_t>(tool.version)], name);
   scenario.dialects.push_back({dialect, {}});
@@ -134,7 +134,8 @@ void expand_tool(scenario::Scenario& scenario, const std::string& dialect,
   const auto tool = [&]() -> const oper::Operator& {
     return dynamic_cast<const oper::Operator&>(world.actor(operator_id));
   };
-  // No other actor takes steps here, so a tool that waits for one would poll forever.
+  // Run the tool until it has a plan. The loop is bounded because no other actor takes steps here,
+  // so a tool that waits for one would poll forever.
   for (int queries = 0; !tool().state().planned && queries < kMaxPlanningQueries; ++queries) {
     const auto next = find_next_step(world, operator_id);
     if (!next) break;

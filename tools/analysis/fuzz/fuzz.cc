@@ -28,20 +28,19 @@ constexpr std::uint64_t kScenariosPerWorker = 32;  // in one batch
 
 struct ViolatingRun {
   std::string property = {};
-  sim::Modality modality = sim::Modality::always;  // one property may be checked in several
+  sim::Modality modality = sim::Modality::always;  // a property can have several checks
   sim::Severity severity = sim::Severity::permanent;
   sim::Run run = {};           // empty if the violation is tolerated
   std::uint64_t seed = 0;      // of the generated scenario, or else of the runs
-  bool has_fault = false;      // the generated scenario allows one
-  std::string mechanism = {};  // only for a generated scenario; empty if it is unknown
+  bool has_fault = false;      // the generated scenario allows a fault
+  std::string mechanism = {};  // the kind of cause, if known; only for a generated scenario
   auto members() {
     return std::tie(property, modality, severity, run.actions, run.cycle_start, seed, has_fault,
                     mechanism);
   }
 };
 
-// The results of one or more searches.
-struct Sample {
+struct Sample {  // the combined results of one or more searches
   RunStatistics statistics;
   std::vector<ViolatingRun> failures, tolerated;
   std::optional<sim::StopCause> stopped_by;  // set if the budget cancelled any work
@@ -69,7 +68,7 @@ struct Sample {
 // Executes runs, up to and including the first with a violation of at least options.fail_on.
 CheckResult search_walks(const CheckTarget& target, const RunOptions& options,
                          const AnalysisContext& context) {
-  BoundedSearch request{.options = {.max_level_work = 0,
+  BoundedSearch request{.options = {.max_level_work = 0,  // only random walks
                                     .max_total_work = UINT64_MAX,
                                     .max_walks = options.runs,
                                     .max_walk_events = static_cast<std::size_t>(options.max_events),
@@ -91,7 +90,7 @@ Sample summarize_walks(const CheckResult& walked, const RunOptions& options) {
                        .unsettled_runs = walked.walks.unsettled,
                        .events = walked.walks.events};
   const std::optional<sim::StopCause> cause = walked.search.stopped_by;
-  // search_walks() gives the levels of the bounded search no budget, so `states` is no early stop.
+  // `states` only reflects max_level_work = 0 in search_walks(). It does not stop the walks.
   if (cause != sim::StopCause::states) sample.stopped_by = cause;
   for (std::size_t i = 0; i < walked.search.properties.size(); ++i) {
     const sim::PropertyResult& property = walked.search.properties[i];
@@ -165,7 +164,7 @@ Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const Ru
   return finding;
 }
 
-// Adds what `sample` has besides its failures, and sets the status.
+// Copies all of `sample` except its failures to `result`, and sets the status.
 // REQUIRES: result.findings is final.
 void finish_result(const Sample& sample, const RunOptions& options, FuzzResult& result) {
   result.statistics = sample.statistics;
@@ -186,8 +185,8 @@ void finish_result(const Sample& sample, const RunOptions& options, FuzzResult& 
   }
 }
 
-// Runs on the calling thread. Adds a fault only if the runs without one pass, since their
-// violations would hide those that need it.
+// Fuzzes one scenario on the calling thread. Adds a fault only if the fault-free runs pass, since
+// their violations would hide those that need the fault.
 Sample fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
                                const RunOptions& options) {
   Sample sample;
@@ -220,17 +219,16 @@ Sample fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
   return sample;
 }
 
-// Groups the failures by whether they had a fault, then by their property and mechanism.
 std::vector<std::vector<ViolatingRun>> group_failures(const std::vector<ViolatingRun>& failures) {
   std::map<std::tuple<bool, std::string, std::string>, std::vector<ViolatingRun>> by_kind;
   for (const ViolatingRun& each : failures)
     by_kind[{each.has_fault, each.property, each.mechanism}].push_back(each);
-  std::vector<std::vector<ViolatingRun>> groups;
+  std::vector<std::vector<ViolatingRun>> groups;  // the fault-free groups come first
   for (auto& entry : by_kind) groups.push_back(std::move(entry.second));
   return groups;
 }
 
-// The example is the shortest of the most severe runs.
+// Makes one finding for a group of failures, from the shortest of its most severe runs.
 Finding make_group_finding(const std::vector<ViolatingRun>& group, const std::string& dialect,
                            const RunOptions& options) {
   const ViolatingRun& example = *std::ranges::min_element(group, {}, [](const ViolatingRun& each) {
@@ -251,7 +249,7 @@ Finding make_group_finding(const std::vector<ViolatingRun>& group, const std::st
   return finding;
 }
 
-// Takes the assumptions from a sample scenario that has keys, a replica and a crash.
+// Starts a result with the assumptions of a typical scenario with keys, a replica and a crash.
 FuzzResult make_generator_result(const std::string& dialect) {
   const GeneratedScenario sample{
       .dialect = dialect,
@@ -263,7 +261,7 @@ FuzzResult make_generator_result(const std::string& dialect) {
   FuzzResult result{.title = "Random combinations of cluster operations",
                     .dialect = target.dialect,
                     .assumptions = target.assumptions};
-  // The generator varies the order of the epochs.
+  // The generator varies the order of the epochs, so no particular order is assumed.
   std::erase_if(result.assumptions,
                 [](const auto& assumption) { return assumption.name == "initial-order"; });
   for (scenario::Assumption& assumption : result.assumptions) {

@@ -26,9 +26,9 @@ struct RunOptions {
 
 // A violation of at least the severity RunOptions::fail_on.
 struct Finding {
-  CheckTarget target;      // Without expectations.
+  CheckTarget target;      // The scenario, with its expected verdicts removed.
   CheckResult result;      // Has a verdict only for its `selected_property`.
-  std::uint64_t seed = 0;  // As RunOptions::seed, it finds the violation again.
+  std::uint64_t seed = 0;  // Pass it as RunOptions::seed to find the violation again.
 
   // The remaining members are set only for a generated scenario.
   std::string scenario;  // YAML that checks only this property, and expects the violation.
@@ -39,7 +39,7 @@ struct Finding {
 struct RunStatistics {
   std::uint64_t scenarios = 0;  // Generated scenarios with at least one completed run.
   std::uint64_t runs = 0;       // Completed runs, including those with a violation.
-  // Runs on which liveness properties could not be evaluated, because no state repeated.
+  // Runs on which liveness properties could not be evaluated, because they reached no cycle.
   std::uint64_t unsettled_runs = 0;
   std::uint64_t events = 0;
 };
@@ -47,12 +47,12 @@ struct RunStatistics {
 struct FuzzResult {
   // Passed if the search used its run or time budget without a finding, and has no coverage gap.
   Status status = Status::inconclusive;
-  // Why runs without a finding do not pass: a step that never completed, a fault that was never
+  // If not empty, what the runs did not test: a step that never completed, a fault that was never
   // injected, a goal that was never reached, or a property that could not be evaluated exactly.
   std::string coverage_gap = {};
   std::string title = {}, dialect = {};
   std::vector<Finding> findings = {};  // At most one, unless scenarios are generated.
-  std::vector<properties::Violation> tolerated = {};  // Only their properties and severities.
+  std::vector<properties::Violation> tolerated = {};  // Below fail_on; property and severity only.
   RunStatistics statistics = {};
   std::optional<sim::StopCause> stopped_by = {};
   std::vector<scenario::Assumption> assumptions = {};

@@ -23,7 +23,7 @@ constexpr TaggedSlot kTaggedSlots[] = {{3300, "{b}"}, {7365, "{c}"}, {12182, "{f
 
 constexpr const char* kOperators[] = {"first", "second", "third"};
 const std::vector<std::string> kMasters = {"A", "B", "C"};
-constexpr const char* kNewMaster = "N";
+constexpr const char* kNewMaster = "N";  // A master that starts without slots.
 
 bool migrates_slot(ProcedureKind kind) {
   return kind != ProcedureKind::failover && kind != ProcedureKind::takeover;
@@ -39,8 +39,7 @@ std::vector<ProcedureKind> list_supported_kinds(const protocol::Dialect& dialect
                                       ProcedureKind::reshard,   ProcedureKind::fix,
                                       ProcedureKind::failover,  ProcedureKind::takeover};
   if (dialect.descends_from(Release::valkey_9) || dialect.descends_from(Release::redis_8)) {
-    // Make atomic migrations as likely as manual migrations, aborted migrations and reshards
-    // together.
+    // Three entries make atomic migrations as likely as the first three kinds together.
     kinds.insert(kinds.end(), {ProcedureKind::atomic_migration, ProcedureKind::atomic_migration,
                                ProcedureKind::cancelled_atomic_migration});
   }
@@ -61,7 +60,7 @@ class ScenarioGenerator {
     has_previous_ = true;
     if (!migrates_slot(procedure.kind)) {
       procedure.from = pick_random(kMasters, random_);
-      procedure.to = procedure.from + "1";
+      procedure.to = procedure.from + "1";  // The replica of A is A1.
       return procedure;
     }
     // Reuse slots often: real tools pick the lowest slots of the source, so they tend to collide.
@@ -111,7 +110,7 @@ oper::Plan make_atomic_plan(const GeneratedProcedure& procedure, const std::stri
   return {start, cancel};
 }
 
-// Returns an empty plan for a tool, which computes its own.
+// Returns an empty plan for `reshard` and `fix`, because the model of redis-cli computes its own.
 oper::Plan make_plan(const GeneratedProcedure& procedure, const std::string& dialect) {
   const protocol::Slot slot = kTaggedSlots[procedure.slot_index].number;
   const std::string &from = procedure.from, &to = procedure.to;
@@ -201,7 +200,7 @@ void add_nodes(const GeneratedScenario& generated, scenario::Scenario& scenario)
   for (std::size_t i = 0; i < kMasters.size(); ++i) {
     scenario::NodeSpec& master = add_node(generated, kMasters[i], scenario);
     master.epoch.emplace().value = generated.epochs[i];
-    master.anchor = true;
+    master.anchor = true;  // It owns an extra slot that is never migrated.
   }
   std::map<std::string, std::string> master_by_replica;
   bool needs_new_master = false;
@@ -229,8 +228,8 @@ void add_client(const GeneratedScenario& generated, scenario::Scenario& scenario
   session.map.emplace_back(kTaggedSlots[first->slot_index].number, first->from);
 }
 
+// The names are in the order of ProcedureKind.
 const char* format_procedure_kind(ProcedureKind kind) {
-  // In the order of ProcedureKind.
   constexpr const char* kNames[] = {
       "migration", "aborted migration", "reshard",          "fix",
       "failover",  "takeover",          "atomic migration", "cancelled atomic migration"};
@@ -261,7 +260,7 @@ GeneratedScenario generate_scenario(std::uint64_t seed, const std::string& diale
   sim::Random fault_random = sim::Random(seed).stream("fault");
   GeneratedScenario generated;
   generated.dialect = dialect;
-  for (std::size_t i = 2; i > 0; --i) {
+  for (std::size_t i = 2; i > 0; --i) {  // Fisher-Yates shuffle of the three epochs.
     std::swap(generated.epochs[i], generated.epochs[random.below(i + 1)]);
   }
   ScenarioGenerator generator(random, *protocol::find_dialect(dialect));

@@ -19,12 +19,12 @@
 namespace slotlab::learn {
 namespace {
 
-constexpr std::size_t kMaxOperatorCommands = 1000;  // for one line
-constexpr sim::Duration kLatency = sim::milliseconds(1);
-// Covers a failover and one more attempt at the default node timeout.
+constexpr std::size_t kMaxOperatorCommands = 1000;        // per console line
+constexpr sim::Duration kLatency = sim::milliseconds(1);  // per delivered message
+// The limit of `next` and `settle`. It covers a failover and a retry at the default node timeout.
 constexpr sim::Duration kSettleTime = sim::seconds(120);
 constexpr sim::Duration kMaxAdvance = sim::seconds(3600);
-constexpr std::size_t kMaxEventsPerNode = 400;  // for one line
+constexpr std::size_t kMaxEventsPerNode = 400;  // per console line
 
 // Matches whole words, so that "A" selects "A crashes" but not "MIGRATING".
 bool has_keywords(const std::string& label, const std::string& query) {
@@ -39,7 +39,7 @@ bool has_keywords(const std::string& label, const std::string& query) {
   });
 }
 
-// If several events have the keywords, prefers the one that contains `query` as it is.
+// If several events have the keywords, prefers the one that contains `query` verbatim.
 sim::Action find_event_by_keywords(const sim::World& world, const std::string& query) {
   std::vector<sim::Action> matches, exact;
   std::string labels;
@@ -246,7 +246,7 @@ void Driver::run(const Line&, const LinkCommand& command) {
   if (command.kind == LinkCommand::Kind::hold) {
     if (!held_.insert(pair).second) throw InputError("the messages " + route + " are already held");
     for (const PendingMessage& each : messages) {
-      if (each.heartbeat) take(*each.heartbeat);  // send it now, to be held while it goes stale
+      if (each.heartbeat) take(*each.heartbeat);  // sent now, so it carries the current state
     }
     return;
   }
@@ -268,8 +268,8 @@ void Driver::run(const Line&, const TakeEvent& request) {
   if (!action) action = find_event_by_keywords(world_, request.query);
   if (action->kind() == sim::ActionKind::step) {
     for (const sim::EnabledStep& step : world_.enabled_steps(sim::ActorId(action->a()))) {
-      // Advance the clock to the deadline of the step's timer. A heartbeat, whose guard needs link
-      // capacity, may be sent at any time and leaves the clock as it is.
+      // Advance the clock to the deadline of the step's timer. A heartbeat, recognized by a guard
+      // that needs link capacity, may be sent at any time and does not advance the clock.
       if (step.code != action->b() || sim::needs_capacity(step.guard)) continue;
       const auto known = deadlines_.find(*action);
       now_ = std::max(now_, known == deadlines_.end() ? now_ + step.delay_min : known->second);
@@ -411,7 +411,7 @@ std::optional<Driver::Due> Driver::update_timers() {
   for (const sim::ActorId id : model_->roles->nodes) {
     for (const sim::EnabledStep& step : world_.enabled_steps(id)) {
       const sim::Action action = make_step_action(id, step.code);
-      if (!step.fair || !world_.is_enabled(action)) continue;
+      if (!step.fair || !world_.is_enabled(action)) continue;  // unfair steps need `take`
       if (is_heartbeat(step)) {
         if (held_.contains({id, step.peer})) continue;
         if (predict_heartbeat(id, step).effect == Effect::none) continue;
@@ -529,7 +529,7 @@ std::vector<PendingMessage> Driver::list_messages() {
   return messages;
 }
 
-// Delivers the messages without a visible effect, which would otherwise fill the links unseen.
+// Delivers the messages that have no visible effect. They are not shown, but would fill the links.
 void Driver::deliver_routine_messages() {
   for (sim::LinkId link = 0; link < world_.system().link_count(); ++link) {
     while (can_flow(link) && !find_queued_message(link)) take(make_delivery(link));

@@ -1,6 +1,5 @@
-// The state of a session, as a value: a World, a clock, and the links on which the user holds back
-// messages with `hold`.
-//
+// Executes the lines of a session. A Driver is a copyable value: the model's state (sim::World), a
+// clock, and the links on which the user holds back messages with `hold`.
 // Time passes only on request. Messages in flight then arrive first, and each timer fires after its
 // shortest delay. A heartbeat is sent only if it has an effect, so a cluster can settle.
 #pragma once
@@ -39,10 +38,10 @@ struct PendingMessage {
   sim::LinkId link = sim::kNoLink;
   sim::MessagePtr message = {};
   std::size_t position = 0;                   // the number of messages ahead of it
-  std::optional<sim::Action> heartbeat = {};  // the step that sends it
+  std::optional<sim::Action> heartbeat = {};  // the step that sends it, if it is not yet sent
 };
 
-// A scenario's fault rules do not allow a fault that is otherwise possible.
+// Thrown for a fault that is possible in the current state, but that the scenario does not allow.
 struct FaultNotAllowed : InputError {
   using InputError::InputError;
 };
@@ -74,7 +73,7 @@ class Driver {
   const std::set<NodePair>& held() const { return held_; }
   std::vector<std::string> list_unanswered() const;  // the lines that wait for a reply
   std::size_t event_count() const { return event_count_; }
-  // Equal encodings mean equal states, apart from the clock.
+  // Encodes the World and the held links, for comparing states. The clock is not included.
   std::string encode_state() const;
 
  private:
@@ -85,11 +84,11 @@ class Driver {
     Effect effect = Effect::none;
     sim::MessagePtr message = {};
   };
-  struct Due {
+  struct Due {  // The next delivery or timer, and its time.
     sim::Action action;
     sim::Instant at;
   };
-  struct Call {
+  struct Call {  // A typed command that awaits its reply. A Console (model.h) sends one at a time.
     std::string line = {};    // empty: the console is free
     std::size_t replies = 0;  // Console::reply_count() when the command was sent
   };
@@ -108,26 +107,26 @@ class Driver {
   // Executes the events that are due within `limit`. Returns true if it stopped at a visible one.
   bool pass_time(sim::Duration limit, bool stops_at_change);
   std::optional<Due> find_due_event();
-  std::optional<Due> update_timers();
+  std::optional<Due> update_timers();  // starts newly enabled timers; returns the earliest
   const Heartbeat& predict_heartbeat(sim::ActorId sender, const sim::EnabledStep& step);
   std::optional<PendingMessage> find_queued_message(sim::LinkId link) const;
-  bool can_flow(sim::LinkId link) const;
+  bool can_flow(sim::LinkId link) const;  // whether the link can deliver a message now
   void complete_migrate_commands();
   void deliver_routine_messages();
-  bool step_operator(sim::ActorId id);
+  bool step_operator(sim::ActorId id);  // sends its next command; returns false if it cannot
   bool is_node(sim::ActorId id) const { return sim::index(id) < model_->roles->nodes.size(); }
 
   std::shared_ptr<const Model> model_;
   sim::World world_;
   sim::Instant now_;
-  std::set<NodePair> held_;
-  std::map<sim::Action, sim::Instant> deadlines_;
-  std::vector<Call> calls_;            // by console
-  std::vector<std::size_t> versions_;  // by actor; increases when a handler runs
-  std::vector<Heartbeat> heartbeats_;  // by link; valid while both versions are current
+  std::set<NodePair> held_;                        // (sender, receiver)
+  std::map<sim::Action, sim::Instant> deadlines_;  // of the running timers
+  std::vector<Call> calls_;                        // by console
+  std::vector<std::size_t> versions_;              // by actor; increases when a handler runs
+  std::vector<Heartbeat> heartbeats_;              // by link; valid while both versions are current
   std::size_t event_count_ = 0;
   const Observer* observer_ = nullptr;  // set during execute()
-  std::vector<Answer> answers_;
+  std::vector<Answer> answers_;         // collected during execute()
 };
 
 // Formats a reply as redis-cli does, with node names for IDs and for the address in a redirection.

@@ -71,14 +71,14 @@ class HintSearch {
   }
 
   Hint run(const Progress& progress, bool uses_deliveries) {
-    // The key is (-goals reached, lines), so the most goals come first, then the fewest lines.
+    // The key is (-goals reached, number of lines): most goals first, then fewest lines.
     std::multimap<std::pair<int, std::size_t>, State> frontier;
     std::set<std::string> visited;
     frontier.emplace(std::pair(0, 0), State{session_.driver(), progress, {}});
     while (!frontier.empty()) {
       State state = std::move(frontier.extract(frontier.begin()).mapped());
       for (const Line& move : list_moves(state, uses_deliveries)) {
-        if (events_left_ == 0) return {};
+        if (events_left_ == 0) return {};  // Hint::Result::unknown
         std::optional<State> next = follow(state, move);
         if (!next || next->progress.mistake) continue;
         if (is_solved(level_, next->progress)) return {Hint::Result::found, next->lines};
@@ -103,7 +103,7 @@ class HintSearch {
     std::vector<Line> moves;
     for (std::size_t i = 0; i < moves_.size(); ++i) {
       if (i < level_.steps.size() && (state.progress.steps & bit(i)) != 0) continue;
-      // Each write advances the replication offset, so repeating one never repeats a state.
+      // Try each write only once: it advances the replication offset, so the search would not end.
       const auto* command = std::get_if<RedisCommand>(&moves_[i].request);
       if (command && command->is_write && std::ranges::count(state.lines, moves_[i].text) > 0) {
         continue;
@@ -126,7 +126,7 @@ class HintSearch {
 
   std::optional<State> follow(const State& state, const Line& move) {
     std::optional<State> next;
-    std::size_t events = 1;
+    std::size_t events = 1;  // even a rejected move uses some of the budget
     try {
       referee_.require_allowed(move, state.progress);
       next = state;
@@ -144,7 +144,7 @@ class HintSearch {
   const Level& level_;
   const Session& session_;
   Referee referee_;
-  std::vector<Line> moves_;  // the steps come first
+  std::vector<Line> moves_;  // Level::steps, then Level::moves
   std::size_t events_left_;
 };
 
@@ -288,8 +288,8 @@ Hint find_hint(const Level& level, Session session, const Progress& progress,
   if (progress.mistake) return {Hint::Result::unreachable};
   std::vector<std::string> lines = level.moves;
   for (const LevelStep& step : level.steps) lines.push_back(step.line);
-  session.prepare(lines);
-  // Single deliveries multiply the states, and few solutions need them.
+  session.prepare(lines);  // rebuilds the model once, so that it supports all these commands
+  // `deliver` moves multiply the states and few solutions need them, so search without them first.
   HintSearch search(level, session, max_events);
   const Hint coarse = search.run(progress, /*uses_deliveries=*/false);
   if (coarse.result != Hint::Result::unreachable) return coarse;

@@ -11,29 +11,29 @@
 
 namespace slotlab::learn {
 
-// Tested after each line. All parts that are given must hold.
+// A goal or a mistake. It is tested after each line of input, and all its given parts must hold.
 struct Condition {
   std::string text = {};                // for the learner
   std::string state = {};               // a goal expression; see models/properties/goal.h
-  std::vector<std::string> sent = {};   // substrings of a command just answered; ignores case
+  std::vector<std::string> sent = {};   // substrings of the command just answered; ignores case
   std::vector<std::string> reply = {};  // substrings of that command's reply
   bool settled = false;                 // requires that no node will change any more
-  // For a mistake: it applies only until the goal with this number, from 1, is reached. 0: always.
+  // A mistake applies only until the goal with this 1-based number is reached, or always if 0.
   std::size_t before = 0;
 };
 
 struct LevelStep {
-  std::string text, line;
-  std::string done;  // a goal expression; empty: the step is done when `line` succeeds
+  std::string text, line;  // the description for the learner, and the input that runs the step
+  std::string done;        // a goal expression; empty: the step is done when `line` succeeds
 };
 
 struct Level {
   enum class Commands : std::uint8_t { any, steps, steps_in_order };
   std::string title, intro, lesson;
-  std::string scenario;
+  std::string scenario;            // YAML
   std::vector<std::string> setup;  // lines that run before the learner's
   std::vector<LevelStep> steps;
-  std::vector<Condition> goals;     // at most 32; empty for the sandbox
+  std::vector<Condition> goals;     // at most 32 (see Progress); empty for the sandbox
   std::vector<Condition> mistakes;  // each makes the level unsolvable until it is undone
   std::vector<std::string> moves;   // the lines that a hint may use besides the steps
   std::vector<std::string> solution;
@@ -41,8 +41,8 @@ struct Level {
   std::vector<std::string> crash_map;  // the processes whose crash outcomes are shown
   std::string procedure;               // if set, the learner edits this text; see check_procedure()
   std::string node;                    // the console's initial node
-  std::optional<protocol::Slot> slot;
-  Commands commands = Commands::any;  // restricts the commands that reconfigure the cluster
+  std::optional<protocol::Slot> slot;  // the slot that the page shows
+  Commands commands = Commands::any;   // restricts the commands that reconfigure the cluster
   bool has_ordered_goals = true;
 };
 
@@ -61,13 +61,13 @@ bool is_solved(const Level& level, const Progress& progress);
 // Judges lines by the rules of a level.
 class Referee {
  public:
-  // `level` must outlive the referee, which is valid for the drivers of `model`.
+  // `level` must outlive the referee. Each Driver that is passed later must run `model`.
   // ERRORS: throws InputError for an invalid goal expression.
   Referee(const Level& level, const Model& model);
 
   // ERRORS: throws InputError with the reason if the level does not allow the line.
   void require_allowed(const Line& line, const Progress& progress) const;
-  // Both update `progress` after a line that has left `driver` in its state and received `answers`.
+  // Call these after `driver` has executed a line; `answers` are the replies to that line.
   // update_steps() marks only the completed steps; update() also marks goals and mistakes.
   void update_steps(const Driver& driver, const std::vector<Answer>& answers,
                     Progress& progress) const;
@@ -84,7 +84,7 @@ class Referee {
 struct Hint {
   enum class Result : std::uint8_t {
     found,
-    unreachable,  // no sequence of the level's steps, its moves and deliveries solves it
+    unreachable,  // no sequence of steps, Level::moves and message deliveries solves the level
     unknown,      // the budget ran out
   };
   Result result = Result::unknown;

@@ -53,7 +53,7 @@ Line parse_redis_command(const std::string& target, std::string_view text,
   try {
     return {fmt::format("{}> {}", target, text),
             RedisCommand{target, scenario::parse_command({tree, {}, file, "the command"}, nodes),
-                         spec->has('w')}};
+                         /*is_write=*/spec->has('w')}};
   } catch (const InputError& error) {
     throw InputError(error.message());
   }
@@ -98,7 +98,7 @@ Line parse_line(std::string_view text, const std::vector<std::string>& nodes,
                 const std::string& default_node) {
   text = trim(text);
   if (text.empty()) throw InputError("expected a command");
-  // An event of a trace can be longer than anything that is typed.
+  // `take` is exempt from the limit, because the identity of an event in a trace can be longer.
   if (text.size() > kMaxLineBytes && !text.starts_with("take ")) {
     throw InputError("the line is longer than 4096 bytes");
   }

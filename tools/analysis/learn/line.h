@@ -33,7 +33,7 @@ struct LinkCommand {
 // Advances time until a node changes visibly.
 struct NextChange {};
 
-// Executes one enabled event, given by its identity or by keywords of its label.
+// Executes one enabled event. `query` is a formatted sim::EventId, or keywords of its label.
 struct TakeEvent {
   std::string query;
 };
@@ -52,7 +52,7 @@ struct Line {
 Line parse_line(std::string_view text, const std::vector<std::string>& nodes,
                 const std::string& default_node = {});
 
-// Returns "bus", "replication" or "migration" for a stream of models/protocol/packet.h.
+// Returns "bus", "replication" or "migration" for a stream number of models/protocol/packet.h.
 std::string_view connection_name(std::uint8_t stream);
 
 struct ControlHelp {

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kConsoles = 4;
 constexpr std::uint8_t kPracticallyUnlimited = 254;  // for counts that are stored in a byte
 
-// Whether the two commands need the same model. The number of arguments bounds a MIGRATE's keys.
+// Compares as Extensions::add() specifies. The arity matters since it bounds the keys of a MIGRATE.
 bool is_same_kind(const oper::Command& a, const oper::Command& b) {
   if (a.slots != b.slots || a.args.size() != b.args.size()) return false;
   const std::size_t words = equals_ignore_case(a.args[0].text, "CLUSTER") ? 3 : 1;
@@ -40,7 +40,7 @@ void Console::take(sim::StepCode, sim::Effects&) { SIM_ASSERT(false); }
 
 void Console::receive(sim::ActorId, std::uint8_t, const sim::Message& message, sim::Effects&) {
   const auto* response = dynamic_cast<const protocol::ReplyMessage*>(&message);
-  if (response != nullptr && !response->solicited) return;
+  if (response != nullptr && !response->solicited) return;  // a Pub/Sub message
   last_reply_ = response != nullptr ? response->reply : protocol::Reply::error("connection closed");
   ++reply_count_;
 }

@@ -14,8 +14,8 @@
 
 namespace slotlab::learn {
 
-// The sender of typed commands. The driver sends on its behalf, so it takes no steps. It keeps the
-// last reply, which is not part of the system's state.
+// The sender of typed commands. learn::Driver sends them on its behalf, so a console takes no
+// steps. It keeps the last reply, which is not part of the system's state.
 class Console final : public sim::Actor {
  public:
   std::size_t reply_count() const { return reply_count_; }
@@ -40,15 +40,16 @@ struct Extensions {
   std::vector<RedisCommand> commands = {};
   bool has_all_faults = false;  // any node may crash or pause, and any two may be partitioned
 
-  // Adds the command and returns true, unless the model already covers one of the same kind.
+  // Returns false, and adds nothing, if a listed command has the same name, slots and arity.
+  // For CLUSTER, the name is the first three words.
   bool add(const RedisCommand& command);
 };
 
 struct Model {
   std::shared_ptr<const sim::System> system;
-  properties::ActorRolesPtr roles;  // without the consoles
+  properties::ActorRolesPtr roles;  // which actors are nodes, operators or clients; omits consoles
   std::vector<sim::Property> properties;
-  std::vector<sim::ActorId> consoles;    // a command that waits for its reply occupies one
+  std::vector<sim::ActorId> consoles;    // each is busy until its command has a reply
   std::size_t scenario_fault_rules = 0;  // how many fault rules precede those of Extensions
   std::string dialect;
 };
@@ -58,7 +59,7 @@ struct Model {
 std::shared_ptr<const Model> build_model(scenario::Scenario scenario, const std::string& dialect,
                                          const Extensions& extensions);
 
-// Lifts the default bound on elections, which is meant for a search.
+// Lifts the default bound on the number of elections, which only a search needs.
 void allow_many_elections(scenario::Scenario& scenario);
 
 // Appends a step to an operator that stands for a console.

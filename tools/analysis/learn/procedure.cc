@@ -18,18 +18,18 @@
 namespace slotlab::learn {
 namespace {
 
-constexpr std::size_t kMaxProcedureSteps = 20;
-constexpr std::size_t kMaxProcedureRows = 100;
+constexpr std::size_t kMaxProcedureSteps = 20;            // commands
+constexpr std::size_t kMaxProcedureRows = 100;            // lines, including comments
 constexpr std::uint64_t kMaxProcedureStates = 1'000'000;  // per stage
-constexpr std::size_t kMaxCheckedEdits = 5;
+constexpr std::size_t kMaxCheckedEdits = 5;               // per hint
 
-// The searches of a check, cheapest first.
+// One search of a check. kProcedureStages lists them, cheapest first.
 struct ProcedureStage {
   bool has_faults;
   std::uint32_t extra_delays;
 };
 constexpr ProcedureStage kProcedureStages[] = {{false, 0}, {true, 0}, {false, 1}};
-constexpr std::size_t kQuickProcedureStages = 2;  // the stages that rate an edit for a hint
+constexpr std::size_t kQuickProcedureStages = 2;  // a hint rates edits by the first two only
 
 bool is_comment_or_blank(std::string_view row) {
   const std::vector<std::string_view> words = split_whitespace(row);
@@ -69,7 +69,7 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
       if (property.modality != sim::Modality::always) continue;
       tests.emplace_back([property](const sim::SystemView& view) {
         if (property.holds(view)) return std::string();
-        // The keys and values of a level are not the student's, so the message omits them.
+        // The level, not the learner, chose the keys and values, so the message omits them.
         const properties::PropertyInfo& row = *properties::find_row(property);
         if (row.input == properties::Input::values) return std::string(row.message);
         const std::string text = property.explain(view);
@@ -155,14 +155,14 @@ struct ProcedureEdit {
   std::vector<std::string> rows;
 };
 
-// Each edit lengthens the longest common subsequence with `solution`, or removes a row outside it.
-// So any sequence of them reaches the solution.
+// Lists the one-line edits that lengthen the longest common subsequence (LCS) of `rows` and
+// `solution`, or remove a row outside it. Repeating such edits always reaches the solution.
 std::vector<ProcedureEdit> list_procedure_edits(const std::vector<std::string>& rows,
                                                 const std::vector<std::string>& solution) {
   const auto is_same = [&](std::size_t i, std::size_t j) {
     return normalize_line(rows[i]) == normalize_line(solution[j]);
   };
-  // common[i][j] is the length for the rows from i and the solution from j.
+  // common[i][j] is the length of the LCS of rows[i..] and solution[j..].
   std::vector common(rows.size() + 1, std::vector<std::size_t>(solution.size() + 1));
   for (std::size_t i = rows.size(); i-- > 0;) {
     for (std::size_t j = solution.size(); j-- > 0;) {
@@ -170,7 +170,7 @@ std::vector<ProcedureEdit> list_procedure_edits(const std::vector<std::string>& 
           is_same(i, j) ? common[i + 1][j + 1] + 1 : std::max(common[i + 1][j], common[i][j + 1]);
     }
   }
-  std::vector<std::size_t> surplus;
+  std::vector<std::size_t> surplus;                          // the command rows outside the LCS
   std::vector<std::pair<std::size_t, std::size_t>> missing;  // (position in rows, solution line)
   for (std::size_t i = 0, j = 0; i < rows.size() || j < solution.size();) {
     if (i < rows.size() && j < solution.size() && is_same(i, j)) {
@@ -242,8 +242,7 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
   try {
     scenario = scenario::load_text(yaml, "procedure");
   } catch (const InputError& error) {
-    // Each step is one line of the YAML text. An error before the steps wraps around and is
-    // rethrown.
+    // Each step is one line of `yaml`. For an earlier line, the unsigned `step` wraps around.
     const std::size_t step = error.at().line - first_line;
     if (step >= numbers.size()) throw;
     throw InputError(fmt::format("line {}: {}", numbers[step], error.message()));

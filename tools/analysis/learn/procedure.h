@@ -17,28 +17,28 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
 
 struct ProcedureResult {
   Status status = Status::inconclusive;
-  std::string reason = {};  // unless it passed
+  std::string reason = {};  // why the procedure has not passed
   std::uint64_t states = 0;
   sim::Trace trace = {};  // the counterexample; has no events if there is none
 };
 
-// Searches the runs with the level's faults within the scenario's `max-delays` (see sim/bounded),
-// and the runs without faults with one more delay. No run may meet a condition of Level::mistakes.
-// A run without faults must also keep the scenario's properties, never redirect clients in a loop,
-// and finish with the level's goals.
+// Searches the runs with up to the scenario's `max-delays` delays (see sim/bounded), or one more
+// if a run has none of the level's faults. No run may meet a condition of Level::mistakes. A run
+// without faults must also satisfy the scenario's properties, never redirect clients in a loop,
+// and finish with the level's goals met.
 // ERRORS: as compile_procedure().
 ProcedureResult check_procedure(const Level& level, const std::string& text,
                                 const AnalysisContext& context);
 
 struct ProcedureHint {
   Status status = Status::inconclusive;  // of the given procedure; an invalid one has failed
-  std::string reason = {};               // unless it passed
+  std::string reason = {};               // why that procedure has not passed
   std::string advice = {};               // "insert `B> PING` after line 2"; may be empty
   std::string procedure = {};            // the text after that change
 };
 
 // Suggests a change of one line, unless the procedure passes. Of the changes that lead towards the
-// level's solution, it selects the one with which the checker gets furthest.
+// level's solution, it selects the one that passes the most stages of the check.
 // ERRORS: throws InputError for more than 100 lines.
 ProcedureHint find_procedure_hint(const Level& level, const std::string& text,
                                   const AnalysisContext& context);

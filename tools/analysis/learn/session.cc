@@ -15,7 +15,8 @@
 namespace slotlab::learn {
 namespace {
 
-// A slot that no node owns would take the whole cluster down, from the first line on.
+// Rejects a slot that the scenario does not name. If the model were rebuilt with that slot, no node
+// would own it, and the whole cluster would be down from the session's first line onwards.
 void require_known_slots(const scenario::Scenario& scenario, const oper::Command& command) {
   std::vector<protocol::SlotRange> known = scenario::named_slots(scenario);
   std::ranges::sort(known);
@@ -157,8 +158,8 @@ sim::Trace Session::export_trace() const {
   extended.faults.insert(extended.faults.end(), faults.begin(), faults.end());
   if (!setup_.dialect.empty()) replace_single_dialect(extended, model.dialect);
 
-  // The trace gets the first of three scenarios that can replay the events: the original, the
-  // extended one, and one that also lifts the bound on elections, as the session's model does.
+  // Try three scenarios, and embed the first that can replay the events: the original, the extended
+  // one, and one that also raises the bound on elections, as the session's model does.
   std::vector<std::string> texts = {setup_.text, scenario::to_yaml(extended)};
   allow_many_elections(extended);
   texts.push_back(scenario::to_yaml(extended));

@@ -1,5 +1,5 @@
-// A session: a cluster, a clock and a list of commands. The state is a function of the scenario and
-// the lines, so undoing, branching and sharing a session all mean replaying a list of lines.
+// A session is a model cluster and the lines that the user has typed, such as "crash B". The
+// scenario and the lines determine the state, so undoing, branching and sharing all replay lines.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,7 @@ namespace slotlab::learn {
 struct Setup {
   std::string name;          // the file name in errors and traces
   std::string text;          // the scenario; `check` and `expect` are optional
-  std::string dialect = {};  // empty: the scenario's first
+  std::string dialect = {};  // if empty, the first that the scenario lists
   // Allows crashes, pauses and partitions that the scenario does not list.
   bool allows_all_faults = true;
   bool operator==(const Setup&) const = default;
@@ -27,8 +27,8 @@ class Session {
 
   // ERRORS: see parse_line(). Also rejects a slot that the scenario does not have.
   Line parse(std::string_view text, const std::string& default_node = {}) const;
-  // Extends the model for the Redis commands among `lines`. execute() does so on demand, but each
-  // extension replays the session. Ignores invalid lines.
+  // Each new kind of Redis command makes execute() rebuild the model and replay the session (see
+  // Extensions). This does so once for all commands in `lines`. It ignores invalid lines.
   void prepare(const std::vector<std::string>& lines);
   // ERRORS: throws InputError if the line is not possible now. The session is then unchanged, but
   // the observer may have received events.

@@ -1,5 +1,5 @@
 // A repair is a loop of rounds. Each plans from the last diagnosis, has the plan confirmed,
-// executes it and diagnoses again. RepairStop ends the loop, or restarts it if it is temporary.
+// executes it and diagnoses again. Throwing RepairStop ends the loop or, with `retry`, restarts it.
 #include "tools/analysis/repair/executor.h"
 
 #include <fmt/format.h>
@@ -20,7 +20,7 @@ namespace {
 
 using protocol::Slot;
 
-constexpr sim::Duration kFirstPause = sim::milliseconds(20);
+constexpr sim::Duration kFirstPause = sim::milliseconds(20);  // of a wait for gossip
 // The least time for which the cluster is watched for other tools before the first change.
 constexpr sim::Duration kWatchTime = sim::milliseconds(100);
 // After a change, cluster_state and replication links can lag behind the node tables.
@@ -36,7 +36,7 @@ SlotSet find_open_slots(const Topology& topology) {
   return open;
 }
 
-// Plans with the slots to which they apply.
+// A set of plans, each with the slots to which it applies.
 class PlanSet {
  public:
   void add(const Repair& repair, const SlotSet& slots) { slots_[list_actions(repair)] |= slots; }
@@ -161,7 +161,7 @@ class Executor {
     }
   }
 
-  // Returns false if the time is used up.
+  // Pauses once. Returns false if the pauses since the last plan have reached `max_wait`.
   bool wait_for_gossip() {
     const std::vector<UnmetCondition>& unmet = last_.plans.unmet;
     environment_.context.on_progress(unmet.empty() ? "waiting for the cluster to converge"
@@ -174,7 +174,7 @@ class Executor {
     Sessions sessions(environment_.transport, topology());
     if (!last_.diagnosis.findings.empty()) sessions.require_no_other_tool();
     PlanOptions plan_options = options_.plan;
-    plan_options.next_only = !confirmed_.empty();
+    plan_options.next_only = !confirmed_.empty();  // the first confirmation shows all plans
     if (plan_options.cache == nullptr) plan_options.cache = &cache_;
     last_.plans = plan_repairs(last_.evidence, last_.diagnosis, plan_options, environment_.context);
     environment_.check_interrupt();
@@ -193,7 +193,7 @@ class Executor {
     return true;
   }
 
-  // Whether only nodes that the precondition tolerates are unhealthy.
+  // Whether all slots are healthy. Nodes may have failed, if the repair's precondition allows it.
   bool are_slots_healthy() const {
     const Diagnosis& diagnosis = last_.diagnosis;
     return diagnosis.findings.empty() && diagnosis.impact.refusing.empty() &&
@@ -202,7 +202,7 @@ class Executor {
 
   bool may_change_by_itself() const {
     const bool in_grace_period = result_.commands > 0 && backoff_.elapsed() < kGracePeriod;
-    // An unreachable replica may yet reply or be flagged, which settles the result.
+    // An unreachable replica may yet reply or be flagged as failed, so that its state is known.
     if (are_slots_healthy()) return in_grace_period && !last_.diagnosis.list_unknown().empty();
     if (in_grace_period) return true;
     const RepairPlans& plans = last_.plans;
@@ -215,14 +215,14 @@ class Executor {
     const bool accepted = environment_.observer.confirm(last_);
     environment_.check_interrupt();
     if (!accepted) throw RepairStop{RepairOutcome::declined};
-    if (confirmed_.empty()) environment_.wait(kWatchTime);
+    if (confirmed_.empty()) environment_.wait(kWatchTime);  // lets another tool reveal itself
     for (std::size_t i = 0; i < last_.plans.repairs.size(); ++i) {
       confirmed_.add(last_.plans.repairs[i], make_slot_set(last_.diagnosis.findings[i].slots));
     }
   }
 
   void execute(const Finding& finding, const Repair& repair, Sessions& sessions) {
-    // The planner and the confirmation establish this. A bug in them must not reach a node.
+    // The planner and confirm() guarantee these conditions. A bug there must not change a node.
     SIM_ASSERT(last_.evidence.live && last_.plans.unmet.empty());
     SIM_ASSERT(repair.verification && repair.verification->fault_free.passed());
     SIM_ASSERT(confirmed_.contains(repair, make_slot_set(finding.slots)));
@@ -240,7 +240,7 @@ class Executor {
     environment_.observer.on_plan_end(done.count());
   }
 
-  // Records the state with which the key checks compare the final one.
+  // Records the key count, run IDs and receivers of keys, which later checks compare or inspect.
   void record_baseline(const Finding& finding, const oper::Plan& plan) {
     const SlotSet added = make_slot_set(finding.slots) & ~result_.slots;
     result_.keys_before += count_keys(topology(), added).value_or(0);
@@ -255,8 +255,8 @@ class Executor {
     }
   }
 
-  // The plan was verified with the diagnosed epochs. Once it has changed one, the remaining slots
-  // need a new diagnosis and a new check. Returns the completed slots.
+  // Runs the plan for each slot, and returns the completed slots. The plan was verified with the
+  // diagnosed epochs, so once it changes an epoch, the remaining slots need a new diagnosis.
   SlotSet run_for_slots(PlanRunner& runner, const oper::Plan& plan,
                         const std::vector<Slot>& slots) {
     SlotSet done;
@@ -301,10 +301,10 @@ class Executor {
   const RepairOptions& options_;
   RepairResult& result_;
   Assessment& last_;
-  Backoff backoff_{kFirstPause};  // since the last completed plan
+  Backoff backoff_{kFirstPause};  // is reset after each completed plan
   VerificationCache cache_;
   PlanSet confirmed_, completed_;
-  std::map<std::string, std::string> run_ids_;  // of the nodes in plans for slots, by node id
+  std::map<std::string, std::string> run_ids_;  // node id -> run_id, for each node in a plan
   Topology start_;                              // of the first diagnosis
   Names receivers_;                             // the ids of the nodes that were sent keys
   SlotSet known_slots_;                         // open at the start, or opened by a plan

@@ -33,7 +33,7 @@ class RepairObserver {
   virtual bool confirm(const Assessment& assessment) = 0;
   // Must not return before the copy is durable.
   virtual void save(const LosingCopy& copy) = 0;
-  // The repair at RepairPlans::next starts.
+  // Called when the repair at the index RepairPlans::next starts.
   virtual void on_plan_start(const Assessment&) {}
   virtual void on_plan_end(std::size_t /*completed_slots*/) {}
   // Called before each command that can change a node, and with its printable reply if one arrives.
@@ -44,7 +44,7 @@ class RepairObserver {
 struct RepairOptions {
   ProbeOptions probe = {};
   PlanOptions plan = {};                      // its budget also interrupts the execution
-  std::string dialect = {};                   // empty: as reported
+  std::string dialect = {};                   // empty: the version that the nodes report
   sim::Duration max_wait = sim::seconds(30);  // for gossip, at each point that needs it
   sim::Duration batch_pause = {};             // after each MIGRATE
   unsigned max_retries = 3;  // new diagnoses after a temporary error or a missing reply
@@ -54,7 +54,7 @@ enum class RepairOutcome : std::uint8_t {
   verified,    // no finding remains, all nodes agree, and the keys are accounted for
   unverified,  // no finding needs a plan, but the final state is not known to be good
   unrepaired,  // a finding remains, and has no plan
-  refused,     // the precondition is unmet, or the only problem is a node
+  refused,     // a condition of conditions.h is unmet, even if no slot needs a repair
   declined,    // RepairObserver::confirm() returned false
   drift,       // the cluster differs from the diagnosis, or another tool is changing it
   failed,      // an error reply or a missing reply

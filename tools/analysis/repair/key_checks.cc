@@ -41,9 +41,8 @@ SlotCounts count_slot_keys(Sessions& sessions, const std::string& node, const Me
   return counts;
 }
 
-// Returns how many commands were executed that may have deleted a key for a client. The list has
-// the other commands: first those of servers, the repair and monitoring, then some that delete no
-// key.
+// Returns the number of calls with which a client may have deleted a key. It excludes `known`: the
+// commands that servers, the repair and monitoring send, followed by some that delete no key.
 std::uint64_t count_client_calls(const Statistics& statistics) {
   static const std::vector<std::string_view> known = split_whitespace(
       "acl asking auth bgsave client cluster command config dbsize debug dump exec exists get "
@@ -75,7 +74,7 @@ void verify_replica_keys(const RepairEnvironment& environment, const Topology& t
   SIM_ASSERT(master.facts.databases.has_value(), master.name);
   Sessions sessions(environment.transport, topology);
   for (const Member* replica : topology.list_running_replicas(master)) {
-    SlotCounts pending;  // the number of missing keys
+    SlotCounts pending;  // the slots still to verify, with the number of keys that each lacks
     for (const protocol::Slot slot : list_slots(slots)) pending[slot] = 0;
     for (int attempt = 0; attempt < kAttempts && !pending.empty(); ++attempt) {
       if (attempt > 0) environment.wait(sim::milliseconds(50));
@@ -108,9 +107,9 @@ void require_no_eviction(const Member& earlier, const Statistics& now) {
 
 // The possible reasons why the repaired slots have fewer keys than before.
 struct KeyDecrease {
-  std::uint64_t keys = 0;               // those that are hidden, expired or evicted
+  std::uint64_t keys = 0;               // expired, evicted, or counted in no slot
   std::uint64_t client_calls = 0;       // see count_client_calls()
-  std::string node_without_statistics;  // they are missing or were reset
+  std::string node_without_statistics;  // a node whose statistics are missing or were reset
 };
 
 // Compares the masters' statistics with those in `start`. Throws if a master was flushed, or has
@@ -226,7 +225,7 @@ void verify_key_total(const RepairEnvironment& environment, const Topology& star
                      fmt::format("the slots lack {}, and the statistics of {} do not show why",
                                  missing, decrease.node_without_statistics)};
   }
-  // The repair sends one DEL for each duplicate. Any further call may have deleted all the rest.
+  // The repair itself sends one DEL per duplicate. One more call may have deleted all missing keys.
   if (decrease.client_calls > result.duplicates) return;
   throw RepairStop{RepairOutcome::keys_lost,
                    fmt::format("the slots lack {} that no client has deleted", missing)};

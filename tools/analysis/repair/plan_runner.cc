@@ -1,6 +1,6 @@
 // For each command of the operator, drive() calls before_command(), which may wait or check, and
-// then send(). That calls execute() to transmit and journal the command, and then inspect_reply().
-// The functions for hidden keys are independent of the operator.
+// then send(), which calls execute() and inspect_reply(). The functions for hidden keys (keys in a
+// slot that the node neither owns nor imports) do not use the operator.
 #include "tools/analysis/repair/plan_runner.h"
 
 #include <fmt/format.h>
@@ -25,12 +25,12 @@ using protocol::Reply;
 using protocol::Slot;
 using Purpose = oper::Request::Purpose;
 
-constexpr std::uint64_t kCommandsPerActivityCheck = 200;
+constexpr std::uint64_t kCommandsPerActivityCheck = 200;  // between checks for other tools
 constexpr std::uint64_t kBatchesPerViewCheck = 20;
-constexpr unsigned kMaxRepeatedKeyLists = 5;
+constexpr unsigned kMaxRepeatedKeyLists = 5;  // equal GETKEYSINSLOT replies mean no progress
 constexpr std::size_t kSlotsPerTransaction = 512;
 constexpr std::size_t kMaxJournalledReplyBytes = 240;
-constexpr std::size_t kMaxBoundNodes = 250;  // see sim::ActorId
+constexpr std::size_t kMaxBoundNodes = 250;  // each needs a sim::ActorId, which has 8 bits
 // The timeout of MIGRATE applies to each of its reads and writes, so the command can take longer.
 constexpr std::uint64_t kMigrateTimeoutsPerReply = 12;
 // Valkey blocks SETSLOT for up to 2 s while it waits for the replicas.
@@ -65,7 +65,7 @@ void require_database(Sessions& sessions, const std::string& target, std::uint32
                                    database, reply.is_error() ? reply.text : "unexpected reply")};
 }
 
-// Adds the value and the TTL. Uses a connection of its own, which an oversized reply closes.
+// Adds the value and TTL to `copy`. Uses a separate connection, as an oversized reply closes it.
 std::optional<LosingCopy> read_copy(Transport& transport, const Topology& topology,
                                     LosingCopy copy) try {
   std::vector<Args> commands = {{"ASKING"}, {"PTTL", copy.key}, {"ASKING"}, {"DUMP", copy.key}};
@@ -202,7 +202,7 @@ void PlanRunner::before_command(const oper::Operator& op, Backoff& polls) {
                                            describe_condition(step, *step.until))};
   }
   polled_ = step.until.has_value();
-  // Further queries must not fall into a transaction, or between ASKING and its command.
+  // The runner's own queries must not fall into a transaction, or between ASKING and its command.
   const bool starts_batch = op.state().cursor.next_purpose(step) == Purpose::list_keys;
   const bool may_query = starts_batch || op.state().finished == 0;
   if (++commands_ >= kCommandsPerActivityCheck && may_query) {
@@ -212,9 +212,9 @@ void PlanRunner::before_command(const oper::Operator& op, Backoff& polls) {
   if (starts_batch) before_batch(op);
 }
 
-// SETSLOT does not sync nodes.conf. After a power loss, a node would hide or delete migrated keys,
-// or claim a slot that it had released; on Redis 7.0.15 the new owner then deletes the slot's keys.
-// A refusal leaves that risk as it was, so it is not a reason to stop.
+// Saves nodes.conf, which SETSLOT does not sync. Otherwise, after a power loss, a node would hide
+// or delete migrated keys, or claim a slot that it had released; on Redis 7.0.15 the new owner then
+// deletes the keys. A failed SAVECONFIG adds no risk, so it only causes a warning.
 void PlanRunner::sync_slot_states(const oper::Plan& plan) {
   for (const oper::Step& step : plan) {
     const std::string& node = step.to.value;
@@ -248,7 +248,7 @@ void PlanRunner::before_batch(const oper::Operator& op) {
   environment_.context.on_progress(fmt::format("{}: {} moved", title_, format_count(keys_, "key")));
 }
 
-// Each batch, and the handover, waits until the target's replicas have the previous batch.
+// Before each batch and the change of owner, waits until the target's replicas have the moved keys.
 void PlanRunner::require_replication(const Member& target) try {
   const std::uint64_t before =
       std::exchange(dropped_, await_replicas(environment_, topology_, sessions_, target));
@@ -282,10 +282,9 @@ Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
   return reply;
 }
 
-// Migrates one key and verifies that the target received it, by its count of RESTORE commands. The
-// source connects to the target's announced address, at which another server may listen; the plan's
-// checks miss that if they reach the target by another route. So the key is read first, as a
-// backup.
+// Migrates one key and verifies, by the target's count of RESTORE commands, that it arrived. The
+// source connects to the target's announced address, at which another server may listen. The plan's
+// checks may use another address and miss that, so the key is read first, as a backup.
 Reply PlanRunner::migrate_first_key(const oper::Operator& op, const oper::Request& request,
                                     const Args& args) {
   const Member& target = topology_.at(current_step(op).move->to.value);
@@ -318,7 +317,7 @@ Reply PlanRunner::execute(const oper::Operator& op, const oper::Request& request
   const bool migrates = request.purpose == Purpose::migrate;
   const bool changes = migrates || request.purpose == Purpose::delete_copy ||
                        (request.purpose == Purpose::command && !is_check(step));
-  SIM_ASSERT(args.front() != "DEL" || dumped_key_ == args[1]);
+  SIM_ASSERT(args.front() != "DEL" || dumped_key_ == args[1]);  // never delete without a backup
   if (changes) {
     environment_.observer.on_command(request);
     ++environment_.result.commands;
@@ -332,7 +331,7 @@ Reply PlanRunner::execute(const oper::Operator& op, const oper::Request& request
         printable(protocol::to_text(reply).substr(0, kMaxJournalledReplyBytes)));
   }
   if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
-    synced_.erase(request.node);
+    synced_.erase(request.node);  // sync_slot_states() must save the newly opened slot
   return reply;
 }
 
@@ -369,7 +368,7 @@ std::vector<Slot> locate_hidden_keys(const RepairEnvironment& environment, const
     if (is_queued(step)) body.push_back(bind_plan(topology, plan).resolve(step.send->args));
   }
   std::vector<Slot> found;
-  std::int64_t missing = node.facts.uncounted;
+  std::int64_t missing = node.facts.uncounted;  // keys in INFO keyspace not yet found in a slot
   for (const std::vector<Slot>& batch : list_foreign_slots(node)) {
     if (missing <= 0) break;
     environment.check_interrupt();

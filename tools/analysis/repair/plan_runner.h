@@ -1,6 +1,6 @@
 // Drives oper::Operator over real connections. The operator decides every command of a plan; the
-// runner only adds pauses, queries, CLUSTER SAVECONFIG and reasons to stop, and shortens the first
-// batch of keys. Internal to this directory.
+// runner only adds pauses, queries, CLUSTER SAVECONFIG and safety checks, and limits the first
+// MIGRATE to one key, which tests the route to the target. Internal to this directory.
 #pragma once
 
 #include "models/operator/operator.h"
@@ -8,7 +8,7 @@
 
 namespace slotlab::repair {
 
-// The parts of a repair that all rounds share.
+// The objects that all rounds of a repair share. Each round plans from a new diagnosis.
 struct RepairEnvironment {
   Transport& transport;
   const RepairOptions& options;
@@ -34,13 +34,13 @@ class Backoff {
 
 class PlanRunner {
  public:
-  // `plan` determines the nodes: a plan that is passed to run() may name only these.
+  // `plan` is not executed. It names all the nodes that the plans passed to run() may use.
   PlanRunner(const RepairEnvironment& environment, const Topology& topology, Sessions& sessions,
              const oper::Plan& plan);
 
   // `title` prefixes the progress line. ERRORS: throws RepairStop unless all steps succeed.
   void run(oper::Plan plan, const std::string& title);
-  // Whether a check has shown a config epoch other than the diagnosed one.
+  // Whether a CLUSTER NODES step has reported a config epoch that differs from the diagnosis.
   bool has_new_epoch() const;
 
  private:
@@ -61,22 +61,22 @@ class PlanRunner {
   const Topology& topology_;
   Sessions& sessions_;
   oper::OperatorConfig config_;
-  oper::ReportedEpochs epochs_;  // by node id
+  oper::ReportedEpochs epochs_;  // from the replies to CLUSTER NODES, by node ID
   Names synced_;                 // nodes whose open slots are on disk
   Names routed_;                 // nodes from which a MIGRATE has reached the target
   std::string title_;
-  std::uint64_t commands_ = 0, batches_ = 0, keys_ = 0;
-  bool polled_ = false;            // the last command was a poll
-  std::uint64_t ttl_ms_ = 0;       // of the losing copy that is being read
+  std::uint64_t commands_ = 0, batches_ = 0, keys_ = 0;  // the first two schedule periodic checks
+  bool polled_ = false;            // the last command belonged to a step with `until`
+  std::uint64_t ttl_ms_ = 0;       // of the duplicate key that is being backed up
   protocol::Reply last_key_list_;  // to detect a migration without progress
   unsigned repeated_key_lists_ = 0;
   std::uint64_t dropped_ = 0;  // commands rejected and keys evicted by the target's replicas
-  std::optional<std::string> dumped_key_;  // the last losing copy that was saved or found missing
-  std::optional<LosingCopy> first_key_;    // moved, and not yet known to be on the replicas
+  std::optional<std::string> dumped_key_;  // the last duplicate backed up or found missing
+  std::optional<LosingCopy> first_key_;    // backup of the first moved key, until it is replicated
 };
 
-// Returns the slots in which `node` hides keys. Pipelines the transaction of make_locate_repair()
-// for the slots that the node neither owns nor imports. ERRORS: throws RepairStop.
+// Returns the slots in which the node of `plan` has keys, although it neither owns nor imports
+// them. REQUIRES: `plan` is from make_locate_repair(). ERRORS: throws RepairStop.
 std::vector<protocol::Slot> locate_hidden_keys(const RepairEnvironment& environment,
                                                const Topology& topology, Sessions& sessions,
                                                const oper::Plan& plan);

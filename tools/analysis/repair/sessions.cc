@@ -17,7 +17,7 @@ using protocol::Reply;
 
 constexpr std::size_t kMaxReportedErrorBytes = 240;
 
-// Omits the arguments that can be keys or a password.
+// Names a command for an error message, without the arguments that can be keys or a password.
 std::string name_command(const Args& args) {
   return args.front() == "CLUSTER" ? join_with_spaces(args) : args.front();
 }
@@ -27,13 +27,13 @@ void sanitize(std::string& error) {
   if (error.ends_with('.')) error.pop_back();
 }
 
-// The most that the command adds to the calls of MIGRATE and SETSLOT in INFO commandstats. Valkey
-// executes SETSLOT a second time after it has waited for the replicas. Observed on Valkey 9.1.0.
+// Returns an upper bound on the calls of MIGRATE and SETSLOT that `args` adds to INFO commandstats.
+// Valkey executes SETSLOT again after it has waited for the replicas. Observed on Valkey 9.1.0.
 std::uint64_t count_calls(const Topology& topology, const Member& member, const Args& args) {
   if (args.front() == "MIGRATE") return 1;
   if (args.front() != "CLUSTER" || args[1] != "SETSLOT") return 0;
   const auto [product, release] = parse_release(member.facts.version);
-  if (release < 700) return 0;
+  if (release < 700) return 0;  // before 7.0, subcommands are not counted separately
   return product == "valkey" && !topology.list_replicas(member).empty() ? 2 : 1;
 }
 
@@ -41,7 +41,7 @@ bool is_queried_master(const Member& member) {
   return member.replied && !member.line.replica && member.facts.failure.empty();
 }
 
-// Returns the first property that differs, or null.
+// Returns the name of the first field that differs, or null.
 const char* find_change(const protocol::NodeLine& before, const protocol::NodeLine& now) {
   if (now.id != before.id) return "node id";
   if (now.replica != before.replica) return "role";
@@ -81,7 +81,7 @@ std::vector<Reply> Sessions::call_all(const std::string& node, const std::vector
                                       sim::Duration grace) try {
   Peer& peer = peers_[node];
   const Member& member = topology_.at(node);
-  // The probe has established that the node is at this address and may receive the password.
+  // Only a reply during the diagnosis shows that the password may be sent to this address.
   if (!member.replied) throw RepairStop{.reason = node + " did not reply during the diagnosis"};
   if (!peer.session) peer.session = transport_.connect(member.address);
   for (const Args& args : commands) {

@@ -1,5 +1,5 @@
-// The connections of one round of a repair, and the detection of changes by others. Internal to
-// this directory.
+// The connections of one round of a repair, which executes one plan, and the detection of changes
+// that other clients or tools make meanwhile. Internal to this directory.
 #pragma once
 
 #include <map>
@@ -10,8 +10,7 @@
 
 namespace slotlab::repair {
 
-// Thrown to end a round.
-struct RepairStop {
+struct RepairStop {  // thrown to end a round
   RepairOutcome outcome = RepairOutcome::failed;
   std::string reason = {};
   bool retry = false;  // the cause is likely to be temporary
@@ -24,7 +23,7 @@ class Sessions {
   Sessions(Transport& transport, const Topology& topology)
       : transport_(transport), topology_(topology) {}
 
-  // Returns error replies too, made printable.
+  // Pipelines the commands. Error replies are made printable. `grace` extends the timeout.
   std::vector<protocol::Reply> call_all(const std::string& node,
                                         const std::vector<protocol::Args>& commands,
                                         sim::Duration grace = {});
@@ -38,17 +37,16 @@ class Sessions {
   void require_unchanged(const Member& member);
   void require_masters_unchanged();
   // Throws RepairStop if, since the first call, a master has executed more MIGRATE or SETSLOT
-  // commands than were sent here. Servers before 7.0 count only MIGRATE separately. Also throws if
+  // commands than this object sent. Servers before 7.0 have no counter for SETSLOT. Also throws if
   // a master has been flushed since the diagnosis.
   void require_no_other_tool();
-  // Returns the number of keys that MIGRATE has sent to the node, or nullopt if it has no
-  // statistics.
+  // Returns how many keys the node has received by MIGRATE, or nullopt if it has no statistics.
   std::optional<std::uint64_t> count_restores(const std::string& node);
 
  private:
   struct Peer {
     std::unique_ptr<Session> session;
-    std::optional<std::uint64_t> expected_calls;  // of MIGRATE and SETSLOT, if no other tool runs
+    std::optional<std::uint64_t> expected_calls;  // of MIGRATE and SETSLOT, without other tools
   };
 
   std::string query(const std::string& node, const protocol::Args& args);
@@ -58,10 +56,10 @@ class Sessions {
   std::map<std::string, Peer> peers_;
 };
 
-// Throws RepairStop if `now` counts a flush that the member's statistics do not.
+// Throws RepairStop if `now` counts more flushes than the member had at the diagnosis.
 void require_no_flush(const Member& member, const Statistics& now);
 
-// Describes an error reply, and decides whether it is temporary.
+// Describes an error reply, and sets `retry` if the error is temporary.
 RepairStop make_error_stop(const std::string& node, const protocol::Args& args,
                            const std::string& error);
 // Like make_error_stop(), but also accepts an unexpected reply that is not an error.

@@ -44,12 +44,12 @@ constexpr WireField kGossipFlags{98, 2};
 // Within an extension.
 constexpr WireField kExtensionLength{0, 4};
 constexpr WireField kExtensionType{4, 2};
-constexpr WireField kForgottenTtl{48, 8};
+constexpr WireField kForgottenTtl{48, 8};  // only in a forgotten-node extension
 constexpr std::uint64_t kForgottenNodeExtension = 2, kBlacklistTtlSeconds = 60;
 
-constexpr std::uint64_t kPausedFlag = 1, kForceAckFlag = 2, kExtensionsFlag = 4;
-constexpr std::uint64_t kPfailOrFailFlags = 4 | 8, kNoFailoverFlag = 512;
-constexpr std::uint64_t kCapabilityFlags = 0x1c00;  // see BusPacket::capabilities
+constexpr std::uint64_t kPausedFlag = 1, kForceAckFlag = 2, kExtensionsFlag = 4;  // kMessageFlags
+constexpr std::uint64_t kPfailOrFailFlags = 4 | 8, kNoFailoverFlag = 512;         // node flags
+constexpr std::uint64_t kCapabilityFlags = 0x1c00;  // in kNodeFlags; see BusPacket::capabilities
 constexpr std::uint64_t kPingCode = 0, kPongCode = 1, kPublishCode = 4;
 constexpr std::pair<std::uint64_t, PacketType> kTypeCodes[] = {
     {kPingCode, PacketType::ping}, {kPongCode, PacketType::pong}, {2, PacketType::meet},
@@ -128,7 +128,7 @@ std::string format_slot_set(const protocol::SlotSet& set, const protocol::SlotCl
 }
 
 std::string make_packet(std::uint64_t type_code, const std::string& sender, std::size_t body_size) {
-  std::string bytes = "RCmb";
+  std::string bytes = "RCmb";  // the signature of a cluster bus message
   bytes.resize(kHeaderSize + body_size);
   write_integer(bytes, kLength, bytes.size());
   write_integer(bytes, kVersion, 1);
@@ -218,7 +218,7 @@ void reset_blacklist_ttls(std::string& heartbeat) {
   std::size_t at = kHeaderSize + read_integer(heartbeat, kGossipCount) * kGossipSize;
   for (std::size_t left = read_integer(heartbeat, kExtensionCount); left > 0; --left) {
     const WireField ttl{at + kForgottenTtl.offset, kForgottenTtl.size};
-    if (ttl.offset + ttl.size > heartbeat.size()) return;
+    if (ttl.offset + ttl.size > heartbeat.size()) return;  // too short to hold a TTL
     const std::string_view extension = std::string_view(heartbeat).substr(at);
     if (read_integer(extension, kExtensionType) == kForgottenNodeExtension) {
       write_integer(heartbeat, ttl, kBlacklistTtlSeconds);

@@ -14,13 +14,13 @@ namespace slotlab::replay {
 // The fields that must be equal in a server's packet and the model's. Nodes are given by their IDs.
 struct PacketFields {
   protocol::Epoch current_epoch = 0, config_epoch = 0;
-  std::string slots = {};   // "7 9-12"
-  std::string master = {};  // empty unless the sender is a replica
-  bool paused = false;
-  bool force_ack = false;             // AUTH_REQUEST
-  std::string subject = {};           // FAIL, UPDATE
-  protocol::Epoch subject_epoch = 0;  // UPDATE
-  std::string subject_slots = {};     // UPDATE
+  std::string slots = {};             // "7 9-12"
+  std::string master = {};            // empty unless the sender is a replica
+  bool paused = false;                // the sender is a master in a manual failover
+  bool force_ack = false;             // only in AUTH_REQUEST
+  std::string subject = {};           // the node that a FAIL or UPDATE is about
+  protocol::Epoch subject_epoch = 0;  // only in UPDATE
+  std::string subject_slots = {};     // only in UPDATE
   bool operator==(const PacketFields&) const = default;
 };
 
@@ -33,7 +33,7 @@ struct BusPacket {
   std::string bytes = {};          // empty for a packet of the model
 };
 
-// Removes the complete packets from the start of `input`. Skips the types that the model lacks.
+// Removes and returns the complete packets at the start of `input`, except types the model lacks.
 // ERRORS: throws std::out_of_range if a packet is shorter than its contents.
 std::vector<BusPacket> take_bus_packets(std::string& input);
 
@@ -49,14 +49,14 @@ std::string make_probe_packet();
 std::string convert_to_pong(std::string ping);
 // Returns `heartbeat` with the gossip section of `sample`.
 BusPacket replace_gossip(BusPacket heartbeat, const BusPacket& sample);
-// Removes the sender's NOFAILOVER flag from the header.
+// Removes the sender's NOFAILOVER flag, which the replay itself causes when it delays an election.
 void clear_no_failover(std::string& packet);
 // Sets the TTL in each forgotten-node extension to the full 60 s. A server sends the remaining
-// time, but the model's receiver starts the blacklist time from the beginning.
+// time, but in the model the receiver blacklists the node for the whole period.
 void reset_blacklist_ttls(std::string& heartbeat);
 
-// Returns an empty PUBLISH from `sender_id`. It counts as traffic from that node, and raises its
-// recorded config epoch to `config_epoch`, but carries no slots, role or gossip.
+// Returns an empty PUBLISH from `sender_id`. The receiver counts it as traffic from that node and
+// raises that node's config epoch to `config_epoch`, but learns no slots, role or gossip.
 std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,
                                   std::uint64_t capabilities);
 

@@ -11,7 +11,7 @@ namespace {
 
 using protocol::PacketType;
 
-constexpr int kMaxSamples = 200;  // of the gossip section, for one packet
+constexpr int kMaxSamples = 200;  // heartbeats that pair_packet() may request for one packet
 
 bool is_heartbeat(PacketType type) {
   return type == PacketType::ping || type == PacketType::pong || type == PacketType::meet ||
@@ -25,8 +25,8 @@ bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
   return sent.type == PacketType::pong || (sent.type == PacketType::ping && sent.fields.paused);
 }
 
-// Whether a server sends the activation's heartbeat to `peer` on a timer of its own, so that the
-// replay has to request it. It must send all other packets by itself.
+// Whether a server would send the activation's heartbeat to `peer` only when a timer fires. The
+// replay has to request such a heartbeat. The server must send all other packets unprompted.
 bool is_sent_by_timer(const Activation& activation, ActorId peer, const ModelRun& model) {
   using node::StepKind;
   // The server opens its link to a new peer at the next tick.
@@ -89,7 +89,7 @@ void BusProxy::open_links(ActorId node, const node::NodeState& state) {
   for (const auto& [id, record] : state.config.nodes) {
     const ActorId peer = model_.actor_of(id);
     if (peer == node || record.no_addr || servers_.is_open(links_[{node, peer}].outbound)) continue;
-    servers_.advance(node);
+    servers_.advance(node);  // runs one cron tick, in which the server connects
     poll(node);
   }
 }
@@ -184,8 +184,8 @@ BusPacket BusProxy::take_sent(ActorId from, ActorId to, const BusPacket& wanted)
 }
 
 // Returns a heartbeat with the server's current header. Where a PONG will do, this sends a probe
-// (make_probe_packet()), which needs no tick. Some versions send that PONG without extensions; if
-// those are wanted, this makes the server reconnect and send a PING.
+// (make_probe_packet()), which needs no cron tick. Some versions send that PONG without extensions;
+// if `wanted` has extensions, this makes the server reconnect and send a PING instead.
 BusPacket BusProxy::request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted) {
   const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
   if (wanted.type == PacketType::pong || (is_merged && wanted.type != PacketType::ping)) {
@@ -243,7 +243,7 @@ BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output
                                                             : take_sent(from, to, wanted);
   if (best.fields != wanted.fields) throw make_divergence(from, to, &wanted, &best);
   const auto learnable = learnable_.find({activation.number, output});
-  if (learnable == learnable_.end()) return best;  // it is never delivered
+  if (learnable == learnable_.end()) return best;  // never delivered, so any gossip will do
   std::size_t best_distance = measure_gossip_distance(from, to, wanted, best, learnable->second);
   const auto consider = [&](const BusPacket& other) {
     const std::size_t distance =
@@ -293,7 +293,8 @@ std::size_t BusProxy::collect(const Activation& activation) {
     ++count;
   }
   earlier_samples_.clear();
-  // The proxy opens a link at once, but the model only with its next heartbeat.
+  // Unpaired packets are a divergence, except heartbeats and packets to a peer that has no link in
+  // the model. The proxy opens a link at once, but the model only with its next heartbeat.
   std::set<ActorId> unlinked;
   for (const auto& [id, record] : activation.after.config.nodes) {
     if (!node::has_link(activation.after, id)) unlinked.insert(model_.actor_of(id));
@@ -335,7 +336,7 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
     }
   }
   // The model repeats MEET during a handshake, but a server sends it once. A receiver that does not
-  // know the sender yet gets that one MEET; any other gets the paired heartbeat.
+  // know the sender yet gets that one MEET; any other receiver gets the paired heartbeat.
   const std::optional<BusPacket>& meet = links_[{activation.from, activation.node}].last_meet;
   const bool is_repeated = activation.before.config.nodes.contains(sender);
   const BusPacket& sent = in_flight_.at({activation.message, activation.node});

@@ -1,5 +1,5 @@
 // Carries cluster bus packets between the servers. Each packet that a model node sends is paired
-// with an equal one from its server, which is delivered when the model delivers its own.
+// with an equal one from its server. The proxy delivers that one when the model delivers its own.
 // The servers' other PINGs and PONGs are dropped; any other unpaired packet is a divergence.
 // An activation is one call of a model node's handler (model_run.h).
 #pragma once
@@ -20,7 +20,7 @@ class BusProxy {
  public:
   BusProxy(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
 
-  // Notes which packets will be delivered, and which nodes their receivers do not know by then.
+  // Notes which packets will be delivered, and which nodes each receiver does not know then.
   // Call this for each activation of the run before the replay starts.
   void anticipate(const Activation& activation);
   // Pairs the packets of an activation that the server has executed, and returns their number.
@@ -29,7 +29,7 @@ class BusProxy {
   // Drops all packets that the server has sent since it was last polled.
   void drop_packets(ActorId node);
   // Returns a description of the packets that were dropped since the last call, by sender and
-  // receiver. It omits PINGs, because a server sends them to random peers.
+  // receiver. It omits MEETs, and PINGs because a server sends them to random peers.
   using DroppedPackets = std::map<std::pair<ActorId, ActorId>, std::set<std::string>>;
   DroppedPackets take_dropped() { return std::exchange(dropped_, {}); }
   // Delivers the counterpart of the packet that the model node receives.
@@ -56,7 +56,7 @@ class BusProxy {
   void set_initial_epochs(ActorId node);
 
  private:
-  // The traffic between one server and the proxy's stand-in for one of its peers.
+  // The traffic between one server and the proxy, which acts as one of the server's peers.
   struct Link {
     Socket outbound;                             // opened by the server
     std::map<protocol::NodeId, Socket> inbound;  // opened by the proxy, per identity of the peer
@@ -83,12 +83,12 @@ class BusProxy {
   std::map<std::pair<ActorId, ActorId>, Link> links_;  // by server and peer
   std::map<ActorId, Socket> probes_;  // by server: the connection for make_probe_packet()
   DroppedPackets dropped_;
-  std::map<MessageKey, BusPacket> in_flight_;
-  std::vector<BusPacket> earlier_samples_;  // heartbeats from before the current activation
+  std::map<MessageKey, BusPacket> in_flight_;  // the server's packet for each of the model's
+  std::vector<BusPacket> earlier_samples_;     // PONGs saved by deliver(), for their gossip
   // Identifies a packet: the number of the activation that sends it, and its index in the outputs.
   using Origin = std::pair<std::size_t, std::size_t>;
-  std::map<MessageKey, Origin> anticipated_;
-  // For each packet that will be delivered, the nodes that its gossip would add to the receiver.
+  std::map<MessageKey, Origin> anticipated_;  // filled by anticipate()
+  // For each packet that will be delivered, the nodes that its receiver could learn from gossip.
   std::map<Origin, protocol::NodeSet> learnable_;
   std::uint64_t capabilities_ = 0;  // of the binary, as seen in its packets
 };

@@ -22,6 +22,7 @@ void ClientProxy::enqueue(const Activation& activation, const protocol::Command&
 
 bool ClientProxy::withdraw_migrate(const Activation& activation) {
   const node::VolatileState& after = activation.after.memory;
+  // Continue only if this activation starts a MIGRATE whose caller was already waiting.
   if (is_blocked(activation.before) || !after.migration ||
       std::ranges::count(activation.before.memory.waiting, after.migration->caller,
                          &node::WaitingCommand::caller) == 0) {
@@ -53,7 +54,7 @@ void ClientProxy::flush(const Activation& activation) {
   }
 }
 
-// `expected` is null if the model sends no further reply.
+// Throws Divergence unless the server's next reply matches `expected`; null means no further reply.
 void ClientProxy::compare_next_reply(Session& session, const protocol::ReplyMessage* expected) {
   session.reader.feed(std::exchange(servers_.receive(session.socket), {}));
   const std::optional<Reply> reply = session.reader.next();

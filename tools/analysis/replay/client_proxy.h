@@ -21,9 +21,9 @@ class ClientProxy {
   // Queues the command that the model node receives.
   void enqueue(const Activation& activation, const protocol::Command& command);
   // Handles an activation that ends a pause of writes and so starts a postponed MIGRATE. The server
-  // would block in MIGRATE before it has written the output of the preceding commands. So this
-  // reopens the connections of the MIGRATE and of the commands that still wait, and queues their
-  // unanswered commands for flush(). Returns false, and does nothing, for any other activation.
+  // would block in MIGRATE before writing the output of earlier commands. To prevent that, this
+  // withdraws the MIGRATE and the other postponed commands by reopening their connections, and
+  // queues them again for flush(). Returns false, and does nothing, for any other activation.
   bool withdraw_migrate(const Activation& activation);
   // Sends the queued commands, except those that wait for a MIGRATE to end. A server would read
   // these in the order of its sockets, not in the order of their arrival.
@@ -41,7 +41,7 @@ class ClientProxy {
   };
   struct NodeClients {
     std::map<std::pair<ActorId, std::uint32_t>, Session> sessions;  // by caller and connection
-    std::deque<std::pair<Session*, Args>> queue;
+    std::deque<std::pair<Session*, Args>> queue;  // commands that flush() has not sent yet
   };
 
   void connect(Session& session, ActorId node);

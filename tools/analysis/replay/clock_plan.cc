@@ -16,7 +16,7 @@ namespace {
 
 using node::StepKind;
 
-// Constants of the servers, under kShortTimeout.
+// The servers' own durations in ms, when their node timeout is kShortTimeout.
 constexpr WallTime kHandshakeTimeout = 1000;
 constexpr WallTime kRejoinDelay = 500;
 constexpr WallTime kElectionRetryTime = 4000;
@@ -27,7 +27,7 @@ constexpr WallTime kMargin = 1;  // by which the clock passes a deadline, or sta
 // The margin for the blacklist and Valkey's failure reports, which have a resolution of one second.
 constexpr WallTime kCoarseMargin = 1000 + 2 * kShortTimeout + kMargin;
 
-// Returns the duration of a timer that fires. A longer one would expire the replay's own timeouts.
+// Returns `ms`, or throws if waiting that long would also expire the node timeout kLongTimeout.
 WallTime check_duration(std::uint64_t ms) {
   if (ms > kLongTimeout) throw UnsupportedEvent{"the timeout is longer than a day"};
   return static_cast<WallTime>(ms);
@@ -89,7 +89,7 @@ WallTime find_delay(const Activation& activation) {
     case StepKind::membership_timeout:  // MEET is sent at most once per handshake timeout
       return node::step_b(activation.step) == node::kUnknownNode ? kHandshakeTimeout + kMargin : 0;
     case StepKind::election_due: {
-      // The rank counts the other replicas of the master, and on Valkey the other failed masters.
+      // The rank is at most the number of replicas of the master plus (Valkey) of failed masters.
       const node::NodeId master = state.config.nodes.at(state.config.me).master;
       return kElectionDelayPerRank * std::ranges::count_if(state.config.nodes, [&](auto& entry) {
                return entry.second.master == master || entry.second.fail;
@@ -161,15 +161,15 @@ std::optional<bool> has_packet_timer_elapsed(const Activation& activation) {
       activation.settings->dialect.has(protocol::Rule::votes_rate_limited)) {
     return !node::peer_state(activation.before, sender->second.master).voted_recently;
   }
-  // A vote does not clear the sender's FAIL flag, as only a heartbeat does. It must not get the
-  // short node timeout, which would expire the election that the vote is for.
+  // Only a heartbeat clears the sender's FAIL flag. A vote (auth_ack) must not be handled under
+  // kShortTimeout, which would expire the election that the vote is for.
   if (!sender->second.fail || packet->header.type == protocol::PacketType::auth_ack)
     return std::nullopt;
   return node::peer_state(activation.before, sender->first).fail_undo_elapsed;
 }
 
-// Moves the clock past the timer's deadline. If the timer's start can still be moved, it is set so
-// early that the clock moves as little as possible, and other timers do not expire.
+// Moves the clock past the timer's deadline. Unless the timer's start is fixed, that start is moved
+// back, so that the clock advances as little as possible and other timers do not expire.
 void ClockPlan::expire(Clock& clock, sim::StepCode code) {
   if (!clock.timers.contains(code)) return;
   const Timer timer = clock.timers.extract(code).mapped();
@@ -204,13 +204,12 @@ void ClockPlan::keep_running(const Timer& timer, WallTime until) {
   origin.timing.start = std::max(origin.timing.start, needed_start);
 }
 
-// Starts the timers that the activation has enabled or rearmed, and drops those that it has
-// disabled.
+// Starts the timers that the activation enables or rearms, and drops those that it disables.
 void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
   node::EnabledSteps enabled;
   if (activation.kind != Activation::Kind::crash) {
-    // These timers keep running, although a blocked node enables none of them, and a manual
-    // failover disables the end of a client pause.
+    // The model disables all timers during a MIGRATE, and the unpause timer during a manual
+    // failover. On a server they keep running, so list the timers of a state without either.
     node::NodeState unblocked = activation.after;
     unblocked.memory.migration.reset();
     unblocked.memory.manual.replica = protocol::kNoNode;
@@ -297,7 +296,7 @@ void ClockPlan::append(const Activation& activation) {
   if (schedules_election(activation)) {
     entry.timing.retries_election = std::exchange(clock.has_expired_election, false);
   }
-  // An election counts no votes before its start, so a failure report must not postpone that.
+  // An election ignores earlier votes, so keep_running() must not postpone it for a failure report.
   entry.is_fixed = schedules_election(activation) && activation.kind == Activation::Kind::receive &&
                    message_as<protocol::Packet>(activation.message) != nullptr;
   if (rejoins_cluster(activation)) entry.outage = clock.outage;

@@ -20,8 +20,8 @@ namespace slotlab::replay {
 // How long a master that has just started stays in cluster state FAIL.
 inline constexpr WallTime kWritableDelay{2000};
 
-// The node timeout under which all peers, reports and votes from before the last move of the clock
-// have expired. The timeouts that derive from it are at their minimum.
+// A replay switches a server to this node timeout to expire the pings, failure reports and votes
+// from before the last move of the clock. The timeouts that derive from it are at their minimum.
 inline constexpr WallTime kShortTimeout{2};
 // The node timeout under which nothing expires, and the longest timer that a replay fires.
 inline constexpr WallTime kLongTimeout{86'400'000};
@@ -33,9 +33,9 @@ inline constexpr sim::StepCode kManualFailoverTimer =
 // moved in either direction to place a deadline.
 struct Timing {
   WallTime before{};              // the clock when the activation begins
-  WallTime now{};                 // when its timer fires; equals `before` if there is none
+  WallTime now{};                 // `before` plus the time that must pass, as for a timer
   WallTime start{};               // when the server receives an input that starts timers
-  WallTime end{};                 // when it ends; after `now` only for a rejoin delay
+  WallTime end{};                 // when it ends; after `now` only for a rejoin delay (below)
   bool retries_election = false;  // it schedules an election after one has timed out
   // The TIMEOUT that its SETSLOT needs, if the default would expire while the model still waits.
   std::optional<WallTime> setslot_timeout = {};
@@ -55,9 +55,9 @@ class ClockPlan {
   // Adds the next activation of the run. This may change the `start` of earlier ones.
   // ERRORS: throws UnsupportedEvent if it fires a timer that is longer than kLongTimeout.
   void append(const Activation& activation);
-  // Lengthens rejoin delays and SETSLOT timeouts that a postponed `start` would make too short. The
-  // rejoin delay is the time for which a master stays in cluster state FAIL after it has regained
-  // the majority. Call this once, after the run's last activation.
+  // Lengthens the rejoin delays and SETSLOT timeouts that became too short when append() postponed
+  // a `start`. The rejoin delay is the time for which a master stays in cluster state FAIL after it
+  // has regained the majority. Call this once, after the run's last activation.
   void resolve_conflicts();
   std::size_t size() const { return entries_.size(); }
   // REQUIRES: the activation has been appended.
@@ -85,13 +85,13 @@ class ClockPlan {
   struct Timer {
     std::size_t started_in;  // Activation::number
     WallTime duration;
-    bool has_deadline = true;  // otherwise a failure report, which expires when it is counted
+    bool has_deadline = true;  // false for a failure report, whose age is tested when counted
   };
   // The state of one node after the activations that have been appended.
   struct Clock {
     WallTime now{};
     std::map<sim::StepCode, Timer> timers = {};
-    bool has_expired_election = false;
+    bool has_expired_election = false;     // the next election that it schedules is a retry
     std::vector<std::size_t> outage = {};  // the activations since the cluster state became FAIL
   };
 

@@ -55,7 +55,7 @@ std::string compute_value_digest(const std::string& value, bool has_expiry) {
   const auto add = [&](const std::string& bytes) {
     std::ranges::transform(digest, hash(bytes), digest.begin(), std::bit_xor<unsigned char>());
   };
-  const std::string string_type(4, '\0');
+  const std::string string_type(4, '\0');  // OBJ_STRING (0) as a 32-bit integer
   for (const std::string& part : {string_type, value}) {
     add(part);
     digest = hash(digest);
@@ -64,7 +64,7 @@ std::string compute_value_digest(const std::string& value, bool has_expiry) {
   return fmt::format("{:02x}", fmt::join(digest, ""));
 }
 
-// A missing field has the value "none".
+// Returns the first field that differs. A field that one side lacks has the value "none" there.
 std::optional<Divergence> compare_fields(ActorId node, std::map<std::string, std::string> model,
                                          std::map<std::string, std::string> server) {
   for (const auto& [field, value] : server) model.emplace(field, "none");
@@ -83,7 +83,7 @@ std::optional<Divergence> compare_state_field(ActorId node, const node::NodeStat
   return Divergence{node, "cluster state", model, server};
 }
 
-// Keeps the range and the master's address and ID. Which replicas are listed depends on offsets.
+// Keeps the range and master of a CLUSTER SLOTS entry. Its replica list depends on their offsets.
 void trim_slots_entry(Reply& entry) {
   entry.items.resize(3);
   entry.items.back().items.resize(3);
@@ -105,7 +105,7 @@ Fields describe_node_table(const std::vector<protocol::NodeLine>& lines, const N
   Fields fields;
   for (const protocol::NodeLine& line : lines) {
     if (line.handshake) {
-      // Its ID is random. The model omits a handshake with an address that it already knows.
+      // A node in handshake has a random ID. The model omits it if its address is already known.
       const bool is_new = std::ranges::count(lines, line.port, &protocol::NodeLine::port) == 1;
       if (is_new) fields[fmt::format("handshake with port {}", line.port)] = "in progress";
       continue;

@@ -46,11 +46,11 @@ class Comparator {
   const ModelRun& model_;
   ServerGroup& servers_;
   std::set<std::string> keys_;                 // all keys that any node has had
-  std::map<std::string, std::string> values_;  // all their values in the model, by digest
+  std::map<std::string, std::string> values_;  // maps a server's digest to a printable value
   std::set<std::string> uncompared_replies_;
 };
 
-// Returns "GET" or "CLUSTER NODES", in upper case. REQUIRES: `command` is not empty.
+// Returns the upper-case name, such as "GET" or "CLUSTER NODES". REQUIRES: `command` is not empty.
 std::string format_command_name(const Args& command);
 
 }  // namespace slotlab::replay

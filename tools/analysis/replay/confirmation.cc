@@ -17,7 +17,7 @@ Confirmation confirm_run(const CheckTarget& target, const sim::Run& run,
                                  format_count(run.actions.size(), "event")));
   }
   Confirmation result{.property = {}, .has_cycle = run.cycle_start < run.actions.size()};
-  // A single worker is used because it keeps the replay and its servers on one core.
+  // A pinned worker keeps the replay and its servers on one core, which is faster.
   os::run_pinned_workers(1, [&](unsigned) {
     result.replay =
         replay_on_servers(*target.scenario, *target.system, run.actions, binary, options);

@@ -13,11 +13,12 @@ namespace slotlab::replay {
 struct Confirmation {
   std::string property;            // empty for a trace that violates none
   bool is_counterexample = false;  // otherwise a witness or an arbitrary run
-  bool has_cycle = false;          // the run is a lasso; its cycle was replayed once
+  bool has_cycle = false;          // the run ends in a cycle, which was replayed once
   ReplayResult replay = {};
 };
 
-// ERRORS: throws InputError if the target is a textbook model, or names a binary but no dialect.
+// ERRORS: throws InputError if the target is a textbook model (one without Redis nodes), or if the
+// scenario names a server binary whose dialect the model does not know.
 void require_replayable(const CheckTarget& target);
 
 // Replays each counterexample, in the order of the properties. If `result.selected_property` has a

@@ -13,8 +13,8 @@
 namespace slotlab::replay {
 namespace {
 
-// Whether the model has no message for this command. PAUSED and FAILOVER-GRANTED are messages of a
-// Valkey migration, but not when its target passes them on in the replication stream.
+// Whether a command is bookkeeping: the model has no message for it. PAUSED and FAILOVER-GRANTED
+// are messages of a Valkey migration, but not in the target's replication stream (`is_replicated`).
 bool is_bookkeeping(const Args& args, bool is_replicated) {
   if (args.size() > 2 && args[1] == "SYNCSLOTS") {
     return args[2] == "ACK" || args[2] == "SNAPSHOT-EOF" ||
@@ -39,8 +39,8 @@ std::vector<std::string> split_effects(std::string_view bytes, bool is_replicate
   return parts;
 }
 
-// A server deletes the keys of a lost slot in the order of its hash table. Moves the deletion of
-// each message's key to the position of that message.
+// A server deletes the keys of a lost slot in hash table order, which may differ from the model's.
+// Reorders `parts` so that parts[i] deletes the same key as messages[i].
 void order_deletions(std::vector<std::string>& parts, const std::vector<MessageKey>& messages) {
   using Command = protocol::ReplicatedCommand;
   for (std::size_t i = 0; i < messages.size(); ++i) {
@@ -137,7 +137,8 @@ std::vector<Frame> split_frames(std::string_view bytes) {
   return frames;
 }
 
-// Reads all connections. The first command on a new one reveals its purpose.
+// Reads all connections. The first command on a new one reveals its purpose: a replica starts with
+// PING, and a job with CLUSTER SYNCSLOTS or, on Redis, with AUTH "internal connection".
 void DataProxy::poll() {
   for (InterceptedConnection& accepted : servers_.accept(Port::client)) {
     connections_.push_back({std::move(accepted.socket), {.node = accepted.destination}});
@@ -187,9 +188,9 @@ void DataProxy::forget_remainder(ActorId replica) {
   }
 }
 
-// Sets whether SETSLOT on the master waits for this replica. A server waits for it from the tick
-// after the snapshot was sent, but the model only from the acknowledgement. A server never waits
-// for a replica older than 8.0, so the proxy announces a version in the replica's name.
+// Sets whether SETSLOT on the master waits for this replica. A server does so from the tick after
+// it has sent the snapshot, but the model only once the replica acknowledges the snapshot. A server
+// never waits for a replica older than 8.0, so the proxy reports a version on the replica's behalf.
 void DataProxy::count_for_setslot(ActorId replica, ActorId master, bool counts) {
   Connection* link = find_replication(replica, master);
   if (link == nullptr) return;
@@ -213,12 +214,12 @@ void DataProxy::assign(Connection& connection, ActorId sender, const Messages& m
     Transfer& transfer = in_flight_[messages[i]];
     transfer.is_partial = is_combined && later_messages > 0;
     if (transfer.is_partial) continue;
-    const std::size_t end = parts.size() - later_messages;  // leaves one part for each of those
+    const std::size_t end = parts.size() - later_messages;  // leaves one per later message
     for (; next < end; ++next) transfer.chunks.emplace_back(&connection, parts[next]);
   }
 }
 
-// Assigns the ACKs that the node sends to `peer` as its replica, and the commands as its master.
+// Assigns the node's output to `peer`: ACKs if `peer` is its master, commands if it is its replica.
 void DataProxy::collect_replication(const Activation& activation, ActorId peer) {
   Messages commands;
   for (const MessageKey& key : select_messages(activation, peer, protocol::kReplication)) {
@@ -265,7 +266,7 @@ void DataProxy::collect_migrate(const Activation& activation, ActorId peer) {
   Connection* connection = find(Purpose::migrate, peer, node, has_output);
   const Reply& last = message_as<protocol::ReplyMessage>(replies.back().first)->reply;
   std::string expected;
-  protocol::append_reply(expected, last, 2);
+  protocol::append_reply(expected, last, 2);  // RESP2
   const std::string sent =
       connection == nullptr ? "none yet" : split_frames(connection->acceptor.input).back().bytes;
   if (sent != expected) {
@@ -323,7 +324,7 @@ void DataProxy::deliver(const Activation& activation) {
     if (is_replica && activation.after.memory.replicating_from == protocol::kNoNode) {
       servers_.close(socket);
     }
-    if (is_replica) servers_.receive(socket).clear();  // ACKs of earlier offsets
+    if (is_replica) servers_.receive(socket).clear();  // discards the ACKs of earlier offsets
     servers_.send(socket, bytes);
   }
 }
@@ -351,16 +352,16 @@ void DataProxy::request_snapshot(ActorId replica, ActorId master) {
     if (!forward(link->initiator, link->acceptor)) break;
     forward(link->acceptor, link->initiator);
   }
-  // Where the model does a full sync, replace the replica's PSYNC with one that requests it.
+  // If the model has no partial resync, or has refused it (see is_ahead_), request a full sync.
   if (is_ahead_[replica] || !model_.settings().partial_resync) {
     link->initiator.input.clear();
     protocol::append_request(link->initiator.input, {"PSYNC", "?", "-1"});
   }
   forward(link->initiator, link->acceptor);
-  // The master needs ticks only if it waits for an earlier child process. It must get no more than
-  // that, because a tick after the snapshot puts the replica online.
+  // The master needs ticks only while it waits for an earlier child process. Extra ticks must be
+  // avoided, because a tick after the snapshot puts the replica online.
   const auto has_accepted = [&] {
-    servers_.advance(master, sim::milliseconds(1));  // lets its child run
+    servers_.advance(master, sim::milliseconds(1));  // lets the forked child write the snapshot
     return servers_.receive(link->acceptor).find('+') != std::string::npos;
   };
   if (!servers_.tick_until(master, has_accepted)) {
@@ -404,7 +405,7 @@ void DataProxy::reject_snapshot(ActorId replica, ActorId master) {
 }
 
 void DataProxy::acknowledge_snapshot(ActorId replica, ActorId master) {
-  servers_.advance(master);  // reaps its child
+  servers_.advance(master);  // reaps the child process that wrote the snapshot
   if (Connection* link = find_replication(replica, master))
     forward(link->initiator, link->acceptor);
 }
@@ -441,7 +442,7 @@ void DataProxy::reset_migrate(ActorId source, ActorId target) {
 // Redis's target opens one for the stream and one for the snapshot.
 // SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
 
-// A message without a job reports a restart, and applies to all connections between the two nodes.
+// A message without a job reports a restart, and matches all job connections between the two nodes.
 std::vector<DataProxy::Connection*> DataProxy::find_job_connections(const JobMessage& message,
                                                                     ActorId sender,
                                                                     ActorId receiver) {
@@ -456,8 +457,8 @@ std::vector<DataProxy::Connection*> DataProxy::find_job_connections(const JobMes
   return found;
 }
 
-// The model sends a whole handshake as one message. To obtain it, the proxy accepts each command in
-// place of the peer, and deliver_job() checks later that the peer replies the same.
+// The model sends a whole handshake as one message, but a server awaits a reply to each command. So
+// the proxy replies in place of the peer; drop_early_replies() later discards the peer's replies.
 void DataProxy::acknowledge_handshake(Connection& connection) {
   while (true) {
     const std::vector<Frame> frames = split_frames(servers_.receive(connection.initiator));
@@ -481,7 +482,7 @@ void DataProxy::drop_early_replies(Connection& connection) {
 void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId peer) {
   // Attempt numbers wrap around, so an old connection may have this one's job and attempt.
   for (Connection* earlier : find_job_connections(message, initiator, peer)) earlier->job = {};
-  // Redis retries an import in any tenth tick, and may have tried the previous owner of the slots.
+  // Redis retries an import every tenth tick, and may have connected to the slots' previous owner.
   for (Connection& each : connections_) {
     const bool is_stale = each.purpose == Purpose::job && !each.established &&
                           each.initiator.node == initiator && each.acceptor.node != peer;
@@ -535,7 +536,7 @@ void DataProxy::collect_jobs(const Activation& activation) {
         continue;
       }
       messages[connection].push_back(key);
-      // Of Redis's two connections, only these two kinds of message also use the second.
+      // Only `start` and `snapshot` also use Redis's second connection, which carries the snapshot.
       if (message->kind != JobKind::start && message->kind != JobKind::snapshot) break;
     }
   }
@@ -553,7 +554,8 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
       servers_.close(each->end_at(node));
     }
   }
-  // A paused target postpones its rejection, and would then write the keys of a slot that it owns.
+  // The model rejects a job for a slot that the target owns. A paused server would postpone that
+  // rejection and then write the keys, so such a target gets only the handshake.
   const node::DurableState& config = activation.before.config;
   const bool is_rejected = opens_job && is_source_driven(model_) &&
                            config.owner.slots_of(config.me).overlaps(message.slots);

@@ -1,7 +1,7 @@
 // Carries the traffic between the servers' client ports: replication, MIGRATE and atomic slot
 // migration (a "job"). The bytes that a server writes in an activation (one call of its model
 // node's handler) are assigned to the messages that the model node sends in it. They are delivered
-// when the model delivers that message, and never if the model loses it.
+// when the model delivers their message, and never if the model loses it.
 #pragma once
 
 #include <compare>
@@ -31,18 +31,16 @@ class DataProxy {
   void collect(const Activation& activation);
   // Delivers the bytes of the message that the model node receives over a link.
   void deliver(const Activation& activation);
-  // Whether the model node has received part of a command or transaction that its server
-  // applies at once. Their keys differ until the last part is delivered.
+  // Whether the model node has received only part of a command or transaction that its server
+  // applies at once. The keys of node and server differ until the last part is delivered.
   bool awaits_remainder(ActorId node) const;
 
-  // A full sync is request_snapshot(), load_snapshot() and acknowledge_snapshot(), in this order.
-  // In the first, the replica connects and its master writes the snapshot.
+  // A full sync is request_snapshot(), load_snapshot() and acknowledge_snapshot(), in this order:
+  // the master writes the snapshot, the replica loads it, and the master learns that it is loaded.
   void request_snapshot(ActorId replica, ActorId master);
-  // The replica loads the snapshot.
   void load_snapshot(ActorId replica, ActorId master);
-  // Replaces all three if the replica cannot load the snapshot's RDB version, and closes the link.
+  // Replaces those three calls if the replica cannot load the RDB version, and closes the link.
   void reject_snapshot(ActorId replica, ActorId master);
-  // The master learns that the replica has loaded the snapshot.
   void acknowledge_snapshot(ActorId replica, ActorId master);
   // A partial resync. The servers fall back to a full sync if their streams differ in commands that
   // belong to no message; the comparison then shows whether that matters.
@@ -64,13 +62,13 @@ class DataProxy {
     bool established = false;   // it has been synchronized or assigned to a job
     std::string snapshot = {};  // the reply to PSYNC, until the replica gets it
     protocol::JobId job = {};
-    std::uint8_t attempt = 0;
-    std::size_t acknowledged_frames = 0;  // see acknowledge_handshake()
-    std::string early_replies = {};       // sent by the proxy; the acceptor has yet to repeat them
+    std::uint8_t attempt = 0;             // distinguishes the retries of `job`
+    std::size_t acknowledged_frames = 0;  // handshake commands that the proxy has processed
+    std::string early_replies = {};       // the proxy's replies, until the acceptor repeats them
 
     Socket& end_at(ActorId node) { return initiator.node == node ? initiator : acceptor; }
   };
-  // The counterpart of one message.
+  // The bytes that correspond to one message of the model.
   struct Transfer {
     std::vector<std::pair<Connection*, std::string>> chunks;
     bool is_partial = false;  // a later message carries the bytes
@@ -82,14 +80,15 @@ class DataProxy {
   };
   using Messages = std::vector<MessageKey>;
 
-  void poll();
+  void poll();  // accepts new connections, and reads from every connection
   // Returns the newest connection that satisfies `accept`, or null.
   Connection* find(Purpose purpose, ActorId initiator, ActorId acceptor,
                    const std::function<bool(Connection&)>& accept);
   Connection* find_replication(ActorId replica, ActorId master);
-  bool forward(Socket& from, const Socket& to);
+  bool forward(Socket& from, const Socket& to);  // returns true if there were any bytes
 
   void forget_remainder(ActorId replica);
+  // Sets whether SETSLOT on `master` waits for `replica`.
   void count_for_setslot(ActorId replica, ActorId master, bool counts);
 
   void assign(Connection& connection, ActorId sender, const Messages& messages);

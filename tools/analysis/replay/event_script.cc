@@ -16,7 +16,7 @@
 namespace slotlab::replay {
 namespace {
 
-constexpr std::size_t kMaxSettlingEvents = 60;
+constexpr std::size_t kMaxSettlingEvents = 60;  // per `flush` or `settle`
 
 std::string make_operator_name(const ScriptEvent& event) {
   std::string name = "to-" + find_connection(event);
@@ -29,9 +29,9 @@ void add_command(scenario::Scenario& scenario, const ScriptEvent& event) {
   std::vector<oper::CommandArg> args;
   for (const std::string& word : std::span(event).subspan(1)) {
     if (scenario.node(word) == nullptr) {
-      args.emplace_back(word == "''" ? "" : word);
+      args.emplace_back(word == "''" ? "" : word);  // '' denotes an empty argument
     } else {
-      args.push_back(takes_address ? oper::address_arg(word) : oper::id_arg(word));
+      args.push_back(takes_address ? oper::address_arg(word) : oper::id_arg(word));  // a node name
     }
   }
   const Sourced<std::string> name{make_operator_name(event), {}};
@@ -43,7 +43,7 @@ void add_command(scenario::Scenario& scenario, const ScriptEvent& event) {
   oper::number_steps(op->steps);
 }
 
-// Whether a server takes the action at once, without waiting for a timer.
+// Whether a server takes the action without a timer. Bus packets count only with `includes_bus`.
 bool is_immediate(const sim::World& world, sim::Action action, bool includes_bus) {
   if (action.kind() == sim::ActionKind::deliver) {
     const sim::Message* head = world.link(static_cast<sim::LinkId>(action.a())).front().get();
@@ -125,7 +125,7 @@ void ScriptPlayer::play(const ScriptEvent& event) {
   } else if (find_connection(event).empty()) {
     take(join_with_spaces(event));
   } else {
-    take(fmt::format("step {} ", make_operator_name(event)));
+    take(fmt::format("step {} ", make_operator_name(event)));  // the connection's next command
   }
 }
 

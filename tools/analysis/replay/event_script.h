@@ -4,7 +4,7 @@
 //   gossip A B            delivers all bus packets from A to B, then a new heartbeat
 //   flush                 completes replication, MIGRATE and atomic migrations, without bus packets
 //   settle                like flush, but also delivers the bus packets in flight
-//   deliver A -> B:       takes the first event whose identity, as in a trace, starts like this
+//   deliver A -> B:       (any other text) takes the first enabled event with this trace prefix
 //
 // An event that is not enabled is skipped, so one script serves all dialects.
 #pragma once
@@ -28,7 +28,7 @@ EventScript split_script(const std::string& text);
 std::string find_connection(const ScriptEvent& event);
 std::string find_receiver(const ScriptEvent& event);  // "A" for both "A" and "A/2"
 
-// Loads a scenario that has no title, operators or checks. ERRORS: throws InputError.
+// Loads a cluster from YAML without title, operators or checks. ERRORS: throws InputError.
 scenario::Scenario load_script_cluster(const std::string& yaml);
 // Adds one operator for each connection of the script, which sends that connection's commands.
 scenario::Scenario add_script_commands(scenario::Scenario scenario, const EventScript& script);
@@ -45,7 +45,7 @@ class ScriptPlayer {
 
  private:
   bool take_first(const std::function<bool(sim::Action)>& matches);
-  bool take(const std::string& prefix);
+  bool take(const std::string& prefix);  // takes the first event that starts with `prefix`
 
   sim::World world_;
   std::vector<sim::Action> actions_;

@@ -50,7 +50,7 @@ class ModelRun::RecordingNode final : public sim::Process {
   }
 
  private:
-  // A client's command does not outlive its event, so it is copied.
+  // Returns an owning pointer, or null. A client's command is copied, as it ends with its event.
   sim::MessagePtr share(const sim::Message& message) const {
     if (const auto sent = run_.sent_.find(&message); sent != run_.sent_.end()) return sent->second;
     const auto* command = dynamic_cast<const protocol::Command*>(&message);
@@ -79,9 +79,9 @@ class ModelRun::RecordingNode final : public sim::Process {
 };
 
 ModelRun::ModelRun(const sim::System& system) {
-  // Copy the system, with an additional budget from which every node may take MIGRATE timeouts.
+  // Copy the system, and add a step budget that allows the nodes 255 MIGRATE timeouts in total.
   sim::SystemSpec spec = system.spec();
-  const auto budget = static_cast<std::uint8_t>(spec.step_budgets.size());
+  const auto budget = static_cast<std::uint8_t>(spec.step_budgets.size());  // its index
   const auto allow_timeouts = [&](node::NodeSettings settings) {
     settings.migrate_timeout_budget = budget;
     return std::make_shared<node::NodeSettings>(std::move(settings));

@@ -13,17 +13,17 @@ namespace slotlab::replay {
 using sim::ActorId;
 
 // One call of a node's handler. An event may cause none (a partition), one, or several (a full sync
-// or a pipeline of commands). A field that is marked with a Kind is set only for that kind.
+// or a pipeline of commands). A field marked "for crash" is set only for that Kind, and so on.
 struct Activation {
   enum class Kind : std::uint8_t { step, receive, crash, restart };
   Kind kind = Kind::step;
   std::size_t number = 0;  // position among all activations of the run, from 0
   ActorId node = sim::kNoActor;
-  sim::StepCode step = 0;                               // step
-  ActorId from = sim::kNoActor;                         // receive
-  std::uint8_t stream = 0;                              // receive
-  sim::MessagePtr message = {};                         // receive
-  sim::CrashKind crash = sim::CrashKind::process_kill;  // crash
+  sim::StepCode step = 0;                               // for step
+  ActorId from = sim::kNoActor;                         // for receive
+  std::uint8_t stream = 0;                              // for receive
+  sim::MessagePtr message = {};                         // for receive
+  sim::CrashKind crash = sim::CrashKind::process_kill;  // for crash
   node::NodeState before = {}, after = {};
   std::vector<sim::Output> outputs = {};
   std::vector<sim::StepCode> rearmed = {};       // timers that start again
@@ -44,7 +44,7 @@ const Type* message_as(const sim::MessagePtr& message) {
 // keys is not deterministic.
 using MessageKey = std::pair<sim::MessagePtr, ActorId>;
 
-// A server in MIGRATE reads only the replies of its target.
+// Whether the node is blocked in MIGRATE, during which it reads only the replies of its target.
 inline bool is_blocked(const node::NodeState& state) { return state.memory.migration.has_value(); }
 
 class ModelRun {
@@ -77,7 +77,7 @@ class ModelRun {
   std::unique_ptr<sim::World> world_;
   std::vector<Activation> activations_;
   std::size_t activation_count_ = 0;
-  std::map<const sim::Message*, sim::MessagePtr> sent_;  // all messages that nodes have sent
+  std::map<const sim::Message*, sim::MessagePtr> sent_;  // keeps sent messages alive
 };
 
 }  // namespace slotlab::replay

@@ -28,8 +28,8 @@ void describe_slots_reply(const Reply& reply, const Inspection& inspection, Fiel
   for (const Reply& entry : reply.items) {
     if (entry.items.size() < 3) continue;
     std::vector<std::string> nodes;
-    // An entry is: first slot, last slot, master, replicas. A replay omits the replicas, because
-    // which of them are listed depends on their offsets, which its packets do not report.
+    // An entry is: first slot, last slot, master, replicas. A replay (`histories` is set) omits the
+    // replicas: whether one is listed depends on its offset, which replayed packets do not report.
     const std::size_t end = inspection.histories != nullptr ? 3 : entry.items.size();
     for (std::size_t i = 2; i < end; ++i) {
       const std::vector<Reply>& node = entry.items[i].items;
@@ -110,7 +110,7 @@ void describe_replication(const Reply& info, const Inspection& inspection, Field
   }
 }
 
-// Describes atomic migrations. Their names are random, and their times depend on the clock.
+// Describes atomic migrations, without their names, which are random, and their timestamps.
 void describe_jobs(const Reply& reply, Fields& fields) {
   for (std::size_t i = 0; i < reply.items.size(); ++i) {
     for (const char* name : {"operation", "state", "slots", "slot_ranges", "retries"}) {
@@ -127,7 +127,7 @@ std::string make_absent_key(const std::string& key) {
   return (close == key.npos ? "{" + key + "}" : key.substr(open, close - open + 1)) + "absent";
 }
 
-// The latency of a command changes a TTL by milliseconds, so it is rounded to 100 s.
+// Rounds a TTL to a multiple of 100 s, because the latency of a command changes it by milliseconds.
 std::string format_read_reply(const Args& command, const Reply& reply) {
   if (command[0] != "PTTL" || reply.is_error() || reply.number < 0) return protocol::to_text(reply);
   return fmt::format("about {} s", (reply.number + 50'000) / 100'000 * 100);
@@ -215,7 +215,7 @@ Fields inspect_server(const Inspection& inspection) {
                [&](const Reply& reply) { describe_slots_reply(reply, inspection, fields); });
   pipeline.add({"CLUSTER", "SHARDS"},
                [&](const Reply& reply) { describe_shards_reply(reply, inspection, fields); });
-  if (inspection.histories == nullptr) {  // a replay sets the flag to hold an election back
+  if (inspection.histories == nullptr) {  // a replay sets nofailover itself, to delay elections
     pipeline.add({"CLUSTER", "NODES"},
                  [&](const Reply& reply) { describe_nodes_reply(reply, inspection, fields); });
   }

@@ -1,6 +1,6 @@
-// Reads what a server shows beyond the state that the model predicts: its other topology replies,
-// its redirections, its replication state and its nodes.conf. Only another binary in the same run
-// can tell whether these values are right.
+// Reads what a server shows beyond the state that the model predicts: further topology replies, its
+// redirections, its replication state and its nodes.conf. These values can be checked only by
+// comparing them with those of another binary in the same run.
 #pragma once
 
 #include <functional>
@@ -27,13 +27,12 @@ class ObservationLog {
   std::vector<Observation> observations_;
 };
 
-// Returns the fields of a nodes.conf, whose names start with `prefix`.
+// Returns the fields of a nodes.conf, with `prefix` prepended to each field name.
 Fields describe_nodes_conf(const std::string& text, const std::string& prefix,
                            const NodeNamer& name_of);
 
-// The arguments of inspect_server().
 struct Inspection {
-  // Returns one reply for each command, which it sends on one connection.
+  // Sends the commands on one connection, and returns one reply for each.
   std::function<std::vector<Reply>(const std::vector<Args>&)> query;
   NodeNamer name_of;
   std::vector<std::string> keys = {};      // to read, with and without ASKING and READONLY
@@ -47,14 +46,13 @@ struct Inspection {
 // Changes nothing on the server, unless one of the keys has expired.
 Fields inspect_server(const Inspection& inspection);
 
-// Observes the servers of a replay.
 class ReplayObserver {
  public:
   ReplayObserver(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
 
   // REQUIRES: the server is neither down nor blocked. ERRORS: throws Divergence if it crashes.
   void observe(std::size_t event, ActorId node);
-  void read_files(std::size_t event, ActorId node);  // a part of observe()
+  void read_files(std::size_t event, ActorId node);  // reads nodes.conf; observe() calls this
   void read_logs(std::size_t event);
   void add(Observation observation) { log_.add(std::move(observation)); }
   std::vector<Observation> take_observations() { return log_.take(); }
@@ -67,10 +65,11 @@ class ReplayObserver {
   ServerGroup& servers_;
   ObservationLog log_;
   std::vector<Observation> output_;
-  std::map<ActorId, std::size_t> output_sizes_;
-  std::map<std::pair<ActorId, bool>, std::string> nodes_confs_;  // by node and `is_synced`
-  std::map<std::string, std::size_t> histories_;
-  std::set<std::string> keys_;
+  std::map<ActorId, std::size_t> output_sizes_;  // the bytes of each log that were already read
+  // The last text read, by node and by whether it is the version that survives a power loss.
+  std::map<std::pair<ActorId, bool>, std::string> nodes_confs_;
+  std::map<std::string, std::size_t> histories_;  // see Inspection::histories
+  std::set<std::string> keys_;  // a bounded set of the keys that any model node has stored
 };
 
 }  // namespace slotlab::replay

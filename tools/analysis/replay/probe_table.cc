@@ -7,7 +7,8 @@ namespace {
 
 using protocol::Rule;
 
-// The hash tag {b} is slot 3300, and {c} is slot 7365.
+// The hash tag {b} is slot 3300, and {c} is slot 7365. An `anchor` is a slot that never moves, so
+// that its master keeps one. Each probe below is {rule, scenario, events, implied rule}.
 const std::string kOneNode = R"(cluster:
   A: {epoch: 1, slots: [3300, 7365], keys: {3300: ["{b}1"]}}
 )";
@@ -67,7 +68,7 @@ std::vector<Probe> list_command_probes() {
 }
 
 std::vector<Probe> list_ownership_probes() {
-  // B has the slot in A's view, but no longer claims it. C claims it with a smaller epoch.
+  // With `stale_owner`, A lists B for slot 7, but only C claims it, with a smaller epoch than B's.
   const std::string dropped_slot = R"(cluster:
   A: {epoch: 2, slots: [anchor]}
   B: {epoch: 3, slots: [8, anchor]}

@@ -29,7 +29,7 @@ class DialectProber {
     }
   }
 
-  // Takes the rules from another binary. Only those in `suspects` remain to be measured.
+  // Copies another binary's measured rules. `suspects` and rules decided by count are probed again.
   void inherit(const MeasuredDialect& other, const std::set<protocol::Rule>& suspects) {
     for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
       const RuleMeasurement& known = other.rules[i];
@@ -40,8 +40,8 @@ class DialectProber {
     }
   }
 
-  // A probe can fail, or have no effect, because another rule is still wrong. It is repeated when
-  // that may have changed. This ends, because a measured rule is not probed again.
+  // A probe can fail or have no effect while another rule has the wrong value, so the probes repeat
+  // until no rule changes. The loop terminates because a measured rule is not probed again.
   MeasuredDialect run() {
     const std::vector<Probe> probes = list_probes();
     for (std::optional<RuleSet> previous; previous != rules_;) {
@@ -79,8 +79,8 @@ class DialectProber {
   }
 
   // Scores a run: 0 unless the binary agrees with it. A replay ignores heartbeats and timers that
-  // the model lacks, so both runs can agree. The one with more packets and events then explains
-  // more of what the binary does, and has the higher score.
+  // the model lacks, so the runs with and without a rule can both agree. The one with more packets
+  // and events then explains more of what the binary does, and has the higher score.
   static std::size_t count_evidence(const ReplayResult& replay) {
     const bool agrees = replay.status == ReplayStatus::confirmed;
     return agrees ? 1 + replay.packets + replay.run_length : 0;
@@ -96,7 +96,7 @@ class DialectProber {
         add_script_commands(load_script_cluster(probe.scenario), split_script(probe.events));
     const ReplayResult with = replay(probe, scenario, on);
     const ReplayResult without = replay(probe, scenario, off);
-    // An inconclusive replay does not refute its run.
+    // An inconclusive replay scores 0 but refutes nothing, so it leaves the rule undecided.
     const auto is_inconclusive = [](const ReplayResult& each) {
       return each.status == ReplayStatus::inconclusive;
     };
@@ -120,8 +120,8 @@ class DialectProber {
 
   const cluster::ServerBinary& binary_;
   const std::atomic<bool>* interrupt_;
-  const RuleSet table_;
-  RuleSet rules_;  // the table, corrected by the probes so far
+  const RuleSet table_;  // the built-in rules for the binary's version
+  RuleSet rules_;        // the table, corrected by the probes so far
   MeasuredDialect result_;
   ServerCache cache_;
 };

@@ -1,5 +1,6 @@
-// Measures the version rules of a server binary. Each probe runs in the model with its rule on and
-// off, and both runs are replayed on the binary. See docs/internals/conformance.md.
+// Measures which rules (behaviours that differ between releases) a server binary follows. A probe
+// is a script that runs in the model with one rule on and with it off. Both runs are then replayed
+// on the binary. See docs/internals/conformance.md.
 #pragma once
 
 #include <atomic>
@@ -17,8 +18,8 @@ namespace slotlab::replay {
 enum class RuleEvidence : std::uint8_t {
   measured,
   no_probe,
-  no_effect,  // both runs agree with the binary, whose other rules hide this one
-  undecided,  // neither run agrees with the binary
+  no_effect,  // both runs agree equally well with the binary, whose other rules hide this one
+  undecided,  // neither run agrees with the binary, or a replay is inconclusive
 };
 
 struct RuleMeasurement {
@@ -26,12 +27,12 @@ struct RuleMeasurement {
   bool enabled = false;
   bool in_table = false;  // the value that the built-in table has for the binary's version
   RuleEvidence evidence = RuleEvidence::no_probe;
-  std::string problem = {};  // if undecided: why the run with the table's value fails; untrusted
+  std::string problem = {};  // why the rule is undecided; may contain untrusted server output
   bool is_decided_by_count = false;  // both runs agree; the one with more packets and events won
 };
 
 struct MeasuredDialect {
-  // The binary's version, with a switch for each rule that differs from the table:
+  // The binary's version, with +RULE or -RULE for each rule that differs from the table, as in
   // "redis-7.2.9-failover-moves-slots". The version still selects commands and error texts.
   std::string name;
   std::vector<RuleMeasurement> rules;  // indexed by protocol::Rule
@@ -47,7 +48,7 @@ MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
 
 // Like measure_dialect(), but faster: it copies the rules that were measured for `other`, the
 // dialect of a similar binary, and probes only the remaining ones and the `suspects`.
-// REQUIRES: for each rule outside `suspects`, `binary` agrees with the probe's run in `other`.
+// REQUIRES: `binary` behaves like the dialect `other` in the probe of each rule not in `suspects`.
 MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const MeasuredDialect& other,
                                   const std::set<protocol::Rule>& suspects,
                                   const std::atomic<bool>* interrupt = nullptr);

@@ -61,8 +61,8 @@ class Replayer {
     return std::move(result_);
   }
 
-  // Whether the run ended while a replica chose a master without replicas to migrate to. That
-  // choice depends on the order of the server's hash table.
+  // Whether the last activation was a replica migration. The master that a server picks for it,
+  // among those without replicas, depends on the order of its hash table.
   bool depends_on_hash_order() const { return chooses_orphan_; }
 
  private:
@@ -109,9 +109,10 @@ class Replayer {
     return model_.is_alive(node) && !is_blocked(state) && state.memory.waiting.empty();
   }
 
-  // A replay fires only the timers of the model, which hides a server that would do more. The first
-  // wait exceeds the election delay of rank 0, but not that of rank 1. The second one exceeds the
-  // time limits of a manual failover and the delay of replica migration.
+  // A replay fires only the model's timers, so it would miss a server that acts on another one.
+  // This lets the servers' own timers run. The first wait exceeds the election delay of rank 0, but
+  // not that of rank 1. The second exceeds the manual failover timeout and the replica migration
+  // delay.
   // SOURCE: Redis 7.0.15, clusterHandleSlaveFailover and CLUSTER_MF_TIMEOUT in src/cluster.h.
   void observe_idle_servers() {
     chooses_orphan_ = false;
@@ -140,8 +141,8 @@ class Replayer {
       }
       synchronize(model_.actor_of(replica), master, /*acknowledges_later=*/false);
     }
-    // Servers treat a replica at offset 0 as new. Depending on the version, one of these commands
-    // is replicated; neither changes anything.
+    // Servers treat a replica at offset 0 as new, so advance the offset. Depending on the version,
+    // one of these commands is replicated; neither changes any data.
     servers_.query(master, {"SCRIPT", "FLUSH"});
     servers_.query(master, {"FUNCTION", "FLUSH"});
     for (const protocol::NodeId replica : replicas)
@@ -174,6 +175,7 @@ class Replayer {
     servers_.query(model_.actor_of(id), {"FUNCTION", "FLUSH"});
   }
 
+  // Performs a full sync. With `acknowledges_later`, the replica acknowledges it in a later event.
   void synchronize(ActorId replica, ActorId master, bool acknowledges_later) {
     data_.request_snapshot(replica, master);
     if (acknowledges_later && advance_zero_offset(master)) data_.request_snapshot(replica, master);
@@ -190,7 +192,6 @@ class Replayer {
     }
   }
 
-  // Executes one event on the model, and then on the servers.
   void take(sim::Action action) {
     start_event(model_.world().describe(action));
     std::set<ActorId> affected;
@@ -232,7 +233,7 @@ class Replayer {
       timers_.prepare_commands(activation);
     }
     clients_.flush(activation);
-    // A replica in a manual failover has caught up only with the last byte.
+    // A manual failover needs the master's exact offset, so deliver the rest of the stream.
     if (activation.after.memory.manual.offset_known) data_.flush_replication(node);
     if (!is_blocked(activation.after)) timers_.finish(activation);
     if (activation.before.config.me != activation.after.config.me) {
@@ -245,7 +246,6 @@ class Replayer {
     data_.collect(activation);
   }
 
-  // Passes the message to the proxy that carries its kind.
   void deliver(const Activation& activation) {
     const sim::MessagePtr& message = activation.message;
     const node::VolatileState& after = activation.after.memory;
@@ -269,7 +269,7 @@ class Replayer {
     } else if (message_as<protocol::SyncContinue>(message) != nullptr) {
       data_.resume_replication(activation.node, activation.from);
     } else if (message_as<protocol::Disconnected>(message) != nullptr) {
-      if (activation.before.memory.migration == after.migration) return;
+      if (activation.before.memory.migration == after.migration) return;  // no MIGRATE was affected
       data_.reset_migrate(activation.node, activation.from);
     } else if (message_as<protocol::SyncRequest>(message) == nullptr) {
       throw UnsupportedEvent{"the message has no counterpart on a server"};
@@ -337,7 +337,7 @@ class Replayer {
   TimerDriver timers_{model_, plan_, servers_, bus_, data_, comparator_};
   ReplayObserver observer_{model_, servers_};
   ReplayResult result_;
-  bool chooses_orphan_ = false;
+  bool chooses_orphan_ = false;  // see depends_on_hash_order()
 };
 
 }  // namespace

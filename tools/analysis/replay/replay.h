@@ -51,8 +51,7 @@ struct ReplayResult {
   Difference difference = {};  // if diverged
   std::string log = {};        // if diverged: the output of that server; untrusted
   std::string reason = {};     // if inconclusive
-  // The number of comparisons that agreed.
-  std::size_t states = 0, replies = 0, packets = 0;
+  std::size_t states = 0, replies = 0, packets = 0;  // the numbers of comparisons that agreed
   // Commands whose replies depend on clocks or byte counts, so that only the type was compared.
   std::set<std::string> uncompared_replies = {};
   std::vector<sim::EventLabel> labels = {};  // of the events that were started
@@ -65,8 +64,8 @@ struct DebugTarget {
   std::vector<std::string> command;  // attaches gdb to the node's process
 };
 
-// Keeps a snapshot of the latest servers of each binary, by its path. Starting them takes longer
-// than most replays. Only the thread that created the cache may use it.
+// Maps the path of each binary to a snapshot of the servers last started from it, because starting
+// takes longer than most replays. Only the thread that created the cache may use it.
 struct StartedServers;
 using ServerCache = std::map<std::string, std::shared_ptr<StartedServers>>;
 
@@ -80,14 +79,14 @@ struct ReplayOptions {
   // Also record the values that the model does not predict (observer.h). Two events are then added
   // to the run, in which time passes and the servers' own timers fire.
   bool observes = false;
-  std::size_t last_event = SIZE_MAX;  // later events are not executed, but affect the ClockPlan
+  std::size_t last_event = SIZE_MAX;  // later events only affect the clocks (clock_plan.h)
   ServerCache* cache = nullptr;       // does not change the result
 };
 
-// Replays any run of `system` on one process of `binary` per node. The result is deterministic. It
-// is computed faster inside os::run_pinned_workers().
-// REQUIRES: `system` was built from `scenario` without clock guards, and each action is enabled on
-// its turn.
+// Replays any run of `system` on one process of `binary` per node. The result is deterministic. The
+// replay is faster inside os::run_pinned_workers().
+// REQUIRES: `system` was built from `scenario` without BuildOptions::timed_guards, and each action
+// is enabled after the preceding ones.
 // ERRORS: throws InputError if the binary cannot be simulated or rejects the scenario's options.
 ReplayResult replay_on_servers(const scenario::Scenario& scenario, const sim::System& system,
                                std::span<const sim::Action> actions,

@@ -15,7 +15,7 @@ struct StartedServers {
   explicit StartedServers(const sim::process::SimulationOptions& options) : simulation(options) {}
 
   sim::process::Simulation simulation;
-  std::string key;  // all that the servers depend on; empty if they are not cached
+  std::string key;  // the cache key: seed, programs, files and commands; empty if not cached
   std::shared_ptr<const sim::process::Simulation::Snapshot> snapshot;  // null until they run
   std::vector<ReplayedServer> servers;                                 // as of the snapshot
 };
@@ -59,6 +59,7 @@ std::vector<ReplayedServer> list_replayed_servers(const scenario::Scenario& scen
   return servers;
 }
 
+// Returns the cached simulation if its servers have the same setup, and otherwise an empty one.
 std::shared_ptr<StartedServers> find_started_servers(const std::vector<ReplayedServer>& servers,
                                                      const cluster::ServerBinaries& binaries,
                                                      const ReplayOptions& options) {
@@ -141,7 +142,7 @@ void ServerGroup::start(ActorId node) {
     server.control = connect(node, Port::client);
     return is_open(server.control);
   });
-  execute(node, {"DEBUG", "SET-ACTIVE-EXPIRE", "0"});
+  execute(node, {"DEBUG", "SET-ACTIVE-EXPIRE", "0"});  // the model decides when keys are deleted
   // A full sync must use one connection. Versions without these options reply with an error.
   query(node, {"CONFIG", "SET", "repl-rdb-channel", "no"});
   query(node, {"CONFIG", "SET", "dual-channel-replication-enabled", "no"});
@@ -151,7 +152,7 @@ void ServerGroup::start(ActorId node) {
 }
 
 void ServerGroup::remove_data_files(ActorId node) {
-  if (model_.state(node).dump.id.is_set()) return;  // a full sync has replaced the initial keys
+  if (model_.state(node).dump.id.is_set()) return;  // keep the snapshot saved by a full sync
   for (const std::string& path : simulation_.list_files(at(node).host)) {
     if (path != "nodes.conf") simulation_.remove_file(at(node).host, path);
   }
@@ -196,11 +197,11 @@ void ServerGroup::advance(ActorId node, sim::Duration time) {
 
 void ServerGroup::set_wall_clock(ActorId node, WallTime time) {
   const WallTime step = time - std::exchange(at(node).wall_clock, time);
-  simulation_.step_wall_clock(at(node).host, step * 1000);
+  simulation_.step_wall_clock(at(node).host, step * 1000);  // in microseconds
 }
 
 bool ServerGroup::tick_until(ActorId node, const std::function<bool()>& done) {
-  constexpr int kMaxTicks = 50;
+  constexpr int kMaxTicks = 50;  // five seconds of kCronPeriod
   for (int ticks = 0; !done(); ++ticks) {
     if (ticks == kMaxTicks) return false;
     advance(node);

@@ -1,5 +1,5 @@
 // The servers of a replay. They cannot reach each other: every connection that one of them opens
-// ends at the caller. Their clocks are stopped unless the caller advances them.
+// goes to the replay. Their clocks are stopped unless the replay advances them.
 #pragma once
 
 #include <map>
@@ -37,7 +37,7 @@ struct UnsupportedEvent {
 
 enum class Port : std::uint8_t { client, bus };
 
-// The caller's end of a connection with a server.
+// The replay's end of a connection with a server.
 struct Socket {
   ActorId node = sim::kNoActor;
   std::optional<sim::process::StreamId> stream = {};  // nullopt if not connected
@@ -67,7 +67,7 @@ class ServerGroup {
   void start(ActorId node);
   void crash(ActorId node, sim::CrashKind kind);
   const std::string& log(ActorId node) const { return simulation_.output(at(node).host); }
-  // Returns the current contents, or those after a power loss. A missing file is empty.
+  // With `is_synced`, returns what a power loss would leave of the file. A missing file is empty.
   std::string read_nodes_conf(ActorId node, bool is_synced) const;
   std::vector<DebugTarget> list_debug_targets() const;
 
@@ -77,10 +77,10 @@ class ServerGroup {
   // The server does not run. It sees the new time with its next input or tick.
   void set_wall_clock(ActorId node, WallTime time);
   WallTime wall_clock(ActorId node) const { return at(node).wall_clock; }
-  // Runs serverCron until `done` holds, which is tested first. Returns false after five seconds.
+  // Runs serverCron until `done` holds, which is tested first. Returns false after 50 runs.
   bool tick_until(ActorId node, const std::function<bool()>& done);
 
-  // Executes a command in no time. ERRORS: throws Divergence if there is no reply.
+  // Executes a command; no clock moves. ERRORS: throws Divergence if there is no reply.
   Reply query(ActorId node, const Args& args);
   // Sends the commands as one pipeline, and returns one reply for each. ERRORS: like query().
   std::vector<Reply> query_all(ActorId node, const std::vector<Args>& commands);
@@ -90,7 +90,7 @@ class ServerGroup {
 
   std::uint16_t port_number(ActorId node, Port port) const;
   Socket connect(ActorId node, Port port);
-  // Returns the connections that servers have opened to such ports since the last call.
+  // Returns the connections that servers have opened to a port of this kind since the last call.
   std::vector<InterceptedConnection> accept(Port port);
   // Runs the server until it has handled the bytes. They are lost if the socket is closed.
   void send(const Socket& socket, std::string_view bytes);
@@ -104,7 +104,7 @@ class ServerGroup {
   void bind_id(const std::string& model_id, const std::string& server_id);
   std::string to_server_ids(std::string text) const;
   std::string to_model_ids(std::string text) const;
-  // Returns the name of the node with this ID, in either form, or else the ID.
+  // Returns the name of the node with this model or server ID, or the ID if no node has it.
   std::string name_of(const std::string& id) const;
 
  private:
@@ -112,13 +112,13 @@ class ServerGroup {
   Server& at(ActorId node) { return servers_[index(node)]; }
   const Server& at(ActorId node) const { return servers_[index(node)]; }
   void remove_data_files(ActorId node);
-  void settle();
+  void settle();  // runs the servers until they are idle, without advancing a clock
 
   const ModelRun& model_;
   cluster::ServerBinaries binaries_;
   std::vector<Server> servers_;
   std::shared_ptr<StartedServers> started_;
-  sim::process::Simulation& simulation_;  // in `started_`
+  sim::process::Simulation& simulation_;  // owned by `started_`, which replays may share
   std::map<Port, std::vector<InterceptedConnection>> intercepted_;
   std::map<std::string, std::string> server_ids_;  // by model ID
 };

@@ -16,11 +16,12 @@ namespace {
 using node::StepKind;
 
 constexpr WallTime kDefaultTimeout{kNodeTimeout.us / 1000};
-// The longest node timeout with the minimum retry time. Valkey derives its election delay from it.
+// An election is retried after four node timeouts, but at least 4 s. This is the longest node
+// timeout that gives that minimum. Valkey also derives its election delay from the node timeout.
 constexpr WallTime kRetryTimeout = 1000;
 // Longer than the server's fixed timers: manual failover, replica migration and handshake.
 constexpr WallTime kLongAgo = 10000;
-constexpr WallTime kManualFailoverTime = 5000;
+constexpr WallTime kManualFailoverTime = 5000;  // the servers' default manual failover timeout
 
 const node::NodeRecord& find_own_record(const node::NodeState& state) {
   return state.config.nodes.at(state.config.me);
@@ -59,8 +60,7 @@ void TimerDriver::set_node_timeout(ActorId node, WallTime timeout) {
   servers_.configure(node, "cluster-node-timeout", std::to_string(timeout));
 }
 
-// Sets the node timeout for one input; finish() restores it. No tick may run in between, because
-// peers would time out.
+// Sets the node timeout until finish(). No tick may run before then, or peers would time out.
 void TimerDriver::set_packet_timeout(ActorId node, WallTime timeout) {
   set_node_timeout(node, timeout);
   overrides_[node].has_packet_timeout = true;
@@ -115,7 +115,7 @@ void TimerDriver::set_failover_deadline(const Activation& activation, WallTime s
   servers_.set_wall_clock(node, start);
 }
 
-// Returns false if the server lacks the option, as Redis does when a probe assumes Valkey's rule.
+// Returns false if the server lacks the option, as when a probe tries Valkey's rule on Redis.
 bool TimerDriver::set_manual_failover_timeout(ActorId node, WallTime timeout) {
   overrides_[node].has_manual_failover_timeout = timeout != kManualFailoverTime;
   const std::string value = std::to_string(timeout);
@@ -183,7 +183,8 @@ void TimerDriver::prepare_election(const Activation& activation) {
   if (starts_manual_failover(activation)) overrides.manual_failover_start = timing.start;
 }
 
-// In the model, PFAIL also represents the missing link for which FAILOVER is refused.
+// The model refuses a plain CLUSTER FAILOVER if the master is PFAIL. A server refuses it if it has
+// no link to the master, so this closes that link.
 void TimerDriver::close_link_to_suspected_master(const Activation& activation) {
   const node::DurableState& config = activation.before.config;
   const auto master = config.nodes.find(find_own_record(activation.before).master);
@@ -194,7 +195,8 @@ void TimerDriver::close_link_to_suspected_master(const Activation& activation) {
   }
 }
 
-// Makes the undo time of a FAIL flag, or a vote cooldown, elapse for a packet as in the model.
+// A server clears a FAIL flag, or votes again, only after twice the node timeout. This sets the
+// node timeout for one packet so that this wait has elapsed if and only if it has in the model.
 void TimerDriver::prepare_packet_timer(const Activation& activation) {
   const ActorId node = activation.node;
   const Timing& timing = plan_[activation];
@@ -202,7 +204,7 @@ void TimerDriver::prepare_packet_timer(const Activation& activation) {
   WallTime start = timing.start;
   if (const std::optional<bool> has_elapsed = has_packet_timer_elapsed(activation)) {
     set_packet_timeout(node, *has_elapsed ? kShortTimeout : kLongTimeout);
-    // The activation that set the FAIL flag may have run at a later time.
+    // The clock can move back, so the FAIL flag may be dated later than this packet.
     const WallTime undo_time = overrides.last_failure + 2 * kShortTimeout + 1;
     if (*has_elapsed && timing.start < undo_time && timing.start >= timing.now) {
       start = undo_time;
@@ -248,12 +250,12 @@ void TimerDriver::prepare(const Activation& activation) {
     overrides.last_keepalives = timing.now;
     bus_.send_keepalives(node, activation.before);
   }
-  // A packet shows whether the master is still paused, so a tick must end the manual failover
-  // before the input. If no packet is sent, finish() runs that tick.
+  // A master's packets have a flag that shows whether it is paused. If it sends one, a tick must
+  // end the manual failover before the input arrives. Otherwise, finish() runs that tick.
   if (ends_manual_failover(activation) && sends_packet(activation)) {
     servers_.advance(node);
   }
-  // Before 7.2, the blacklist expires by the time that the last command or tick has cached.
+  // Before Redis 7.2, the FORGET blacklist expires by a cached time, which this PING refreshes.
   if (activation.after.config.nodes.size() > activation.before.config.nodes.size()) {
     servers_.query(node, {"PING"});
   }
@@ -290,7 +292,7 @@ void TimerDriver::finish(const Activation& activation) {
   for (const auto& [number, wait] : activation.before.memory.waits) {
     if (wait.slot && !after.waits.contains(number)) servers_.advance(node);
   }
-  // Valkey checks the owner of granted slots at its next tick.
+  // A Valkey source that has handed slots over checks their owner at its next tick.
   if (model_.settings(node).migrations == node::AtomicMigration::by_source &&
       node::pauses_writes(activation.before.jobs) && !node::pauses_writes(activation.after.jobs)) {
     servers_.advance(node);
@@ -302,11 +304,11 @@ void TimerDriver::finish(const Activation& activation) {
     tick_with_timeout(node, activation.after, kShortTimeout);
   }
   bus_.open_links(node, activation.after);
-  // The ticks that the proxies need for their messages may start this activation's timers.
+  // The proxies may run further ticks. Timers that these start must also be dated `timing.start`.
   if (timing.start < timing.now) servers_.set_wall_clock(node, timing.start);
 }
 
-// If the view does not change as expected, the caller's comparison fails.
+// Runs ticks until the server's view equals the model's. If it never does, the caller reports it.
 void TimerDriver::await_view(const Activation& activation) {
   servers_.tick_until(activation.node,
                       [&] { return !comparator_.compare_view(activation.node, activation.after); });
@@ -317,7 +319,7 @@ void TimerDriver::schedule_election(const Activation& activation) {
   hold_election(node, activation.after, false);
   const bool is_retry = std::exchange(overrides_[node].awaits_retry, false);
   if (activation.after.memory.election.sent && !comparator_.compare_view(node, activation.after)) {
-    return;  // force_failover() has started it
+    return;  // the views agree, so force_failover() has already started the election
   }
   if (is_retry) return tick_with_timeout(node, activation.before, kRetryTimeout);
   servers_.advance(node);
@@ -334,7 +336,7 @@ void TimerDriver::end_election_delay(const Activation& activation) {
   await_view(activation);
 }
 
-// All peers but `silent` are kept from timing out.
+// Runs one tick with the node timeout `timeout`. No peer other than `silent` times out.
 void TimerDriver::tick_with_timeout(ActorId node, const node::NodeState& state, WallTime timeout,
                                     protocol::NodeId silent) {
   // The short timeout must not restart an automatic election. Elections are held only if one is in
@@ -353,7 +355,7 @@ void TimerDriver::suspect(const Activation& activation) {
   const protocol::NodeId peer = node::step_node(activation.step);
   servers_.set_wall_clock(node, plan_[activation].before);
   bus_.send_keepalives(node, activation.before);  // Valkey reconnects slowly without inbound links
-  bus_.reconnect(node, model_.actor_of(peer));    // its PING gets no reply
+  bus_.reconnect(node, model_.actor_of(peer));    // the new link's PING gets no reply
   bus_.send_keepalives(node, activation.before);
   servers_.set_wall_clock(node, plan_[activation].now);
   bus_.reconnect(node, model_.actor_of(peer));  // the server would close an old link
@@ -437,7 +439,7 @@ void TimerDriver::run_freely(ActorId node, WallTime time) {
 
 void TimerDriver::fire(const Activation& activation) {
   switch (node::step_kind(activation.step)) {
-    // The proxies reproduce these steps from their outputs, and prepare() from the state.
+    // These need no tick here: the proxies reproduce their messages, and prepare() their timeouts.
     case StepKind::heartbeat:
     case StepKind::ping:
     case StepKind::full_sync:

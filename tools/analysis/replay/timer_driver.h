@@ -1,6 +1,6 @@
 // Makes a server's timers fire when the model's do. The driver keeps the node timeout long, sets
-// the wall clock as planned, and shortens the node timeout for a single tick or packet. Each effect
-// is still the server's own decision.
+// the wall clock as the ClockPlan specifies, and shortens the node timeout for a single tick or
+// packet. It only creates the conditions for a timeout; the server's own code decides what happens.
 //
 // An activation is one call of a model node's handler (model_run.h). For each, call prepare(), then
 // fire() or deliver the input, then finish(). A tick is one run of serverCron. To "hold" an
@@ -30,8 +30,8 @@ class TimerDriver {
   // Lets a server that has just started open its links and pass its start-up delay by time `end`.
   void warm_up(ActorId node, const node::NodeState& state, WallTime end);
   // prepare() sets the clock and the options for the input, and finish() restores them. If the
-  // activation ends a MIGRATE, prepare_commands() takes the place of prepare(), before the commands
-  // that have waited are sent. REQUIRES: the server is not blocked in MIGRATE.
+  // activation ends a MIGRATE, call prepare_commands() instead of prepare(), before sending the
+  // commands that waited for it. REQUIRES: the server is not blocked in MIGRATE.
   void prepare(const Activation& activation);
   void prepare_commands(const Activation& activation);
   void finish(const Activation& activation);
@@ -44,15 +44,15 @@ class TimerDriver {
  private:
   // What the driver has changed on a server since it started.
   struct Overrides {
-    bool holds_election = false;
+    bool holds_election = false;               // the driver has enabled cluster-replica-no-failover
     bool has_packet_timeout = false;           // the node timeout is changed until finish()
-    bool has_manual_failover_timeout = false;  // that option is changed until finish()
+    bool has_manual_failover_timeout = false;  // likewise for cluster-manual-failover-timeout
     WallTime last_failure{};    // the latest time at which the server has set a FAIL flag
     bool awaits_retry = false;  // the model has retried its election, the server not yet
-    bool suspends_manual_failover = false;  // the failover runs only in the model
+    bool suspends_manual_failover = false;  // aborted on the server until the model continues it
     WallTime manual_failover_start{};       // the failover times out 5 s after this
-    WallTime last_keepalives{};
-    std::optional<bool> requires_coverage;
+    WallTime last_keepalives{};             // when prepare() last sent keepalives to the server
+    std::optional<bool> requires_coverage;  // the last value set for cluster-require-full-coverage
   };
 
   void set_node_timeout(ActorId node, WallTime timeout);

@@ -31,7 +31,8 @@ std::vector<protocol::Slot> list_distinct_slots(const RouteQuery& query) {
   return slots;
 }
 
-// Returns the reasons why real nodes may not reply to a read of `slots` as the model does.
+// Returns the reasons why real nodes may not reply to a read of `slots` as the model does. An unmet
+// repair condition is one if it fails the diagnosis, and its node claims or is listed with slots.
 std::vector<std::string> list_unconfirmed(const Evidence& evidence, const Diagnosis& diagnosis,
                                           const std::vector<protocol::SlotRange>& slots) {
   std::vector<std::string> reasons = diagnosis.list_unknown();
@@ -42,7 +43,7 @@ std::vector<std::string> list_unconfirmed(const Evidence& evidence, const Diagno
   }
   if (const Names& refusing = diagnosis.impact.refusing; !refusing.empty())
     reasons.push_back("the cluster is down according to " + format_names(refusing));
-  // The model omits unassigned slots, and only a live node reports their effect.
+  // The model omits unassigned slots, and saved node tables do not report cluster_state:fail.
   const auto lists_unserved_slots = [](const auto& each) { return each.second.unserved > 0; };
   if (!evidence.live && std::ranges::any_of(diagnosis.topology.members, lists_unserved_slots))
     reasons.emplace_back("some slots are not served, which by default takes the cluster down");
@@ -69,7 +70,6 @@ RoutedCluster import_routed_cluster(const Evidence& evidence,
           .unknown = list_unconfirmed(evidence, diagnosis, queried)};
 }
 
-// Returns an operator that sends every query to every node and continues after errors.
 scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster,
                                            const std::vector<RouteQuery>& queries) {
   scenario::OperatorSpec op;
@@ -86,8 +86,7 @@ scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster,
   return op;
 }
 
-// Returns an error reply with the node's name ("MOVED 7 10.0.0.1:7001"), or an empty string
-// if the reply is not an error.
+// Returns the error of a reply, or "". A model node's address in it is replaced by the node's name.
 std::string format_route_error(const protocol::Directory& directory, const sim::Message& message) {
   const auto* response = dynamic_cast<const protocol::ReplyMessage*>(&message);
   if (response == nullptr || !response->reply.is_error()) return {};

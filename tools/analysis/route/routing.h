@@ -16,9 +16,8 @@ using RouteQuery = std::vector<std::string>;
 
 struct NodeReplies {
   std::string node;  // address, or name in a scenario
-  // The reply depends on which of the keys the node stores, and the topology does not show that. So
-  // there are three cases: it stores none, only the first, or all. Each is an error, or "" if
-  // served.
+  // The reply depends on which of the keys the node stores, which the topology does not show. These
+  // are the errors if it stores none, only the first, or all of them; "" means that it serves them.
   std::string none, first, all;
   bool serves() const { return none.empty() || all.empty(); }
   bool is_uniform() const { return none == first && first == all; }

@@ -49,7 +49,6 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
   return {.timeline = std::move(timeline), .properties = std::move(verdicts)};
 }
 
-// Returns the last `sometimes` property that has a witness.
 std::optional<std::size_t> find_last_witness(const sim::ExploreResult& search) {
   for (std::size_t i = search.properties.size(); i-- > 0;) {
     const sim::PropertyResult& result = search.properties[i];
@@ -77,7 +76,7 @@ SelectedRun select_run_without_violation(const CheckTarget& target, CheckResult 
   sim::Verdict verdict = sim::Verdict::holds;
   std::string outcome = "no checked property is violated";
   if (const sim::PropertyResult* const undecided = find_undecided_property(result)) {
-    // As in `check`, a bounded search is an answer only if the scenario asks for one.
+    // As in `check`, the verdict can be `bounded` only if a delay bound was requested.
     verdict = result.max_delays ? undecided->verdict : sim::Verdict::inconclusive;
     const std::string& reason = undecided->explanation;
     outcome = fmt::format("{}: {}", verdict_name(verdict),
@@ -153,7 +152,7 @@ SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
     const std::size_t index = find_property_index(*full, *property, "--property");
     if (sim::extract_counterexample(*full, run, index)) selected.trace.property = *property;
   }
-  // Liveness counterexamples need the fairness check, which evaluate_run() does not have.
+  // Liveness properties are judged here, because evaluate_run() does not check fairness.
   for (std::size_t i = 0; i < full->property_count(); ++i) {
     const sim::Modality modality = full->property_modality(i);
     if (modality == sim::Modality::always || modality == sim::Modality::sometimes) continue;

@@ -1,6 +1,6 @@
-// The three sources of the run that `slotlab show` and the page display: a check of the scenario,
-// a simulation in virtual time, and a saved trace. Each yields a trace, the common input of all
-// output formats.
+// The three sources of the run that `slotlab show` and its web page display: a check of the
+// scenario, a simulation in virtual time, and a saved trace. Each yields a trace, the common input
+// of all output formats.
 #pragma once
 
 #include <cstdint>
@@ -30,13 +30,13 @@ struct SelectedRun {
 // Checks the scenario as `slotlab check` does, and returns the run that it reports for `property`
 // (default: any). If it reports none, returns a witness of a `sometimes` property or else a timed
 // run; `origin` and `verdict` then have the result of the check.
-// REQUIRES: `target` is a scenario. ERRORS: throws InputError if it does not check `property`.
+// REQUIRES: `target` is a scenario. ERRORS: throws InputError if `property` is not checked.
 SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::string>& property,
                                SearchOptions search, const AnalysisContext& context = {});
 // Simulates at most `steps` events in virtual time. `seed` determines both delays and faults.
 SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, std::uint64_t steps);
 // Wraps a trace that was read from `path`, and finds the liveness properties that it violates.
-// If the trace violates `property`, that replaces the property which it names.
+// If the trace violates `property`, the result's trace.property is set to `property`.
 // ERRORS: throws InputError if the trace does not replay, or `property` is not checked.
 SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
                              const std::optional<std::string>& property, const std::string& path);

@@ -41,7 +41,7 @@ std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& option
   return list;
 }
 
-// A scenario's faults are honoured if the fault plan has their kind.
+// Lists the features, kinds of fault and properties of the scenario that the campaign ignores.
 std::vector<std::string> list_untested(const ToolTestOptions& options) {
   using enum scenario::Feature;
   using enum sim::FaultKind;
@@ -57,7 +57,7 @@ std::vector<std::string> list_untested(const ToolTestOptions& options) {
 }
 
 // Returns how many runs to execute in parallel. A run that waits in real time leaves its core idle,
-// so there can be more runs than cores. Aims at half load, so that no program times out.
+// so there can be more runs than cores. The target is 50 % CPU load, so that no program times out.
 unsigned count_workers(const ToolTestOptions& options, std::span<const TestRun> baselines,
                        double cpu_seconds) {
   if (!options.adds_threads) return options.threads;
@@ -89,7 +89,7 @@ class Campaign {
   const AnalysisContext& context_;
   GossipSearch search_;
   CampaignResult result_;
-  unsigned workers_ = 1;  // runs with faults that execute in parallel
+  unsigned workers_ = 1;  // the number of runs with faults that execute in parallel
 };
 
 std::vector<TestRun> Campaign::run_one(TestRunner& runner, const RunRequest& request) const {
@@ -102,7 +102,7 @@ std::vector<TestRun> Campaign::run_one(TestRunner& runner, const RunRequest& req
     return {};
   }
   if (options_.is_interrupted()) return {};  // the signal may have ended this run
-  // No further fault is derived from such a run, so its memory can be released.
+  // A run with the maximum number of faults is not used to plan more, so free its largest parts.
   if (has_faults && options_.requested.empty() && request.faults.size() == options_.max_faults) {
     result.front().commands = std::vector<ToolCommand>();
     result.front().resolved = std::vector<TestViolation>();
@@ -110,8 +110,8 @@ std::vector<TestRun> Campaign::run_one(TestRunner& runner, const RunRequest& req
   return result;
 }
 
-// Every rank runs it, so that all report an error in the input. All use the result of rank 0, so
-// that they derive the same plan even from a nondeterministic program.
+// Every MPI rank executes the fault-free run, so that all detect invalid input. All then use the
+// result of rank 0, so that they derive the same plan even from a nondeterministic program.
 TestRun Campaign::run_baseline(std::uint64_t seed) {
   context_.on_progress("fault-free run with seed " + std::to_string(seed));
   RunResults results = sim::run_local_batch({.is_pinned = true}, 1, [&](std::size_t) {
@@ -124,7 +124,8 @@ TestRun Campaign::run_baseline(std::uint64_t seed) {
   return std::move(results.front().front());
 }
 
-// Returns whether faults should be injected. Further seeds may use a quarter of the budget.
+// Executes one fault-free run per seed, until these runs have used a quarter of the budget. Returns
+// false if one fails, times out or reaches the command limit; no faults are injected in that case.
 bool Campaign::run_baselines() {
   const unsigned count = options_.requested.empty() ? options_.seed_count : 1;
   std::uint64_t cost = 0;

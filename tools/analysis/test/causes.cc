@@ -13,7 +13,7 @@
 namespace slotlab::test {
 namespace {
 
-// Whether a node executed an equal command after command number `after`.
+// Whether the same node executed the same command, without error, after command number `after`.
 bool is_executed(std::span<const ToolCommand> commands, const ToolCommand& command,
                  std::uint64_t after) {
   return std::ranges::any_of(commands.subspan(after), [&](const ToolCommand& each) {
@@ -21,7 +21,7 @@ bool is_executed(std::span<const ToolCommand> commands, const ToolCommand& comma
   });
 }
 
-// Describes command `number`. For EXEC, describes the commands of its transaction.
+// Describes command `number` (1-based; "" for 0). For EXEC, includes its transaction's commands.
 std::string describe_command(const TestRun& run, std::uint64_t number) {
   if (number == 0) return "";
   const ToolCommand& command = run.commands.at(number - 1);
@@ -72,7 +72,7 @@ std::string describe_cause(const TestViolation& violation, const TestRun& run,
              : fmt::format("{} was executed, but {} did not follow", trigger, resolver);
 }
 
-// Describes the first change that no node executed although the program continued after it.
+// Describes the first mutating command that was never executed, although the program continued.
 std::optional<std::string> find_ignored_failure(const TestRun& run) {
   const std::span<const ToolCommand> commands = run.first_commands();
   for (std::size_t i = 0; i + 1 < commands.size(); ++i) {

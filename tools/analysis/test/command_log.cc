@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::size_t kMaxRecordedArgs = 18;
 constexpr std::size_t kMaxRecordedBytes = 256;    // per argument
-constexpr std::size_t kReplyCopyInterval = 5000;  // in commands; the server keeps twice as many
-constexpr std::size_t kMinAddressBytes = 11;      // "127.0.0.1:1"
+constexpr std::size_t kReplyCopyInterval = 5000;  // commands; the server's log holds twice that
+constexpr std::size_t kMinAddressBytes = 11;      // "127.0.0.1:1"; shorter text has no address
 
 bool is_subcommand(const protocol::Args& args, std::string_view name) {
   return args.size() > 1 && equals_ignore_case(args[0], "CLUSTER") &&
@@ -53,7 +53,7 @@ bool may_mutate(const protocol::Args& args) {
 }  // namespace
 
 bool is_unmodelled(const ToolCommand& command) {
-  // The text that follows "ERR " and the name of the command in such a reply.
+  // The reply is "ERR <feature> is not modelled; ...". This is the part after the feature.
   static const std::string kSuffix = node::not_modelled("").text.substr(sizeof "ERR");
   return command.error.ends_with(kSuffix);
 }
@@ -109,7 +109,7 @@ const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& ar
     }
     const auto peer = i + 1 < args.size() ? find_node(args[i], args[i + 1]) : std::nullopt;
     command.args.push_back(peer ? nodes[*peer].name : substitute_names(args[i]));
-    if (peer) i += is_subcommand(args, "MEET") ? 2U : 1U;  // skip the port and the bus port
+    if (peer) i += is_subcommand(args, "MEET") ? 2U : 1U;  // skip the port and MEET's bus port
   }
   return commands_.emplace_back(std::move(command));
 }

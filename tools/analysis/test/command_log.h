@@ -13,7 +13,7 @@ namespace slotlab::test {
 
 // Returns whether a model node rejected the command because only a real server implements it.
 bool is_unmodelled(const ToolCommand& command);
-// The same, for a command that could change the cluster, a key or a setting.
+// Returns whether is_unmodelled() holds and the command is CONFIG or may change any state.
 bool is_unmodelled_write(const ToolCommand& command);
 // Returns the slot of CLUSTER SETSLOT or MIGRATE, or nullopt for another command.
 std::optional<protocol::Slot> find_command_slot(const protocol::Args& args);
@@ -26,11 +26,11 @@ class CommandLog {
   const ToolCommand& append(std::size_t node, const protocol::Args& args);
   // Returns all commands, with the replies that have been produced so far.
   const std::vector<ToolCommand>& commands();
-  std::string substitute_names(std::string text) const;
+  std::string substitute_names(std::string text) const;  // for node IDs and addresses
 
  private:
   std::optional<std::size_t> find_node(const std::string& host, const std::string& port) const;
-  void copy_replies();
+  void copy_replies();  // from the server's log, which keeps only recent commands
 
   serve::ClusterServer& server_;
   std::vector<protocol::Identity> identities_;

@@ -11,7 +11,7 @@
 namespace slotlab::test {
 namespace {
 
-constexpr std::size_t kMinShortenedCommands = 1000;  // a longer parent run sets RunRequest::shorten
+constexpr std::size_t kMinShortenedCommands = 1000;  // runs of a longer parent are shortened
 
 std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t number,
                                    const ToolCommand& command) {
@@ -67,7 +67,7 @@ std::string describe_shape(const ToolCommand& command) {
   return shape;
 }
 
-// The order of the nodes in these replies can select a path that no fault-free run takes.
+// Whether the reply lists nodes. Their order depends on the seed, and may affect the program.
 bool lists_nodes(const ToolCommand& command) {
   if (command.args.size() < 2 || !equals_ignore_case(command.args[0], "CLUSTER")) return false;
   const std::string name = to_lower(command.args[1]);
@@ -83,7 +83,7 @@ struct FaultPoint {
   auto operator<=>(const FaultPoint&) const = default;
 };
 
-// The order in which points are selected. All but the last apply to the first point of a group.
+// The order in which points are selected. Every point but the first of its group has kRepeated.
 enum Priority : std::uint8_t { kDuringViolation, kAtMutation, kAtRead, kRepeated, kPriorityCount };
 
 Priority prioritize_command(const TestRun& run, std::uint32_t number) {
@@ -125,8 +125,8 @@ class FaultPlanner {
   }
 
  private:
-  // Equivalent commands have one group for each fault that list_faults() returns from the index
-  // `first_fault` on. These groups have consecutive numbers. `seed` is the first that reached them.
+  // The groups of all commands with the same context: one per fault of list_faults(), from index
+  // `first_fault` on, numbered from `first_group`. `seed` is the first seed that reached them.
   struct CommandGroups {
     std::uint64_t seed = 0;
     std::uint32_t first_group = 0, first_fault = 0, fault_count = 0;

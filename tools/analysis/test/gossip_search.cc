@@ -13,6 +13,7 @@
 namespace slotlab::test {
 namespace {
 
+// Whether all members run and know each other, and slot-has-owner holds before the search.
 bool is_searchable(const ClusterSnapshot& members) {
   const auto knows_all = [&](const NodeSnapshot& node) {
     return node.view->nodes.size() == members.nodes.size() &&
@@ -23,7 +24,7 @@ bool is_searchable(const ClusterSnapshot& members) {
              sim::Verdict::holds;
 }
 
-std::string encode_epochs_and_flags(const ClusterSnapshot& members) {
+std::string encode_epochs_and_flags(const ClusterSnapshot& members) {  // for the cache key
   std::string out;
   for (const NodeSnapshot& node : members.nodes) {
     out += fmt::format("\n{}", node.view->current_epoch);
@@ -34,7 +35,7 @@ std::string encode_epochs_and_flags(const ClusterSnapshot& members) {
   return out;
 }
 
-// Removes the nodes that no view lists as a master or as the peer of an open slot.
+// Keeps only the nodes that some view lists as a master or as the peer of an open slot.
 ClusterSnapshot remove_replicas(ClusterSnapshot members) {
   std::set<std::string> kept;
   for (const NodeSnapshot& node : members.nodes) {
@@ -76,7 +77,7 @@ properties::SnapshotResult GossipSearch::search(const ClusterSnapshot& members,
       std::to_string(slot) + encode_topology(members) + encode_epochs_and_flags(members);
   std::unique_lock lock(mutex_);
   if (results_.contains(key)) return results_.at(key);
-  lock.unlock();
+  lock.unlock();  // Other threads may search meanwhile. The first result for a key is kept.
   std::vector<scenario::NodesTable> tables;
   for (const NodeSnapshot& node : members.nodes) {
     tables.push_back({node.name, {node.view->nodes, node.view->current_epoch, 0}});

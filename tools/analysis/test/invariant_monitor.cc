@@ -51,7 +51,7 @@ void InvariantMonitor::record(const std::string& property,
   } else if (violation) {
     // Update the details, but keep the position at which the violation began.
     static_cast<properties::Violation&>(known->second) = *violation;
-  } else {
+  } else {  // the violation has ended
     TestViolation& ended = resolved_.emplace_back(std::move(active_.extract(known).mapped()));
     ended.rate(properties::classify({.has_recovered = true}));
     if (position.origin == TestViolation::Origin::command) ended.until = position.command;

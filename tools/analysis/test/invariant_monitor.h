@@ -24,8 +24,8 @@ struct RunPosition {
   }
 };
 
-// Returns the checks that a scenario's file names, without its reachability goals, which are about
-// the operator that the program replaces.
+// Returns the checks that the scenario file lists explicitly. `sometimes` checks are omitted: they
+// are about the scenario's operator, which the program under test replaces.
 std::vector<scenario::CheckSpec> list_named_checks(const scenario::Scenario& scenario);
 // Whether `slotlab test` can evaluate the check.
 bool is_testable(const scenario::CheckSpec& check);
@@ -34,10 +34,9 @@ class InvariantMonitor {
  public:
   explicit InvariantMonitor(const std::vector<scenario::CheckSpec>& checks);
 
-  // Whether a property of the views must hold in every state, and not only in the end.
+  // Whether `property` is evaluated on snapshots and must hold in each one, not only in the last.
   bool is_invariant(const std::string& property) const { return invariants_.contains(property); }
-  // Evaluates the properties of the views. A slot is checked once it has been assigned.
-  // REQUIRES: `members` is a result of cluster::select_members().
+  // Evaluates the properties on one snapshot. A slot is checked once it has been assigned.
   void observe(const ClusterSnapshot& members, RunPosition position);
   // Records the state of a property. `violation` is nullopt if it holds.
   void record(const std::string& property, const std::optional<properties::Violation>& violation,

@@ -26,19 +26,19 @@ struct ToolTestOptions {
   bool rerun = false;                // start the program again after it exits
   bool controller = false;           // the program need not exit; requires a goal
   bool traffic = false;              // add a client that reads and writes the scenario's keys
-  unsigned max_faults = 1;           // per run, 0..2
-  std::vector<TestFault> requested;  // if not empty, the only run with faults
+  unsigned max_faults = 1;           // faults per run, 0..2
+  std::vector<TestFault> requested;  // if not empty, only one run has faults: these
   bool inject_hangs = false;         // also inject replies that never arrive
-  std::uint64_t seed = 1;            // the first one
+  std::uint64_t seed = 1;            // the seed of the first fault-free run
   unsigned seed_count = 8;           // maximum number of fault-free runs, at least 1
-  // Limits the estimated commands of all runs with one fault, and again of those with two. If
-  // unset, the test is inconclusive unless kDefaultBudget covers every group (see fault_plan.h).
+  // Limits the estimated number of commands, separately for the runs with one fault and with two.
+  // If unset, the test is inconclusive unless kDefaultBudget covers every group of fault_plan.h.
   std::optional<std::uint64_t> budget;
   sim::Severity fail_on = sim::Severity::permanent;
   double timeout_seconds = 10;        // wall-clock time without progress
-  std::uint64_t max_states = 50'000;  // for each search from the state at the program's exit
+  std::uint64_t max_states = 50'000;  // per model check of the state that the program leaves
   unsigned threads = 1;               // runs that execute in parallel
-  bool adds_threads = false;          // use more of them if the program mostly waits in real time
+  bool adds_threads = false;          // exceed `threads` if the program mostly waits in real time
   const std::atomic<bool>* interrupt = nullptr;  // cancels the test; may be null
 
   bool is_interrupted() const { return interrupt != nullptr && *interrupt; }

@@ -34,6 +34,7 @@ PlaceholderValues list_placeholders(serve::ClusterServer& server, const std::str
     const cluster::Endpoint& node = server.cluster().endpoints()[i];
     values[node.name] = node.address();
     const auto& specs = server.scenario().nodes;
+    // {seeds} lists the masters, except those that have not joined an existing cluster.
     const bool is_spare =
         !specs[i].joined && std::ranges::any_of(specs, &scenario::NodeSpec::joined);
     if (!specs[i].replica_of && !is_spare) seeds.push_back(node.address());
@@ -59,7 +60,7 @@ std::string expand_argument(std::string_view rest, const PlaceholderValues& valu
     const std::string name(rest.substr(0, rest.find('}')));
     const bool is_closed = name.size() < rest.size();
     const bool is_name = is_closed && (values.contains(name) || is_placeholder_name(name));
-    if (!is_name || out.ends_with('$')) {
+    if (!is_name || out.ends_with('$')) {  // "${name}" is left for a shell
       out += '{';
       continue;
     }

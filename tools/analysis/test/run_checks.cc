@@ -20,7 +20,7 @@ using Origin = TestViolation::Origin;
 
 // A command such as CLUSTER FAILOVER or MIGRATESLOTS takes effect some time after its reply.
 constexpr unsigned kSamplesPerMutation = 12;
-// With more slots, keys are listed only at the end. That affects the causes, not the verdict.
+// If more slots have keys, sample() does not list keys. That affects the causes, not the verdict.
 constexpr std::size_t kMaxMonitoredKeySlots = 16;
 
 std::vector<scenario::CheckSpec> list_testable_checks(const scenario::Scenario& scenario) {
@@ -48,7 +48,7 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
   monitor_.set_participants(*this);
   if (options.goal) evaluate_goal(initial_);  // report an invalid goal before the program starts
   observe(/*with_keys=*/true);
-  position_.origin = Origin::none;
+  position_.origin = Origin::none;  // later violations are not part of the initial state
 }
 
 // Updates the invariants, and returns the members of the cluster.
@@ -113,10 +113,10 @@ void RunChecks::settle() {
   }
 }
 
-// After a fault has caused a failover, the goal's name for the old master denotes the new one. This
-// does not apply to a replica that the program also promotes without faults.
+// Swaps the names of a master and its successor if a fault caused the failover, so that the goal
+// follows the role. A replica that is also promoted in the fault-free run keeps its name.
 void RunChecks::exchange_failed_over_names(ClusterSnapshot& snapshot) const {
-  const std::vector<std::string> masters = list_masters(snapshot);
+  const std::vector<std::string> masters = list_masters(snapshot);  // each node's master, or ""
   std::set<std::string> exchanged;
   for (const auto& [name, successor, follows_fault] : monitor_.history().failovers()) {
     const std::size_t old_master = server_.cluster().find_fault_target(name);
@@ -137,7 +137,7 @@ properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) co
     if (baseline_ == nullptr || !has_failover) return {Verdict::violated};
     return {.unknown = "the program's changes cannot be separated from those of the failover"};
   }
-  // A controller may also restore the original roles, in which case nothing is exchanged.
+  // If the program has restored the original roles after a failover, no names are exchanged.
   exchange_failed_over_names(snapshot);
   return properties::evaluate_goal(*options_.goal, snapshot);
 }
@@ -194,7 +194,7 @@ Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& membe
             .severity = read.severity,
             .excuse = read.excuse};
   }
-  // Closing a slot can correct a wrong value only if another master has a copy.
+  // Finishing a migration can correct a wrong value only if a second master has a copy of the key.
   const auto stores_key = [&](const NodeSnapshot& node) {
     return node.view && node.view->myself().master &&
            cluster::has_copy(read.key, ClusterSnapshot{{node}}) == true;
@@ -202,7 +202,7 @@ Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& membe
   const bool is_only_copy_wrong = read.kind == Violation::Kind::wrong_read &&
                                   std::ranges::count_if(members.nodes, stores_key) < 2;
   if (!is_stored || is_only_copy_wrong || !read.excuse.empty()) return read;
-  // Finishing the migration of an open slot makes its keys readable.
+  // If the slot is open, its migration can make the key readable, so this is unfinished work.
   const protocol::Slot slot = protocol::key_slot(read.key);
   const auto open =
       properties::evaluate_property(properties::kNoOpenSlots, members, {{slot, slot}});
@@ -211,7 +211,7 @@ Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& membe
   return read;
 }
 
-// Traffic shows nothing about a program that moves only slots without keys.
+// Marks the run as inconclusive if only slots without keys moved, as the clients then test nothing.
 void RunChecks::check_traffic_coverage(const ClusterSnapshot& snapshot) {
   const auto find_claimant = [](const ClusterSnapshot& state, protocol::Slot slot) {
     for (const NodeSnapshot& node : state.nodes) {
@@ -274,7 +274,7 @@ void RunChecks::check_end_state(bool must_be_complete) {
   }
   for (const Violation& defect : result.defects) outcome.add(attribute(defect));
   for (const Violation& slot : find_unserved_slots(result.members)) outcome.add({slot});
-  for (const TestViolation& each : invariants_.resolved()) {
+  for (const TestViolation& each : invariants_.resolved()) {  // violations that have ended
     if (invariants_.is_invariant(each.property) && each.origin != Origin::initial_state)
       outcome.add(each);
   }

@@ -25,8 +25,8 @@ class RunChecks final : private cluster::Participants {
   void record_fault() { observe(/*with_keys=*/true); }
   // Call just before a node executes a command of the program.
   void record_command(std::uint64_t number, const ToolCommand& command, const protocol::Args& args);
-  // Evaluates the properties and lets the clients run. Each mutating command allows a few such
-  // samples; once they are used up, does nothing and returns false.
+  // Evaluates the properties and lets the clients run. Only a few samples are allowed after each
+  // mutating command. Beyond that limit, does nothing and returns false.
   bool sample();
   void record_exit();
   // Advances time until the cluster is quiescent, or else marks the run as inconclusive.
@@ -35,15 +35,15 @@ class RunChecks final : private cluster::Participants {
   void observe_views() { observe(/*with_keys=*/false); }
   // Whether the property was violated when the cluster was last observed.
   bool is_violated(const char* property) const { return invariants_.active().contains(property); }
-  // If the goal holds and no property of the views is violated, returns the roles and slots in all
-  // views as an opaque string, which the caller compares with an earlier one to detect a change.
+  // Returns the roles and slots in all views as an opaque string, for detecting changes. Returns
+  // nullopt unless the goal and all properties of the views hold.
   std::optional<std::string> observe_goal();
 
   // Reports slots that only a crashed master claims, although its replica has been promoted.
   void check_failovers();
   // Reports slots without an owner.
   void check_owners();
-  // Describes how the cluster misses the stated or the default goal.
+  // Describes an unmet goal. The default goal is a new topology, with full coverage if required.
   std::optional<TestViolation> find_unmet_goal();
   std::optional<TestViolation> find_open_slot();
   // Reports all violations. Unless `must_be_complete`, an unfinished task only has the mild
@@ -56,8 +56,8 @@ class RunChecks final : private cluster::Participants {
   }
   properties::LossFacts describe_task(const std::string& property) const override;
   cluster::RoutingClient& prepare_reads() override { return traffic_.finish(); }
-  // The monitor calls this for properties of operators and clients. The only client here is the
-  // traffic, which reports each wrong read itself when it arrives, so nothing is left to violate.
+  // The monitor calls this for properties of operators and clients. It always returns `holds`,
+  // because the only client here is `traffic_`, which reports each wrong read itself.
   properties::SnapshotResult evaluate(const properties::PropertyInfo&,
                                       const ClusterSnapshot&) const override {
     return {sim::Verdict::holds};

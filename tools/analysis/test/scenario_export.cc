@@ -21,7 +21,7 @@ namespace {
 
 using protocol::Args;
 
-// Whether the command becomes a step: a mutating CLUSTER command, or a write that the model knows.
+// Whether the command becomes a step: a mutating CLUSTER command, or a modelled write (flag 'w').
 bool is_step(const ToolCommand& command) {
   const Args& args = command.args;
   if (equals_ignore_case(args[0], "CLUSTER")) return command.is_mutating;
@@ -70,7 +70,7 @@ oper::Plan make_steps(const TestRun& test_run) {
       step.send.emplace();
       step.send->command_text.value = command.text();
     }
-    // The program continued after an error reply.
+    // If the program continued after an error reply, the step must do so too.
     if (!command.error.empty() && i + 1 < test_run.first_command_count) {
       step.error_policy.on_error = oper::OnError::proceed;
     }

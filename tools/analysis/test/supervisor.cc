@@ -11,15 +11,15 @@
 namespace slotlab::test {
 namespace {
 
-// In cluster time, how long a controller must keep its goal, and how long a program may make no
-// progress. So that a program that sleeps for long gets to act, a period is extended by
-// kSilentPeriod until the program has sent kCommandsPerPeriod commands in it.
+// In cluster time, a controller must keep its goal for kGoalPeriod, and a program may make no
+// progress for kStallPeriod. A program with long sleeps needs more time to act, so either period is
+// extended by kSilentPeriod as long as fewer than kCommandsPerPeriod commands were sent in it.
 constexpr sim::Duration kGoalPeriod = sim::seconds(10);
 constexpr sim::Duration kStallPeriod = sim::seconds(120);  // plus 10 node timeouts
 constexpr std::uint64_t kCommandsPerPeriod = 30;
 constexpr sim::Duration kSilentPeriod = sim::seconds(3600);
 
-constexpr sim::Duration kEndlessCpuTime = sim::seconds(5);
+constexpr sim::Duration kEndlessCpuTime = sim::seconds(5);  // see classify_timeout()
 constexpr sim::Duration kGoalCheckInterval = sim::milliseconds(20);
 constexpr std::size_t kMaxRecentRequests = 1000;
 
@@ -121,7 +121,7 @@ bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
   current_ = &log_.append(node, args);
   if (current_->is_migrate() || equals_ignore_case(args[0], "CLUSTER") ||
       to_upper(args[0]).starts_with("RESTORE")) {
-    // A new request is progress. The log cannot tell, because it truncates long commands.
+    // A request not seen recently is progress. This hashes `args`, since the log truncates them.
     const std::uint64_t request =
         std::hash<std::string>()(current_->node + protocol::format_quoted(args));
     if (recent_requests_.size() >= kMaxRecentRequests) recent_requests_.clear();
@@ -166,14 +166,15 @@ bool Supervisor::recover_nodes() {
   return has_recovered;
 }
 
+// Advances the cluster by a wait of the program; `is_real` if the wall clock measured the wait.
 // Samples densely at first, because the effects of the last command appear within milliseconds.
 void Supervisor::wait(sim::Duration time, bool is_real) {
   if (is_real) {
-    // Runtimes also wait while they start. Ignoring that keeps short programs deterministic.
+    // Language runtimes wait during startup. Ignoring that keeps short programs deterministic.
     if (server_.command_count() == 0) return;
     run_.outcome.real_wait_us += time.us;
     real_wait_ = real_wait_ + time;
-    // A controller that waits for a node must get it back before the timeout.
+    // A controller may be waiting for a failed node. Skip ahead to its recovery before the timeout.
     if (options_.controller && reaches_half_timeout(real_wait_, options_) && !recoveries_.empty())
       time = compute_failover_time(options_);
   }
@@ -194,7 +195,7 @@ void Supervisor::follow_controller() {
     record_progress();
     last_change_ = now();
   }
-  // Gossip that stalls forever would prevent every controller from converging.
+  // From here on each command advances the clock, or gossip would stall and prevent convergence.
   if (server_.command_count() == last_fault_command_ + kCommandsPerPeriod) {
     server_.set_pace(sim::milliseconds(1));
   }
@@ -254,14 +255,15 @@ void Supervisor::stop_if_done() {
 
 // Decides what it means that the program made no progress for the timeout in wall-clock time.
 Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
-  // After a fault, half the timeout in CPU time means an endless loop, as the fault-free run ended.
+  // A busy program is in an endless loop if the run has faults, because the fault-free run ended.
+  // The fault-free run may just be slow, so it must also have used kEndlessCpuTime.
   const bool is_busy = reaches_half_timeout(cpu_time, options_);
   if (is_busy && (has_faults() || cpu_time >= kEndlessCpuTime)) return Ending::spinning;
   // A controller that still waits for a failed node cannot be judged.
   if (options_.controller && !recoveries_.empty()) return Ending::timed_out;
-  // A controller that sends few commands, or none after its task, is stopped by the timeout.
+  // A controller that is silent at its goal hits the timeout before find_ending() can stop it.
   if (keeps_goal()) return Ending::goal_reached;
-  const bool has_polled = now().command > last_progress_.command + 1;  // beyond that request itself
+  const bool has_polled = now().command > last_progress_.command + 1;  // + 1: the last new request
   const bool has_waited = now().time - last_progress_.time >= compute_failover_time(options_);
   return must_progress() && has_polled && has_waited ? Ending::stalled : Ending::timed_out;
 }

@@ -15,7 +15,6 @@ namespace slotlab::test {
 
 inline constexpr std::uint64_t kMaxRunCommands = 1'000'000;
 
-// The reason why an invocation of the program ended.
 enum class Ending : std::uint8_t {
   exited,
   killed,        // by an injected fault
@@ -39,9 +38,9 @@ class Supervisor {
 
   // Runs the program once, and records its termination and output in the run.
   Invocation invoke(const std::vector<std::string>& args);
-  // Restarts, resumes and reconnects the targets of faults. Returns false if there is none.
+  // Restarts, resumes or reconnects the nodes with injected faults. Returns whether any recovered.
   bool recover_nodes();
-  // The number of the command since which a controller has kept the goal.
+  // The number of commands that a controller had sent when the goal last began to hold.
   std::uint64_t goal_command() const { return last_change_.command; }
   // The slot of the last SETSLOT or MIGRATE.
   std::optional<protocol::Slot> last_slot() const { return last_slot_; }
@@ -52,8 +51,8 @@ class Supervisor {
 
  private:
   struct Timestamp {
-    sim::Instant time;
-    std::uint64_t command = 0;
+    sim::Instant time;          // the cluster's clock plus `skipped_time_`
+    std::uint64_t command = 0;  // the number of commands so far
   };
 
   Timestamp now() const {
@@ -61,10 +60,10 @@ class Supervisor {
   }
   std::uint64_t next_command() const { return server_.command_count() + 1; }
   bool has_faults() const { return last_fault_command_ > 0; }
-  // A program without faults that need not reach a goal may be idle for any time.
+  // Whether the program can count as stalled. Any other program may be idle indefinitely.
   bool must_progress() const { return options_.controller || has_faults(); }
   bool has_elapsed(Timestamp since, sim::Duration time) const;
-  void wait(sim::Duration time, bool is_real);
+  void wait(sim::Duration time, bool is_real);  // `is_real`: the wall clock measured the wait
   void record_progress();
   void record_faults(std::uint64_t command);
   void follow_controller();
@@ -80,17 +79,17 @@ class Supervisor {
   CommandLog& log_;
   RunChecks& checks_;
   TestRun& run_;
-  const ToolCommand* current_ = nullptr;
-  std::optional<Ending> ending_;             // set once this class has stopped the program
-  std::set<std::uint64_t> recent_requests_;  // hashes
-  std::uint64_t progress_ = 0;               // counts new cluster requests, faults and recoveries
-  std::uint64_t last_fault_command_ = 0;
+  const ToolCommand* current_ = nullptr;      // the last admitted command
+  std::optional<Ending> ending_;              // set once this class has stopped the program
+  std::set<std::uint64_t> recent_requests_;   // hashes of CLUSTER, MIGRATE and RESTORE commands
+  std::uint64_t progress_ = 0;                // counts unseen requests, faults and recoveries
+  std::uint64_t last_fault_command_ = 0;      // the command number of the last planned fault, or 0
   std::vector<sim::Fault> recoveries_;        // for the injected faults, until recover_nodes()
   std::optional<std::string> goal_topology_;  // set while a controller's goal holds
   Timestamp last_progress_, last_fault_;
-  Timestamp last_change_;       // the last fault, recovery, change of topology or miss of the goal
-  sim::Duration real_wait_;     // since the last progress
-  sim::Duration skipped_time_;  // waits during which model nodes had no timer, and so no clock
+  Timestamp last_change_;    // the last fault, recovery, topology change or failed goal check
+  sim::Duration real_wait_;  // the wall-clock time that the program waited since its last progress
+  sim::Duration skipped_time_;  // time that model nodes did not simulate, as no timer was pending
   sim::Instant next_goal_check_;
   std::optional<protocol::Slot> last_slot_;
 };

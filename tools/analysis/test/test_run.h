@@ -22,8 +22,8 @@ namespace slotlab::test {
 struct TestFault {
   std::string text;                           // for reports: "reply dropped"
   std::vector<serve::FaultTrigger> triggers;  // at least one, all at the same command
-  // For a generated fault, the command at which it is injected, as the run without this fault sent
-  // it: in full, and without slots, keys and numbers.
+  // For a generated fault, the command at which it is injected, taken from the run without this
+  // fault. The text is the full command, and the shape omits slots, keys and numbers.
   std::string command_text = {}, command_shape = {};
   std::uint64_t command() const { return triggers.front().command; }
 };
@@ -31,7 +31,7 @@ struct TestFault {
 struct ToolCommand {
   std::string node;
   protocol::Args args;        // a node name replaces each ID, and each pair of host and port
-  std::string error = {};     // the error reply, if any; one line, also with names
+  std::string error = {};     // the error reply, if any, on one line and with node names
   bool executed = false;      // the node produced a reply
   bool is_mutating = false;   // it is not known to be read-only
   bool is_truncated = false;  // `args` is incomplete
@@ -51,10 +51,10 @@ struct TestViolation : properties::Violation {
   enum class Origin : std::uint8_t { none, initial_state, command, after_exit };
 
   Origin origin = Origin::none;
-  std::uint64_t since = 0;        // number of the last mutating command before it began
-  std::uint64_t until = 0;        // the same for its end; 0 unless it ended while the program ran
-  bool follows_success = false;   // the program has exited with status 0 in spite of it
-  std::string skipped_work = {};  // what the program had not done by then, if anything
+  std::uint64_t since = 0;        // the last mutating command (by number) before the violation
+  std::uint64_t until = 0;        // the last one before it ended; 0 if it outlasted the program
+  bool follows_success = false;   // the program exited with status 0 despite the violation
+  std::string skipped_work = {};  // what the program had left undone at that exit, if anything
 
   TestViolation rated(const properties::Rating& rating) const {
     TestViolation copy = *this;
@@ -75,10 +75,10 @@ struct TestOutcome {
   std::vector<std::string> inconclusive;  // reasons why the run was not fully checked
   std::vector<std::string> inapplicable;  // generated faults that were impossible in their state
   bool timed_out = false;
-  bool search_skipped = false;      // see gossip_search.h
-  std::uint64_t real_wait_us = 0;   // for which the cluster followed the real clock
+  bool search_skipped = false;      // GossipSearch did not cover the whole cluster
+  std::uint64_t real_wait_us = 0;   // how long the cluster followed the wall clock
   std::uint64_t stopped_at = 0;     // the command at which a shortened run ended, or 0
-  std::uint64_t client_writes = 0;  // acknowledged ones
+  std::uint64_t client_writes = 0;  // the number of acknowledged writes
   std::string output;               // of the program; truncated and escaped
 
   // A run that used real time may not be reproducible.
@@ -123,7 +123,7 @@ struct TestRun {
   // The number of commands in the first invocation; for a controller, until it reached the goal.
   std::size_t first_command_count = 0;
   std::vector<TestViolation> resolved = {};     // violations that ended while the program ran
-  std::vector<std::string> final_masters = {};  // of each node; "" unless it ends as a replica
+  std::vector<std::string> final_masters = {};  // each node's master at the end, or ""
   TestOutcome outcome = {};
 
   std::span<const ToolCommand> first_commands() const {

@@ -45,7 +45,7 @@ void TestRunner::prepare_cluster(std::uint64_t seed) {
 }
 
 Invocation TestRunner::invoke() {
-  server().set_pace(sim::milliseconds(1));
+  server().set_pace(sim::milliseconds(1));  // the virtual time that a command takes
   const Invocation invocation = supervisor_->invoke(args_);
   if (invocation.ending == Ending::too_long) {
     run_.outcome.add_inconclusive("the program was stopped after " +
@@ -53,7 +53,7 @@ Invocation TestRunner::invoke() {
   }
   const auto slot = supervisor_->last_slot();
   if (slot && !options_.controller && invocation.ending != Ending::shortened) {
-    search_.check(server(), *slot, run_.outcome);
+    search_.check(server(), *slot, run_.outcome);  // explores the gossip orders from this state
   } else {
     run_.outcome.search_skipped = true;
   }
@@ -72,19 +72,20 @@ void TestRunner::check_success(const Invocation& invocation) {
   }
 }
 
-// Describes the part of its task that the program did not carry out. Call before nodes recover.
+// Describes the work that the program skipped, if any. Call it before the nodes recover.
 std::optional<std::string> TestRunner::find_incomplete_work(const TestRun& baseline) {
   if (auto failure = find_failed_change(log_->commands(), baseline)) return failure;
   auto opening = find_extra_opening(log_->commands(), baseline);
   if (opening && checks_->find_open_slot()) return opening;
-  // A command is not always needed: a node that is down can be removed without resetting it.
+  // An omitted command counts only if the task is unfinished. For example, a node that is down can
+  // be removed without resetting it.
   auto omission = find_omitted_change(log_->commands(), baseline);
   if (omission && !checks_->find_open_slot() && !checks_->find_unmet_goal()) omission.reset();
   return omission;
 }
 
-// Checks a program that exited with status 0. `reason` is the work that it skipped, if any. Without
-// one, a fault may have undone the finished task, so an unmet goal is rated as an interruption.
+// Checks a program that exited with status 0. `reason` is the work that it skipped. If it skipped
+// none, a fault may have undone its finished task, so an unmet goal is rated as an interruption.
 void TestRunner::check_reported_success(const std::optional<std::string>& reason) {
   if (!reason && !options_.goal) return;
   std::optional<TestViolation> unmet = checks_->find_unmet_goal();
@@ -98,7 +99,7 @@ void TestRunner::check_reported_success(const std::optional<std::string>& reason
       violation.rated(properties::classify({.is_unfinished = true, .was_interrupted = !reason})));
 }
 
-// Runs a program that exits, lets the nodes recover, and with `rerun` runs it again to finish.
+// Runs a program that exits, and lets the nodes recover. With `rerun`, then runs it a second time.
 void TestRunner::run_tool(const TestRun* baseline) {
   Invocation invocation = invoke();
   run_.first_command_count = server().command_count();
@@ -129,12 +130,12 @@ void TestRunner::run_tool(const TestRun* baseline) {
   checks_->check_end_state(options_.rerun && is_conclusive(invocation));
 }
 
-// As under a process supervisor, a controller that ends after a fault is started again.
+// Runs a program that need not exit (see supervisor.h), and restarts it if it exits after a fault.
 void TestRunner::run_controller() {
   Invocation invocation = invoke();
   run_.first_command_count = server().command_count();
   if (invocation.ending == Ending::goal_reached) {
-    // Keep some fault points even if the goal holds from the start.
+    // Count at least two commands, at which to inject faults, even if the goal holds at the start.
     const std::size_t count = std::max<std::size_t>(supervisor_->goal_command(), 2);
     run_.first_command_count = std::min(run_.first_command_count, count);
   }
@@ -169,7 +170,7 @@ void TestRunner::check_faults_fired() {
 }
 
 TestRun TestRunner::run(const RunRequest& request, const TestRun* baseline) {
-  checks_.reset();  // it listens to the cluster
+  checks_.reset();  // It observes the cluster, which prepare_cluster() resets or replaces.
   prepare_cluster(request.seed);
   directory_.clear();
   run_ = {.request = request};

@@ -22,13 +22,13 @@ std::vector<protocol::SlotRange> merge_ranges(std::vector<protocol::SlotRange> r
   return merged;
 }
 
-// Returns the first slot of `owner` that no running node claims.
+// Returns the first slot of `owner` that no running node claims, or nullopt if none is certain.
 std::optional<protocol::Slot> find_exclusive_slot(const NodeSnapshot& owner,
                                                   const ClusterSnapshot& snapshot) {
   std::vector<protocol::SlotRange> served;
   for (const NodeSnapshot& node : snapshot.nodes) {
     if (node.status == sim::Status::down) continue;
-    if (!node.view) return std::nullopt;
+    if (!node.view) return std::nullopt;  // this node may claim any slot
     std::ranges::copy(node.view->myself().slots, std::back_inserter(served));
   }
   const auto exclusive = protocol::subtract_ranges(owner.view->myself().slots, served);

@@ -13,12 +13,12 @@
 namespace slotlab::test {
 namespace {
 
-constexpr std::uint32_t kFirstTrafficConnection = 0x40000000;  // above those of the sockets
+constexpr std::uint32_t kFirstTrafficConnection = 0x40000000;  // above the IDs of real clients
 constexpr sim::Duration kReplyWait = sim::milliseconds(20);    // covers several redirections
 constexpr sim::Duration kFinalReplyWait = sim::seconds(200);   // exceeds the client's timeouts
 constexpr std::size_t kDefaultKeysPerSlot = 4;
 
-// Returns the distance between two keys among the arguments.
+// Returns the distance between keys in `args`: in SET and MSET, a value follows each key.
 std::size_t find_key_step(const protocol::Args& args) { return args[0].ends_with("SET") ? 2 : 1; }
 
 // Returns another key of the same slot, or nullopt if the key's braces prevent that.
@@ -49,12 +49,12 @@ Traffic::Traffic(const ToolTestOptions& options, cluster::Cluster& cluster,
       for (const protocol::Args& args : item.commands) add_command(args);
     }
   }
-  // Neither the scenario nor its clients set a TTL.
+  // Neither the scenario nor its clients set a TTL, so every key is checked for having none.
   for (const auto& entry : values_.registers) values_.ttl_suspects.insert(entry.first);
   key_slots_ = values_.list_slots();
 }
 
-// Writes a few keys of each slot, from its first to its last, and creates one more.
+// For each slot, adds writes of a few evenly spaced keys, and a DEL and a SET of one new key.
 void Traffic::add_default_client() {
   if (values_.registers.empty()) {
     throw InputError("the scenario has no keys for the traffic; add 'keys' to a slot that moves");
@@ -75,7 +75,7 @@ void Traffic::add_default_client() {
   }
 }
 
-// Adds a read of each key, and then the command itself if it is a write.
+// Adds a GET of each key. For a write, also adds a PTTL of each key, and then the write itself.
 void Traffic::add_command(const protocol::Args& args) {
   protocol::Args command = args;
   command[0] = to_upper(command[0]);
@@ -92,7 +92,7 @@ bool Traffic::await_reply(sim::Duration limit) {
 }
 
 void Traffic::run_round(std::optional<protocol::Slot> slot) {
-  if (!await_reply({})) return;
+  if (!await_reply({})) return;  // the command of an earlier round is still blocked
   for (std::size_t count = 0; count < commands_.size(); ++count) {
     const protocol::Args& args = commands_[next_command_++ % commands_.size()];
     if (slot && protocol::key_slot(args[1]) != *slot) continue;

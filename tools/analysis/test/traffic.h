@@ -2,7 +2,7 @@
 // every value that they read.
 //
 // One command is in progress at a time. Each written value is unique, and each write follows a read
-// of its key, so that it cannot hide a loss.
+// of its key, so that overwriting a key cannot hide the loss of its previous value.
 #pragma once
 
 #include <string>
@@ -24,11 +24,12 @@ class Traffic {
   // Sends each client command once, or only those for `slot`. If a node blocks a command, returns
   // without its reply; a later call continues from there.
   void run_round(std::optional<protocol::Slot> slot);
-  // From now on, reads the TTL of a key before each write, which would remove a wrongly set TTL.
+  // From now on, checks the TTL of a key before each write, because the write would clear it.
   void watch_ttls() { watches_ttls_ = true; }
   // Completes the pending command, and returns the idle client.
   cluster::RoutingClient& finish();
-  // If there are writing clients, rewrites one key of each slot. REQUIRES: all members run.
+  // If a client sends SET or MSET, writes one key of each slot back, and reports a violation if the
+  // slot serves only reads. REQUIRES: all nodes of the cluster are up.
   void check_writable();
 
   const std::vector<protocol::Slot>& key_slots() const { return key_slots_; }  // ascending

@@ -39,14 +39,14 @@ struct CheckOptions {
   std::optional<std::string> dialect;       // Overrides the scenario's dialects.
   std::optional<std::string> trace;         // Output path for the trace.
   std::optional<std::string> property;      // Property whose trace to report.
-  std::optional<std::string> goal;          // Replaces the properties.
+  std::optional<std::string> goal;          // A state to reach; replaces the properties.
   std::optional<std::string> junit, sarif;  // Output paths.
   bool explain = false;
-  bool all_orders = false;
+  bool all_orders = false;  // Check every order of the initial config epochs and node IDs.
   bool json = false;
   bool quiet = false;
   bool verbose = false;
-  bool all_nodes = false;  // Disables the bystander reduction.
+  bool all_nodes = false;  // Do not prune the masters that the scenario does not involve.
   ServerCheckOptions server_options;
   std::shared_ptr<const ServerCheck> server;  // Made from `server_options`; may be null.
 };
@@ -66,7 +66,7 @@ void save_reported_trace(const std::string& path, const CheckTarget& target,
   }
 }
 
-// Returns the property named by --property, or else the one that `trace` violates.
+// Returns the index of the property named by --property, or else of the one that `trace` violates.
 // ERRORS: throws InputError if `trace` is set and is not a run of the target.
 std::optional<std::size_t> select_checked_property(const CheckOptions& options,
                                                    const CheckTarget& target,
@@ -100,7 +100,7 @@ ExitStatus replay_trace_and_report(const CheckOptions& options) {
   return to_exit_status(report.status);
 }
 
-// Formats the replays on the server: one line if all are confirmed, unless `is_verbose`.
+// Formats the results of --server. Unless `is_verbose`, one line suffices if all are confirmed.
 std::string format_replays(const ServerReport& server, bool is_verbose) {
   if (server.verdicts.empty()) return {};
   if (is_verbose || server.confirmed == 0 || !server.problem.empty()) {
@@ -113,14 +113,14 @@ std::string format_replays(const ServerReport& server, bool is_verbose) {
           server.json["product"].get<std::string>(), server.json["version"].get<std::string>()));
 }
 
-// `trace` is the run to explain, or null.
+// Checks one target and prints the result. `trace` is the run for --explain, or null.
 ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
                             const sim::Trace* trace) {
   const std::optional<std::size_t> selected = select_checked_property(options, target, trace);
   CheckResult result;
   AnswerParts answer{.trace = options.trace.value_or(""), .verbose = options.verbose};
   {
-    const Interrupt interrupt;
+    const Interrupt interrupt;  // In this scope, SIGINT only sets the flag that stops the search.
     ProgressLine progress(!options.quiet);
     AnalysisContext context = progress.make_context();
     if (!options.quiet) {
@@ -195,10 +195,9 @@ ExitStatus explain_trace_and_report(const CheckOptions& options) {
   if (options.search.max_delays) {
     throw InputError("--delays: explaining a trace needs the exhaustive search; omit the option");
   }
-  // The trace may involve any node, so none is pruned.
   const sim::Trace trace = read_trace_file(options.paths.front());
-  CheckTarget target = load_trace_target(trace, SearchKind::exact);
-  // The trace may need more delays than its scenario's `max-delays`.
+  CheckTarget target = load_trace_target(trace, SearchKind::exact);  // No node is pruned.
+  // The trace may hold back more events than `max-delays` in its scenario permits.
   if (target.scenario) target.scenario->max_delays.reset();
   return check_and_report(options, std::move(target), &trace);
 }

@@ -1,4 +1,3 @@
-// Declares the options that name a cluster, and turns them into evidence about it.
 #include "tools/cli/commands/cluster_source.h"
 
 #include <fmt/format.h>
@@ -19,7 +18,7 @@
 namespace slotlab::cli {
 namespace {
 
-// Larger than the limit for scenario files: the output grows with the square of the node count.
+// Exceeds the limit for scenario files, since N nodes print N lines of CLUSTER NODES output each.
 constexpr std::size_t kMaxSavedBytes = 16u << 20;
 
 std::string read_standard_input() {

@@ -12,10 +12,9 @@
 namespace slotlab::cli {
 
 struct ClusterSource {
-  // each holds the output of one or more nodes; "-" is standard input
-  std::vector<std::string> files;
+  std::vector<std::string> files;        // each has the output of one or more nodes; "-" is stdin
   std::vector<std::string> from;         // HOST:PORT
-  std::vector<std::string> address_map;  // ANNOUNCED=LOCAL
+  std::vector<std::string> address_map;  // --map: ANNOUNCED_HOST:PORT=REACHABLE_HOST:PORT
   std::optional<std::string> dialect, user;
   double timeout_seconds = 5;
   bool prompt_password = false;
@@ -25,12 +24,10 @@ struct ClusterSource {
 
 // Declares --from, the connection options and --dialect.
 void add_connection_options(CLI::App& command, ClusterSource& source);
-// Also declares input files. `files_option` and `help` are the name and the description of the
-// option that takes the files.
+// Declares the same options, and one for input files, named `files_option` and described by `help`.
 void add_source_options(CLI::App& command, ClusterSource& source, const std::string& files_option,
                         const std::string& help);
-// ERRORS: throws InputError if both or neither of files and an address are given, or if the dialect
-// is unknown.
+// ERRORS: throws InputError for an unknown dialect, or if both or neither kind of input is given.
 void validate_source(const ClusterSource& source);
 // Prepares the connections, with the password from the environment or the terminal.
 // ERRORS: throws InputError for a malformed --map, or for --user without a password.

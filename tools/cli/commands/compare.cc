@@ -24,7 +24,7 @@
 namespace slotlab::cli {
 namespace {
 
-// As one side, this name selects the model, with the version rules that the other side has.
+// A side with this name is the model, with the version rules that are measured on the other side.
 constexpr const char* kMeasuredModel = "model";
 
 struct CompareArguments {
@@ -74,7 +74,7 @@ bool names_binary_or_dialect(const std::string& path) {
          (status.permissions() & fs::perms::owner_exec) != fs::perms::none;
 }
 
-// A binary or a dialect must be the only path, and needs --against. Transcripts need neither.
+// A binary or a dialect must be the only path, and needs --against. Transcripts have neither limit.
 compare::Side load_new_side(const CompareArguments& args) {
   if (args.against && args.paths.size() == 1) return load_side(args.paths[0]);
   const auto other = std::ranges::find_if(args.paths, names_binary_or_dialect);

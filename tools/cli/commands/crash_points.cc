@@ -23,9 +23,9 @@ namespace {
 
 struct CrashPointsOptions : crash_points::CrashOptions {
   std::optional<std::string> file;  // A scenario file or the name of a tool.
-  Variation variation;
-  std::optional<std::string> out;
-  bool verbose = false;  // Lists the end states and repairs instead of the grid.
+  Variation variation;              // Changes to the scenario, such as --masters and --order.
+  std::optional<std::string> out;   // The file to which the scenario is saved.
+  bool verbose = false;             // Lists the end states and repairs instead of the grid.
   std::optional<std::string> dialect;
   bool json = false;
   bool permutes_steps = false;           // Check step orders instead of crashes.
@@ -108,7 +108,7 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
   const bool shows_grid = !options.json && !options.verbose;
   crash_points::CrashOptions crashes = options;
   if (shows_grid) crashes.repair = crash_points::RepairKind::none;  // The grid omits repairs.
-  // Restarts with delays are slow to search, so the built-in migration has them only with --delays.
+  // Without FILE and --delays, restarts are searched with a delay bound of 0, which is much faster.
   crashes.restarts_without_delays = !options.file && !options.search.max_delays;
   const auto analysis =
       crash_points::analyze_crashes(target, crashes, ProgressLine().make_context());

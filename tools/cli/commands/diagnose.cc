@@ -21,7 +21,7 @@ struct DiagnoseOptions {
 
 void write_scenario(const std::string& path, const repair::Topology& topology,
                     const std::string& dialect) {
-  // The import omits unowned slots, so the scenario would look healthy. Keep one as an example.
+  // import_topology() would omit unowned slots, and the scenario would look healthy. Request one.
   std::vector<protocol::SlotRange> slots;
   if (const auto unowned = repair::list_slots(topology.unowned); !unowned.empty())
     slots.push_back({unowned.front(), unowned.front()});

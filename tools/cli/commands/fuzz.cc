@@ -1,8 +1,6 @@
 // `slotlab fuzz`: searches random runs of a scenario or of generated scenarios, on the model or on
-// server binaries. A violation of the model has the report of `check`.
-//
-// The file has three parts: run_model_fuzz() and run_server_fuzz(), each after its helpers, and the
-// declarations of the options.
+// server binaries. A violation on the model is reported in the same form as by `slotlab check`.
+// run_model_fuzz() and run_server_fuzz() each follow their helpers; the options are declared last.
 #include "tools/analysis/fuzz/fuzz.h"
 
 #include <fmt/format.h>
@@ -47,8 +45,8 @@ struct FuzzOptions {
   std::optional<std::string> trace;    // Output file.
   std::optional<std::string> out;      // Output directory.
   std::vector<std::string> servers;    // If not empty, binaries run instead of the model.
-  std::optional<std::string> against;  // A binary whose violations are only counted.
-  std::optional<std::size_t> stop_at;  // 1-based number of an event.
+  std::optional<std::string> against;  // An older binary; its violations are not reported.
+  std::optional<std::size_t> stop_at;  // Waits for a debugger at this event (1-based).
   unsigned threads = 1;
   sim::Budget budget;
   ReportOptions report;
@@ -171,7 +169,7 @@ ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::Find
   return reported;
 }
 
-// Returns the answer of a search without a finding.
+// Returns the summary line of a search that has no finding.
 std::string describe_clean_sample(const fuzz::FuzzResult& result) {
   std::string text = "no violation";
   if (!result.tolerated.empty()) {
@@ -290,7 +288,7 @@ std::string format_server_command(const FuzzOptions& options,
   return seed ? fmt::format("{} --seed {} --runs 1", text, *seed) : text;
 }
 
-// Writes the scenario, the trace and the logs if --out requests them.
+// With --out, saves the scenario, trace and logs. Returns the commands to repeat and show the run.
 FindingCommands save_server_finding(const FuzzOptions& options,
                                     const fuzz::server::Finding& finding) {
   if (!options.out) {

@@ -17,7 +17,7 @@ namespace slotlab::cli {
 namespace {
 
 struct LearnOptions {
-  std::string level;  // empty: the first that is not solved
+  std::string level;  // if empty, the page opens the first unsolved level
   std::optional<std::uint16_t> port;
   std::optional<std::string> out;
   bool list = false;
@@ -43,7 +43,7 @@ ExitStatus run_learn(const LearnOptions& options) {
     write_file("--out", *options.out, render_learn_page(/*is_served=*/false));
     return ExitStatus::success;
   }
-  // The browser has all the state, so the server can end in the middle of a search.
+  // The browser holds all the state, so a signal may end the server at once, even during a search.
   for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { ::_exit(0); });
   serve_page(options.port, [&](const std::string& root) {
     const std::string url = options.level.empty() ? root : root + "#level=" + options.level;

@@ -168,7 +168,7 @@ ExitStatus list(const ListOptions& options) {
   Json json;
   json["format"] = "slotlab-list/2";
   std::vector<std::string> sections;
-  // By default, a few featured scenarios take the place of the topics of kTopics.
+  // Without --all or --json, only the featured scenarios are listed, and no topic of kTopics.
   const bool is_featured = !options.all && !options.json && is_selected("scenarios");
   if (is_featured) {
     sections.push_back(

@@ -169,7 +169,7 @@ void mark_as_expert(CLI::App& command, const std::vector<std::string>& flags) {
 void require_distinct_files(const CLI::App& command) {
   // A FILE option is an output unless it is listed here, so that a new option is safe by default.
   const std::set<std::string> input_flags = {"--cacert", "--cert", "--key", "--nodes"};
-  std::vector<std::pair<std::string, std::string>> used_paths;  // (clause of the error, path)
+  std::vector<std::pair<std::string, std::string>> used_paths;  // (text for the error, path)
   std::vector<const CLI::Option*> outputs;
   for (const CLI::Option* option : command.get_options()) {
     if (option->get_positional() || input_flags.contains(option->get_name())) {

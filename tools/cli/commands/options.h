@@ -12,7 +12,7 @@
 
 namespace slotlab::cli {
 
-unsigned default_thread_count();  // One per CPU.
+unsigned default_thread_count();  // One per CPU, at most 64.
 void add_threads(CLI::App& command, unsigned& threads);
 void add_search_kind(CLI::App& command, SearchOptions& search);
 // Adds --max-states, --max-memory and --max-time.

@@ -27,7 +27,7 @@ struct RepairArguments {
   double batch_interval = 0, migrate_timeout = 5, max_wait = 30;  // seconds
 };
 
-// Returns a line of standard input, or an empty string at its end or after Ctrl-C.
+// Reads a line up to a newline or the end of input. Returns "" after Ctrl-C or if it is too long.
 std::string read_confirmation() {
   constexpr std::size_t kMaxLength = 100;
   constexpr int kPollMs = 200;
@@ -57,7 +57,7 @@ class RepairConsole final : public repair::RepairObserver {
                 }};
   }
 
-  // With --json, standard output has only the result.
+  // With --json, this prints to standard error, so that standard output has only the result.
   void print(const std::string& text) {
     progress_.emplace();  // Destroys the old ProgressLine, which erases its text.
     if (arguments_.json) return write_err(strip_colours(text));

@@ -1,6 +1,5 @@
-// The commands of kReplCommands inspect the session or move through its history, and are executed
-// here. Any other line is a Redis command, a fault or a control of time, which learn::Session
-// executes; run_session_line() then reports its effects.
+// This file executes kReplCommands, which inspect the session or move through its history.
+// learn::Session executes all other lines: Redis commands, faults, and commands that let time pass.
 #include "tools/cli/commands/repl.h"
 
 #include <fmt/format.h>
@@ -61,8 +60,8 @@ void keep_main_changes(TimelineEvent& event) {
   std::erase_if(event.lost, is_detail);
 }
 
-// Returns a table with a row for each node, and a column for each slot that is modelled singly
-// rather than in a range. A cell is the view of the slot that this node has.
+// Returns a table with a row for each node, and a column for each slot that the model represents
+// individually, not as part of a range. A cell shows the state of the slot in the view of the node.
 std::string format_node_table(const learn::Driver& driver) {
   const properties::ActorRoles& roles = *driver.model().roles;
   const auto name = [&](protocol::NodeId id) {
@@ -78,7 +77,7 @@ std::string format_node_table(const learn::Driver& driver) {
     rows.push_back({name(config.me), role, mine.replica ? "" : std::to_string(mine.config_epoch)});
   }
   for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
-    // Skip ranges, and anchor slots: the extra slot that a master can have, which never migrates.
+    // Skip ranges, and anchor slots, which only stand for a master's other slots and never migrate.
     if (roles.slots.size(slot) > 1 || roles.anchor_owner[slot] != sim::kNoActor) continue;
     rows[0].push_back(fmt::format("owner of {}", roles.slots.range(slot).first));
     for (const sim::ActorId id : roles.nodes) {
@@ -227,7 +226,7 @@ std::string Repl::run_session_line(const std::string& text) {
       events += fmt::format("{:8.3f} s  {}\n", static_cast<double>(driver.now().us) / 1e6,
                             learn::format_event(event.label));
     }
-    const std::size_t indent = is_command ? 2 : 14;
+    const std::size_t indent = is_command ? 2 : 14;  // 14 is 2 more than the time column.
     for (const std::string& change : format_event_changes(event)) {
       events += fmt::format("{:{}}{}\n", "", indent, change);
     }
@@ -295,7 +294,7 @@ std::string Repl::execute(const std::string& line) {
     throw InputError(fmt::format("only {} can be undone", format_count(position, "command")));
   }
   if (name == "undo") return go_to(position - *count);
-  // The minimum prevents an overflow. go_to() still rejects a count that is too large.
+  // std::min() prevents an overflow of the sum. go_to() still rejects a count that is too large.
   if (name == "redo") return go_to(position + std::min(*count, history_.size() + 1));
   if (name == "goto") return go_to(*count);
   if (name == "reset") return go_to(0);
@@ -319,7 +318,7 @@ std::vector<std::string> Repl::complete(const std::string& before,
     if (typed.empty() && names_node) continue;
     typed += to_upper(word) + " ";
   }
-  std::set<std::string> words;  // The next word of each Redis command that starts like this.
+  std::set<std::string> words;  // The next word of each Redis command that starts with `typed`.
   for (const std::string& command : learn::list_redis_commands()) {
     if (!command.starts_with(typed)) continue;
     const std::string rest = command.substr(typed.size());

@@ -1,5 +1,4 @@
-// `slotlab serve`: exposes a scenario's nodes to real clients and tools on loopback ports. This
-// file starts the server (tools/cluster/serve/) and prints its addresses.
+// `slotlab serve`: exposes a scenario's nodes to real clients and tools on loopback ports.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
@@ -47,7 +46,7 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
   for (std::size_t i = 0; i < specs.size(); ++i) {
     const std::string node_address = frontend.server().cluster().endpoints()[i].address();
     nodes[specs[i].name.value] = node_address;
-    const bool is_outside = has_members && !specs[i].joined;  // If none has joined, all are seeds.
+    const bool is_outside = has_members && !specs[i].joined;  // It is not part of the cluster yet.
     if (!specs[i].replica_of && !is_outside) seeds.push_back(node_address);
   }
   serve::Json info = {{"format", "slotlab-serve/2"},
@@ -59,8 +58,8 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
   return fmt::format("{}\n{}\n", fmt::join(seeds, ","), info.dump());
 }
 
-// Lists the parts of the scenario that `serve` would ignore. A fault counts as honoured if a
-// control command can inject it.
+// Lists the parts of the scenario that `serve` would ignore. A kind of fault counts as supported if
+// a control command can inject it.
 std::vector<std::string> list_unserved(const scenario::Scenario& scenario, bool has_binaries) {
   using enum scenario::Feature;
   using enum sim::FaultKind;
@@ -84,7 +83,7 @@ serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args
     options.dialect = options.binaries.at("").dialect;  // The default binary has the empty name.
     return options;
   }
-  // Model nodes reject a scenario that they cannot fully apply. With binaries, serve() only warns.
+  // With model nodes, an unsupported scenario feature is an error. With binaries, it is a warning.
   options.dialect = args.dialect.value_or(options.scenario.dialects.front().value);
   const auto ignored = list_unserved(options.scenario, /*has_binaries=*/false);
   if (ignored.empty()) return options;
@@ -102,7 +101,7 @@ ExitStatus serve(const ServeOptions& args) {
   if (!unserved.empty()) {
     write_err(fmt::format("slotlab: serve ignores the scenario's {}\n", fmt::join(unserved, ", ")));
   }
-  std::optional<std::string> input_error;  // The first one.
+  std::optional<std::string> input_error;  // The first error of a command on standard input.
   bool server_failed = false;
   options.on_failure = [&](const cluster::ServerFailure& failure) {
     server_failed = true;

@@ -77,7 +77,7 @@ class BinaryCheck final : public ServerCheck {
  private:
   cluster::ServerBinary binary_;
   replay::ReplayOptions replay_;
-  std::optional<replay::MeasuredDialect> measured_;
+  std::optional<replay::MeasuredDialect> measured_;  // Set if options.measures_dialect.
 };
 
 }  // namespace

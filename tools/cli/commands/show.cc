@@ -43,7 +43,7 @@ struct ShowOptions {
   bool open = false;
 };
 
-// Formats a timed trace. Consecutive events without an effect are collapsed into a count.
+// Consecutive events without an effect are collapsed into a count.
 std::string format_timed_trace(const Timeline& timeline) {
   std::string text;
   std::size_t no_ops = 0;
@@ -71,7 +71,7 @@ std::string format_timed_trace(const Timeline& timeline) {
   return text;
 }
 
-// Says how the run was chosen. If the search found no violation, adds its assumptions.
+// Describes how the run was chosen, and adds the assumptions if the search found no violation.
 std::string describe_origin(const CheckTarget& target, const show::SelectedRun& run) {
   const bool is_clear = run.verdict == sim::Verdict::holds || run.verdict == sim::Verdict::bounded;
   return run.origin + "\n" + (is_clear ? format_assumptions(target.assumptions) : "");
@@ -103,8 +103,8 @@ Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
   return json;
 }
 
-// Warns, and returns `inconclusive`, if the model ignores a part of the scenario. A search says so
-// in its verdict, but a simulation and a saved run have no verdict.
+// Warns, and returns `inconclusive`, if the model ignores a part of the scenario. The verdict of a
+// search already reflects this, but a simulation or a saved run may have no verdict.
 ExitStatus report_unhonoured(const CheckTarget& target) {
   const std::string unhonoured = describe_unhonoured(target);
   if (unhonoured.empty()) return ExitStatus::success;
@@ -133,7 +133,7 @@ void name_violation(const show::EvaluatedRun& replayed, show::SelectedRun& run) 
   }
 }
 
-// Shows a run of the model: `saved`, or one of the scenario.
+// Shows `saved` if it is set, and otherwise a run from a simulation or search of the scenario.
 ExitStatus show_model_run(CheckTarget& target, const std::optional<sim::Trace>& saved,
                           const ShowOptions& options) {
   show::SelectedRun run = select_shown_run(target, saved, options);
@@ -218,7 +218,7 @@ ExitStatus show_file(const ShowOptions& options) {
   if (saved && saved->driver == sim::kServerDriver) return show_server_run(*saved, options);
   CheckTarget target = saved ? slotlab::load_trace_target(*saved, SearchKind::exact)
                              : load_target(options.file, options.dialect, SearchKind::exact);
-  // A textbook model has no system of nodes. Only its saved traces can be shown, and only as text.
+  // A textbook model (models/textbook) has no nodes, so it can be shown only as a text trace.
   if (!target.system && (!saved || options.format != "text")) {
     throw InputError(
         fmt::format("show: '{}' uses a textbook model, which has no nodes to show; "

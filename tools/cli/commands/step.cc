@@ -1,5 +1,4 @@
-// `slotlab step`: a session in the terminal. Commands from a pipe or from --do are echoed before
-// their output.
+// `slotlab step`: controls a simulated cluster with commands from a terminal, a pipe or --do.
 #include <editline/readline.h>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -22,13 +21,13 @@ namespace slotlab::cli {
 namespace {
 
 struct StepOptions {
-  std::string file;                     // scenario or trace file; empty: the sandbox
+  std::string file;                     // scenario or trace file; empty: the sandbox of `learn`
   std::optional<std::string> commands;  // separated by ';'; default: standard input
   std::optional<std::string> dialect;
 };
 
-// Continues after a failed command, but then returns bad_input. `location` precedes the command
-// number in errors, e.g. "standard input: line".
+// Echoes and executes each line. Continues after a failed command, but then returns bad_input.
+// `location` precedes the command number in errors, for example "standard input: line".
 ExitStatus run_step_script(Repl& repl, const char* location,
                            const std::function<bool(std::string&)>& next_line) {
   ExitStatus status = ExitStatus::success;
@@ -48,7 +47,7 @@ ExitStatus run_step_script(Repl& repl, const char* location,
   return status;
 }
 
-// The callbacks of libedit have no context argument.
+// These are global because the callbacks of libedit have no context argument.
 const Repl* completing_repl = nullptr;
 std::vector<std::string> repl_completions;
 
@@ -107,7 +106,7 @@ Repl open_repl(const StepOptions& options) {
   const learn::Setup setup{target.name, target.scenario_text, target.dialect};
   if (!trace) return Repl(setup, /*future=*/{});
   resolve_trace_actions(*target.space, *trace, options.file);  // throws unless it replays
-  return Repl(setup, learn::list_trace_lines(*trace));
+  return Repl(setup, learn::list_trace_lines(*trace));         // `goto` and `redo` execute them
 }
 
 ExitStatus run_step(const StepOptions& options) {

@@ -137,7 +137,7 @@ void declare(CLI::App& command, TestOptions& options) {
                   "Write the program's commands to FILE as a scenario for 'slotlab check'")
       ->type_name("FILE");
   add_threads(command, options.campaign.threads);
-  options.campaign.adds_threads = true;  // For a program that mostly waits; --threads resets it.
+  options.campaign.adds_threads = true;  // An explicit --threads turns this off below.
   command.get_option("--threads")
       ->description(
           "Number of parallel runs, 1 to 64 (default: one per CPU, or more for a program that "

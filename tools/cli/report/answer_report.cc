@@ -29,7 +29,7 @@ namespace {
 constexpr std::size_t kAnswerColumns = 100;
 constexpr std::size_t kMaxRunRows = 36;
 constexpr std::size_t kRunIndent = 2, kMaxRunKindWidth = 12;
-constexpr std::ptrdiff_t kMaxBannerLines = 4;
+constexpr std::ptrdiff_t kMaxBannerLines = 4;  // A banner is the opening PASS or FAIL paragraph.
 constexpr const char* kDecisiveMark = "<- decisive";
 
 std::string format_answer_line(const char* label, const std::string& text) {
@@ -63,7 +63,7 @@ std::vector<std::string> list_modified_rules(
 std::vector<RunTable::Row> select_run_rows(std::vector<RunTable::Row> rows) {
   if (rows.size() <= kMaxRunRows) return rows;
   const auto first = rows.begin() + kMaxRunRows / 2, last = rows.end() - kMaxRunRows / 2;
-  // The row for the omitted events has the cells of the last one, and is decisive if any is.
+  // The new row shows the state after the last omitted event, and is decisive if any of them is.
   *first = {"...", format_count(static_cast<std::uint64_t>(last - first), "more event"),
             (last - 1)->cells, std::any_of(first, last, std::mem_fn(&RunTable::Row::is_decisive))};
   rows.erase(first + 1, last);
@@ -75,8 +75,8 @@ struct RunTableLayout {
   bool has_mark_column = false;  // If false, the decisive event is marked within its own text.
 };
 
-// The columns are the kind, the event, one per node, and the mark if it fits. The events get the
-// width that the other columns leave.
+// The columns are the kind, the event, one per node, and kDecisiveMark if it fits. The events get
+// the width that the other columns leave.
 RunTableLayout lay_out_run_table(const std::vector<std::string>& nodes,
                                  const std::vector<RunTable::Row>& rows) {
   constexpr std::size_t kGap = 2, kMinEventWidth = 16, kMinEventWidthWithMark = 24;
@@ -99,7 +99,7 @@ RunTableLayout lay_out_run_table(const std::vector<std::string>& nodes,
   return {.event_width = std::min(longest_event, available), .has_mark_column = mark_fits};
 }
 
-// An unchanged cell is a dot. The text of an event wraps within its column.
+// A cell that equals the one above is printed as a dot. An event's text wraps within its column.
 std::string format_run_table(const RunTable& table) {
   if (table.rows.empty()) return {};
   std::vector<RunTable::Row> rows = select_run_rows(table.rows);
@@ -167,7 +167,7 @@ class AnswerWriter {
     return shows_violation() && (!target_.has_expectations || result_.unexpected[*reported_]);
   }
 
-  // The banners and the table of the run.
+  // Returns the banners and the table of the run.
   std::string format_result() const {
     std::string text = format_undecided();
     if (result_.status == Status::failed && !shows_reason_for_failure()) {
@@ -178,11 +178,11 @@ class AnswerWriter {
     return text.empty() ? format_pass() : text;
   }
 
-  // The labelled lines: what to do, and what was checked.
+  // Returns the labelled lines, such as "Fix:" and "Checked:", that follow the table of the run.
   std::string format_context() const {
     std::string text = parts_.server;
     text += format_answer_line("Fix:", fmt::format("{}", fmt::join(parts_.fixes, "\n")));
-    // The user has not named a default property, and need not know which one found the damage.
+    // The name of a default property is omitted, because the user did not choose that property.
     if (shows_violation() && !has_default_checks_) {
       text += format_answer_line("Violates:", properties_[*reported_].name);
     }
@@ -342,8 +342,8 @@ class AnswerWriter {
             : make_sentence(scope + " violates these properties" + format_origin()) + text);
   }
 
-  // Lists the results other than the reported one: further violations, expected violations that
-  // this release lacks, and violations that are too mild to fail the check.
+  // Lists the results other than the reported one: further violations, violations that are expected
+  // in another release but absent in this one, and violations too mild to fail the check.
   std::string format_other_results() const {
     std::vector<std::string> lines;
     const auto add = [&](const std::string& text, const std::string& detail) {
@@ -390,7 +390,7 @@ class AnswerWriter {
                          explain_delay_bound(delays));
     }
     for (const scenario::Assumption& each : result_.assumptions) {
-      const bool is_in_banner = each.name == kEpochOrderAssumption;
+      const bool is_in_banner = each.name == kEpochOrderAssumption;  // See qualify_pass().
       if (!is_in_banner) assumptions.push_back(each.text);
     }
     return format_answer_line("Checked:", text) +

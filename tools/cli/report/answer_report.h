@@ -17,10 +17,10 @@ namespace slotlab::cli {
 struct AnswerParts {
   std::vector<std::string> fixes = {};  // Changes that avoid the violation: find_fixes().
   std::string qualification = {};       // A caveat on a pass: qualify_pass().
-  std::string server = {};              // The replays on a server binary; may be empty.
-  std::string server_problem = {};      // Why a replay is not confirmed; may be empty.
-  std::string trace = {};               // The file to which the run was saved; may be empty.
-  bool suggests_trace = true;           // The command has --trace, which saves this run.
+  std::string server = {};              // Text on the runs replayed on a server binary.
+  std::string server_problem = {};      // Why the binary has not confirmed such a run.
+  std::string trace = {};               // The file to which the run was saved.
+  bool suggests_trace = true;           // If `trace` is empty, suggests the option --trace.
   bool verbose = false;                 // Appends every verdict, event and bound.
   std::optional<ExplanationReport> explanation = {};  // From explain_result(); appended last.
 };
@@ -30,15 +30,15 @@ struct AnswerParts {
 std::string format_answer(const CheckTarget& target, const CheckResult& result,
                           const AnswerParts& parts);
 
-// Returns the first lines of a report. Each line of `text` is a paragraph, indented by the width of
-// `word`.
+// Returns the first lines of a report: the verdict `word`, such as "PASS", and then `text`. Each
+// line of `text` becomes a paragraph, indented by the width of `word`.
 std::string format_banner(const std::string& word, std::string (*colour)(std::string_view),
                           const std::string& text);
 
 // Returns "Redis 7.0" for "redis-7.0", and "modified Redis 7.0" if a rule is added or removed.
 std::string format_dialect(const std::string& dialect);
 
-// Explains in a sentence what a bound of `max_delays` permits.
+// Explains in a sentence which runs a delay-bounded search with this bound explores.
 const char* explain_delay_bound(std::uint32_t max_delays);
 
 }  // namespace slotlab::cli

@@ -33,6 +33,7 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
   json["expected"] = target.has_expectations ? Json(verdict_name(target.expected[index])) : Json();
   const bool expects_severity = target.has_expectations && target.expected_severity[index];
   json["expected_severity"] = expects_severity ? Json(describe_expectation(target, index)) : Json();
+  // Only a finished exhaustive search counts the states that decide the verdict.
   const bool is_counted = property.verdict != sim::Verdict::inconclusive &&
                           property.verdict != sim::Verdict::bounded &&
                           property.found_by == sim::SearchStage::exhaustive;
@@ -62,7 +63,7 @@ double round_to_microseconds(double seconds) { return std::round(seconds * 1e6) 
 void add_property_result(const CheckTarget& target, const CheckResult& result, std::size_t index,
                          Report& report) {
   const sim::PropertyResult& property = result.search.properties[index];
-  // A goal (`sometimes`) that no run reaches is a violation only if the target must reach it.
+  // An unreached `sometimes` property is a violation for a scenario, but not a textbook model.
   const bool is_violated = property.verdict == sim::Verdict::violated &&
                            (target.must_reach || property.modality != sim::Modality::sometimes);
   // `is_expected` and result.unexpected[index] are both false if the property is undecided.

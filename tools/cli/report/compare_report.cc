@@ -26,7 +26,7 @@ using replay::MeasuredDialect;
 using replay::RuleEvidence;
 using replay::RuleMeasurement;
 
-constexpr std::size_t kChangesWithRuns = 3;    // the others show only their last event
+constexpr std::size_t kChangesWithRuns = 3;    // later ones show only the differing event
 constexpr std::size_t kMaxListedLostRuns = 5;  // a lost run could not be compared to its end
 constexpr int kDevelopmentPatch = 255;         // the patch level of an unreleased server
 
@@ -56,8 +56,7 @@ std::vector<std::string> list_unaccepted_changes(const Comparison& result) {
 }
 
 std::string summarize_change(const Change& change) {
-  // A probe of the rule matched the model neither with the rule nor without it.
-  if (change.is_undecided) {
+  if (change.is_undecided) {  // The binary matches the model neither with nor without the rule.
     return fmt::format("The new side neither has nor lacks this rule: {}",
                        rule_description(*change.rule));
   }
@@ -69,7 +68,7 @@ std::string summarize_change(const Change& change) {
   const compare::Mismatch& mismatch = change.mismatch;
   const std::string subject = mismatch.subject();
   if (subject == "crash") {
-    const bool old_survives = mismatch.old_value == "runs";  // Otherwise it describes the failure.
+    const bool old_survives = mismatch.old_value == "runs";  // Any other value is a failure.
     return fmt::format("{} fails only on the {} side.", mismatch.node,
                        old_survives ? "new" : "old");
   }
@@ -98,8 +97,8 @@ std::string format_compare_command(const CompareInvocation& invocation, const Ch
   return fmt::format("{} --only {}", invocation.command, printable(shell_quote(change.run)));
 }
 
-// Formats a difference with its run or, without `shows_run`, only the event at which the sides
-// differ. std::exchange() blanks a label after its first line.
+// Formats a difference with its whole run if `shows_run`, and otherwise with only the event at
+// which the sides differ. std::exchange() makes a label appear only on the first of its lines.
 std::string format_change(const Change& change, const CompareInvocation& invocation, bool shows_run,
                           bool has_new_binary) {
   std::string text = wrap_text("   ", printable(summarize_change(change)));

@@ -25,7 +25,7 @@ using crash_points::EndResult;
 constexpr std::size_t kMaxProcessesPerRow = 4;
 constexpr std::size_t kGridColumns = 100, kMinCellWidth = 7, kCellGap = 2;
 
-// Indexed by EndResult.
+// The text of the legend, indexed by EndResult.
 constexpr const char* kCellMeanings[] = {"",
                                          "the procedure is stuck and the slot stays open",
                                          "a documented loss, such as a key that no replica had yet",
@@ -35,7 +35,7 @@ constexpr const char* kCellMeanings[] = {"",
                                          "keys are lost or unreadable",
                                          "a slot is left without an owner"};
 
-// By step; the last is after the procedure. nullopt: the failure cannot occur there.
+// One cell per step, and one for after the last step. nullopt: the failure cannot occur there.
 using GridCells = std::vector<std::optional<EndResult>>;
 
 struct GridRow {
@@ -82,7 +82,7 @@ std::string format_grid_cell(const GridRow& row, std::size_t column) {
   return fails_check ? red(word) : yellow(word);
 }
 
-// Continues in another block where the steps would exceed kGridColumns.
+// Splits the grid into several tables if it is wider than kGridColumns characters.
 std::string format_grid_rows(const crash_points::CrashAnalysis& analysis,
                              const std::vector<GridRow>& rows) {
   std::vector<TableRow> start = {{"failure before or during step"}};  // The first column.
@@ -146,7 +146,7 @@ std::string format_crash_grid(const CheckTarget& target,
                               const crash_points::CrashAnalysis& analysis,
                               const std::optional<std::string>& check_command) {
   const std::vector<GridRow> rows = make_grid_rows(analysis);
-  // For each bad result, the worst first: the options that select its first cell.
+  // Maps each result other than `ok`, worst first, to the `check` options for its first cell.
   std::map<EndResult, std::string, std::greater<>> options;
   for (const GridRow& row : rows) {
     for (std::size_t column = 0; column < row.cells.size(); ++column) {
@@ -174,7 +174,7 @@ std::string format_crash_grid(const CheckTarget& target,
   for (const std::string& warning : analysis.warnings) text += wrap_text("Warning:  ", warning);
   text +=
       wrap_text("Scenario: ", target.title) + wrap_text("Checked:  ", format_grid_bounds(analysis));
-  // Only the assumptions that most affect the grid; --verbose lists all.
+  // Print only the assumptions that most affect the grid; --verbose lists all.
   for (const scenario::Assumption& assumption : analysis.assumptions) {
     for (const char* name :
          {"approximate-version", "no-failure-detection", "suppressed-heartbeats"}) {

@@ -102,7 +102,7 @@ std::string format_remaining_problems(const properties::ClusterSummary& summary,
   return parts.empty() ? "healthy" : fmt::format("{}", fmt::join(parts, ", "));
 }
 
-// Formats one line per crash point of the operator, with the problems before and after the repair.
+// Formats one line per point at which the operator aborts: the problems before and after repair.
 std::string format_abort_rows(const CrashAnalysis& analysis, const CrashResult& result) {
   std::string text;
   for (const auto& [point, outcomes] : result.rows) {
@@ -242,7 +242,7 @@ Json crash_row_to_json(const CrashAnalysis& analysis, const CrashSpec& crash,
   return json;
 }
 
-// Adds the worst end state of a row, unless all are healthy.
+// Adds the worst of `outcomes` as a finding, unless all are healthy. `row` is their JSON form.
 void add_crash_finding(const Json& row, const std::vector<CrashOutcome>& outcomes, Report& report) {
   const auto worst = std::ranges::max_element(
       outcomes, {}, [](const CrashOutcome& each) { return std::pair(each.severity, each.result); });

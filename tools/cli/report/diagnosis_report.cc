@@ -1,5 +1,5 @@
-// The report: the effect on clients, the unhealthy nodes, each finding with its keys and its plan,
-// then what was not inspected.
+// The report lists the effect on clients, each finding with its keys and its plan, the unhealthy
+// nodes, and then what was not inspected.
 #include "tools/cli/report/diagnosis_report.h"
 
 #include <fmt/format.h>
@@ -126,7 +126,7 @@ std::string format_finding(const PlanReport& report) {
          format_unsafe_actions(report);
 }
 
-// Describes the first instance of each unmet condition.
+// Returns why there is no plan: the first instance of each unmet condition.
 std::vector<std::string> list_refusals(const Assessment& assessment) {
   std::vector<std::string> refusals;
   if (assessment.diagnosis.findings.empty()) return refusals;
@@ -157,12 +157,12 @@ std::string suggest_next_step(const Assessment& assessment) {
   return waits ? "Wait for one node timeout, then run slotlab diagnose again." : "";
 }
 
-// Lists the checks that this kind of input cannot support. Failed queries are reported separately.
+// Lists what the evidence (live or saved) cannot show. Failed queries are reported separately.
 std::vector<std::string> list_unchecked(const Evidence& evidence, const Diagnosis& diagnosis) {
   std::vector<std::string> items = {"keys deleted earlier", "values on replicas"};
   if (!evidence.live) items = {"keys", "replication", "reachability", "atomic slot migrations"};
   for (const auto& [name, member] : diagnosis.topology.members) {
-    // INFO shows that the setting is in use, but CONFIG, which has its value, was denied.
+    // INFO shows that min-replicas-to-write is set, but CONFIG GET of its value was denied.
     if (member.is_owner() && member.facts.good_replicas > 0u && !member.facts.required_replicas)
       items.push_back("min-replicas-to-write on " + name);
     const bool has_open_slot = !member.line.importing.empty() || !member.line.migrating.empty();

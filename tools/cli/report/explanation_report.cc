@@ -1,7 +1,7 @@
-// Puts a sim::Explanation into words. It describes a violating run by its point of no return (the
-// 1-based number of the event after which the violation is unavoidable), a safe run that differs
-// from that event on (`fork` is its index), and fault cases (the faults and orders of events that
-// lead to the violation).
+// Formats a sim::Explanation, which describes a violating run in three parts:
+//   - The point of no return is the 1-based number of the event that makes the violation certain.
+//   - The safe run is equal to the violating run before that event, whose 0-based index is `fork`.
+//   - Each fault case lists faults, and the orders of events in which they cause the violation.
 #include "tools/cli/report/explanation_report.h"
 
 #include <fmt/format.h>
@@ -75,8 +75,8 @@ std::size_t find_fork_index(const sim::Explanation& explanation) {
   return explanation.point_of_no_return - 1;  // Events are numbered from 1.
 }
 
-// Names an event of the safe run that avoids the violation. Prefers the first view-changing event
-// at the receiver of the violating run's event at the fork, and else takes the first at any actor.
+// Names an event of the safe run, from the fork on, that changes an actor's view. Prefers the first
+// such event at `receiver`, where the violating run continues, and else takes the first anywhere.
 std::string format_safe_alternative(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (!explanation.safe_run) return "";
@@ -236,7 +236,7 @@ bool is_concise_case(const sim::FaultCase& fault_case) {
 std::string format_exact_condition(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (!std::ranges::all_of(explanation.cases, is_concise_case)) return "";
-  // If the cases were not tested against runs with other faults, only a sole case is unqualified.
+  // `exact` is unset if runs with other faults were not tested. Only a sole case is then trusted.
   const bool holds_with_any_faults = explanation.exact.value_or(explanation.cases.size() == 1);
   std::string text = holds_with_any_faults ? "" : "without other faults, ";
   if (explanation.violation_kind == sim::ViolationKind::permanent) text += "permanently ";

@@ -41,7 +41,7 @@ std::string HelpFormatter::make_help(const CLI::App* app, std::string name,
     const auto members = app->get_options([&](const CLI::Option* option) {
       return option->get_group() == group && option->nonpositional();
     });
-    if (!group.empty() && !members.empty())
+    if (!group.empty() && !members.empty())  // CLI11 hides the options of the unnamed group
       options += make_group(group, /*is_positional=*/false, members);
   }
   return make_description(app) + make_usage(app, name) + make_positionals(app) + options +
@@ -50,7 +50,7 @@ std::string HelpFormatter::make_help(const CLI::App* app, std::string name,
 
 std::string HelpFormatter::make_option(const CLI::Option* option, bool positional) const {
   std::string name = make_option_name(option, positional);
-  if (!positional && option->get_type_size() != 0) {
+  if (!positional && option->get_type_size() != 0) {  // the option takes a value
     const std::string type = option->get_type_name();
     // CLI11 appends the set of allowed values to the type name.
     name += " " + type.substr(0, type.find(":{"));

@@ -1,6 +1,5 @@
 // `check --all-orders` repeats a check for every order of the initial config epochs and node IDs.
-// This report has one combined verdict per property, and names the order that serves as the
-// example.
+// This report has one combined verdict per property, and names one order as the example.
 #include "tools/cli/report/initial_orders_report.h"
 
 #include <fmt/format.h>
@@ -16,7 +15,7 @@ namespace slotlab::cli {
 namespace {
 
 std::string name_combined_verdict(sim::Verdict verdict, sim::Modality modality) {
-  const bool is_goal = modality == sim::Modality::sometimes;
+  const bool is_goal = modality == sim::Modality::sometimes;  // Some run must reach it.
   if (verdict == sim::Verdict::violated) return is_goal ? "UNREACHABLE" : "VIOLATED";
   return is_goal && verdict == sim::Verdict::holds ? "reached" : verdict_name(verdict);
 }

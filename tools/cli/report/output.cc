@@ -33,7 +33,7 @@ int write_all(int descriptor, std::string_view text) {
   return 0;
 }
 
-// Returns the escape for the UTF-8 character `bytes` if printable() rejects it, or else `bytes`.
+// Returns \uNNNN if the UTF-8 sequence `bytes` is a control character, or else `bytes`.
 std::string escape_character(std::string_view bytes) {
   if (printable(bytes) == bytes) return std::string(bytes);
   // Decode it: the first byte has the high bits, and each further byte has six more.

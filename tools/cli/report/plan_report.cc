@@ -75,6 +75,7 @@ void complete_action(const PlanReport& report, const oper::Step& step, ActionTex
   } else {
     action.command = resolve(step.send->args);
   }
+  // Plans have only two conditions (candidates.cc): that the slot is open, and that it has keys.
   if (!step.only_if) return;
   if (!action.note.empty()) action.note += ' ';
   action.note += step.only_if->condition.tests_view() ? "Skip if it has closed the slot."
@@ -100,7 +101,7 @@ std::vector<ActionText> list_actions(const PlanReport& report, const oper::Plan&
 }
 
 std::string describe_search(const VerificationResult& result) {
-  const auto& delays = result.scenario.max_delays;
+  const auto& delays = result.scenario.max_delays;  // deviations from the default schedule
   std::string scope = "all interleavings";
   if (delays) scope = (*delays == 0 ? "" : "up to ") + format_count(*delays, "delay");
   const bool only_transient = !result.violations.empty() &&

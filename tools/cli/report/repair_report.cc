@@ -91,7 +91,7 @@ std::string describe_key_counts(const RepairResult& result) {
   const std::string counts =
       fmt::format("{} before and {} after, in {}.", format_number(result.keys_before),
                   format_number(*result.keys_after), format_count(result.slots.count(), "slot"));
-  const std::uint64_t accounted = *result.keys_after + result.duplicates;
+  const std::uint64_t accounted = *result.keys_after + result.duplicates;  // kept or backed up
   if (result.outcome != RepairOutcome::verified || accounted == result.keys_before) return counts;
   if (accounted > result.keys_before) return counts + " Keys were added meanwhile.";
   return counts + " Clients wrote or keys expired meanwhile, and no node was flushed.";

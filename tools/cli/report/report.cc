@@ -17,7 +17,7 @@ void ReportOptions::check_files() const {
 
 Report make_target_report(const CheckTarget& target, const char* format, Status status) {
   Report report{.format = format, .status = status, .details = make_json_header(target, format)};
-  report.details.erase("format");
+  report.details.erase("format");  // report_to_json() writes this key itself.
   return report;
 }
 
@@ -54,7 +54,7 @@ void add_check_cases(Report& report, const std::vector<std::string>& checks,
     if (report.status == Status::inconclusive) test_case.status = ExitStatus::inconclusive;
     if (report.status != Status::failed) continue;
     for (const ReportedFinding& finding : report.findings) {
-      const bool is_printed = !finding.text.empty();  // Only such a finding fails its check.
+      const bool is_printed = !finding.text.empty();  // An unprinted finding fails no case.
       if (finding.property != check || !is_printed) continue;
       if (test_case.text.empty()) test_case.summary = finding.outcome;
       test_case.status = ExitStatus::failure;

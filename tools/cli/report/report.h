@@ -25,8 +25,8 @@ struct ReportedFinding {
   std::string cause = {};                      // Empty if it is unknown.
   std::optional<std::uint64_t> seed = {};
   FindingCommands commands = {};
-  Json details = Json::object();  // Further keys of its JSON object.
-  std::string text = {};          // Its part of Report::text.
+  Json details = Json::object();  // Further keys of the finding's JSON object.
+  std::string text = {};          // The part of Report::text about this finding.
 };
 
 struct Report {

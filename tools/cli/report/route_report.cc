@@ -1,5 +1,4 @@
-// A node's reply can depend on which of the keys it has: all, only the first, or none
-// (NodeReplies).
+// NodeReplies has three replies, for a node that stores all of the keys, only the first, or none.
 #include "tools/cli/report/route_report.h"
 
 #include <fmt/format.h>

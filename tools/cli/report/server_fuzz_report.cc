@@ -1,5 +1,5 @@
 // A campaign is a series of random runs on binaries. A signature identifies a violation across
-// runs, by its property, severity, and a detail or the kinds of operation that it needs.
+// runs: it has the property, the severity, and a detail or the kinds of operation that trigger it.
 #include "tools/cli/report/server_fuzz_report.h"
 
 #include <fmt/format.h>
@@ -47,8 +47,8 @@ std::string format_server_events(const sim::Trace& trace, std::size_t max_count)
   return text;
 }
 
-// Formats what causes the violation: the steps of the script if the scenario has nothing else,
-// because they are shorter, and otherwise the last events of the run.
+// Formats what leads to the violation. If the scenario consists only of a script, its steps are
+// printed, because they are shorter than the run. Otherwise the last events of the run are.
 std::string format_trigger(const fuzz::server::Finding& finding) {
   const scenario::Scenario& scenario = finding.scenario;
   if (!scenario.operators.empty() || !scenario.faults.empty() ||
@@ -64,7 +64,7 @@ std::string format_trigger(const fuzz::server::Finding& finding) {
   return text;
 }
 
-// `reported` is a copy: its cause is replaced by a text that also says if it is new or unknown.
+// `reported` is passed by value, because the text report also marks its cause as new or unknown.
 std::string format_server_finding(const fuzz::server::Finding& finding, ReportedFinding reported) {
   reported.cause = fuzz::server::format_cause(finding.cause);
   std::string text = wrap_text("Signature:  ", format_server_signature(finding.signature));
@@ -99,7 +99,7 @@ std::string format_campaign_statistics(const fuzz::server::CampaignResult& resul
   if (!result.counterexample.empty()) {
     text += wrap_text("Replayed:   ", printable(result.counterexample));
   }
-  if (result.runs == 0 && !result.findings.empty()) return text;
+  if (result.runs == 0 && !result.findings.empty()) return text;  // only a replay has run
   for (const auto& [signature, occurrences] : result.known) {
     const std::string detail = format_server_signature(signature);
     text += wrap_text(

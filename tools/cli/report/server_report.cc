@@ -50,7 +50,7 @@ std::string format_replay_outcome(const ReplayResult& replay) {
   return printable(format_replay_position(replay) + ": " + cause);
 }
 
-// Returns the start of a crash report, or else the last lines of the log.
+// Returns the first lines after the banner of a crash report, or else the last lines of the log.
 std::vector<std::string_view> select_log_lines(std::string_view log) {
   constexpr std::size_t kMaxLines = 4;
   const std::size_t crash = log.rfind("BUG REPORT START");

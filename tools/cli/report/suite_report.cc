@@ -1,5 +1,4 @@
-// A case is one scenario in one dialect. Each result becomes a CaseReport when its search ends. The
-// totals, the JSON summary and the JUnit cases are computed from those.
+// Each result becomes a CaseReport when its search ends. All suite reports are built from those.
 #include "tools/cli/report/suite_report.h"
 
 #include <fmt/format.h>
@@ -44,7 +43,7 @@ std::string describe_unexpected_result(const CheckTarget& target, const CheckRes
                        properties[i].explanation);
   }
   SIM_ASSERT(!result.unhonoured.empty(), "a case that did not pass meets all expectations");
-  return result.unhonoured;
+  return result.unhonoured;  // the part of the scenario that the model ignores
 }
 
 std::string indent_details(const std::string& text) {
@@ -94,7 +93,7 @@ Status to_status(CaseStatus status) {
   return status == CaseStatus::inconclusive ? Status::inconclusive : Status::failed;
 }
 
-// The suite has the findings of the cases that fail, and the reasons of the undecided ones.
+// Adds a failed case's findings to `summary`. Lists an inconclusive or invalid case as unchecked.
 void add_case_result(const CaseReport& report, Report& summary) {
   if (report.status == CaseStatus::passed) return;
   const SuiteCase& test_case = report.test_case;
@@ -127,7 +126,7 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   CaseReport report;
   report.test_case = test_case;
   report.status = result.status;
-  if (!result.target) {
+  if (!result.target) {  // the case is invalid or was cancelled
     report.summary = result.error ? result.error->what() : "not checked: interrupted";
     report.details = report.summary;
     if (result.error) report.line = result.error->at().line;

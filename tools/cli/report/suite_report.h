@@ -26,7 +26,7 @@ struct CaseReport {
   std::optional<ServerReport> server;  // Set by add_server_report().
 };
 
-// A case that passes gets the report of format_answer() only if `parts` has an explanation.
+// The `details` of a passing case are only its assumptions, unless `parts.explanation` is set.
 CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result,
                             const AnswerParts& parts);
 
@@ -35,9 +35,8 @@ void add_server_report(CaseReport& report, ServerReport server);
 
 // Cases are printed as they finish, so the caller supplies the width of the file column.
 std::string format_case_report(const CaseReport& report, std::size_t file_columns);
-// Formats the omitted files and the number of cases with each status.
+// Lists the files that were skipped as too large, and the number of cases with each status.
 std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport>& reports);
-// Returns the status of the whole suite.
 CaseStatus combine_case_statuses(const std::vector<CaseReport>& reports);
 Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports);
 // Converts to the input of the JUnit and SARIF reports.

@@ -1,5 +1,4 @@
-// Rebuilds the command line from the options that differ from their defaults and the faults of a
-// run.
+// Rebuilds the command line from the faults of a run and the options that have non-default values.
 #include "tools/cli/report/test_replay.h"
 
 #include <fmt/format.h>
@@ -42,7 +41,7 @@ std::string format_replay_command(const test::ToolTestOptions& options, const te
     for (const serve::FaultTrigger& trigger : fault.triggers)
       text += " --inject " + shell_quote(serve::format_trigger(trigger));
   }
-  // A run that the campaign cut short must end at the same command.
+  // If `slotlab test` stopped the program early, the replay must stop it at the same command.
   if (run.outcome.stopped_at != 0)
     text += fmt::format(" --inject '{} abort'", run.outcome.stopped_at);
   text += " --";

@@ -1,7 +1,6 @@
 // A campaign has baselines, which are runs without faults, and runs with injected faults. The text
 // (format_campaign()) shows the worst baseline, the other runs grouped by outcome, the coverage,
-// and what was not checked. make_test_report() adds the JSON details, the findings and the JUnit
-// cases.
+// and what was not checked. make_test_report() adds the JSON details, findings and JUnit cases.
 #include "tools/cli/report/test_report.h"
 
 #include <fmt/format.h>
@@ -120,7 +119,6 @@ std::string format_run_faults(const TestRun& run) {
   return text + faults.back().text;
 }
 
-// Formats the most frequent causes in a group of runs.
 std::string format_causes(const RunGroup& group) {
   using CauseCount = std::pair<std::string, std::size_t>;
   std::vector<CauseCount> counts;
@@ -141,7 +139,7 @@ std::string format_causes(const RunGroup& group) {
   return text;
 }
 
-// Formats runs whose last faults are at commands of one shape: equal except for slots and keys.
+// Formats one row: the runs whose last fault is at the same command, apart from slots and keys.
 std::string format_fault_row(const RunGroup& row) {
   std::vector<std::string> faults;
   std::set<std::uint64_t> commands;
@@ -217,7 +215,7 @@ std::string format_test_run(const ToolTestOptions& options, const TestRun& run) 
          format_program_output(options, run);
 }
 
-// Returns the first of the worst baselines: failing, or else incomplete, then by severity.
+// Returns the first worst baseline. Failing ranks above incomplete; severity breaks ties.
 const TestRun& select_baseline(const ToolTestOptions& options, const CampaignResult& result) {
   return *std::ranges::max_element(result.baselines, {}, [&](const TestRun& run) {
     const bool fails = run.outcome.severity() >= options.fail_on;
@@ -225,7 +223,7 @@ const TestRun& select_baseline(const ToolTestOptions& options, const CampaignRes
   });
 }
 
-// Returns the run whose commands the JSON lists: that with user-chosen faults, or else a baseline.
+// Returns the run whose commands the JSON lists: the one that the user requested, or a baseline.
 const TestRun& select_listed_run(const ToolTestOptions& options, const CampaignResult& result) {
   const bool is_requested = !options.requested.empty() && !result.runs.empty();
   return is_requested ? result.runs.front() : select_baseline(options, result);
@@ -464,8 +462,8 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
   return cases;
 }
 
-// Adds each failing violation to the finding with its property and severity, which describes the
-// first such run and counts them all. Also notes what the run left unchecked.
+// Counts each failing violation in the finding for its property and severity. The first such run
+// supplies the text of the finding. Also adds what the run left unchecked to `report`.
 void add_test_run(const ToolTestOptions& options, const TestRun& run, Report& report) {
   for (const test::TestViolation& each : run.outcome.violations) {
     if (each.severity < options.fail_on) continue;

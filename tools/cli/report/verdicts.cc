@@ -1,5 +1,4 @@
-// A search gives a verdict on all runs (CheckResult); `show` gives one on a single run
-// (RunVerdict).
+// A CheckResult has the verdicts on all runs. A RunVerdict, from `show`, is about a single run.
 #include "tools/cli/report/verdicts.h"
 
 #include <fmt/format.h>
@@ -67,7 +66,7 @@ std::string format_severity_search(const CheckResult& result) {
 
 std::string format_verdicts(const CheckTarget& target, const CheckResult& result) {
   std::string text = format_verdict_table(target, result);
-  // The row of a property without a run already names the input that the model ignores.
+  // Say what the model ignores, unless the table does so in the row of a property without a run.
   const auto has_run = [](const sim::PropertyResult& property) { return property.run.has_value(); };
   if (!result.unhonoured.empty() && std::ranges::all_of(result.search.properties, has_run)) {
     text += "\n" + wrap_text("INCONCLUSIVE: ", result.unhonoured);

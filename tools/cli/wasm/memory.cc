@@ -1,6 +1,6 @@
-// Emulates mmap() and getrusage() on WebAssembly linear memory. munmap() frees a whole mapping if
-// it is given its start, and otherwise does nothing. A caller that aligns a large mapping to 2 MiB
-// by unmapping its first part would thus free it, so mmap() returns such mappings already aligned.
+// Emulates mmap() and getrusage() on WebAssembly linear memory. munmap() frees a whole mapping when
+// given its start address, and otherwise does nothing. sim/os/memory.cc aligns a large mapping to
+// 2 MiB by unmapping its first part, which would free all of it, so mmap() returns it aligned.
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <time.h>
@@ -52,7 +52,7 @@ int getrusage(int /*who*/, rusage* usage) {
 // Thread-local destructors never run, because the only thread never exits.
 int __cxa_thread_atexit(void (*)(void*), void*, void*) { return 0; }
 
-// Debian's compiler-rt (__umodti3) uses a stack protector, which its wasi-libc does not provide.
+// Debian's compiler-rt (__umodti3) uses a stack protector, which Debian's wasi-libc lacks.
 unsigned long __stack_chk_guard = 0xff0a0d00;
 void __stack_chk_fail() { std::abort(); }
 }

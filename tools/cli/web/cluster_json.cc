@@ -15,14 +15,14 @@ namespace {
 
 constexpr std::size_t kMaxPageKeys = 50;  // per node
 constexpr std::size_t kMaxProbedKeys = 2;
-constexpr std::uint32_t kProbeConnection = 1;  // not the consoles' 0, which may have sent ASKING
+constexpr std::uint32_t kProbeConnection = 1;  // a console uses 0, and may have sent ASKING on it
 
 Json node_name_to_json(const properties::ActorRoles& roles, protocol::NodeId id) {
   return id == protocol::kNoNode ? Json() : Json(roles.directory[id].name);
 }
 
-// Returns [first, last, node] for each maximal range of assigned slots. Omits anchor slots (see
-// ActorRoles::anchor_owner), which the scenario does not name.
+// Returns [first, last, node] for each maximal range of assigned slots. Omits anchor slots, which
+// the model assigns to masters in addition to the slots that the scenario names.
 Json slot_map_to_json(const properties::ActorRoles& roles, const protocol::SlotMap& map) {
   std::vector<std::pair<protocol::SlotRange, protocol::NodeId>> runs;
   for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
@@ -58,7 +58,7 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id) {
   // The votes that a replica has received, or -1 if it has not asked for any.
   json["votes"] = mine.replica && state.memory.election.sent ? state.memory.election.votes : -1;
   json["voted"] = state.config.last_vote_epoch;
-  json["epochs"] = Json::object();
+  json["epochs"] = Json::object();  // the config epoch of each master, in this node's view
   for (const char* key : {"suspects", "failed", "keys", "jobs"}) json[key] = Json::array();
   for (const auto& [peer, record] : state.config.nodes) {
     const std::string& name = roles.directory[peer].name;
@@ -88,7 +88,7 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id) {
 Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::string& key) {
   const learn::Model& model = driver.model();
   Json json{{"key", key}, {"hops", Json::array()}, {"loops", false}};
-  std::set<std::pair<sim::ActorId, bool>> visited;
+  std::set<std::pair<sim::ActorId, bool>> visited;  // each node, and whether ASKING was sent
   bool is_asking = false;
   for (sim::ActorId id = first; id != sim::kNoActor;) {
     if (!visited.emplace(id, is_asking).second) {
@@ -118,14 +118,14 @@ Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::s
   return json;
 }
 
-// Returns what a client gets for the first keys of `slot`. It starts at the slot's initial owner,
-// or at another running node if that one is down.
+// Returns what a client gets for the first keys of `slot`. The client first asks the slot's initial
+// owner, or another running node if that owner is down.
 Json probes_to_json(const learn::Driver& driver, protocol::Slot slot) {
   const properties::ActorRoles& roles = *driver.model().roles;
   const std::optional<protocol::SlotClass> slot_class = roles.slots.find_class(slot);
   Json json = Json::array();
   if (!slot_class) return json;
-  std::vector<sim::ActorId> entries = roles.nodes;
+  std::vector<sim::ActorId> entries = roles.nodes;  // the nodes to ask first, in that order
   if (const protocol::NodeId owner = roles.initial_owner[*slot_class]; owner != protocol::kNoNode) {
     entries.insert(entries.begin(), roles.directory[owner].actor);
   }

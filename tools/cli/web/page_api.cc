@@ -16,11 +16,11 @@
 namespace slotlab::cli {
 namespace {
 
-// Budgets of a hint, in events. The page checks with the small one after each command.
+// Budgets of a hint, in events. The page requests a quick hint after each command.
 constexpr std::size_t kQuickHintEvents = 1'500;
 constexpr std::size_t kHintEvents = 12'000;
-// The frames of one line. Further events are omitted unless they answer a command; the entry's
-// "cluster" still has the final state.
+// The limit on frames per line. Further events are omitted unless they answer a command; the
+// entry's "cluster" still has the final state.
 constexpr std::size_t kMaxFrames = 100;
 
 using PageLines = std::vector<std::string>;
@@ -31,7 +31,7 @@ learn::Level read_page_level(const Json& request) {
   return learn::parse_level(request.value("level", ""), "level");
 }
 
-// The members of a request that determine a session's initial state.
+// Returns a cache key: the members of a request that determine a session's initial state.
 std::string identify_page_session(const Json& request) {
   Json key = Json::array();
   for (const char* name : {"level", "scenario", "name", "dialect"}) {
@@ -85,8 +85,7 @@ Json crash_map_row_to_json(const learn::CrashMapRow& row) {
   return json;
 }
 
-// The operations that need no session; page_api.h describes them.
-
+// The answer_*() functions implement the operations that need no session (see page_api.h).
 Json answer_search(const Json& request, const AnalysisContext& context) {
   const std::string dialect = request.value("dialect", "");
   CheckTarget target =
@@ -153,7 +152,7 @@ class PageApi::Attempt {
     const PageLines setup = level_ ? level_->setup : PageLines();
     PageLines all = read_page_lines(request);
     all.insert(all.end(), setup.begin(), setup.end());
-    session_.prepare(all);
+    session_.prepare(all);  // rebuilds the model once, rather than for each new kind of command
     for (const std::string& text : setup) {
       const std::vector<learn::Answer> answers = session_.execute(session_.parse(text));
       make_referee().update_steps(session_.driver(), answers, progress_);

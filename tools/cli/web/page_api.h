@@ -1,22 +1,23 @@
-// The JSON interface between the page and a session. The HTTP server and the WebAssembly module
+// The JSON interface between the web page and a session. The HTTP server and the WebAssembly module
 // both expose it. It reads no files. A session is a simulated cluster and the console "lines" that
 // have been executed on it, such as "A> GET k" or "crash B".
 //
-// A request has "op", and describes its whole session: either "level" (a level file) or "scenario"
-// and "name", optionally "dialect", and "lines". The last session is cached.
+// A request describes its whole session: either "level" (the text of a level file) or "scenario"
+// and "name"; optionally "dialect"; and "lines". The last session is cached. The request's "op" is
+// one of the following operations. Braces list keys of the response.
 //
-//   open       {"info", "entries"}: one entry for the start and one per line. "stopped" has the
-//              error of the first line that fails.
-//   run        executes "input", by default on "node", and returns its entry
+//   open       executes "lines"; {"info", "entries"}, with one entry for the start and one per
+//              line. If a line fails, execution ends there and "stopped" has the error.
+//   run        executes the line "input" (on "node", unless it names one) and returns its entry
 //   hint       searches for lines that solve the level, with a small budget if "quick" is set;
 //              {"result", "lines"}. If the request has the learner's procedure as "text",
 //              suggests a change to it instead; {"status", "reason", "advice", "text"}
 //   export     returns the session as the text of two files; {"trace", "scenario"}
-//   search     the run of `slotlab check`; {"lines", "verdict", "origin", "violation", "cause"}
+//   search     checks "scenario"; {"lines", "verdict", "origin", "violation", "cause"}
 //   trace      converts the trace file "text" to {"name", "scenario", "dialect", "lines"}
-//   procedure  model-checks "text" for the level; {"status", "reason", "states", "scenario",
-//              "lines"}
-//   crashes    fails "process" at each step of the procedure "text". Each of the "rows" has "kind",
+//   procedure  model-checks the procedure "text" for the level; {"status", "reason", "states",
+//              "scenario", "lines"}
+//   crashes    crashes "process" at each step of the procedure "text"; {"rows"}. A row has "kind",
 //              "complete", "scenario" and "cells"; a cell is null or {"result", "lines"}.
 //
 // An entry has the "line", its visible events as "frames", the resulting "cluster" and the level's
@@ -44,9 +45,9 @@ class PageApi {
   Json dispatch(const Json& request);
 
  private:
-  class Attempt;
+  class Attempt;  // a session and the learner's progress in it
   Json open(const Json& request);
-  Attempt& restore(const Json& request);
+  Attempt& restore(const Json& request);  // replays the request's lines, unless they are cached
 
   AnalysisContext context_;
   std::unique_ptr<Attempt> attempt_;  // the cached session

@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::uint16_t kDefaultPagePort = 16384;
 constexpr std::size_t kMaxPageRequestBytes = 4 << 20;
-constexpr std::size_t kMaxPageConnections = 64;  // a further one replaces the oldest
+constexpr std::size_t kMaxPageConnections = 64;  // beyond this, the oldest connection is closed
 
 class PageServer {
  public:
@@ -66,7 +66,7 @@ class PageServer {
     if (!error) acceptor_.bind({boost::asio::ip::address_v4::loopback(), port}, error);
     if (!error) acceptor_.listen(Tcp::acceptor::max_listen_connections, error);
     if (error) return false;
-    ::fcntl(acceptor_.native_handle(), F_SETFD, FD_CLOEXEC);  // the browser is a child process
+    ::fcntl(acceptor_.native_handle(), F_SETFD, FD_CLOEXEC);  // the browser must not inherit it
     port_ = acceptor_.local_endpoint().port();
     return true;
   }

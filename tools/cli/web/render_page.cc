@@ -45,7 +45,7 @@ std::string fill_template(const Json& data, std::string_view engine) {
   return text.append(rest);
 }
 
-// Lists the built-in findings that expect a violation. The others are control experiments.
+// Lists the built-in findings that expect a violation, omitting those that are expected to pass.
 Json list_page_findings() {
   Json findings = Json::array();
   for (const std::string& name : scenario::list_builtins("findings")) {
@@ -101,7 +101,7 @@ std::string render_page(const CheckTarget& target, const show::SelectedRun& run)
                {"scenario", target.scenario_text},
                {"dialect", target.dialect},
                {"lines", data["run"]["lines"]}};
-  data["opened"] = PageApi().dispatch(request);
+  data["opened"] = PageApi().dispatch(request);  // lets the page replay without an engine
   if (data["opened"].contains("stopped")) {
     throw InputError("the page cannot replay " + data["opened"].value("stopped", ""));
   }

@@ -6,8 +6,8 @@
 namespace slotlab::cluster {
 namespace {
 
-// Returns the slots of a run: consecutive slot classes (groups of slots) that map to the same node.
-// REQUIRES: the slot classes cover all slots, so that a run of classes is a range of slots.
+// Returns the slots of map.runs()[run], a sequence of slot classes that map to the same node.
+// REQUIRES: the slot classes (groups of slots) cover all slots, so that the result has no gaps.
 protocol::SlotRange find_run_range(const protocol::SlotMap& map, std::size_t run,
                                    const protocol::SlotClasses& slots) {
   const auto last = static_cast<protocol::SlotClass>(map.end_of(run) - 1);
@@ -80,7 +80,7 @@ properties::NodeSnapshot SimulatedCluster::snapshot_node(
   properties::NodeSnapshot result{.name = name, .status = status(name), .in_sync = false};
   const bool is_down = result.status == sim::Status::down;
   result.view = make_local_view(is_down ? state.written : state.config, model.settings());
-  if (is_down) return result;
+  if (is_down) return result;  // Only its nodes.conf (`state.written`) remains.
   result.view->state_ok = state.memory.state_ok;
   result.in_sync = is_in_sync(*world_, model);
   for (const protocol::Slot slot : key_slots) {
@@ -96,7 +96,7 @@ properties::NodeSnapshot SimulatedCluster::snapshot_node(
 
 std::optional<StoredKeys> SimulatedCluster::read_stored_keys(const std::string& name,
                                                              const std::vector<std::string>& keys) {
-  if (status(name) >= sim::Status::down) return std::nullopt;
+  if (status(name) >= sim::Status::down) return std::nullopt;  // down or permanently_down
   const node::Node& model = node(name);
   StoredKeys result;
   for (const std::string& key : keys) {

@@ -18,8 +18,8 @@ using sim::Action;
 constexpr sim::Duration kReplyTimeout = sim::seconds(70);   // exceeds the usual MIGRATE timeout
 constexpr sim::Duration kDrainTime = sim::milliseconds(5);  // delivers messages still in flight
 constexpr sim::Duration kStartupTimeout = sim::seconds(40);
-constexpr sim::Duration kNever = sim::seconds(1'000'000'000);
-// Per link. It is large because peers keep sending to a paused node.
+constexpr sim::Duration kNever = sim::seconds(1'000'000'000);  // operators await step_operator()
+// The limit per link. It is large because peers keep sending to a paused node.
 constexpr std::uint16_t kMaxMessagesInFlight = 4096;
 
 // Represents all external clients. It takes no steps, and appends the messages that it receives to
@@ -59,7 +59,7 @@ scenario::FaultSpec make_any_node_fault(sim::FaultKind kind) {
   scenario::FaultSpec fault;
   fault.kind = kind;
   fault.any = true;
-  fault.max_count = 254;
+  fault.max_count = 254;  // the maximum that a FaultSpec allows
   return fault;
 }
 
@@ -70,8 +70,7 @@ void prepare_for_timed_runs(scenario::Scenario& scenario) {
                       .max_messages_in_flight = kMaxMessagesInFlight,
                       .suppressed_heartbeats = {}};
   scenario.servers.failure_detection = true;
-  // Reachable nodes are never suspected.
-  scenario.servers.max_false_suspicions = 0;
+  scenario.servers.max_false_suspicions = 0;  // reachable nodes are never suspected
   scenario.faults = {make_any_node_fault(sim::FaultKind::crash),
                      make_any_node_fault(sim::FaultKind::pause)};
   if (scenario.nodes.size() > 1)
@@ -108,7 +107,7 @@ std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario sce
   scenario.servers.password.clear();
   scenario.servers.prefer_hostnames = false;
   auto list = scenario::assumptions(scenario, dialect);
-  // These concern only untimed runs.
+  // The following assumptions apply only to untimed runs.
   std::erase_if(list, [](const auto& each) {
     return each.name == "links" || each.name == "no-migrate-timeout" ||
            each.name == "permanent-forget" || each.name.ends_with("-bound");

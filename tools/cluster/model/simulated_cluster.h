@@ -2,7 +2,7 @@
 // injects faults and inspects nodes. Time advances and operators take steps only on request.
 //
 // The nodes include details that the exhaustive search abstracts away: separate PING and PONG
-// messages, two streams per ordered pair of nodes, failure detection and all 16384 slots.
+// messages, two message streams from each node to each other, failure detection, all 16384 slots.
 #pragma once
 
 #include <cstdint>
@@ -54,7 +54,7 @@ class SimulatedCluster final : public Cluster {
   SimulatedCluster(SimulatedCluster&&) = delete;  // the nodes refer to its clock
 
   const std::vector<Endpoint>& endpoints() const override { return endpoints_; }
-  // The timeout is 70 s.
+  // Times out after 70 s of virtual time.
   std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
                                       std::uint32_t connection = 0) override;
   CallId send_async(const std::string& node, protocol::Args args,
@@ -70,7 +70,7 @@ class SimulatedCluster final : public Cluster {
                                              const std::vector<std::string>& keys) override;
   bool is_partitioned(const std::string& node) const override;
   void set_listener(ClusterListener* listener) override;
-  // Supports crashes, pauses and symmetric partitions, at most 254 of each.
+  // Supports crashes, pauses and symmetric partitions, at most 254 of each in the cluster's life.
   void inject(const sim::Fault& fault) override;
   bool advance(sim::Duration time, const std::function<bool()>& until = {}) override;
   bool wait_until_stable(sim::Duration limit) override;
@@ -114,7 +114,7 @@ class SimulatedCluster final : public Cluster {
   std::vector<sim::ActorId> operators_;
   sim::ActorId external_client_ = sim::kNoActor;
   std::shared_ptr<std::vector<ClientEvent>> events_;
-  std::size_t collected_events_ = 0;  // the prefix of `events_` that `calls_` reflects
+  std::size_t collected_events_ = 0;  // how many of `events_` have been applied to `calls_`
   CallTable calls_;
   // A reopened connection gets a new number, so that it cannot receive a late reply.
   std::map<ConnectionKey, std::uint32_t> reopened_;

@@ -55,7 +55,7 @@ class ChangeTracker {
   sim::Instant now_, last_change_;
 };
 
-// Returns false if the node has discarded `id` in a hard reset. A discarded ID never replies.
+// Returns false if the owner of `id` has discarded it in a hard reset. Such an ID never replies.
 bool is_current_id(const sim::World& world, const Node& observer, NodeId id) {
   const sim::ActorId actor = observer.settings().directory[id].actor;
   return get_node(world, actor).me() == id;

@@ -22,7 +22,7 @@ void Elections::record(const NodeEvent& event, Cluster& cluster) {
       view->nodes,
       [](const protocol::NodeLine& line) { return line.master && !line.slots.empty(); }));
   const std::size_t votes = voters_[{epoch, id}].size();
-  // Separate clusters count their epochs independently.
+  // The earlier winner counts only if this node knows it: separate clusters have their own epochs.
   if (!is_first && view->find_node(winner->second.id) != nullptr) {
     violation_ = properties::Violation{.property = properties::kValidElections,
                                        .kind = properties::Violation::Kind::second_winner,

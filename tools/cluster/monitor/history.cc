@@ -98,7 +98,7 @@ std::optional<History::Elements> History::read_elements(const std::string& name,
                                                         const std::string& key) {
   auto reply = cluster_.query(name, read_commands_.at(key));
   if (reply && reply->is_error() && cluster_.query(name, {"ASKING"})) {
-    reply = cluster_.query(name, read_commands_.at(key));
+    reply = cluster_.query(name, read_commands_.at(key));  // the node may be importing the slot
   }
   if (!reply || reply->is_error() || reply->type == protocol::Reply::Type::nil) return std::nullopt;
   return list_value_elements(*reply);
@@ -152,8 +152,9 @@ void History::observe(const std::string& name, const std::vector<std::string>& k
   }
 }
 
-// Marks the risks of `key` whose content has survived on node `name`. That node must be a healthy
-// owner or, after a crash, a current master that is the crashed node or its successor.
+// Marks each risk of `key` whose content is still on node `name`, so that it excuses no later loss.
+// The node must be a healthy owner. If a crash caused the risk, it may instead be the crashed node
+// or its successor, provided that it is a master and is not stale.
 void History::mark_survivors(const std::string& name, const std::string& key) {
   if (!risks_.contains(key)) return;
   const NodeRecord& record = nodes_.at(name);
@@ -169,7 +170,8 @@ void History::mark_survivors(const std::string& name, const std::string& key) {
   }
 }
 
-// Whether the node owns the key, and is neither stale nor partitioned while another node serves it.
+// Whether the node owns the key and is not stale. If it is partitioned, no other up-to-date master
+// may serve the key.
 bool History::is_healthy_owner(const std::string& name, const std::string& key) const {
   const NodeRecord& record = nodes_.at(name);
   const auto is_rival = [&](const auto& entry) {
@@ -179,7 +181,7 @@ bool History::is_healthy_owner(const std::string& name, const std::string& key) 
          !(cluster_.is_partitioned(name) && std::ranges::any_of(nodes_, is_rival));
 }
 
-// Reads again the keys of each owner that was last seen with a content that is still at risk.
+// Rereads each key with an unmarked risk on the owners that last held the content of that risk.
 void History::observe_keys_at_risk() {
   for (const auto& [name, record] : nodes_) {
     std::vector<std::string> keys;
@@ -193,7 +195,7 @@ void History::observe_keys_at_risk() {
   }
 }
 
-// Masters come first, because only they let the values be read.
+// Masters come first, because a replica may reveal only the digest of a value; see update_key().
 void History::observe_all() {
   for (const bool masters : {true, false}) {
     for (const auto& [name, record] : nodes_) {
@@ -253,7 +255,7 @@ void History::on_fault(const sim::Fault& fault) {
   if (fault.kind == sim::FaultKind::crash) on_crash(fault.actor, fault.power_loss);
 }
 
-// What only the old master `name` had is at risk.
+// Adds a risk for each content that the old master `name` has and its `successor` lacks.
 void History::record_failover(const std::string& name, const std::string& successor,
                               protocol::Slot slot) {
   NodeRecord& master = nodes_.at(name);
@@ -341,7 +343,7 @@ void History::record_command(const std::string& node, const protocol::Args& args
   NodeRecord& record = nodes_.at(node);
   if (command == "SHUTDOWN") return on_fault({.kind = sim::FaultKind::crash, .actor = node});
   if (command == "CLUSTER" && args.size() > 1 && equals_ignore_case(args[1], "FAILOVER")) {
-    // A paused node has yet to execute an earlier command.
+    // A paused node may not have executed an earlier forced failover yet, so that one still counts.
     const bool is_pending = record.is_forcing_failover && cluster_.status(node) != sim::Status::up;
     const bool is_forced = args.size() > 2;  // any option counts, such as FORCE or TAKEOVER
     record.is_forcing_failover = is_forced || is_pending;
@@ -395,7 +397,7 @@ properties::Rating History::rate_loss(const std::string& key, const KeyContent& 
     if (!rating.excuse.empty()) return rating;
   }
   const auto is_gone = [&](const std::string& name) {
-    return is_final && cluster_.status(name) >= sim::Status::down;
+    return is_final && cluster_.status(name) >= sim::Status::down;  // or permanently_down
   };
   const bool is_only_copy = std::ranges::all_of(nodes_, [&](const auto& entry) {
     return is_gone(entry.first) || !entry.second.holds(key, content);
@@ -416,14 +418,14 @@ properties::Rating History::rate_wrong_read(const std::string& key,
                                             const std::set<KeyContent>& expected, bool is_final) {
   const auto read = last_reads_.find(key);
   if (read == last_reads_.end()) return {};
-  // An unreplicated value does not explain the absence of a key that the replica had.
+  // A nil reply is excused only if the key itself was at risk, and not just its latest value.
   const bool is_missing = read->second.reply->type == protocol::Reply::Type::nil;
   for (const KeyContent& content : expected) {
     const auto rating = rate_loss(key, is_missing ? KeyContent(kKeyExists) : content, is_final);
     if (!rating.excuse.empty()) return rating;
   }
   if (!read_commands_.contains(key)) return {};
-  // The read was only stale if another node owns the key and has an expected value.
+  // If another node owns the key and has an expected value, the read was stale and nothing is lost.
   for (const auto& entry : nodes_) observe(entry.first, {key});
   const std::string& name = read->second.node;
   const NodeRecord& server = nodes_.at(name);

@@ -24,7 +24,7 @@ inline constexpr const char* kKeyExists = "";
 
 struct Failover {
   std::string master, successor;
-  bool follows_fault = false;  // a fault was injected at `master` before
+  bool follows_fault = false;  // a fault was injected at `master` before the failover
 };
 
 class History final : private ClusterListener {
@@ -42,7 +42,7 @@ class History final : private ClusterListener {
   void record_reply(const Exchange& exchange);
   // Call when the files of a node that is down are deleted.
   void record_deletion(const std::string& node);
-  // Reads the keys of all nodes. Call it before commands that record_command() will not see.
+  // Reads the keys of all nodes. Call before sending commands that bypass record_command().
   void observe_all();
 
   // Rates the loss of `content`: finds the crash or failover that excuses it, if there is one.
@@ -60,27 +60,27 @@ class History final : private ClusterListener {
   bool was_disrupted() const { return was_disrupted_; }  // by a fault or a forced failover
 
  private:
-  using Elements = std::set<std::string>;  // includes kKeyExists
-  // The failover in which a master was replaced. The old master is stale until it yields the slot.
+  using Elements = std::set<std::string>;  // the KeyContents of one key, including kKeyExists
+  // The failover that replaced a master. That master is stale as long as it still claims `slot`.
   struct Replacement {
     properties::LossFacts facts;
-    protocol::Slot slot = 0;  // one that both nodes claimed
-    bool was_master_of_successor = false;
-    bool has_yielded = false;  // the node no longer claims `slot`
+    protocol::Slot slot = 0;  // a slot that both the old master and its successor claimed
+    bool was_master_of_successor = false;  // the old master listed the successor as its replica
+    bool has_yielded = false;              // the old master no longer claims `slot`
   };
   // The last known state of a node.
   struct NodeRecord {
     std::optional<properties::LocalView> view = {};
     std::map<std::string, Elements> keys = {};
-    std::map<std::string, Elements> saved_keys = {};  // by the last SAVE
-    std::set<std::string> unreadable = {};            // these keys may have other elements
-    bool is_master = true, has_aof = true, syncs_aof = true;
+    std::map<std::string, Elements> saved_keys = {};  // `keys` at the last SAVE
+    std::set<std::string> unreadable = {};            // keys whose entry in `keys` may be outdated
+    bool is_master = true, has_aof = true, syncs_aof = true;  // syncs_aof: appendfsync always
     bool has_saved = false;  // it has saved its keys during a shutdown
     bool had_fault = false, is_forcing_failover = false;
     std::optional<Replacement> replacement = {};  // set from its replacement until it is promoted
 
     bool is_stale() const { return replacement && !replacement->has_yielded; }
-    // Whether the node was replaced, and has not since yielded and come to serve `key` again.
+    // Whether the node was replaced, and is either still stale or does not serve `key`.
     bool is_replaced_for(const std::string& key) const {
       return replacement && (is_stale() || !serves(key));
     }
@@ -111,13 +111,13 @@ class History final : private ClusterListener {
   Cluster& cluster_;
   std::map<std::string, NodeRecord> nodes_;
   std::vector<std::string> keys_;
-  std::map<std::string, protocol::Args> read_commands_;  // by key
-  std::map<std::string, Elements> elements_;             // by digest
-  std::map<std::string, Exchange> last_reads_;           // by key
+  std::map<std::string, protocol::Args> read_commands_;  // by key, the command that reads it
+  std::map<std::string, Elements> elements_;             // by the digest of a value
+  std::map<std::string, Exchange> last_reads_;           // by key, the last GET or MGET
   // What a failover or a crash may have destroyed, by key.
   std::map<std::string, std::map<KeyContent, properties::LossFacts>> risks_;
   std::vector<Failover> failovers_;
-  std::optional<properties::Violation> undone_failover_;  // the first
+  std::optional<properties::Violation> undone_failover_;  // the first that an old master undid
   Elections elections_;
   bool was_disrupted_ = false;
 };

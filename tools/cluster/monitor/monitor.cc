@@ -27,7 +27,7 @@ bool hides_notices(std::string_view option, std::string_view value) {
          (equals_ignore_case(value, "warning") || equals_ignore_case(value, "nothing"));
 }
 
-// Redis 6 has no CLUSTER SHARDS.
+// Recognizes the reply to CLUSTER SHARDS from Redis 6, which lacks that subcommand.
 bool is_unknown_subcommand(const protocol::Reply& error) {
   return to_lower(error.text).starts_with("err unknown subcommand");
 }
@@ -71,7 +71,7 @@ SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRange
   return result;
 }
 
-// Whether a node that is live or can restart was a replica of `master` when that went down.
+// Whether `master`, which is down, had a replica that is still running or can restart.
 bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& members) {
   const std::string& id = master.view->myself().id;
   return std::ranges::any_of(members.nodes, [&](const NodeSnapshot& peer) {
@@ -83,7 +83,7 @@ bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& me
   });
 }
 
-// Returns the slots that the live nodes list only under other nodes than `former_owner`.
+// Returns the slots that some live node lists under another node, and none under `former_owner`.
 SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const ClusterSnapshot& members) {
   SlotRanges own, others;
   for (const NodeSnapshot& node : members.nodes) {
@@ -168,6 +168,7 @@ void Monitor::record_new_identity(const std::string& node) {
   old_identities_.push_back(std::move(old));
 }
 
+// Where a node lists no keys in a slot, it may be hiding them, so this looks up the known keys.
 // SOURCE: Redis 8.8.0, clusterCommand, which counts no keys in a slot that the node does not serve.
 ClusterSnapshot Monitor::take_snapshot(const std::vector<protocol::Slot>& key_slots) {
   ClusterSnapshot snapshot = cluster_.snapshot(key_slots);
@@ -204,8 +205,8 @@ ClusterSnapshot Monitor::take_final_members() {
   return select_members(std::move(snapshot));
 }
 
-// If no original member is running, a script may have formed new clusters. Adjusts `unjoined_` or
-// `removed_` so that the checked cluster is that of the slot owner that knows the most nodes.
+// If no original member is running, a script may have formed new clusters. The checked cluster is
+// then that of the slot owner that knows the most nodes. Updates `unjoined_` or `removed_`.
 void Monitor::select_formed_cluster() {
   const auto is_original_member = [&](const scenario::NodeSpec& node) {
     return node.joined && !removed_.contains(node.name.value) &&
@@ -234,7 +235,7 @@ void Monitor::select_formed_cluster() {
 
 Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
   if (scenario_.script) select_formed_cluster();
-  // A node has joined if a chain of links leads from it to a member.
+  // A node has joined if record_link() connects it to a member, directly or through other nodes.
   for (std::size_t before = 0; before != unjoined_.size();) {
     before = unjoined_.size();
     for (const std::vector<std::string>& nodes : links_) {
@@ -275,7 +276,7 @@ SnapshotResult Monitor::find_lost_key(const ClusterSnapshot& members) const {
   return is_known ? worst : SnapshotResult{.unknown = kUnknownKeys};
 }
 
-// Evaluates a property of the nodes. The key properties ignore `slots`.
+// Evaluates a node property for `slots`. kNoKeyLoss and kNoOrphanedKeys ignore that argument.
 SnapshotResult Monitor::evaluate_slots(const std::string& property, const ClusterSnapshot& members,
                                        const SlotRanges& slots) const {
   if (property == properties::kNoKeyLoss) return find_lost_key(members);
@@ -316,7 +317,7 @@ SnapshotResult Monitor::evaluate_check(const scenario::CheckSpec& check,
   const bool has_premise_held = awaited_.contains(check.name());
   if (consequent.verdict != sim::Verdict::violated || has_premise_held) return consequent;
   if (evaluate(check.property.value, members).verdict == sim::Verdict::holds) return consequent;
-  // Only steps and faults change the actors, so their premises are never missed.
+  // sample_premises() cannot miss a P about the actors, because only steps and faults change them.
   if (properties::find_property(check.property.value)->input == properties::Input::actors) {
     return {sim::Verdict::holds};
   }
@@ -336,8 +337,8 @@ void Monitor::sample_premises() {
   }
 }
 
-// Looks for an excuse. Masters that are gone permanently are one if the property holds without
-// their slots. Otherwise an unfinished task or a partition may be one.
+// Looks for an excuse for the violation. Permanently down masters excuse it if the property holds
+// without their slots. Otherwise an unfinished task or a partition may excuse it.
 properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapshot& members) {
   using properties::kSlotHasOwner, properties::kStateOk, properties::kViewsAgree;
   const std::string& property = violation.row();
@@ -409,9 +410,8 @@ Judgement Monitor::judge(const scenario::CheckSpec& check, const ClusterSnapshot
   return result;
 }
 
-// Replaces an excused violation with a more severe one of a basic property that is not among the
-// checks, so that the excuse does not hide it. Scripts and initial views may do such damage on
-// purpose, so their runs are exempt.
+// Replaces an excused violation with a more severe one of a basic property outside `checks_`, which
+// it would otherwise hide. Scripts and initial views may do such damage on purpose, and are exempt.
 void Monitor::prefer_unchecked_damage(Violation& violation, const ClusterSnapshot& members) {
   if (violation.excuse.empty() || scenario_.script || !scenario_.views.empty()) return;
   for (const char* name :
@@ -512,7 +512,7 @@ void Monitor::check_failovers(Judgement& result) {
   add(result, history_.elections().violation());
 }
 
-// These checks are for server binaries. A model node derives all its replies from one table.
+// Checks the topology replies of binaries. Model nodes are skipped: their replies cannot disagree.
 Judgement Monitor::check_topology(const ClusterSnapshot& members) {
   Judgement result;
   bool has_binaries = false, is_connected = !participants_->delays_messages();

@@ -47,25 +47,25 @@ class Participants {
 };
 
 struct FinalJudgement : Judgement {
-  // Wrong topology replies and failure flags. They are reported independently of `violations`.
+  // Servers' wrong topology replies and wrong failure flags, reported apart from `violations`.
   std::vector<Violation> defects = {};
   properties::ClusterSnapshot members = {};  // the state that was checked
-  std::set<std::string> foreign_nodes = {};  // unchecked: they own slots in another cluster
+  std::set<std::string> foreign_nodes = {};  // not checked: non-members that own slots
 };
 
 class Monitor {
  public:
-  // Checks `named`, and the defaults of `backend` in the registry. `cluster` and `scenario` must
-  // outlive the monitor.
+  // Checks the properties in `named`, and those that properties::registry() enables by default for
+  // `backend`. `cluster` and `scenario` must outlive the monitor.
   // REQUIRES: the cluster is in the scenario's initial state, and has no other monitor.
   Monitor(Cluster& cluster, const scenario::Scenario& scenario, properties::Backends backend,
           std::vector<scenario::CheckSpec> named);
   // Call before anything is evaluated. The argument must outlive all evaluations.
   void set_participants(Participants& participants) { participants_ = &participants; }
-  // Returns the checks that have a predicate.
+  // Returns the named and the default checks, without the built-in ones (the check_* functions).
   const std::vector<scenario::CheckSpec>& checks() const { return checks_; }
 
-  // Call as soon as a client has received a reply. Returns the violation if it is an invalid one.
+  // Call as soon as a client has received a reply. Returns a violation for a wrong redirection.
   std::optional<Violation> record_reply(const Exchange& exchange);
   // Call before an operator's command is sent. Faults need not be recorded.
   void record_command(const std::string& node, const protocol::Args& args);
@@ -76,7 +76,7 @@ class Monitor {
   // Call before the nodes.conf of a node that is down is deleted. Its present identity remains in
   // snapshots as a permanently down node.
   void record_new_identity(const std::string& node);
-  // Whether the log level of the node has at any time been too high for notices.
+  // Whether the log level of the node has at any time suppressed messages of level notice.
   bool has_incomplete_log(const std::string& node);
   History& history() { return history_; }
   const History& history() const { return history_; }
@@ -85,24 +85,24 @@ class Monitor {
   // Returns all nodes with their keys in `key_slots`, including those that Redis 8 hides.
   properties::ClusterSnapshot take_snapshot(const std::vector<protocol::Slot>& key_slots = {});
   properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot) const;
-  // Returns the members with the keys in the slots of values().
+  // Returns a snapshot of the members, which includes their keys in the slots of values().
   properties::ClusterSnapshot take_members();
   // The caller sets only `advance`, `is_healthy` and `is_provisional`; the monitor fills the rest.
   Quiescence await_quiescence(QuiescenceOptions options);
 
-  // Evaluates a predicate in one state. Of several lost keys, returns the worst.
+  // Evaluates a predicate in one state. Of several lost keys, prefers one without an excuse.
   properties::SnapshotResult evaluate(const std::string& property,
                                       const properties::ClusterSnapshot& members) const;
   // Call after each step and fault. Records which checks `P leads to Q` now await Q.
   void sample_premises();
-  // Returns false if finish() would find a violation that more time may end. Reads no values.
+  // Returns false if finish() would find a violation that may end with time. Reads no values.
   bool is_healthy();
   // Makes all checks. Reading the values advances time. REQUIRES: the cluster is quiescent.
   FinalJudgement finish();
 
  private:
   void select_formed_cluster();
-  // Whether the nodes that are down in the end stay down. Those of `test` can restart.
+  // Whether nodes that are down at the end count as permanently down. In `test`, they can restart.
   bool is_final() const { return backend_ != properties::kToolTest; }
   properties::ClusterSnapshot take_final_members();
   bool is_checked(const std::string& name) const;
@@ -138,10 +138,10 @@ class Monitor {
   History history_;
   Values values_;
   std::set<std::string> awaited_;  // the checks whose P has held, but whose Q has not since
-  std::set<std::string> unjoined_, removed_, incomplete_logs_;
-  std::vector<std::vector<std::string>> links_;
+  std::set<std::string> unjoined_, removed_, incomplete_logs_;  // node names
+  std::vector<std::vector<std::string>> links_;                 // see record_link()
   std::vector<properties::NodeSnapshot> old_identities_;
-  bool has_forgotten_node_ = false;
+  bool has_forgotten_node_ = false;  // CLUSTER FORGET or del-node has been used
 };
 
 }  // namespace slotlab::cluster

@@ -16,7 +16,7 @@ constexpr sim::Duration kForgetTimeout = sim::seconds(60);  // CLUSTER_BLACKLIST
 // The part of a CLUSTER NODES line on which all nodes should eventually agree.
 struct AgreedEntry {
   std::string master_id;
-  protocol::Epoch epoch = 0;
+  protocol::Epoch epoch = 0;  // 0 for a node without slots, whose epoch is not compared
   bool pfail = false, fail = false;
   std::vector<protocol::SlotRange> slots;
   bool operator==(const AgreedEntry&) const = default;
@@ -24,7 +24,7 @@ struct AgreedEntry {
 
 struct Observation {
   std::vector<std::map<std::string, AgreedEntry>> views;  // of the running nodes, by node ID
-  bool is_complete = true;                                // no running node is blocked
+  bool is_complete = true;                                // the view of every running node is known
   bool is_pending = false;  // failure detection, a failover, a handshake or a sync has yet to end
 
   bool has_converged() const {
@@ -58,7 +58,7 @@ Observation observe_views(Cluster& cluster, const QuiescenceOptions& options) {
       result.is_complete = false;
       continue;
     }
-    bool lacks_owner = false;
+    bool lacks_owner = false;  // in this view, a node that is down or paused owns slots
     auto& view = result.views.emplace_back();
     for (const protocol::NodeLine& line : node.view->nodes) {
       result.is_pending = result.is_pending || line.handshake;
@@ -66,11 +66,12 @@ Observation observe_views(Cluster& cluster, const QuiescenceOptions& options) {
       view[line.id] = {line.master_id, line.slots.empty() ? 0 : line.epoch, line.pfail, line.fail,
                        line.slots};
       const bool is_away = is_unavailable_peer(cluster, line);
+      // Failure detection has ended when PFAIL is clear and FAIL matches the peer's real status.
       if (!line.no_addr && (line.pfail || line.fail != is_away)) result.is_pending = true;
       if (is_away && !line.slots.empty()) lacks_owner = true;
     }
     const bool is_syncing = node.view->myself().replica && node.in_sync != true;
-    const bool may_recover = !node.view->state_ok && !lacks_owner;
+    const bool may_recover = !node.view->state_ok && !lacks_owner;  // the state may become ok
     if (is_syncing || may_recover || cluster.is_partitioned(node.name)) result.is_pending = true;
   }
   return result;
@@ -130,7 +131,7 @@ properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot,
   return snapshot;
 }
 
-// Adds up the intervals instead of reading now(), which stops if no model node has a timer.
+// Sums the intervals instead of reading now(), because the model's clock stops if no timer is set.
 Quiescence await_quiescence(Cluster& cluster, const QuiescenceOptions& options) {
   const auto advance = [&](sim::Duration time) {
     if (options.advance) return options.advance(time);

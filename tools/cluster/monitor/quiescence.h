@@ -17,13 +17,13 @@ properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot,
                                            const std::set<std::string>& removed = {});
 
 struct QuiescenceOptions {
-  sim::Duration node_timeout = {};  // the longest setting of a server is used if it is longer
+  sim::Duration node_timeout = {};  // a longer cluster-node-timeout of a server overrides it
   // Advances time, and returns false to abandon the wait. Default: Cluster::advance().
   std::function<bool(sim::Duration)> advance = {};
   // Optional. While it returns false, agreeing views do not end the wait early.
   std::function<bool()> is_healthy = {};
-  bool is_provisional = false;      // wait for only one node timeout; the result needs confirmation
-  bool was_disrupted = true;        // an election may be about to start
+  bool is_provisional = false;      // shortens the long period; the result needs confirmation
+  bool was_disrupted = true;        // an election may start, so the short period is 2 s, not 1 s
   bool has_forgotten_node = false;  // also wait for the 60 s ban of CLUSTER FORGET to expire
   std::set<std::string> unjoined = {}, removed = {};  // see select_members()
 };
@@ -34,9 +34,10 @@ enum class Quiescence : std::uint8_t {
   unknown,   // the wait was abandoned, or a server does not reply
 };
 
-// Advances time until no view has changed for a period. The period is 1 to 2 s if the views agree,
-// every failure has been detected, no failover is pending and replicas are in sync. Otherwise it is
-// 4 node timeouts plus 12 s. Gives up after three of these long periods plus 60 s.
+// Advances time until no view has changed for a period. A short period suffices if the views agree,
+// every failure has been detected, no failover is pending and replicas are in sync. Otherwise the
+// long period applies: 4 node timeouts plus 12 s (if provisional, one plus 2 s), which covers an
+// election retry and a write pause. Gives up after three long periods plus 60 s.
 Quiescence await_quiescence(Cluster& cluster, const QuiescenceOptions& options);
 
 }  // namespace slotlab::cluster

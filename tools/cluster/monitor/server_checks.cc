@@ -14,7 +14,7 @@ namespace {
 
 using protocol::Reply;
 
-// Removes the line number from "cluster.c:123", so that a baseline survives edits of the source.
+// Removes the line number from "cluster.c:123", so that a known failure matches after source edits.
 std::string remove_line_number(std::string text) {
   const std::size_t suffix = text.find(".c:");
   if (suffix == std::string::npos) return text;
@@ -35,7 +35,7 @@ bool has_only_some_keys(Cluster& cluster, const std::string& node, const std::ve
   return has_key && lacks_key;
 }
 
-// Inclusive ranges. The bounds come from a reply, so they need not be slots.
+// Inclusive ranges. The bounds come from a server's reply, so they may be invalid slot numbers.
 using ReportedRanges = std::set<std::pair<std::int64_t, std::int64_t>>;
 
 ReportedRanges to_reported_ranges(const protocol::NodeLine& line) {
@@ -59,7 +59,7 @@ std::string format_reported_ranges(const ReportedRanges& ranges) {
 
 const Reply& find_field(const Reply& map, std::string_view name) {
   static const Reply kMissing = Reply::nil();
-  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {
+  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {  // names and values alternate
     if (map.items[i].text == name) return map.items[i + 1];
   }
   return kMissing;
@@ -75,7 +75,7 @@ struct TopologyComparison {
   const properties::NodeSnapshot& node;
   const char* command;
   std::optional<Violation> violation = {};
-  std::optional<Violation> lost_shard = {};  // a difference in a shard without a running node
+  std::optional<Violation> lost_shard = {};  // a fully failed shard is listed without slots
 
   void expect_equal(const char* aspect, const std::string& id, const std::string& actual,
                     const std::string& expected) {
@@ -125,7 +125,7 @@ void compare_shard(TopologyComparison& comparison, const Reply& shard,
   // slots, so this is rated as a lost master. SOURCE: Redis 8.8.0, clusterGetMasterFromShard.
   TopologyComparison lost{comparison.node, comparison.command};
   lost.expect_slots(name, actual, expected);
-  comparison.lost_shard = lost.violation;  // is set, because only `actual` is empty
+  comparison.lost_shard = lost.violation;  // always set, since `actual` != `expected`
   comparison.lost_shard->rate(properties::classify({.holder = members.front(),
                                                     .holder_was_master = true,
                                                     .holder_is_gone = true,
@@ -263,7 +263,7 @@ std::optional<Violation> check_failure_flags(const properties::ClusterSnapshot& 
                          .nodes = {peer.name, observer->name},
                          .values = {line.no_addr ? "noaddr" : failure}};
       }
-      // A node without an address gets no pings, so none can time out.
+      // A NOADDR node is not pinged, so it never times out and need not be flagged as FAIL.
       if (!is_up && !line.no_addr && !line.fail &&
           has_failure_quorum(*observer->view, nodes, line.id)) {
         return Violation{.property = properties::kFailuresDetected,

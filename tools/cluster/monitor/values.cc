@@ -32,8 +32,7 @@ bool is_slot_unserved(protocol::Slot slot, const properties::ClusterSnapshot& me
 std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members) {
   bool is_known = true;
   for (const properties::NodeSnapshot& node : members.nodes) {
-    // Skip a replica that is in sync: if its master lacks the key, the replica's copy is a
-    // leftover.
+    // A replica that is in sync is skipped: a key that its master lacks is only a leftover.
     if (node.status == sim::Status::permanently_down || node.in_sync == true) continue;
     const auto keys = node.keys.find(protocol::key_slot(key));
     if (keys != node.keys.end() && std::ranges::binary_search(keys->second, key)) return true;
@@ -78,7 +77,7 @@ std::optional<Violation> Values::check_read(const std::string& key, const protoc
 
 std::optional<Violation> Values::check_ttl(const std::string& key,
                                            const std::optional<protocol::Reply>& ttl) {
-  if (!ttl || ttl->is_error() || ttl->number < 0) return std::nullopt;
+  if (!ttl || ttl->is_error() || ttl->number < 0) return std::nullopt;  // no TTL, or no key
   return Violation{
       .property = properties::kNoKeyLoss, .kind = Violation::Kind::expiring_key, .key = key};
 }
@@ -102,7 +101,8 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
     Violation violation{
         .property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key};
     violation.rate(history_.rate_loss(key, kKeyExists, is_final));
-    // As in the model, a key that may be on a node that is down does not count as lost.
+    // As in the model, a loss that a fault excuses is not reported while some node is not running,
+    // because that node may still have the key.
     const auto is_up = [](const auto& node) { return node.status == sim::Status::up; };
     if (violation.excuse.empty() || std::ranges::all_of(members.nodes, is_up)) {
       return result.violations.push_back(violation);

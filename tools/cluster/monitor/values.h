@@ -1,5 +1,5 @@
-// Checks the string keys of a running cluster. As in the model, a client::Register for each key
-// says which values it may have.
+// Checks the string keys of a running cluster. As in the model, each key has a client::Register,
+// which derives the values that the key may have from the history of its reads and writes.
 #pragma once
 
 #include <map>
@@ -14,10 +14,9 @@
 
 namespace slotlab::cluster {
 
-// The result of some checks.
 struct Judgement {
   std::vector<properties::Violation> violations = {};  // with severities, in the checks' order
-  // The checks that could not be completed, each with a reason. They must not count as done.
+  // A (name, reason) pair for each check that could not be completed, and so has not passed.
   std::set<std::pair<std::string, std::string>> unchecked = {};
 };
 
@@ -30,24 +29,25 @@ std::optional<bool> has_copy(const std::string& key, const properties::ClusterSn
 
 class Values {
  public:
-  // Starts with the initial keys. `history` rates the losses, and must outlive this object.
+  // Starts with the initial keys. `history` decides how severe a loss is, and must outlive this.
   Values(const scenario::Scenario& scenario, History& history);
 
   // Returns the slots of all keys in `registers`, ascending.
   std::vector<protocol::Slot> list_slots() const;
-  // Checks a successful GET. If the state `is_final`, nodes that are down never return.
+  // Checks the reply to a successful GET. `is_final` means that nodes that are down never return.
   std::optional<properties::Violation> check_read(const std::string& key,
                                                   const protocol::Reply& reply, bool is_final);
   // Checks a reply to PTTL for a key that should never expire.
   static std::optional<properties::Violation> check_ttl(const std::string& key,
                                                         const std::optional<protocol::Reply>& ttl);
-  // Decides no-lost-writes: reads every key through the cluster.
+  // Evaluates the property no-lost-writes by reading every key in `registers` with `reader`.
   Judgement read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,
                      bool is_final);
 
   // By key. The value kKeyExists stands for any value of any type.
   std::map<std::string, client::Register> registers;
-  std::map<std::string, properties::Violation> wrong_reads;  // of the model's clients, by key
+  // By key, the first non-linearizable result that a client of the scenario saw during the run.
+  std::map<std::string, properties::Violation> wrong_reads;
   std::set<std::string> ttl_suspects;  // keys that should never expire, but may have got a TTL
 
  private:

@@ -17,22 +17,22 @@ struct ProcessCluster::ClientConnection {
   sim::process::StreamId stream = 0;  // 0 until it is opened
   protocol::ReplyReader reader = {};
   std::size_t pending_replies = 0;
-  bool authenticating = false;  // the next reply is that to AUTH
+  bool authenticating = false;  // the next reply answers AUTH
 };
 
-// A node or a tool.
+// A server, or a tool such as redis-cli that start_tool() has started.
 struct ProcessCluster::Member {
   sim::process::HostId host = sim::process::kExternalHost;
   std::shared_ptr<const ServerSetup> setup = {};  // null for a tool
   std::string binary = {};
-  std::size_t log_start = 0;      // the offset of the latest start in the host's output
+  std::size_t log_start = 0;      // where the output of the latest process on this host begins
   ClientConnection queries = {};  // used by query()
   sim::process::IpAddress ip = sim::process::kSharedIp;
 };
 
 struct ProcessCluster::State {
   std::vector<Endpoint> endpoints, initial_endpoints;
-  unsigned new_addresses = 0;  // the number of unused addresses that move_node() has assigned
+  unsigned new_addresses = 0;  // how many new addresses move_node() has allocated
   std::map<std::string, Member> members;
   ServerSetup empty_setup;  // for add_node()
   std::map<ConnectionKey, ClientConnection> connections;
@@ -40,7 +40,7 @@ struct ProcessCluster::State {
   // The value of Simulation::external_events() when replies were last read.
   std::uint64_t seen_external_events = 0;
   std::vector<ServerFailure> failures;
-  std::size_t seen_terminations = 0;  // the prefix of Simulation::terminations() in `failures`
+  std::size_t seen_terminations = 0;  // how many Simulation::terminations() failures() has read
 };
 
 struct ProcessCluster::SavedState {

@@ -27,7 +27,7 @@ std::string find_log_message(std::string_view log, std::string_view marker) {
   return printable(log.substr(0, std::min(log.find('\n'), kMaxQuotedLogBytes)));
 }
 
-// Returns a rejected directive with its error, or else the last warning.
+// Returns a rejected config directive with its error, or else the last warning or the last line.
 std::string find_exit_reason(std::string_view log) {
   log = log.substr(0, log.find_last_not_of('\n') + 1);
   const std::string last_line = find_log_message("\n" + std::string(log), "\n");
@@ -67,7 +67,7 @@ std::pair<ServerFailure::Kind, std::string> classify_termination(const Terminati
                            (end.stack.empty() ? "" : " in " + end.stack.front())};
 }
 
-// Returns the hosts at the two ends of a network fault.
+// Returns the hosts at the two ends of a network fault. An empty peer means the external host.
 std::pair<HostId, HostId> find_ends(const ProcessCluster& cluster, const sim::Fault& fault) {
   const HostId from = cluster.host(fault.actor);
   const HostId to = fault.peer.empty() ? sim::process::kExternalHost : cluster.host(fault.peer);
@@ -99,7 +99,7 @@ const std::vector<ServerFailure>& ProcessCluster::failures() {
     // The SIGTERM of terminate() kills a server that has not yet installed its signal handler.
     if (end.kind == Termination::Kind::signal && end.code == SIGTERM) continue;
     for (const auto& [name, member] : state_->members) {
-      if (member.host != end.host || member.setup == nullptr) continue;
+      if (member.host != end.host || member.setup == nullptr) continue;  // a tool has no setup
       std::string_view output = log(name);
       if (member.log_start <= output.size()) output.remove_prefix(member.log_start);
       auto [kind, summary] = classify_termination(end, output);
@@ -110,7 +110,7 @@ const std::vector<ServerFailure>& ProcessCluster::failures() {
   return state_->failures;
 }
 
-// Applies one kind of fault, or the recovery from it. A kind without a row is refused.
+// Applies one kind of fault, or the recovery from it. inject() refuses a kind not in kTable.
 struct ProcessCluster::Injector {
   sim::FaultKind kind;
   void (*apply)(ProcessCluster&, const sim::Fault&);
@@ -165,7 +165,7 @@ void ProcessCluster::inject(const sim::Fault& fault) {
     throw FaultError("this kind of fault has no recovery");
   }
   if (is_process_fault(fault.kind)) check_process_fault(fault, status(fault.actor));
-  report_log_events();
+  report_log_events();  // the listener must see earlier events before the fault
   if (listener_ != nullptr) listener_->on_fault(fault);
   injector->apply(*this, fault);
 }
@@ -175,7 +175,7 @@ void ProcessCluster::inject_crash(const sim::Fault& fault) {
     const auto kind = fault.power_loss ? sim::CrashKind::power_loss : sim::CrashKind::process_kill;
     return simulation_.crash(host(fault.actor), kind);
   }
-  const ServerSetup& setup = find_setup(fault.actor);  // rejects a tool
+  const ServerSetup& setup = find_setup(fault.actor);  // throws for a tool, such as redis-cli
   if (!fault.binary.empty()) {
     try {
       find_binary(options_.binaries, fault.binary);
@@ -184,7 +184,7 @@ void ProcessCluster::inject_crash(const sim::Fault& fault) {
     }
     find_member(fault.actor).binary = fault.binary;
   } else if (setup.upgrade) {
-    find_member(fault.actor).binary.clear();
+    find_member(fault.actor).binary.clear();  // the empty name selects the default binary
   }
   start_node(fault.actor);
 }

@@ -41,7 +41,7 @@ void parse_log_line(const std::string& node, std::string_view line, std::vector<
     out.push_back({Kind::promotion, node});
   } else if (text.starts_with("Saving the final RDB snapshot")) {
     out.push_back({Kind::last_save, node});
-  } else if (text.starts_with("Taking over the ")) {
+  } else if (text.starts_with("Taking over the ")) {  // CLUSTER FAILOVER TAKEOVER
     out.push_back({Kind::promotion, node});
   }
 }
@@ -60,9 +60,9 @@ void ProcessCluster::set_listener(ClusterListener* listener) {
 void ProcessCluster::report_log_events() {
   std::vector<NodeEvent> events;
   for (std::size_t i = 0; i < reported_logs_.size(); ++i) {
-    auto& [node_host, reported] = reported_logs_[i];
+    auto& [node_host, reported] = reported_logs_[i];  // `reported` is an offset in the log
     const std::string_view output = simulation_.output(node_host);
-    reported = std::min(reported, output.size());  // a long log is truncated
+    reported = std::min(reported, output.size());  // a long log shrinks when it is truncated
     for (std::size_t end = 0; (end = output.find('\n', reported)) != std::string_view::npos;
          reported = end + 1) {
       parse_log_line(endpoints()[i].name, output.substr(reported, end - reported), events);

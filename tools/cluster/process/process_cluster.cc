@@ -92,7 +92,7 @@ std::optional<protocol::Reply> ProcessCluster::read_reply(const std::string& nod
 }
 
 void ProcessCluster::collect_replies() {
-  if (state_->seen_external_events == simulation_.external_events()) return;
+  if (state_->seen_external_events == simulation_.external_events()) return;  // no new input
   state_->seen_external_events = simulation_.external_events();
   std::vector<ConnectionKey> closed;
   for (auto& [key, connection] : state_->connections) {
@@ -103,11 +103,10 @@ void ProcessCluster::collect_replies() {
   for (const auto& [node, connection] : closed) disconnect(node, connection);
 }
 
-// Like a client with a connection pool, this replaces an idle connection that the server has
-// closed.
+// Like a connection pool, this function replaces an idle connection that the server has closed.
 CallId ProcessCluster::send_async(const std::string& node, protocol::Args args,
                                   std::uint32_t connection) {
-  find_setup(node);  // rejects a tool
+  find_setup(node);  // throws unless `node` names a node
   collect_replies();
   const ConnectionKey key{node, connection};
   const auto it = state_->connections.find(key);
@@ -146,7 +145,7 @@ std::optional<protocol::Reply> ProcessCluster::query(const std::string& node,
   if (status(node) != sim::Status::up) return std::nullopt;
   ClientConnection& connection = find_member(node).queries;
   if (connection.stream != 0) {
-    simulation_.write(connection.stream, {});  // fetches a late reply or a closure
+    simulation_.write(connection.stream, {});  // runs the server, which may reply late or close
     read_reply(node, connection);
     if (!simulation_.is_open(connection.stream)) {
       simulation_.close(connection.stream);
@@ -169,7 +168,7 @@ properties::NodeSnapshot ProcessCluster::snapshot_node(
   return inspector.snapshot_node(node, status(node), key_slots);
 }
 
-// SOURCE: Redis 8.8.0, debugCommand in src/debug.c. It looks keys up without a redirection.
+// SOURCE: Redis 8.8.0, debugCommand in src/debug.c: DIGEST-VALUE never redirects to another node.
 std::optional<StoredKeys> ProcessCluster::read_stored_keys(const std::string& node,
                                                            const std::vector<std::string>& keys) {
   if (keys.empty()) return StoredKeys{};
@@ -214,7 +213,8 @@ void ProcessCluster::start_tool(const std::string& name, const std::vector<std::
                                  server.product, printable(server.path)));
   }
   if (state_->members.contains(name) &&
-      (find_member(name).setup || status(name) != sim::Status::down)) {
+      (find_member(name).setup ||
+       status(name) != sim::Status::down)) {  // a node, or a running tool
     throw InputError("the name " + quote_input(name) + " is in use");
   }
   sim::process::Program program{.path = server.cli_path, .args = args, .input = input};

@@ -40,11 +40,11 @@ class ProcessCluster final : public Cluster {
  public:
   // Starts the servers with the scenario's IDs, epochs, slots, keys, open slots, views and options,
   // and runs until they accept commands and replicas are in sync (about 2.3 s of virtual time). If
-  // gossip would change the initial state (differing views or equal epochs), the cluster bus is
-  // held meanwhile, and its first handshakes are still in flight afterwards. Full coverage is
-  // required only if the scenario requires it and assigns all 16384 slots. Operators, clients and
-  // faults are left to the caller. A crash or hang during the setup is reported by failures().
-  // ERRORS: throws InputError for an unbound binary name or an unsupported or rejected option.
+  // gossip would change the initial state (differing views or equal epochs), bus traffic is delayed
+  // until the setup ends. cluster-require-full-coverage is on only if the scenario requires it and
+  // assigns all 16384 slots. The caller runs operators, clients and faults. failures() reports a
+  // crash or hang during the setup.
+  // ERRORS: throws InputError for a name not in `binaries`, or an unsupported or rejected option.
   ProcessCluster(const scenario::Scenario& scenario, ProcessClusterOptions options);
   ~ProcessCluster() override;
 
@@ -62,7 +62,7 @@ class ProcessCluster final : public Cluster {
   // The view of a server that is paused or blocked, as in MIGRATE, is unknown.
   properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
-  // Injects a kind of fault in list_fault_kinds(), in no virtual time. The target may also be a
+  // Injects a fault of a kind in list_fault_kinds(); no time passes. The target may also be a
   // tool (see start_tool()), which cannot restart. An empty `peer` denotes the caller's
   // connections. A partition keeps segments in flight until it heals. `drop_reply` discards the
   // next reply of the node `actor` to `peer`, and resets that connection.
@@ -85,7 +85,7 @@ class ProcessCluster final : public Cluster {
   sim::process::StreamId connect(const std::string& node, bool immediate);
 
   // Starts an empty master that knows no other node, and appends it to endpoints().
-  // ERRORS: throws InputError if the name is in use or `binary` is not bound.
+  // ERRORS: throws InputError if the name is in use or `binary` is not a key of `binaries`.
   Endpoint add_node(const std::string& name, const std::string& binary = {});
   // Sends SIGTERM. The node is down once it has exited. ERRORS: throws FaultError if it is down.
   void terminate(const std::string& node);
@@ -108,7 +108,7 @@ class ProcessCluster final : public Cluster {
   const std::vector<ServerFailure>& failures() override;
 
   // Gives access to raw client connections, directed mode, clocks, files, process IDs, reseeding
-  // and the digest. Faults and snapshots must go through the cluster.
+  // and digest(). Faults and snapshots must go through the cluster.
   sim::process::Simulation& simulation() { return simulation_; }
   sim::process::HostId host(const std::string& node_or_tool) const;
 

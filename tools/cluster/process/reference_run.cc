@@ -16,7 +16,7 @@ scenario::Scenario make_reference_scenario() {
   return scenario;
 }
 
-// Key "b" is in slot 3300.
+// Moves two slots from A to B: slot 3300 (key "b") with SETSLOT, and slot 8 atomically.
 void migrate_reference_slots(ProcessCluster& cluster) {
   const Endpoint& target = cluster.endpoints()[1];
   const std::string& target_id = cluster.initial_id("B");
@@ -78,7 +78,7 @@ ReferenceRun execute_reference_run(const ServerBinary& binary,
   migrate_reference_slots(cluster);
   const bool completed = fail_over_and_rejoin(cluster) &&
                          cluster.send("B", {"GET", "b"}) == protocol::Reply::bulk("2");
-  for (const Endpoint& node : cluster.endpoints()) {
+  for (const Endpoint& node : cluster.endpoints()) {  // only for the digest
     cluster.send(node.name, {"CLUSTER", "NODES"});
     cluster.send(node.name, {"INFO", "commandstats"});
     cluster.send(node.name, {"INFO", "replication"});

@@ -17,7 +17,7 @@
 namespace slotlab::cluster {
 namespace {
 
-// Debian's redis-server is a link to redis-check-rdb, and selects its mode by argv[0].
+// Sets argv[0] since it selects the mode: Debian's redis-server is a link to redis-check-rdb.
 std::string simulate_version_command(const std::string& path) {
   sim::process::Simulation simulation;
   const sim::process::HostId host = simulation.add_host();
@@ -65,7 +65,7 @@ std::string simulate_command_docs(const std::string& path) {
 void infer_release(ServerBinary& binary) {
   const std::string docs = simulate_command_docs(binary.path);
   if (docs.empty()) throw InputError(printable(binary.path) + ": the server does not start");
-  std::pair release(6, 2);
+  std::pair release(6, 2);  // the result for a server without COMMAND DOCS
   const std::vector<std::string_view> words = split_whitespace(docs);
   for (std::size_t i = 2; i < words.size(); ++i) {
     if (words[i - 2] != "since") continue;  // words[i - 1] is the RESP length of the version
@@ -126,7 +126,7 @@ ServerBinary identify_server(const std::string& program) {
   }
   if (binary.major == 255) infer_release(binary);
   binary.cli_path = find_cli(binary);
-  // Valkey 7.2 is Redis 7.2 under another name.
+  // Fall back to the Redis dialect of the same version, since Valkey 7.2 is Redis 7.2 renamed.
   for (const std::string& product : {binary.product, std::string("redis")}) {
     binary.dialect = product + "-" + binary.version();
     if (protocol::find_dialect(binary.dialect)) return binary;

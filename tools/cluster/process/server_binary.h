@@ -26,16 +26,16 @@ struct ServerBinary {
 // scenario can only select among these, and never specifies a path.
 using ServerBinaries = std::map<std::string, ServerBinary>;
 
-// The name "default" also denotes the default binary. ERRORS: throws InputError if it is unbound.
+// The name "default" is an alias of the empty name. ERRORS: throws InputError if `name` is unknown.
 const ServerBinary& find_binary(const ServerBinaries& binaries, const std::string& name);
 
 // Runs `program --version` inside a simulation. A name without a slash is looked up in PATH.
 // ERRORS: throws InputError if it is not a Redis or Valkey server that can be simulated.
 ServerBinary identify_server(const std::string& program);
 
-// Identifies a binary, then runs a small cluster through a full sync, a migration, a crash and an
-// election twice, and compares the digests. Takes about 0.2 s of CPU time.
-// ERRORS: throws InputError as above, or if the server does not start or the runs differ.
+// Calls identify_server(), then checks that two runs of a small cluster are identical. Each has a
+// full sync, a migration, a crash and an election. Takes about 0.2 s of CPU time.
+// ERRORS: throws InputError as identify_server(), or if the server fails to start or runs differ.
 ServerBinary validate_server(const std::string& program,
                              const std::atomic<bool>* interrupt = nullptr);
 

@@ -34,7 +34,7 @@ ServerConfig make_server_config(const scenario::Scenario& scenario, const scenar
                          {"appendfsync", "always"},
                          {"save", ""},
                          {"repl-diskless-sync-delay", "0"}};
-  // Older versions lack these, so they are set only if they differ from the default.
+  // Older versions lack the following directives, so each is set only if it is not the default.
   if (!spec.allow_replica_migration) config["cluster-allow-replica-migration"] = "no";
   if (spec.reads_when_down) config["cluster-allow-reads-when-down"] = "yes";
   if (spec.replica_validity_factor != scenario::ServerSpec().replica_validity_factor) {
@@ -51,11 +51,11 @@ ServerConfig make_server_config(const scenario::Scenario& scenario, const scenar
       config[option.name.value] = option.value;
     }
   }
-  overrides.merge(config);
+  overrides.merge(config);  // keeps the entries that `overrides` already has
   return overrides;
 }
 
-// Encodes string keys in RDB version 9. A checksum of zero is not verified.
+// Encodes string keys in RDB version 9. The checksum is zero, which a server does not verify.
 // SOURCE: Redis 7.0.15, rdbLoadRioWithLoadingCtx in src/rdb.c.
 std::string encode_rdb(const std::vector<std::string>& keys) {
   constexpr char kStringType = 0, kLength32 = '\x80', kEndOfFile = '\xff';
@@ -96,8 +96,8 @@ void add_key_file(const scenario::Scenario& scenario, const scenario::NodeSpec& 
   setup.key_count = keys.size();
 }
 
-// At startup, a server claims, imports or empties a foreign slot in which it has keys, unless it is
-// already importing it. So nodes.conf marks such a slot as importing, and SETSLOT STABLE then
+// A server that starts with keys in a slot that it neither owns nor imports will claim, import or
+// empty that slot. To prevent this, nodes.conf marks the slot as importing, and SETSLOT STABLE then
 // removes the mark. SOURCE: Redis 7.0.15, verifyClusterConfigWithData in src/cluster.c.
 void protect_orphaned_keys(const scenario::NodeSpec& node, const protocol::SlotClasses& slots,
                            node::DurableState& state, ServerSetup& setup) {
@@ -157,8 +157,8 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
   const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = "redis-7.2"});
   const node::NodeSettings& settings = *compiled.node_settings;
   node::NodeSettings older_settings = settings;
-  // For binaries before 7.2. This dialect writes the master's epoch on a replica's line, because
-  // before 7.0.3 a replica takes its master's epoch, as it does after a restart.
+  // For binaries before 7.2. This dialect writes the master's epoch on a replica's line. Before
+  // 7.0.3, that is the epoch which a replica has after a restart.
   older_settings.dialect = *protocol::find_dialect("redis-7.0-replica-epoch-is-masters");
 
   std::vector<ServerSetup> setups;

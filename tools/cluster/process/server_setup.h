@@ -20,13 +20,13 @@ struct ServerSetup {
   ServerConfig config = {};
   std::map<std::string, std::string> files = {};  // nodes.conf and the keys, by path
   std::vector<protocol::Args> commands = {};      // to execute right after the first start
-  std::size_t key_count = 0;                      // in `files`
+  std::size_t key_count = 0;                      // the number of keys in `files`
   std::string binary = {};                        // a key of ServerBinaries, for the first start
   bool upgrade = false;                           // a restart switches to the default binary
 };
 
 // Returns the setup of each node, in scenario order. `overrides` take precedence over the scenario.
-// ERRORS: throws InputError for a binary that is unbound or not of the node's dialect, an
+// ERRORS: throws InputError for a binary that is not in `binaries` or not of the node's dialect, an
 // unsupported option, or a replica whose keys differ from those of its master.
 std::vector<ServerSetup> make_server_setups(const scenario::Scenario& scenario,
                                             const ServerBinaries& binaries,
@@ -39,7 +39,8 @@ bool starts_empty(const scenario::Scenario& scenario);
 ServerSetup make_empty_server_setup(const scenario::Scenario& scenario,
                                     const ServerConfig& overrides);
 
-// Adds the settings that this version needs in a simulation. The server logs to standard output.
+// Returns the server's command line, with the settings that its version needs in a simulation. The
+// server logs to standard output.
 sim::process::Program make_server_program(const ServerBinary& binary, const ServerSetup& setup);
 
 }  // namespace slotlab::cluster

@@ -17,7 +17,7 @@ namespace {
 constexpr sim::Duration kCronPeriod = sim::milliseconds(100);
 // A master rejects commands for 2 s after it starts.
 // SOURCE: Redis 7.0.15, CLUSTER_WRITABLE_DELAY in src/cluster.c.
-constexpr sim::Duration kWritableDelay = sim::milliseconds(2200);
+constexpr sim::Duration kWritableDelay = sim::milliseconds(2200);  // 2 s plus two cron periods
 constexpr sim::Duration kInitialSyncTimeout = sim::seconds(30);
 
 // Returns true if the nodes would change their views on hearing from each other.
@@ -26,7 +26,7 @@ bool is_changed_by_gossip(const scenario::Scenario& scenario) {
   for (const scenario::NodeSpec& node : scenario.nodes) {
     if (node.replica_of) continue;
     const protocol::Epoch epoch = node.epoch ? node.epoch->value : epochs.size() + 1;
-    if (epochs.contains(epoch)) return true;
+    if (epochs.contains(epoch)) return true;  // resolving the collision changes an epoch
     epochs.insert(epoch);
   }
   // Gossip leaves open slots alone, but corrects any other difference.
@@ -94,7 +94,7 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
     if (options_.starts_without_files) setup.files.clear();
     register_node(std::move(setup), binary);
   }
-  // If gossip would change the initial state, the bus ports are held until finish_setup(). A long
+  // If gossip would change the initial state, bus traffic is held back until finish_setup(). A long
   // node timeout keeps the nodes from suspecting each other meanwhile.
   const bool blocks_gossip = !options_.starts_without_files && is_changed_by_gossip(scenario);
   for (const Endpoint& node : endpoints()) simulation_.hold_port(get_bus_port(node), blocks_gossip);
@@ -172,7 +172,7 @@ void ProcessCluster::set_address(const std::string& node, const std::string& ip,
 void ProcessCluster::move_node(const std::string& node, const std::string& former_holder) {
   const std::uint16_t port = find_setup(node).endpoint.port;
   if (status(node) != sim::Status::down) throw FaultError(node + " is running");
-  if (former_holder.empty()) {
+  if (former_holder.empty()) {  // take the next unused address, starting at 127.1.0.1
     const unsigned number = state_->new_addresses++;
     return set_address(node, fmt::format("127.1.{}.{}", number / 250, number % 250 + 1), port);
   }

@@ -10,7 +10,7 @@
 namespace slotlab::serve {
 namespace {
 
-constexpr sim::Duration kStepTimeout = sim::seconds(70);
+constexpr sim::Duration kStepTimeout = sim::seconds(70);  // above MIGRATE's default timeout, 60 s
 
 std::size_t find_operator(const ClusterServer& server, const std::string& name) {
   const std::vector<NamedOperator> operators = server.nodes().operators();
@@ -48,7 +48,7 @@ struct ActionExecutor {
 
   void operator()(const CommandFault& fault) {
     server.add_fault(fault);
-    if (fault.kind == CommandFault::Kind::block) reply = nullptr;
+    if (fault.kind == CommandFault::Kind::block) reply = nullptr;  // the reply is sent later
   }
 
   void operator()(const Settle&) {
@@ -60,7 +60,7 @@ struct ActionExecutor {
   void operator()(const StepOperator& action) {
     const std::size_t position = find_operator(server, action.name);
     const oper::Operator& oper = *server.nodes().operators()[position].actor;
-    const auto is_finished = [&] {
+    const auto is_finished = [&] {  // whether the step labelled `action.until` has finished
       const auto& steps = oper.plan();
       return std::any_of(steps.begin(), steps.begin() + oper.state().finished,
                          [&](const oper::Step& step) { return step.label.value == action.until; });

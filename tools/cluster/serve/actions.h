@@ -16,7 +16,7 @@ class ClusterServer;
 
 struct InjectFault {
   sim::Fault fault;
-  PortState port_state = PortState::refusing;  // after a crash
+  PortState port_state = PortState::refusing;  // the state of the node's port after a crash
   bool operator==(const InjectFault&) const = default;
 };
 
@@ -57,7 +57,7 @@ struct SetClock {
 };
 
 struct SetPace {
-  sim::Duration time;  // see ClusterServer::set_pace()
+  sim::Duration time;  // the time that elapses per command while the clock is manual
   bool operator==(const SetPace&) const = default;
 };
 
@@ -81,7 +81,7 @@ using Action = std::variant<InjectFault, CommandFault, StepOperator, SetClock, S
 
 // Runs an action when the Nth command of the session arrives.
 //
-// An action without a node applies to that command and its sender: FaultKind::abort kills the
+// An action that names no node applies to that command and its sender: FaultKind::abort kills the
 // program under test, FaultKind::drop_reply drops the reply, and a CommandFault rejects the command
 // or leaves it hanging.
 struct FaultTrigger {

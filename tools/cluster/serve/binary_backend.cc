@@ -12,9 +12,9 @@ namespace {
 
 using sim::process::StreamId;
 
-constexpr sim::Duration kUsualSetupTime = sim::seconds(2);
-constexpr sim::Duration kLongSetupTime = sim::seconds(5);
-constexpr std::uint64_t kMaxCatchUpMs = 60'000;  // starting again is faster than idling for longer
+constexpr sim::Duration kUsualSetupTime = sim::seconds(2);  // virtual time for a server to start
+constexpr sim::Duration kLongSetupTime = sim::seconds(5);  // the same, if it follows the real clock
+constexpr std::uint64_t kMaxCatchUpMs = 60'000;  // beyond this, a restart is faster than idling
 constexpr std::size_t kMaxSegmentBytes = std::size_t{256} << 10;
 
 cluster::ProcessClusterOptions make_process_options(const ClusterServerOptions& options) {
@@ -67,7 +67,7 @@ class BinaryBackend final : public NodeBackend {
   cluster::Cluster& cluster() override { return *cluster_; }
 
   std::size_t count_keys(std::size_t node) override {
-    // Let the server read what has already arrived, which DBSIZE could otherwise overtake.
+    // PING lets the server execute the commands that have already arrived, before it gets DBSIZE.
     cluster_->query(name(node), {"PING"});
     if (const auto reply = cluster_->query(name(node), {"DBSIZE"}))
       session_.key_counts[node] = static_cast<std::size_t>(reply->number);
@@ -144,8 +144,8 @@ class BinaryBackend final : public NodeBackend {
     std::map<ConnectionId, StreamId> streams;
     std::map<StreamId, ClientStream> clients;
     std::deque<NodeOutput> output;
-    std::map<std::size_t, std::size_t> key_counts;
-    std::size_t seen_terminations = 0, seen_failures = 0;
+    std::map<std::size_t, std::size_t> key_counts;         // by node: the last reply to DBSIZE
+    std::size_t seen_terminations = 0, seen_failures = 0;  // how many collect_output() has handled
   };
 
   sim::process::Simulation& simulation() const { return cluster_->simulation(); }
@@ -154,7 +154,7 @@ class BinaryBackend final : public NodeBackend {
 
   void run_due_events() { cluster_->advance({}); }  // takes no virtual time
 
-  // The servers start at least `setup_time` before `unix_time_ms`.
+  // Starts new servers, with their clock set to at least `setup_time` before `unix_time_ms`.
   void start(std::optional<std::uint64_t> unix_time_ms, sim::Duration setup_time) {
     cluster::ProcessClusterOptions options = make_process_options(options_);
     std::int64_t& start_seconds = options.simulation.start_unix_seconds;

@@ -54,7 +54,7 @@ scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
   std::vector<scenario::NodeSpec*> masters;
   for (scenario::NodeSpec& node : scenario.nodes) {
     if (!node.replica_of && (node.anchor || !node.slots.empty())) masters.push_back(&node);
-    node.anchor = false;
+    node.anchor = false;  // an anchor is an extra slot; the master gets a share of slots instead
   }
   const scenario::NodeSpec* previous = nullptr;  // the master that was given the previous slot
   for (protocol::Slot slot = 0; slot < protocol::kSlots && !masters.empty(); ++slot) {
@@ -75,7 +75,7 @@ scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
 
 ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport)
     : options_(std::move(options)), transport_(transport) {
-  // Gives the scenario's password the first placeholder, which make_session_trace() also gives it.
+  // The scenario's password must get the first placeholder, as it does in make_session_trace().
   redactor_.redact_password(options_.scenario.servers.password);
   nodes_ = has_model_nodes() ? make_model_backend(options_) : make_binary_backend(options_);
   start();
@@ -211,7 +211,7 @@ void ClusterServer::log_command(ConnectionId id, std::size_t node, const Args& a
   if (log_.size() > kMaxLogEntries) log_.pop_front();
 }
 
-// admit_command(), a trigger and the time of apply_pace() can each close the connection.
+// The client is looked up repeatedly, because a trigger or apply_pace() can close the connection.
 void ClusterServer::submit(ConnectionId id, Args args) {
   SIM_ASSERT(!clients_.at(id).busy && !args.empty());
   const std::size_t node = clients_.at(id).node;
@@ -233,7 +233,7 @@ void ClusterServer::submit(ConnectionId id, Args args) {
   execute_or_intercept(id, client, std::move(args));
 }
 
-// A `reply` or `block` fault keeps the command from the node. Other faults wait for its reply.
+// A `reply` or `block` fault keeps the command from the node. Other faults apply in send_reply().
 void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args args) {
   if (!faults_.empty() && !client.fault) client.fault = take_fault(client.node, args[0]);
   if (client.fault && client.fault->kind == CommandFault::Kind::reply) {
@@ -244,7 +244,7 @@ void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args a
   if (client.fault && client.fault->kind == CommandFault::Kind::block) {
     const CommandFault fault = *std::exchange(client.fault, std::nullopt);
     blocked_.push_back({.client = id, .args = std::move(args)});
-    // The `block` control command gets its reply once the last of its commands has arrived.
+    // The `block` control command gets its reply once the last command to block has arrived.
     if (fault.times == 0)
       transport_.send_control_reply(fault.request_id, {{"ok", true}, {"blocked", blocked_.size()}});
     return;
@@ -254,7 +254,7 @@ void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args a
 
 void ClusterServer::apply_pace(const Client& client, const Args& args) {
   constexpr sim::Duration kMaxPace = sim::seconds(1);
-  constexpr std::size_t kMaxPollingCycle = 1000;  // a second scan of all slots is not polling
+  constexpr std::size_t kMaxPollingCycle = 1000;  // longer cycles, as over all slots, are not polls
   if (seen_commands_.size() >= kMaxPollingCycle) seen_commands_.clear();
   const bool repeated =
       !seen_commands_.insert(name(client.node) + " " + protocol::format_quoted(args)).second;
@@ -468,7 +468,6 @@ void ClusterServer::add_trigger(FaultTrigger trigger) {
   triggers_.push_back({.trigger = std::move(trigger)});
 }
 
-// Applies a fault to the connection's current command.
 void ClusterServer::fail_command(ConnectionId id, CommandFault::Kind kind) {
   if (!clients_.contains(id)) throw cluster::FaultError("the connection was already closed");
   if (kind == CommandFault::Kind::reject) return close_connection(id, false);
@@ -498,7 +497,7 @@ void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
   }
 }
 
-// A crash removes the client. Later triggers of its command, such as a restart, still fire.
+// Fires the command's triggers except `midway` ones, even after one of them has removed the client.
 void ClusterServer::fire_triggers(ConnectionId id, std::uint64_t number) {
   for (ScheduledTrigger& entry : triggers_) {
     if (entry.trigger.command == number && entry.trigger.timing != FaultTrigger::Timing::midway) {

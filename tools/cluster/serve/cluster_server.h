@@ -41,10 +41,10 @@ struct ClusterServerOptions {
   // connection is closed instead.
   std::function<bool(std::size_t node, const Args&)> admit_command = {};
   // Optional. Called before a command is executed, after its FaultTriggers have fired and the time
-  // of set_pace() has elapsed. Not called if they have closed the connection or stopped the node.
+  // of set_pace() has elapsed. Not called if by then the connection is closed or the node stopped.
   std::function<void(const Args&)> prepare_command = {};
-  // Returns the Unix time in ms, for the nodes' clocks at the start and at each reset(). Without
-  // it, they start on a fixed date.
+  // Returns the Unix time in ms, which sets the nodes' clocks at the start and at each reset(). If
+  // it is unset, the clocks start on a fixed date.
   std::function<std::uint64_t()> wall_clock = {};
 
   cluster::ServerBinaries binaries = {};         // empty: model nodes
@@ -105,7 +105,7 @@ class ClusterServer {
   void add_fault(CommandFault fault) { faults_.push_back(std::move(fault)); }
   // ERRORS: throws InputError if the trigger's command has already arrived.
   void add_trigger(FaultTrigger trigger);
-  void unblock();  // executes the blocked commands of running nodes, in arrival order
+  void unblock();  // executes the commands that a `block` fault holds for running nodes, in order
 
   void reset();  // restores the initial state and disconnects all clients
 
@@ -136,7 +136,7 @@ class ClusterServer {
     bool awaiting_reply = false;             // the node has not replied yet
     std::optional<CommandFault> fault = {};  // applies to the current command
     std::uint64_t command_number = 0;        // log number of the current command
-    Args command_name = {};                  // its first two arguments
+    Args command_name = {};                  // the first two words of the current command
   };
   struct ScheduledTrigger {
     FaultTrigger trigger;
@@ -181,17 +181,17 @@ class ClusterServer {
   std::unique_ptr<NodeBackend> nodes_;
   cluster::Cluster* cluster_ = nullptr;
   sim::Instant cluster_origin_;  // cluster time in the initial state
-  sim::Instant time_offset_;     // the corresponding session time
+  sim::Instant time_offset_;     // session time at `cluster_origin_`
   std::vector<std::uint64_t> start_times_;
   bool manual_clock_ = false;
-  sim::Duration pace_, current_pace_;
+  sim::Duration pace_, current_pace_;    // as given to set_pace(), and after doubling
   std::set<std::string> seen_commands_;  // detects polling for set_pace()
   std::map<ConnectionId, Client> clients_;
   // Connections closed while their node was paused. The node is notified when it resumes.
   std::vector<std::pair<std::size_t, ConnectionId>> pending_disconnects_;
   std::vector<CommandFault> faults_;
   std::vector<ScheduledTrigger> triggers_;
-  std::multimap<sim::Instant, DelayedReply> delayed_;
+  std::multimap<sim::Instant, DelayedReply> delayed_;  // by the time at which they are due
   std::vector<BlockedCommand> blocked_;
   Redactor redactor_;
   std::deque<LogEntry> log_;

@@ -85,10 +85,11 @@ void ControlHandler::execute(std::uint64_t request_id, const Args& args) {
     reply = std::visit(RequestExecutor{server_, request_id},
                        parse_control_request(args, server_.cluster().endpoints()));
   } catch (const sim::process::SimulationError&) {
-    throw;  // the cluster is unusable
+    throw;  // Not an error of the request: the simulated cluster is no longer usable.
   } catch (const InputError& error) {
     reply = {{"error", error.what()}};
   }
+  // A null reply means that the action sends its reply later, once it has taken effect.
   if (!reply.is_null()) transport_.send_control_reply(request_id, reply);
 }
 

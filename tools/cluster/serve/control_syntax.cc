@@ -142,7 +142,7 @@ ControlRequest parse_block(ArgReader& args) {
   return fault;
 }
 
-// Parses a fault that affects the client command that triggers it. Returns nullopt for other names.
+// Parses a fault of `at` that affects the triggering command itself; nullopt for other names.
 std::optional<Action> parse_connection_fault(const std::string& name) {
   if (name == "drop-reply") return InjectFault{{.kind = FaultKind::drop_reply}};
   if (name == "close") return CommandFault{.kind = CommandFault::Kind::reject};
@@ -244,7 +244,7 @@ struct ActionFormatter {
 
   Args operator()(const InjectFault& action) {
     Args args = {scenario::fault_keyword(action.fault), action.fault.actor, action.fault.peer};
-    std::erase(args, "");
+    std::erase(args, "");  // a fault may have no actor or no peer
     if (scenario::fault_syntax(action.fault.kind).has_delay() && !action.fault.recovery) {
       args.push_back(sim::to_text(action.fault.delay));
     }
@@ -279,6 +279,7 @@ struct ActionFormatter {
         args = {"close"};
         break;
     }
+    // A fault from parse_connection_fault() has no node, and is written without "next".
     if (!fault.node.empty()) args.insert(args.begin(), {"next", fault.node, fault.command});
     if (fault.times != 1) args.insert(args.end(), {"times", std::to_string(fault.times)});
     return args;
@@ -289,7 +290,7 @@ struct ActionFormatter {
 
 Args split_control_line(std::string_view line) {
   if (line.starts_with('[')) {
-    const Json json = Json::parse(line, nullptr, false);
+    const Json json = Json::parse(line, nullptr, /*allow_exceptions=*/false);
     const bool valid = json.is_array() && std::ranges::all_of(json, [](const Json& arg) {
                          return arg.is_string() || arg.is_number_integer();
                        });

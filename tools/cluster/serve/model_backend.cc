@@ -1,4 +1,4 @@
-// Serves model nodes.
+// The NodeBackend that executes the commands of real clients on model nodes.
 #include "models/operator/operator.h"
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
@@ -45,7 +45,7 @@ class ModelBackend final : public NodeBackend {
   void connect(ConnectionId, std::size_t) override {}
 
   void submit(ConnectionId id, std::size_t node, Args args) override {
-    // A web page can make a browser send a request to a loopback port.
+    // Reject HTTP, because a web page can make a browser send a request to a loopback port.
     // SOURCE: Redis 7.0.15, securityWarningCommand in src/networking.c.
     if (equals_ignore_case(args[0], "POST") || equals_ignore_case(args[0], "Host:")) {
       return output_.push_back({NodeOutput::Kind::close, id});

@@ -31,7 +31,7 @@ struct NodeOutput {
   ConnectionId connection = 0;
   std::string bytes = {};
   std::string summary = {};  // of `bytes`, for the log
-  std::size_t node = 0;
+  std::size_t node = 0;      // for Kind::exit
 };
 
 struct NamedOperator {
@@ -44,17 +44,17 @@ class NodeBackend {
   virtual ~NodeBackend() = default;
 
   // Enters the scenario's initial state, without connections. Must precede all other calls.
-  // `unix_time_ms` is the real time, or nullopt for a fixed date.
+  // `unix_time_ms` is the Unix time at which the nodes' clocks start; nullopt selects a fixed date.
   virtual void reset(std::optional<std::uint64_t> unix_time_ms) = 0;
   virtual cluster::Cluster& cluster() = 0;  // valid until the next reset()
-  // Returns the last known count for a server that does not respond.
+  // Returns the node's number of keys, or the last known number if the server does not respond.
   virtual std::size_t count_keys(std::size_t node) = 0;
   // Does not report the connections of a crashed node as closed: the caller must close them.
   // ERRORS: throws cluster::FaultError.
   virtual void inject(const sim::Fault& fault) = 0;
 
   virtual void connect(ConnectionId id, std::size_t node) = 0;
-  // These take no virtual time. REQUIRES: the node is up.
+  // submit() and disconnect() take no virtual time. REQUIRES: the node is up.
   virtual void submit(ConnectionId id, std::size_t node, protocol::Args args) = 0;
   virtual void disconnect(ConnectionId id, std::size_t node) = 0;
   virtual bool has_output() = 0;         // may be used in the predicate of Cluster::advance()

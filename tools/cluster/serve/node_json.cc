@@ -62,7 +62,7 @@ Json operator_to_json(const oper::Operator& oper) {
 
 Json nodes_to_json(const ClusterServer& server) {
   const std::vector<properties::NodeSnapshot> nodes = server.cluster().snapshot().nodes;
-  NamesById names;
+  NamesById names;  // has both the initial and the current ID of each node
   for (const protocol::Identity& node : server.list_identities()) names[node.id] = node.name;
   for (const properties::NodeSnapshot& node : nodes) {
     if (node.view) names[node.view->myself().id] = node.name;

@@ -41,7 +41,7 @@ void OperatorGroup::deliver_replies() {
   }
 }
 
-// Keeps the step that sends the next command until step() asks for it. No other step is ever taken.
+// Stores the step that sends the operator's next command, for step() to take. Ignores other steps.
 void OperatorGroup::schedule_step(sim::ActorId actor, const sim::EnabledStep& step,
                                   std::function<void()> take) {
   if (step.code == oper::Operator::kNextCommand) next_commands_[actor] = std::move(take);

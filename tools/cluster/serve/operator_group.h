@@ -18,8 +18,9 @@ class OperatorGroup final : private cluster::ActorHost {
                 cluster::ProcessCluster& cluster);
 
   const std::vector<NamedOperator>& operators() const { return operators_; }
-  bool step(std::size_t position);  // see NodeBackend::step_operator()
-  void deliver_replies();
+  // Makes operators()[position] send its next command. Returns false if it is blocked or has ended.
+  bool step(std::size_t position);
+  void deliver_replies();  // passes the replies that have arrived to their operators
 
  private:
   void schedule_step(sim::ActorId actor, const sim::EnabledStep& step,
@@ -30,11 +31,11 @@ class OperatorGroup final : private cluster::ActorHost {
 
   cluster::ProcessCluster& cluster_;
   std::vector<std::unique_ptr<sim::Actor>> actors_;
-  std::vector<sim::ActorId> ids_;
+  std::vector<sim::ActorId> ids_;  // in the order of operators_
   std::vector<NamedOperator> operators_;
-  std::optional<cluster::ActorDriver> driver_;
+  std::optional<cluster::ActorDriver> driver_;  // unset if the scenario has no operators
   std::map<sim::ActorId, std::function<void()>> next_commands_;  // each waits for step()
-  std::map<cluster::CallId, cluster::ReplyHandler> calls_;
+  std::map<cluster::CallId, cluster::ReplyHandler> calls_;       // commands that await a reply
 };
 
 }  // namespace slotlab::serve

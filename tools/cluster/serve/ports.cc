@@ -16,7 +16,7 @@ namespace {
 constexpr const char* kDefaultListenIp = "127.0.0.1";
 constexpr int kMaxListenAttempts = 20;
 
-// Returns a loopback port that is currently free, as is its bus port.
+// Returns a loopback port that is currently free, as is its cluster bus port (port + 10000).
 std::uint16_t find_free_port() {
   // Allocate below the kernel's ephemeral port range. The first port depends on the process ID to
   // reduce collisions between processes; the shared counter separates the clusters of one process.
@@ -70,7 +70,7 @@ std::vector<Port> open_ports(boost::asio::io_context& io, const std::vector<std:
     try {
       return try_open_ports(io, ips, first);
     } catch (const InputError&) {
-      // A port that seemed free may be in use by now, or on another address.
+      // Retry, because a port that seemed free may be taken by now, or in use on another address.
       if (first != 0 || attempt == kMaxListenAttempts) throw;
     }
   }

@@ -26,7 +26,7 @@ class ProgramOutput {
   // The descriptor that the program writes to.
   int descriptor() { return writer_.native_handle(); }
 
-  // Closes the pipe. Returns the last 4,096 bytes, unescaped, after "..." if there were more.
+  // Closes the pipe. Returns the last 4,096 raw bytes, prefixed with "..." if there were more.
   std::string finish() {
     read();
     reader_.close();

@@ -9,9 +9,9 @@ namespace slotlab::serve {
 namespace {
 
 constexpr auto kReadable = boost::asio::posix::stream_descriptor::wait_read;
-constexpr sim::Duration kSampleInterval = sim::milliseconds(4);
-constexpr sim::Duration kWaitingSampleInterval = sim::milliseconds(25);
-constexpr sim::Duration kMaxCpuDuringSleep = sim::milliseconds(50);
+constexpr sim::Duration kSampleInterval = sim::milliseconds(4);  // between reads of thread states
+constexpr sim::Duration kWaitingSampleInterval = sim::milliseconds(25);  // while `is_waiting_`
+constexpr sim::Duration kMaxCpuDuringSleep = sim::milliseconds(50);      // more counts as computing
 constexpr unsigned kIdleSamples = 2;  // one sample can miss threads that wake each other
 
 }  // namespace
@@ -116,7 +116,7 @@ sim::Duration ProgramRunner::poll() {
   return had_event ? std::min(measure_elapsed(), remaining) : sample_activity(remaining);
 }
 
-// Decides whether the program waits. Returns `waited` if it is idle, and else the CPU time it used.
+// Updates `is_waiting_`. Returns `waited` if the program is idle, or else the CPU time it used.
 sim::Duration ProgramRunner::sample_activity(sim::Duration waited) {
   const os::ChildProcess::Activity activity = process_.read_activity();
   const sim::Duration previous = std::exchange(cpu_time_, activity.cpu_time);
@@ -145,7 +145,7 @@ ProgramResult ProgramRunner::run(const std::atomic<bool>* interrupt) {
     if (interrupt != nullptr && *interrupt) break;
     elapsed = elapsed + poll();
     const std::uint64_t previous = std::exchange(progress, options_.count_progress());
-    if (progress != previous) elapsed = {};
+    if (progress != previous) elapsed = {};  // progress restarts the timeout
   }
   return finish();
 }

@@ -3,10 +3,10 @@
 //
 // A sleep is intercepted and takes no real time. Runtimes such as those of Go, Java and Node.js
 // implement timers with epoll or a futex and compare the real clock afterwards, so their waits
-// cannot be shortened. They are recognized by the fact that no thread is runnable.
+// cannot be shortened. Such a wait is recognized by the fact that no thread is runnable.
 //
-// If the program sends, computes or starts a second sleep while one of its threads sleeps, all its
-// sleeps take real time from then on. Otherwise a watchdog thread would overtake the working one.
+// If the program sends data, computes or starts a second sleep while a thread sleeps, all sleeps
+// take real time from then on. Otherwise a thread that sleeps as a timeout would wake up too early.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -62,7 +62,7 @@ class ProgramRunner {
   std::uint64_t accounted_us_;    // real time of the last input, or of the last reported wait
   std::uint64_t sampled_us_ = 0;  // real time of the last sample
   sim::Duration cpu_time_ = {};   // at the last sample
-  sim::Duration busy_time_ = {};  // see ProgramResult::cpu_time
+  sim::Duration busy_time_ = {};  // CPU time used since the program last sent data or waited
 };
 
 }  // namespace slotlab::serve

@@ -17,14 +17,14 @@ bool begins_with_args(const protocol::Args& args, std::initializer_list<std::str
          std::equal(prefix.begin(), prefix.end(), args.begin(), equals_ignore_case);
 }
 
-// Formats a RESP2 reply as for a model node, and anything else as the start of its encoding.
+// Returns a RESP2 reply in the text form used for model nodes, or else the first bytes of `frame`.
 std::string summarize_frame(std::string_view frame) {
   protocol::ReplyReader reader;
   reader.feed(frame.substr(0, kMaxDecodedFrameBytes));
   try {
     if (const auto reply = reader.next()) return protocol::to_text(*reply);
   } catch (const protocol::ProtocolError&) {
-    // It contains a RESP3 type.
+    // The frame is not RESP2, so it is quoted below.
   }
   if (frame.ends_with("\r\n")) frame.remove_suffix(2);
   std::string text(frame.substr(0, kMaxQuotedFrameBytes));
@@ -95,7 +95,8 @@ std::optional<NodeOutput> ReplySplitter::next() {
     output.kind = NodeOutput::Kind::push;
     return output;
   }
-  // These replies show that replies are on: after CLIENT REPLY ON, RESET or a failed CLIENT REPLY.
+  // An error, OK or RESET shows that replies are on again. The server sends them after a failed
+  // CLIENT REPLY, after CLIENT REPLY ON and after RESET, respectively.
   if (output.bytes[0] == '-' || output.bytes == "+OK\r\n" || output.bytes == "+RESET\r\n")
     mode_ = ReplyMode::on;
   pending_.reset();

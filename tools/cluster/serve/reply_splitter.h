@@ -13,8 +13,8 @@ namespace slotlab::serve {
 
 class ReplySplitter {
  public:
-  // Call when a command is sent. Before next(), feed() all bytes that the server sends without time
-  // advancing: if there are none, a command that may be silent (CLIENT REPLY OFF) counts as done.
+  // Call when a command is sent. Then feed() the server's immediate output before calling next():
+  // without input, a command that may get no reply (CLIENT REPLY OFF) yields an empty reply.
   // REQUIRES: next() has returned the reply to the previous command.
   void begin_command(const protocol::Args& args);
   void feed(std::string_view bytes);
@@ -23,10 +23,10 @@ class ReplySplitter {
   std::optional<NodeOutput> next();
 
  private:
-  enum class ReplyMode : std::uint8_t { on, off, skip };
+  enum class ReplyMode : std::uint8_t { on, off, skip };  // as set by CLIENT REPLY
   struct PendingCommand {
-    bool may_be_silent = false;
-    bool replies_with_push = false;
+    bool may_be_silent = false;      // the server may send no reply
+    bool replies_with_push = false;  // (UN)SUBSCRIBE: in RESP3, the reply is a push frame
   };
 
   bool scan_value();
@@ -36,8 +36,8 @@ class ReplySplitter {
   ReplyMode mode_ = ReplyMode::on;
   bool raw_ = false;  // the stream is no longer RESP, as after SYNC
   std::string buffer_;
-  std::size_t frame_start_ = 0, scanned_ = 0;  // offsets in `buffer_`
-  std::uint64_t missing_values_ = 1;           // needed to complete the frame (a top-level value)
+  std::size_t frame_start_ = 0, scanned_ = 0;  // start and parsed end of the frame in `buffer_`
+  std::uint64_t missing_values_ = 1;           // values that the frame (top-level value) lacks
 };
 
 }  // namespace slotlab::serve

@@ -48,10 +48,11 @@ std::string describe_backend(const cluster::ServerBinaries& binaries) {
   return binaries.empty() ? "model nodes" : fmt::format("{}", fmt::join(versions, ", "));
 }
 
-// Returns a clock that repeats the recorded start times, or an empty function if there are none.
+// Returns a clock that yields, one per call, the recorded Unix times at which the cluster was
+// started or reset. Returns an empty function if there are none.
 std::function<std::uint64_t()> make_recorded_clock(const sim::Trace& trace,
                                                    const std::string& path) {
-  constexpr std::uint64_t kMinMs = 1'000'000, kMaxMs = 100'000'000'000'000;
+  constexpr std::uint64_t kMinMs = 1'000'000, kMaxMs = 100'000'000'000'000;  // plausibility bounds
   const std::string text = find_setting(trace, kStartTimes, path);
   std::vector<std::uint64_t> times;
   for (const std::string_view token : split_whitespace(text)) {
@@ -99,8 +100,7 @@ class SessionReplayer {
   // Resubmits the event if it is an external input. All other events follow from the inputs.
   void apply(const sim::TraceEvent& event) {
     const sim::EventId& id = event.id;
-    // This does nothing for an output that an earlier input has caused: its time has already
-    // passed.
+    // If an earlier input has already caused this event, its time has passed and this does nothing.
     server_.advance_to(*event.at);
     if (id.kind == sim::EventKind::control) return control_.execute(0, id.args);
     const auto client = read_number<ConnectionId>(id.actor);

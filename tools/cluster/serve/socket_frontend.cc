@@ -36,9 +36,8 @@ constexpr std::size_t kMaxControlLineBytes = std::size_t{1} << 20;
 constexpr std::uint64_t kNoTimer = UINT64_MAX;
 constexpr std::uint64_t kInputRequest = 0;  // request ID for FrontendOptions::input
 
-// In bytes per connection.
-struct BufferLimits {
-  std::size_t request = 0;
+struct BufferLimits {           // in bytes per connection
+  std::size_t request = 0;      // the size of one request
   std::size_t soft_output = 0;  // above this, stop reading
   std::size_t hard_output = 0;  // above this, disconnect
 };
@@ -51,9 +50,10 @@ struct Peer {
   tcp::socket socket;
   ConnectionId id = 0;  // 0 for a control connection
   protocol::RequestReader requests;
-  std::string lines;  // buffered control input; the last line may be incomplete
-  std::string out;    // output buffer
-  std::size_t written = 0;
+  std::string lines;        // buffered control input; the last line may be incomplete
+  std::string out;          // output buffer
+  std::size_t written = 0;  // the number of bytes of `out` that have been sent
+  // Whether a wait to read or to write is pending, and whether to close once `out` has been sent.
   bool reading = false, writing = false, closing = false;
   bool queued = false;  // is in work_queue_
 
@@ -61,8 +61,8 @@ struct Peer {
 };
 using PeerPtr = std::shared_ptr<Peer>;
 
-// A web page can make a browser send a request to a loopback port. Its first line is "METHOD TARGET
-// HTTP/1.1", and the page controls only the body.
+// A web page can make a browser send a request to a loopback port. Closing the connection at the
+// request line or the Host header keeps the request's body from being executed as commands.
 bool is_http_request(std::string_view line) {
   const std::vector<std::string_view> words = split_whitespace(line);
   if (words.empty()) return false;
@@ -88,7 +88,7 @@ class SocketFrontend::Impl final : public Transport {
     ports_ = listen_for_nodes(io_, server.scenario.nodes, options_.first_port);
     for (const Port& port : ports_) server.ports.push_back(port.number);
     ports_.push_back(listen_for_control(io_, options_.control_port));
-    real_origin_ = os::monotonic_us();  // before the server's slow start, which counts as time
+    real_origin_ = os::monotonic_us();  // set first, so that the startup counts as virtual time
     server_ = std::make_unique<ClusterServer>(std::move(server), *this);
     control_ = std::make_unique<ControlHandler>(*server_, *this);
     for (std::size_t i = 0; i < ports_.size(); ++i) accept(i);
@@ -247,7 +247,7 @@ class SocketFrontend::Impl final : public Transport {
     const sim::Instant now = virtual_now();
     const std::uint64_t wait = *due > now ? (*due - now).us : 0;
     const std::uint64_t deadline = os::monotonic_us() + wait;
-    if (timer_deadline_ <= deadline) return;  // the timer may fire early, but never late
+    if (timer_deadline_ <= deadline) return;  // the pending timer fires first, and rearms itself
     timer_deadline_ = deadline;
     timer_.expires_after(asio::chrono::microseconds(wait));
     timer_.async_wait([this](Error error) {
@@ -405,20 +405,20 @@ class SocketFrontend::Impl final : public Transport {
   asio::io_context io_{1};
   asio::steady_timer timer_{io_};
   asio::posix::stream_descriptor input_{io_};
-  std::vector<Port> ports_;  // the node ports, then the control port
-  std::vector<std::size_t> stalled_ports_;
+  std::vector<Port> ports_;                 // the node ports, then the control port
+  std::vector<std::size_t> stalled_ports_;  // indices of the ports at which accept() has failed
   std::unique_ptr<ClusterServer> server_;
   std::unique_ptr<ControlHandler> control_;
   std::map<ConnectionId, PeerPtr> peers_;
-  std::map<std::uint64_t, PeerPtr> control_peers_;
+  std::map<std::uint64_t, PeerPtr> control_peers_;  // by request ID
   ConnectionId last_client_ = 0;
   std::uint64_t last_control_ = kInputRequest;
   std::deque<PeerPtr> work_queue_;  // peers that may have pending input or output
   std::array<char, std::size_t{64} << 10> chunk_;
   std::string input_buffer_;
   std::optional<ProgramRunner> program_;
-  std::uint64_t real_origin_ = 0;  // real time at offset_, in microseconds
-  sim::Instant offset_;
+  std::uint64_t real_origin_ = 0;            // real time at offset_, in microseconds
+  sim::Instant offset_;                      // virtual time at real_origin_
   std::uint64_t timer_deadline_ = kNoTimer;  // real time, in microseconds
 };
 

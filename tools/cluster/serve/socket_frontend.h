@@ -1,6 +1,6 @@
 // Connects a ClusterServer to one loopback port per node, a control port and a control input. A
 // single-threaded event loop processes each input at the virtual time that corresponds to its
-// arrival. All replies to one read are sent in one write.
+// arrival. The replies to the commands of one socket read are sent in one write.
 #pragma once
 
 #include <atomic>
@@ -19,17 +19,17 @@ struct FrontendOptions {
   std::uint16_t first_port = 0;    // first of consecutive node ports; 0 selects free ports
   std::uint16_t control_port = 0;  // 0 selects a free port
   int input = -1;                  // a descriptor with further control commands; -1 for none
-  // true: serve the input as it arrives, and stop at its end. false: execute it once at startup.
+  // If true, `input` is served as it arrives, until it ends. If false, it is executed at startup.
   bool input_is_stream = false;
   std::function<void(const std::string&)> on_input_reply = [](const std::string&) {};
-  // Also called with the message if a command from `input` has failed.
+  // Receives the error message of a failed command from `input`, before on_input_reply is called.
   std::function<void(const std::string&)> on_input_error = [](const std::string&) {};
-  const std::atomic<bool>* interrupt = nullptr;  // ends run_program() like a timeout
+  const std::atomic<bool>* interrupt = nullptr;  // when set, run_program() returns `timed_out`
 };
 
 struct ProgramOptions {
   Args args;
-  // Wall-clock time after which the program is killed. It restarts when count_progress() changes.
+  // The program is killed if the value of count_progress() does not change for this much real time.
   sim::Duration timeout;
   std::function<std::uint64_t()> count_progress;
   // Called when the program has waited for `time`, so that the cluster can advance. `is_real` is
@@ -37,7 +37,6 @@ struct ProgramOptions {
   std::function<void(sim::Duration time, bool is_real)> on_wait;
 };
 
-// The result of running a program against the cluster.
 struct ProgramResult {
   enum class Outcome : std::uint8_t { exited, killed, timed_out };
   Outcome outcome = Outcome::exited;
@@ -60,7 +59,7 @@ class SocketFrontend {
   // Starts a program and serves until it ends.
   // ERRORS: throws InputError if it cannot be started.
   ProgramResult run_program(const ProgramOptions& options);
-  void kill_program();  // for callbacks within run_program()
+  void kill_program();  // to be called from a callback during run_program()
 
   ClusterServer& server() const;
   std::uint16_t control_port() const;

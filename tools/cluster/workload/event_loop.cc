@@ -23,7 +23,7 @@ bool EventLoop::has_complete_call() const {
       calls_, [&](const PendingCall& pending) { return cluster_.poll(pending.id).complete; });
 }
 
-// All results are collected first, because a handler's next call can invalidate them.
+// Collects all results before it runs a handler, whose next call() could invalidate the others.
 void EventLoop::deliver_replies() {
   std::vector<std::pair<ReplyHandler, CallResult>> complete;
   for (PendingCall& pending : std::exchange(calls_, {})) {

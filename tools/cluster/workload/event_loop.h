@@ -20,7 +20,7 @@ class EventLoop {
       : cluster_(cluster), next_connection_(first_connection) {}
 
   Cluster& cluster() const { return cluster_; }
-  // Returns an unused connection number. Those below `first_connection` are left to other users.
+  // Returns an unused connection number. Numbers below `first_connection` are never returned.
   std::uint32_t allocate_connection() { return next_connection_++; }
 
   void schedule(sim::Duration delay, std::function<void()> task);

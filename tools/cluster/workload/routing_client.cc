@@ -24,7 +24,8 @@ void RoutingClient::execute(protocol::Args args, ExchangeHandler on_done) {
   const std::vector<Endpoint>& nodes = loop_.cluster().endpoints();
   const auto owner = owners_.find(protocol::key_slot(args_.at(1)));
   if (owner != owners_.end()) return send_to(owner->second);
-  std::size_t seed = failures_;  // the index of the seed node to ask; each failure selects the next
+  // Ask a seed node that is known to be in this cluster. Each failure selects the next node.
+  std::size_t seed = failures_;
   while (seed < failures_ + nodes.size() &&
          loop_.foreign_nodes.contains(nodes[seed % nodes.size()].name)) {
     ++seed;
@@ -62,7 +63,7 @@ void RoutingClient::on_reply(const Exchange& exchange) {
     owners_.erase(protocol::key_slot(args_[1]));
     ++failures_;
   }
-  std::exchange(on_done_, {})(exchange);
+  std::exchange(on_done_, {})(exchange);  // cleared first: the handler may call execute() again
 }
 
 std::optional<protocol::Reply> RoutingClient::read(const protocol::Args& args) {

@@ -31,12 +31,12 @@ class RoutingClient {
   // REQUIRES: the client outlives its commands, or the loop does not run afterwards.
   explicit RoutingClient(EventLoop& loop, ExchangeHandler observer = {});
 
-  // Routes a command by its first argument. `on_done` receives the last exchange, which is a
-  // redirection if there were too many. After a failure, the next command tries another node.
+  // Sends a command to the owner of its key. `on_done` receives the last exchange, which may be a
+  // redirection that was not followed. After a failure, the slot's cached owner is forgotten.
   // REQUIRES: args[1] is a key, and the previous command is done.
   void execute(protocol::Args args, ExchangeHandler on_done);
-  // Executes a read-only command and runs the loop until it is done. Starts from each node in turn
-  // until it succeeds, and returns nullopt if it never does.
+  // Executes a read-only command and runs the loop until it is done. After a failure, retries
+  // with the next node as the first contact. Returns nullopt if all attempts fail.
   // REQUIRES: the loop is not running.
   std::optional<protocol::Reply> read(const protocol::Args& args);
   // Like read(), but also reads from an owner that refuses clients only because the cluster is
@@ -51,13 +51,13 @@ class RoutingClient {
  private:
   void send_to(const std::string& node);
   void on_reply(const Exchange& exchange);
-  bool follow(const protocol::Redirection& redirection);
+  bool follow(const protocol::Redirection& redirection);  // false: too many, or unknown target
 
   EventLoop& loop_;
   ExchangeHandler observer_;
   std::uint32_t connection_;
-  std::map<protocol::Slot, std::string> owners_;
-  std::map<std::string, std::string> aliases_;  // node names by address
+  std::map<protocol::Slot, std::string> owners_;  // learned from MOVED replies
+  std::map<std::string, std::string> aliases_;    // node names by address
   std::size_t failures_ = 0;  // selects the node to ask if a slot's owner is unknown
   // The current command.
   protocol::Args args_;

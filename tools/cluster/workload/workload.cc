@@ -62,8 +62,8 @@ void record_write(client::Register& history, const client::RegisterValue& value,
   const client::OpId id =
       history.begin({value ? client::OpKind::write : client::OpKind::remove, value.value_or("")});
   if (!reply) return;
-  // The count in the reply to DEL says whether the key existed. If that contradicts the history,
-  // the key was lost; reporting that is left to reads, so the history restarts from this write.
+  // The reply to DEL shows whether the key existed; for other writes, `deleted` is ignored. If the
+  // reply contradicts the history, restart the history here, because only reads report a lost key.
   const auto deleted = reply->number > 0 ? client::RegisterValue("") : std::nullopt;
   if (!history.complete(id, deleted)) history = client::Register(value);
 }
@@ -167,7 +167,7 @@ void Workload::check_key(const std::string& key, const KeyHistory& history, Valu
   };
   for (const auto& [element, written] : history.elements) {
     if (elements.contains(element) || written.presence.possible_values().contains(std::nullopt))
-      continue;
+      continue;  // The element is present, or its write need not have taken effect.
     add({.kind = lost_element, .nodes = {written.node}, .values = {element}});
   }
   for (const std::string& element : elements) {

@@ -17,33 +17,33 @@
 
 namespace slotlab::cluster {
 
-// Records a write of a client that sends one command at a time; `value` is nullopt for DEL. Without
-// a reply, the write may take effect at any time.
+// Adds a write to the `history` of a key; `value` is nullopt for DEL. A write without a reply may
+// take effect at any later time. REQUIRES: the client sends one command at a time.
 void record_write(client::Register& history, const client::RegisterValue& value,
                   const std::optional<protocol::Reply>& reply);
 
 struct ValueCheck {
   std::vector<properties::Violation> anomalies;
-  std::size_t unreadable_keys = 0;  // no node serves them, so they were not checked
+  std::size_t unreadable_keys = 0;  // keys that were not checked, because no node serves them
 };
 
-// A command that adds an element to a key, as a Workload sends it.
+// A parsed write of a Workload. parse_element_write() returns nullopt for any other command.
 struct ElementWrite {
   std::string element;
   protocol::Args read_command;  // returns all elements of the key
 };
 std::optional<ElementWrite> parse_element_write(const protocol::Args& args);
-// Returns the elements in the reply to such a read command.
+// Returns the elements in the reply to ElementWrite::read_command.
 std::multiset<std::string> extract_elements(const protocol::Reply& reply);
 
 class Workload {
  public:
-  // Keys are named "{TAG}TYPE" + `suffix`. For `observer` and the lifetime, see RoutingClient.
-  // REQUIRES: no other client writes these keys.
+  // Keys are named "{TAG}TYPE" + `suffix`. `observer` receives each command with its reply.
+  // REQUIRES: no other client writes these keys, and `loop` does not run after the destructor.
   Workload(EventLoop& loop, scenario::WorkloadAction spec, std::string suffix, sim::Random random,
            ExchangeHandler observer = {});
 
-  // Sends about 40 commands, one at a time, spread over the duration. Then calls `on_done`.
+  // Sends about 40 commands, one at a time, spread over spec.duration. Then calls `on_done`.
   void start(std::function<void()> on_done);
   std::size_t acknowledged_writes() const { return acknowledged_writes_; }
 

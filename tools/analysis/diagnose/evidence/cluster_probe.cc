@@ -105,8 +105,8 @@ class ClusterProbe {
                                  suggest_for_seed(seeds.front().facts.failure)));
   }
 
-  // Nodes with a broken link go last: by then another view may have flagged them, or may list a
-  // newer address.
+  // Nodes that are listed as disconnected are queried last: by then another view may have flagged
+  // them as failing, or may list a newer address.
   std::vector<NodeProbe> select_round() {
     if (out_.nodes.size() + pending_.size() > kMaxClusterNodes) {
       throw InputError(
@@ -188,8 +188,8 @@ class ClusterProbe {
     out_.views.push_back(*std::move(probe.view));
   }
 
-  // Returns the address of a slot owner to which the other nodes redirect clients, if the owner was
-  // reached at another one.
+  // If the node of `own` has slots, returns the address to which other nodes redirect its clients,
+  // provided that the probe has reached the node at a different address.
   std::optional<Address> find_untried_address(const View& own) const {
     const protocol::NodeLine& self = *own.self();
     if (self.slots.empty() || flagged_.contains(self.id)) return std::nullopt;
@@ -230,7 +230,7 @@ class ClusterProbe {
   // A replica that is behind its master is watched until it makes progress. After a full sync, the
   // stream can start a second late.
   void compare_replicas() {
-    constexpr int kAttempts = 16;
+    constexpr int kAttempts = 16;  // 3 s in total
     constexpr sim::Duration kInterval = sim::milliseconds(200);
     const auto is_stalled = [](const auto& each) { return each.second.stalled; };
     for (int attempt = 0; attempt < kAttempts && !budget_.exhausted(); ++attempt) {
@@ -243,8 +243,8 @@ class ClusterProbe {
     }
   }
 
-  // Client writes since the master was read can explain that a replica has fewer keys. Reading both
-  // in quick succession leaves less to explain.
+  // A replica may seem to lack keys only because clients wrote between the first readings of the
+  // master and the replica. Reading both again in quick succession leaves less time for writes.
   void compare_replica(const View& replica) {
     const auto master = std::ranges::find(out_.views, replica.self()->master_id,
                                           [](const View& view) { return view.self()->id; });
@@ -268,10 +268,10 @@ class ClusterProbe {
     });
   }
 
-  // Names only serve to rule out keys that exist on two masters. Without them, such keys are
+  // Key names only serve to rule out keys that exist on two masters. Without names, such keys are
   // assumed to exist, so a failure here is ignored.
   void read_key_names() {
-    std::vector<int> holders(protocol::kSlots);
+    std::vector<int> holders(protocol::kSlots);  // by slot, the number of nodes with keys in it
     for (const auto& [id, facts] : out_.nodes) {
       for (const auto& [slot, keys] : facts.keys.slots) ++holders[slot];
     }

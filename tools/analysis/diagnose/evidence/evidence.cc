@@ -42,6 +42,7 @@ std::string NodeFacts::describe_write_errors() const {
     return fmt::format("has too few replicas for min-replicas-to-write ({} of {})", *good_replicas,
                        *required_replicas);
   }
+  // If CONFIG is denied, the required number is unknown, but it is at least 1.
   return good_replicas == 0u ? "has too few replicas for min-replicas-to-write" : "";
 }
 

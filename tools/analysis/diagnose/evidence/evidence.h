@@ -20,7 +20,7 @@ inline constexpr std::size_t kMaxClusterNodes = 1000;
 // The node table of one node, from CLUSTER NODES or nodes.conf.
 struct View {
   std::string source = {};         // a file name or an address
-  protocol::NodesText table = {};  // has distinct ids
+  protocol::NodesText table = {};  // no two of its lines have the same node id
   Address reached_at = {};         // unknown for a file
 
   std::string location() const;  // FILE:LINE of the first line
@@ -41,17 +41,18 @@ struct NodeKeys {
 // From INFO memory, in bytes.
 struct MemoryUse {
   std::uint64_t used = 0;
-  std::uint64_t exempt = 0;  // the part of `used` that does not count towards `limit`
+  std::uint64_t exempt = 0;  // mem_not_counted_for_evict: the part of `used` that `limit` ignores
   std::uint64_t limit = 0;   // maxmemory; 0 for none
-  bool no_eviction = false;  // maxmemory-policy
+  bool no_eviction = false;  // maxmemory-policy is noeviction
 
   bool can_evict() const { return limit > 0 && !no_eviction; }
   bool refuses_writes() const { return limit > 0 && no_eviction && used > exempt + limit; }
 };
 
-// A position in a replication stream, from one reply to INFO.
+// A position in a replication stream, from one INFO reply. Offsets are comparable only if `id` is
+// equal. A string is "not safe to print" if it is the server's raw text, without escaping.
 struct ReplicationState {
-  std::string id = {};  // master_replid, not safe to print. Only offsets with one id compare
+  std::string id = {};                       // master_replid; not safe to print
   std::optional<std::uint64_t> offset = {};  // bytes
   std::optional<std::uint64_t> keys = {};    // in all databases
 };
@@ -99,12 +100,12 @@ struct NodeFacts {
   // From INFO keyspace: the key count of each database that has keys.
   std::optional<std::map<std::uint32_t, std::int64_t>> databases = {};
   NodeKeys keys = {};           // masters only; summed over all databases
-  std::int64_t uncounted = 0;   // INFO keyspace minus the sum of `keys`
+  std::int64_t uncounted = 0;   // the key count of INFO keyspace minus the sum of `keys`
   std::uint16_t peer_port = 0;  // the port for MIGRATE, if not the listed one
 
   std::string describe_write_errors() const;  // "is above maxmemory"; empty if none are expected
   std::optional<std::uint64_t> count_keys() const;  // the sum of `databases`
-  bool uses_other_databases() const;                // other than 0
+  bool uses_other_databases() const;                // whether a database other than 0 has keys
 };
 
 // An unfinished atomic slot migration (Valkey 9, Redis 8.4). CLUSTER NODES does not show it.
@@ -115,17 +116,17 @@ struct MigrationJob {
   std::string state = {}, error = {};
 };
 
-// All strings except those in `jobs` and key names are safe to print.
+// Its strings are safe to print, except key names, those in `jobs`, and those marked otherwise.
 struct Evidence {
   bool live = false;                            // read from the nodes, not from files
-  std::vector<View> views = {};                 // at most one with each node's `myself` line
+  std::vector<View> views = {};                 // at most one per node
   std::map<std::string, NodeFacts> nodes = {};  // by node id; empty unless `live`
   std::vector<MigrationJob> jobs = {};
   std::string dialect = protocol::kDefaultDialect;  // the rules that the model uses
   std::set<std::string> versions = {};              // as reported: "redis-7.0.15"
   bool other_databases = false;                     // some node has keys outside database 0
   std::vector<std::string> migrate_auth = {};  // for display: AUTH <password>, with placeholders
-  std::vector<std::string> unknown = {};  // reasons against an OK result, without a final period
+  std::vector<std::string> unknown = {};       // why the result cannot be OK; no final periods
 
   // Whether the dialect has databases other than 0 in cluster mode.
   bool supports_databases() const;

@@ -8,7 +8,7 @@
 namespace slotlab::repair {
 namespace {
 
-// Each database with keys costs the probe 16,384 queries.
+// Limits the work of the probe, which sends one query per slot for each database with keys.
 constexpr std::size_t kMaxDatabases = 1024;
 
 // Reads a line such as "db0", "keys=5,expires=0". Returns false if it is malformed.
@@ -16,7 +16,8 @@ bool read_database(std::string_view name, std::string_view value, NodeFacts& fac
   if (!value.starts_with("keys=")) return false;
   const auto database = read_digits<std::uint32_t>(name.substr(2));
   const auto fields = split(value.substr(5), ',');
-  if (fields.size() > 1 && fields[1].find('=') == value.npos) return false;  // keys=1,205
+  // Rejects a thousands separator, so that "keys=1,205" is not read as one key.
+  if (fields.size() > 1 && fields[1].find('=') == value.npos) return false;
   const auto count = read_digits<std::int64_t>(fields.front());
   if (!database || !count || *count < 0 || *count > kMaxKeyCount) return false;
   if (!facts.databases) facts.databases.emplace();
@@ -33,7 +34,7 @@ void read_memory(std::string_view name, std::string_view value, MemoryUse& memor
   if (name == "maxmemory_policy") memory.no_eviction = value == "noeviction";
 }
 
-// Valkey and the other servers also report a fixed redis_version, for old clients.
+// Valkey also reports a fixed redis_version for old clients, so valkey_version takes precedence.
 void read_version(std::string_view name, std::string_view value, NodeFacts& facts) {
   constexpr std::size_t kMaxLength = 16;
   const std::string number(
@@ -48,7 +49,7 @@ void read_version(std::string_view name, std::string_view value, NodeFacts& fact
 
 // Whether the value has the syntax of its field. Any value is valid for a field that is not listed.
 bool is_valid_info_value(std::string_view name, std::string_view value) {
-  // Words between bars. A final dash stands for any suffix, and "N" for a number.
+  // "|" separates the valid values. A final dash stands for any suffix, and "N" for a number.
   static const std::map<std::string_view, std::string_view> syntax = {
       {"aof_enabled", "0|1"},
       {"aof_last_write_status", "ok|err"},
@@ -82,7 +83,7 @@ void read_replication(std::string_view name, std::string_view value, NodeFacts& 
   }
   if (name == "master_link_status") facts.master_link_down = value == "down";
   if (name == "master_replid") facts.replication.id = value;
-  // "slave0", "ip=10.0.0.2,port=6379,state=online,offset=14,lag=0"
+  // A master lists each replica as "slave0", "ip=10.0.0.2,port=6379,state=online,offset=14,lag=0"
   if (const auto lag = value.find(",lag="); lag != value.npos && name.starts_with("slave")) {
     const auto seconds = read_digits<std::uint64_t>(split(value.substr(lag + 5), ',').front());
     if (seconds && *seconds <= 2 && value.find("state=online") != value.npos)
@@ -93,7 +94,7 @@ void read_replication(std::string_view name, std::string_view value, NodeFacts& 
     facts.replication.offset = number;
 }
 
-// "cmdstat_cluster|forget", "calls=1,usec=20,rejected_calls=0,failed_calls=1"
+// Reads a line such as "cmdstat_cluster|forget", "calls=1,usec=20,rejected_calls=0,failed_calls=1".
 void read_statistic(std::string_view name, std::string_view value, Statistics& statistics) {
   // The cap keeps sums of these untrusted counters from overflowing.
   const auto read = [](std::string_view text) {
@@ -126,7 +127,7 @@ bool read_info_line(std::string_view line, NodeFacts& facts) {
   if (!field) return true;
   const auto [name, value] = *field;
   if (!is_valid_info_value(name, value)) return false;
-  // Redis 8 also has fields such as db0_distrib_strings_sizes.
+  // Only digits may follow "db", because Redis 8 also has fields such as db0_distrib_strings_sizes.
   if (name.starts_with("db") && read_digits<std::uint64_t>(name.substr(2)))
     return read_database(name, value, facts);
   if (name.ends_with("_version")) read_version(name, value, facts);

@@ -1,5 +1,5 @@
-// Most of this file counts the keys of each slot, which is hard to do exactly while clients write
-// and on servers that hide keys: see query_key_counts(). The other queries are independent.
+// Counting keys per slot exactly is hard while clients write, and on servers that hide keys,
+// that is, report 0 keys for a slot that they neither own nor import. See query_key_counts().
 #include "tools/analysis/diagnose/evidence/node_queries.h"
 
 #include <algorithm>
@@ -20,9 +20,8 @@ using protocol::Args;
 using protocol::Reply;
 using protocol::Slot;
 
-constexpr std::int64_t kSmallDatabaseKeys = 100;
+constexpr std::int64_t kSmallDatabaseKeys = 100;  // up to this size, try count_scanned_slots()
 
-// Appends the scalar elements of a reply in depth-first order.
 void append_scalars(const Reply& reply, std::vector<std::string>& values) {
   if (reply.type == Reply::Type::array) {
     for (const Reply& item : reply.items) append_scalars(item, values);
@@ -64,7 +63,7 @@ struct KeyCounts {
   bool operator==(const KeyCounts&) const = default;
 };
 
-// Covers a small database in one call.
+// Returns a SCAN whose COUNT is large enough to list a small database in one call.
 Args make_scan() { return {"SCAN", "0", "COUNT", std::to_string(10 * kSmallDatabaseKeys)}; }
 
 // Returns the results, or nothing if the server refuses the transaction.
@@ -161,9 +160,8 @@ std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t dat
   return hides_keys ? scanned.run_with_scan(session, scan) : std::nullopt;
 }
 
-// Redis 8.6.2 and 8.8.0 reply 0 for a slot that the node neither owns nor imports (`hides_keys`),
-// so such keys show only in the total. Under client writes the total is comparable only if it is
-// read in the same transaction.
+// Redis 8.6.2 and 8.8.0 hide keys (`hides_keys`), which then show only in the INFO total.
+// While clients write, that total matches the counts only if both are read in one transaction.
 KeyCounts count_all_slots(Session& session, std::uint32_t database, bool hides_keys) {
   const CountQuery& all_slots = get_all_slots_query();
   KeyCounts counts = all_slots.run(session, database);
@@ -184,7 +182,8 @@ std::string query_parameter(Session& session, const std::string& name) {
   return reply.items.size() == 2 ? reply.items[1].text : "";
 }
 
-// CLUSTER SHARDS lists both ports of a node. Returns the one from which the bus port derives, or 0.
+// Returns the port in CLUSTER SHARDS from which the bus port derives, or 0 if it is `self.port` or
+// unknown. Unlike CLUSTER NODES, that command lists both the TLS and the plain port.
 std::uint16_t infer_peer_port(Session& session, const protocol::NodeLine& self) {
   if (self.bus_port == self.port + kBusPortOffset) return 0;
   std::vector<std::string> values;
@@ -299,7 +298,7 @@ void query_status(Session& session, const View& view, NodeFacts& facts) {
   const bool lists_failing_master = std::ranges::any_of(view.table.nodes, [](const auto& line) {
     return line.master && (line.fail || line.pfail || line.no_addr);
   });
-  const auto [product, release] = parse_release(facts.version);
+  const auto [product, release] = parse_release(facts.version);  // major * 100 + minor
   if (lists_failing_master && view.self()->master && (product == "valkey" || release >= 800)) {
     facts.shard = query_shard(session, view.self()->id);
   }
@@ -307,7 +306,7 @@ void query_status(Session& session, const View& view, NodeFacts& facts) {
     facts.required_replicas =
         read_number<std::uint64_t>(query_parameter(session, "min-replicas-to-write"));
   }
-  // Depending on its settings, the server refuses both writes and PING, or neither.
+  // Whether a failed save blocks writes depends on settings. If so, the server also refuses PING.
   if (facts.cannot_persist) facts.cannot_persist = session.call({"PING"}).is_error();
 }
 
@@ -385,13 +384,13 @@ void query_key_counts(Session& session, NodeFacts& facts) {
 
 void query_key_names(Session& session, Slot slot, SlotKeys& keys) {
   const Args command = {"CLUSTER", "GETKEYSINSLOT", std::to_string(slot),
-                        std::to_string(keys.count + 1)};
+                        std::to_string(keys.count + 1)};  // + 1 reveals keys added since the count
   Reply names = query(session, command, Reply::Type::array);
   for (Reply& name : names.items) keys.names.push_back(std::move(name.text));
 }
 
 std::vector<MigrationJob> query_jobs(Session& session, const std::string& version) {
-  const auto [product, release] = parse_release(version);
+  const auto [product, release] = parse_release(version);  // major * 100 + minor
   const bool redis = product == "redis";
   // Atomic slot migration exists since Redis 8.4 and Valkey 9.0.
   if (release < (redis ? 804 : 900)) return {};

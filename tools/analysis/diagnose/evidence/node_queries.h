@@ -17,7 +17,7 @@ class QueryRefused : public cluster::ConnectionError {
 // ERRORS: also throws InputError for a malformed line.
 View query_view(Session& session, const Address& address);
 
-// Sends CLUSTER INFO.
+// Reads the current epoch, the cluster state and NodeFacts::has_received_votes from CLUSTER INFO.
 void query_cluster_state(Session& session, View& view, NodeFacts& facts);
 // Sends INFO and, if needed, CLUSTER SHARDS, CONFIG GET and PING. A node that is loading its data
 // set is an error.
@@ -27,9 +27,9 @@ void query_statistics(Session& session, NodeFacts& facts);
 // Sends INFO.
 ReplicationState query_replication(Session& session);
 
-// Returns the port at which other nodes reach this one, or 0 for the port in `self`. CLUSTER NODES
-// lists the port for the client's kind of connection, but MIGRATE uses TLS exactly if tls-cluster
-// is set. Error replies are ignored.
+// Returns the port to which other nodes must send MIGRATE, or 0 if it is the one in `self`. They
+// can differ: CLUSTER NODES lists the TLS or plain port according to the client's connection, but
+// MIGRATE uses TLS if and only if tls-cluster is set. Error replies are ignored.
 // SOURCE: Redis 7.0.15, migrateGetSocket and deriveAnnouncedPorts in src/cluster.c.
 std::uint16_t query_peer_port(Session& session, const protocol::NodeLine& self,
                               bool session_uses_tls);

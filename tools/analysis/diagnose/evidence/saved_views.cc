@@ -35,7 +35,7 @@ bool is_command_line(const std::vector<std::string_view>& words) {
   const auto is_prompt = [](std::string_view word) {
     return word.ends_with('$') || word.ends_with('#') || word.ends_with('>');
   };
-  // More words before a prompt are output that lacks its newline, and must not be skipped.
+  // A later prompt follows output that lacks its final newline, so that line must not be skipped.
   constexpr std::size_t kMaxPromptWords = 3;  // "(venv) [root@host data]#"
   const auto start = std::span(words).first(std::min(count, kMaxPromptWords));
   return words.front().ends_with("-cli") || std::ranges::any_of(start, is_prompt);
@@ -145,8 +145,8 @@ class SavedFileParser {
   const std::string& file_;
   std::vector<View>& views_;
   View view_;                                // the one that is being read
-  std::size_t number_ = 0;                   // of the current line
-  std::optional<std::size_t> command_line_;  // set until the command's output starts
+  std::size_t number_ = 0;                   // the number of the current line
+  std::optional<std::size_t> command_line_;  // the line of a command that has no output yet
 };
 
 }  // namespace
@@ -156,7 +156,7 @@ Evidence parse_saved_views(const std::vector<scenario::NodesDump>& files) {
   for (const scenario::NodesDump& file : files)
     SavedFileParser(file.file, evidence.views).parse(decode_file(file.text));
   for (const View& view : evidence.views) {
-    if (!view.table.last_vote_epoch) continue;
+    if (!view.table.last_vote_epoch) continue;  // only nodes.conf has this field
     evidence.unknown.push_back(view.location() +
                                ": nodes.conf does not show whether the node is running");
   }

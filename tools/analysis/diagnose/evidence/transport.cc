@@ -37,7 +37,7 @@ class SocketSession final : public Session {
  private:
   void remove_password(const Args& command, std::string& error) const {
     if (password_.empty() || std::ranges::count(command, password_) == 0) return;
-    // This error quotes the arguments, and may truncate them.
+    // This error quotes the arguments and may truncate the password, so remove all that follows.
     constexpr std::string_view kUnknown = "unknown command";
     if (const auto at = error.find(kUnknown); at != error.npos) error.resize(at + kUnknown.size());
     replace_all(error, password_, "<password>");
@@ -56,7 +56,7 @@ class SocketTransport final : public Transport {
     auto session =
         std::make_unique<SocketSession>(target, options_, make_tls_options(address, target));
     if (Args auth = migrate_auth(); !auth.empty()) {
-      auth.front() = "AUTH";  // MIGRATE's AUTH2 option has the same arguments as the command
+      auth.front() = "AUTH";  // the command takes the same arguments as MIGRATE's AUTH and AUTH2
       const Reply reply = session->call(auth);
       if (reply != Reply::ok()) {
         throw ConnectionError("AUTH: " + (reply.is_error() ? reply.text : "unexpected reply"));
@@ -92,7 +92,7 @@ class SocketTransport final : public Transport {
   std::optional<cluster::TlsOptions> make_tls_options(const Address& announced,
                                                       const Address& target) const {
     std::optional<cluster::TlsOptions> tls = options_.tls;
-    if (!tls || !tls->server_names.empty()) return tls;
+    if (!tls || !tls->server_names.empty()) return tls;  // default: accept any name of the node
     if (!announced.hostname.empty()) tls->server_names.push_back(announced.hostname);
     tls->server_names.push_back(announced.host);
     if (target.host != announced.host) tls->server_names.push_back(target.host);

@@ -60,7 +60,7 @@ struct ConnectionOptions {
   std::string user = {};      // empty: the default user
   std::string password = {};  // empty: none
   std::optional<cluster::TlsOptions> tls = {};
-  // The address to connect to, by announced HOST:PORT. Other addresses are used as announced.
+  // Maps the HOST:PORT that a node announces to the address to connect to instead.
   std::map<std::string, Address> address_map = {};
   os::Milliseconds timeout = 5000;  // see cluster::Connection
 };

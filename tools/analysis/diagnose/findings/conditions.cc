@@ -33,7 +33,8 @@ constexpr ConditionSpec kConditions[] = {
 static_assert(std::size(kConditions) ==
               static_cast<std::size_t>(Condition::former_owner_known) + 1);
 
-// Returns the slots that the member has in its own view, and in the views that do not flag it.
+// Returns the member's own claims or, if it has not replied, its slots in the views that do not
+// flag it as failing.
 SlotSet collect_claims(const Member& member) {
   if (member.replied) return member.slots;
   SlotSet claims;
@@ -56,10 +57,10 @@ bool are_partitioned(const Member& a, const Member& b) {
   return !a.flags.empty() && !b.flags.empty();  // each side flags the other's master
 }
 
-// Returns the number of keys that a connected replica certainly lacks: those that the writes
-// between the two offsets cannot account for. Returns 0 if a fact is unknown.
+// Returns a lower bound on the keys that a replica lacks: the difference in key counts, minus the
+// most keys that fit into the stream between the two offsets. Returns 0 if a value is unknown.
 std::uint64_t count_missing_keys(const ReplicationState& replica, const ReplicationState& master) {
-  // The shortest name in a replicated command: "$0\r\n\r\n". Only a flush names no key.
+  // The empty key takes 6 bytes in RESP: "$0\r\n\r\n". Only a flush does not name its keys.
   constexpr std::uint64_t kMinStreamBytesPerKey = 6;
   if (!replica.offset || !master.offset || !replica.keys || !master.keys) return 0;
   const auto [low, high] = std::minmax(*replica.offset, *master.offset);
@@ -103,7 +104,7 @@ class NodeCheck {
     add(condition, member, predicate).temporary = true;
   }
 
-  // Temporary, because a replaced master that has just returned also claims its former slots.
+  // A split brain may be temporary: a replaced master claims its old slots just after it returns.
   void check_split_brain() {
     std::vector<std::pair<const Member*, SlotSet>> claims;
     for (const auto& [name, member] : topology_.members) {
@@ -122,7 +123,7 @@ class NodeCheck {
     }
   }
 
-  // The flags of a node that runs clear within a few node timeouts.
+  // If the member replies, its failure flags are temporary: they clear within a few node timeouts.
   void check_flags(const Member& member) {
     if (member.flags.empty()) return;
     const std::string fact =
@@ -131,7 +132,7 @@ class NodeCheck {
     add(Condition::not_flagged, member, fact).temporary = member.replied;
   }
 
-  // In saved files, only the output of the masters is required.
+  // A diagnosis from saved files needs only the output of the masters; a live one needs all.
   void check_reply(const Member& member) {
     const NodeFacts& facts = member.facts;
     if (!facts.failure.empty()) {
@@ -161,7 +162,7 @@ class NodeCheck {
     }
   }
 
-  // A diagnosis sends no write, so these facts are inferred.
+  // A diagnosis sends no write, so it infers from other replies whether the master accepts writes.
   void check_writes(const Member& master) {
     const NodeFacts& facts = master.facts;
     const bool replicas_may_be_too_few =

@@ -1,5 +1,5 @@
-// The conditions that a cluster must meet to be healthy, and to be repaired. Slotlab states which
-// are unmet; it gives no advice on nodes.
+// The conditions that a cluster must meet to be healthy, and to be repaired. Slotlab reports the
+// unmet conditions, but does not advise how to fix a node.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ enum class Condition : std::uint8_t {
   replies,
   accepts_writes,
   converged,
-  // Only for a repair; see find_unmet_conditions().
+  // Required only for a repair; see find_unmet_conditions().
   live_evidence,
   one_version,
   no_atomic_migration,
@@ -34,15 +34,15 @@ enum class Condition : std::uint8_t {
 
 struct ConditionSpec {
   std::string_view name;         // in JSON
-  std::string_view requirement;  // follows "a repair requires that"
+  std::string_view requirement;  // completes the sentence "a repair requires that ..."
   Status status;                 // the result of a diagnosis in which the condition is unmet
 };
 const ConditionSpec& get_spec(Condition condition);
 
 struct UnmetCondition {
   Condition condition = Condition::replies;
-  std::string node = {};   // the Member::name that it is about; empty if it is about several
-  std::string fact = {};   // a sentence without its period, for people only
+  std::string node = {};   // the Member::name of the affected node; empty if there are several
+  std::string fact = {};   // what was observed, as a sentence without a period; only for display
   bool temporary = false;  // the cluster usually meets the condition soon by itself
 };
 
@@ -50,7 +50,7 @@ struct UnmetCondition {
 std::vector<UnmetCondition> check_nodes(const Evidence& evidence, const Topology& topology);
 
 // Describes a role, config epoch or bus link on which the nodes have not converged, or returns an
-// empty string. Until they have, an epoch bump can collide or fall short.
+// empty string. Before convergence, a bumped config epoch may not be unique or the greatest.
 std::string describe_disagreement(const Topology& topology);
 
 }  // namespace slotlab::repair

@@ -1,4 +1,3 @@
-// Collects the findings about slots and keys, and their effect on clients.
 #include "tools/analysis/diagnose/findings/diagnosis.h"
 
 #include <fmt/format.h>
@@ -11,7 +10,8 @@
 namespace slotlab::repair {
 namespace {
 
-// Also removes the slots' keys from the facts about the target: they are copies, not orphans.
+// Adds a finding for an unfinished atomic migration. The target's keys in the migrating slots are
+// copies, so they are removed from its facts; otherwise they would be reported as orphaned.
 void add_atomic_migration(const MigrationJob& job, Diagnosis& out) {
   Topology& topology = out.topology;
   protocol::NodeLine migrated;
@@ -37,7 +37,7 @@ void add_atomic_migration(const MigrationJob& job, Diagnosis& out) {
 }
 
 void add_hidden_keys(const Member& master, Diagnosis& out) {
-  if (master.facts.uncounted < 0) {
+  if (master.facts.uncounted < 0) {  // the slots' key counts exceed the total in INFO keyspace
     out.unhealthy.push_back(
         {Condition::replies, master.name, "the key counts of " + master.name + " do not add up"});
   }
@@ -67,7 +67,7 @@ void add_slot_state(const SlotStatus& status, const SlotGroup& group, Diagnosis&
                           .problem = describe(status),
                           .keys = group.keys,
                           .status = status});
-  if (status.claimants.empty()) return;
+  if (status.claimants.empty()) return;  // Topology::unowned already has these slots
   SlotSet& effect =
       is_presumably_reachable(out.topology, status) ? out.impact.redirected : out.impact.misrouted;
   effect |= make_slot_set(group.slots);
@@ -113,8 +113,7 @@ Diagnosis diagnose(const Evidence& evidence) {
   for (const auto& [status, group] : group_slots_by_status(out.topology))
     add_slot_state(status, group, out);
   std::ranges::stable_sort(out.findings, {}, &Finding::kind);
-  // The findings cover only the views of masters, so an outdated view of a replica is reported
-  // here.
+  // The findings cover only the views of masters, so check here for a replica's outdated view.
   const std::string stale = find_stale_view(out.topology);
   if (out.findings.empty() && !stale.empty()) {
     out.unhealthy.push_back({Condition::converged, stale,

@@ -1,5 +1,6 @@
 // The state of a cluster's slots and the health of its nodes, as far as the evidence shows them.
-// Finding them needs no model check.
+// diagnose() needs no model check. A key is orphaned if its master neither owns its slot nor is the
+// target of the slot's migration.
 #pragma once
 
 #include <map>
@@ -41,13 +42,12 @@ struct Diagnosis {
   Impact impact;
   std::vector<Finding> findings;          // ordered by kind
   std::vector<UnmetCondition> unhealthy;  // see check_nodes()
-  std::vector<std::string> unknown;       // further reasons against OK, without a final period
+  std::vector<std::string> unknown;       // gaps in the evidence, without a final period
 
   // Status::passed only if there is no finding, every node is healthy and nothing is unknown.
   Status status() const;
   bool has_finding(FindingKind kind) const;
-  // Returns the facts of the `unhealthy` entries that make a diagnosis inconclusive, then
-  // `unknown`.
+  // Returns the `fact` of each inconclusive entry of `unhealthy`, followed by all of `unknown`.
   std::vector<std::string> list_unknown() const;
 };
 

@@ -29,7 +29,7 @@ class SlotClassifier {
     }
   }
 
-  // Ownership is computed once for each run of slots in which it is the same.
+  // Ownership is recomputed only at `boundaries_`, because it is the same between two of them.
   std::map<SlotStatus, SlotGroup> run() const {
     std::map<SlotStatus, SlotGroup> groups;
     SlotStatus ownership;
@@ -55,7 +55,7 @@ class SlotClassifier {
 
  private:
   struct SlotMap {
-    const std::string* viewer;
+    const std::string* viewer;               // the master whose view this is
     std::vector<const std::string*> owners;  // by slot; null if unassigned
   };
 
@@ -118,7 +118,7 @@ class SlotClassifier {
   std::vector<const Member*> masters_;
   std::vector<SlotMap> maps_;
   SlotSet boundaries_;  // slots whose ownership can differ from that of the previous slot
-  std::map<protocol::Slot, SlotStatus> open_;
+  std::map<protocol::Slot, SlotStatus> open_;  // only `migrating` and `importing` are set
   std::vector<std::vector<const Member*>> holders_{protocol::kSlots};
 };
 
@@ -149,7 +149,7 @@ bool SlotStatus::is_healthy() const {
 
 bool SlotStatus::is_reachable() const {
   if (claimants.size() != 1) return false;
-  SlotStatus rest = *this;  // without the owner's migration, if its target is importing
+  SlotStatus rest = *this;  // the status without a migration that is open at both ends
   const auto open = migrating.find(*claimants.begin());
   if (open != migrating.end() && rest.importing.erase(open->second) > 0) {
     rest.migrating.erase(open->first);
@@ -196,8 +196,8 @@ std::string describe(const SlotStatus& status) {
   for (const std::string& node : status.holders) {
     if (!owner.empty() && node != owner && !is_target(node)) text += "; orphaned keys on " + node;
   }
-  if (owner.empty() && status.released_early()) return text;  // that explains the views
-  std::map<std::string, Names> viewers;                       // by the other owner that they list
+  if (owner.empty() && status.released_early()) return text;  // the differing views follow from it
+  std::map<std::string, Names> viewers;  // nodes that disagree, by the owner they list
   for (const auto& [node, seen] : status.views) {
     if (seen != owner) viewers[seen].insert(node);
   }

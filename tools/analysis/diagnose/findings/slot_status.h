@@ -25,8 +25,8 @@ struct SlotStatus {
 
   bool is_open() const { return !migrating.empty() || !importing.empty(); }
   Names list_nodes() const;  // claimants, holders, nodes that have the slot open, and their peers
-  bool is_healthy() const;
-  // Whether redirections lead to every key: one agreed owner, and a migration open at both ends.
+  bool is_healthy() const;   // not open, one owner that all masters list, and no keys elsewhere
+  // Whether clients can reach every key: healthy, except perhaps for a migration open at both ends.
   bool is_reachable() const;
   // Whether the source of a migration already lists the target as the owner, while the target is
   // still importing the slot. This happens if SETSLOT NODE is sent to the source first.

@@ -30,7 +30,7 @@ struct NodeLines {
     });
   }
 
-  // A node's own line can keep an outdated IP address, so that of a peer with a link is preferred.
+  // Prefers the address that a connected peer lists, since the node's own line can be outdated.
   Address find_listed_address() const {
     Address found = get_address(best());
     for (const NodeLine* line : others) {
@@ -42,9 +42,9 @@ struct NodeLines {
   }
 };
 
-// Whether `master` may be the promoted replica of `failed`. Such a node has a greater epoch, lists
-// `failed` without slots, and is in its shard. If shards are not reported, having received votes in
-// an election stands in for the last test.
+// Whether `master` may be the promoted replica of `failed`. Such a node owns slots, has a greater
+// epoch, lists `failed` without slots, and is in the same shard. If the server does not report
+// shards, the node must instead have received votes in an election.
 bool may_have_replaced(const Member& master, const Member& failed) {
   const auto line = failed.seen_by.find(master.name);
   const bool lists_without_slots = line != failed.seen_by.end() && line->second.slots.empty();
@@ -66,8 +66,7 @@ class ViewMerger {
     }
     std::vector<Member> members;
     for (const auto& [id, lines] : lines_) members.push_back(make_member(lines));
-    // If nodes share an address, the first gets it as its name. Prefer one that replied and is
-    // healthy.
+    // Of nodes that share an address, the first is named by it, so sort the healthy ones first.
     std::ranges::stable_sort(members, {}, [](const Member& member) {
       return std::pair(!member.replied, has_failure_flag(member.line));
     });
@@ -147,8 +146,8 @@ class ViewMerger {
     }
   }
 
-  // A master that did not reply owns the slots that any view lists for it, unless it was replaced,
-  // or a master that replied or that has a greater epoch has them.
+  // A master that replied owns the slots that it claims. The others, by descending epoch, each get
+  // the remaining slots that any view lists for them. A master that was replaced gets none.
   void assign_slots() {
     SlotSet taken;
     std::vector<Member*> unread;

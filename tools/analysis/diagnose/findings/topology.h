@@ -1,7 +1,7 @@
 // The nodes of a cluster, merged from all views.
 //
 // A node has one name in findings, plans, scenarios and counterexamples: its HOST:PORT, or "node-"
-// and the start of its id if it has no address or another node has taken it.
+// and the start of its id if it has no address or another node has taken that address.
 #pragma once
 
 #include <bitset>
@@ -20,13 +20,14 @@ using Names = std::set<std::string>;
 
 struct Member {
   std::string name;
-  protocol::NodeLine line;  // its own line if it `replied`, else the one with the highest epoch
+  protocol::NodeLine line;  // its own if it `replied`, else the listed one with the highest epoch
   bool replied = false;     // `line` comes from the node itself
   Address address;          // for Transport::connect()
   Address peer_address;     // for MIGRATE
   NodeFacts facts;
-  std::string master;  // the name of its master; empty for a master, or if no view lists that
-  SlotSet slots;       // its claims; without a reply, those listed for it that no other node took
+  std::string master;  // the name of its master; empty for a master, or if the master is unlisted
+  // The slots that it claims. Without a reply: those that views list for it and no other node owns.
+  SlotSet slots;
   std::size_t unserved = 0;  // slots that are unassigned or have a failed owner in its own view
   std::map<std::string, protocol::NodeLine> seen_by;  // its lines in other views, by viewer
   // The failure flags that other nodes list for it ("fail", "fail?", "noaddr"), and those nodes.
@@ -62,8 +63,9 @@ Topology merge_views(const Evidence& evidence);
 // Returns a node, possibly a replica, whose slot map differs from the owners' claims, or "".
 std::string find_stale_view(const Topology& topology);
 
-// Imports the views as a scenario whose nodes have the members' names. It models individually
-// `slots`, the open and disputed slots, and those with keys on a node that does not own them.
+// Imports the views as a scenario whose nodes have the members' names (A, A1, B and so on with
+// `letter_names`). These slots are modelled individually: `slots`, the open and disputed slots, and
+// those with keys on a node that does not own them.
 // ERRORS: as for scenario::import_tables().
 scenario::ImportResult import_topology(const Topology& topology, const std::string& dialect,
                                        std::vector<protocol::SlotRange> slots,

@@ -1,4 +1,3 @@
-// Plans for a slot that is open, unowned or disputed, or that has orphaned keys.
 #include "tools/analysis/diagnose/plan/candidates.h"
 
 #include <algorithm>
@@ -38,7 +37,7 @@ class PlanBuilder {
     involved_.insert(owner_);
   }
 
-  // Each public function builds one plan. With `bump`, that starts with CLUSTER BUMPEPOCH.
+  // Each public function builds one plan. With `bump`, the plan starts with CLUSTER BUMPEPOCH.
   Candidate assign(bool bump) {
     // A node that others still list as the owner may have taken the slot back.
     for (const auto& [viewer, listed] : expected_.views) {
@@ -173,11 +172,11 @@ class PlanBuilder {
   }
 
   // Moves the keys of all nodes other than the current and the new owner to the new owner, and
-  // closes the slot on them. Of a duplicate key, their copy is dropped, because clients do not read
-  // it. This must precede a handover: on Valkey, an importing node takes a slot that its source
-  // drops.
+  // closes the slot on them. If a key exists twice, their copy is dropped, because clients do not
+  // read it. This must precede a change of owner: on Valkey, a node that is still importing takes
+  // the slot when its source releases it.
   void collect_orphans(const std::string& current_owner) {
-    for (const std::string& node : Names(involved_)) {
+    for (const std::string& node : Names(involved_)) {  // a copy, because the loop erases
       if (node == owner_ || node == current_owner) continue;
       if (expected_.holders.contains(node)) {
         // MIGRATE runs on a node that does not own the slot only if the slot is importing.
@@ -196,7 +195,7 @@ class PlanBuilder {
 
   void take_slot() {
     set_slot(owner_, "NODE", owner_);
-    if (expected_.importing.erase(owner_) > 0) epoch_changed_ = true;
+    if (expected_.importing.erase(owner_) > 0) epoch_changed_ = true;  // SETSLOT may bump it
     if (!expected_.holders.contains(owner_)) expected_.migrating.erase(owner_);
     expected_.claimants = {owner_};
     expected_.views[owner_] = owner_;
@@ -223,7 +222,7 @@ class PlanBuilder {
   }
 
   Candidate finish(std::string summary, Goal goal) {
-    expected_.holders.erase(owner_);
+    expected_.holders.erase(owner_);  // any remaining holder has orphaned keys
     const bool partial = expected_.is_open() || !expected_.holders.empty();
     return {std::move(summary), owner_, std::move(plan_), goal, partial};
   }
@@ -248,7 +247,7 @@ std::string choose_owner(const SlotContext& context) {
   for (const std::string& node : status.holders) {
     if (status.migrating.contains(node)) choices.push_back(node);
   }
-  const auto sources = std::ssize(choices);
+  const auto sources = std::ssize(choices);  // the choices of rule 1, which stay first
   for (const auto& [node, source] : status.importing) {
     if (status.holders.contains(source)) choices.push_back(source);
   }
@@ -323,7 +322,7 @@ std::vector<Candidate> generate_slot_repairs(const SlotContext& context,
   const RepairKind kind = classify_slot_repair(context.status);
   if (kind == RepairKind::assign_slot) return generate_assignments(context, options);
   if (kind == RepairKind::close_slot) return generate_closures(context, options);
-  // Of several claimants, only one without keys can release the slot.
+  // A claimant with keys cannot release the slot, so prefer it as the owner, then the higher epoch.
   const std::string owner =
       std::ranges::max(context.status.claimants, {}, [&](const std::string& name) {
         return std::pair(context.status.holders.contains(name),

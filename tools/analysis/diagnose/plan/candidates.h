@@ -12,8 +12,8 @@ namespace slotlab::repair {
 
 // In the order of execution: each kind can be a precondition of the later ones.
 enum class RepairKind : std::uint8_t {
-  locate_keys,   // finds the slots of hidden keys, and makes these keys visible
-  update_views,  // corrects the masters that list another owner
+  locate_keys,   // makes hidden keys visible; see make_locate_repair()
+  update_views,  // corrects the masters that list the wrong owner
   assign_slot,   // gives an unowned slot an owner
   close_slot,    // collects all keys at one owner and closes the slot
 };
@@ -26,8 +26,8 @@ struct MigrateOptions {
 
 // The state of the slot that a plan must reach.
 enum class Goal : std::uint8_t {
-  none,
-  owned,
+  none,    // no postcondition is checked
+  owned,   // the slot has an owner
   agreed,  // all nodes list the same owner
   closed,  // agreed, not open on any node, and without orphaned keys
 };

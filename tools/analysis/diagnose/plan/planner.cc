@@ -16,7 +16,7 @@ namespace {
 
 using protocol::Slot;
 
-// After this many states, further findings are left to a later diagnosis.
+// Once the model checks have explored this many states, other findings wait for a later diagnosis.
 constexpr std::uint64_t kMaxTotalStates = 500'000;
 
 std::string explain_rejection(const VerificationResult& result) {
@@ -38,7 +38,6 @@ bool may_have_foreign_keys(const Member& master) {
   return !master.line.importing.empty() || std::ranges::any_of(master.facts.keys.slots, is_foreign);
 }
 
-// Plans the repair of one finding.
 class FindingPlanner {
  public:
   FindingPlanner(const Evidence& evidence, const Diagnosis& diagnosis, const PlanOptions& options,
@@ -92,7 +91,8 @@ class FindingPlanner {
     repair_.verification = std::move(verification);
   }
 
-  // The slots of hidden keys are unknown, so the plan is checked on another master's healthy slot.
+  // Plans the search for hidden keys: keys in slots that the node neither owns nor imports. Their
+  // slots are unknown, so the plan is model-checked on a healthy slot of another master.
   void plan_locating() {
     const auto dialect = protocol::find_dialect(context_.evidence.dialect);
     if (!dialect->has(protocol::Rule::unowned_keys_hidden)) {
@@ -137,7 +137,8 @@ class FindingPlanner {
     choose(candidates);
   }
 
-  // The model has one slot. Returns why other slots must be repaired before this plan, or "".
+  // Returns why other slots must be repaired before this plan runs, or "". The model check cannot
+  // find such a dependency, because the model has only one slot.
   std::string describe_dependency(const Candidate& candidate) const {
     for (const oper::Step& step : candidate.plan) {
       if (!step.move || !context_.status.holders.contains(step.to.value)) continue;
@@ -158,7 +159,7 @@ class FindingPlanner {
     return "";
   }
 
-  // Takes the first of the candidates that pass and have the lowest risk.
+  // Selects the lowest-risk candidate that passes without faults; the earlier one wins a tie.
   void choose(const std::vector<Candidate>& candidates) {
     const Candidate* best = &candidates.front();
     PlanVerification result = verify_repair(context_, *best);
@@ -220,7 +221,7 @@ std::vector<scenario::Assumption> list_assumptions(const Evidence& evidence,
   return assumptions;
 }
 
-// Returns the indices of the findings in the order of their repair.
+// Returns the indices of the findings, sorted by RepairKind, which is the order of execution.
 std::vector<std::size_t> order_repairs(const RepairPlans& plans) {
   std::vector<std::size_t> order(plans.repairs.size());
   std::iota(order.begin(), order.end(), 0);
@@ -230,7 +231,7 @@ std::vector<std::size_t> order_repairs(const RepairPlans& plans) {
 
 void add_unsafe_actions(const Evidence& evidence, Diagnosis& diagnosis, const PlanOptions& options,
                         RepairPlans& plans) {
-  constexpr std::size_t kMaxFindings = 8;
+  constexpr std::size_t kMaxFindings = 8;  // each finding costs one search per unsafe action
   std::size_t checked = 0;
   bool complete = true;
   for (std::size_t i = 0; i < plans.repairs.size(); ++i) {

@@ -13,6 +13,7 @@
 
 namespace slotlab::repair {
 
+// A command that operators commonly try, and that violates a property in the model.
 struct UnsafeAction {
   std::string name;
   oper::Plan plan;  // empty for `--cluster fix`
@@ -23,7 +24,7 @@ struct Repair {
   RepairKind kind = RepairKind::close_slot;
   Candidate chosen = {};  // its plan is for the finding's first slot; empty if there is none
   std::optional<PlanVerification> verification = {};  // unset if the model was not used
-  std::string no_plan_reason = {};  // without a final period; empty if a condition is unmet
+  std::string no_plan_reason = {};  // without a final period; empty if the precondition is unmet
   bool waits = false;               // there is no plan, but a later diagnosis is likely to differ
   std::vector<UnsafeAction> unsafe_actions = {};
 
@@ -36,7 +37,7 @@ struct RepairPlans {
   std::vector<UnmetCondition> unmet;              // if there are any, no repair has a plan
   std::vector<Repair> repairs;                    // indexed like Diagnosis::findings
   std::vector<scenario::Assumption> assumptions;  // of the model checks
-  std::optional<std::size_t> next;                // the repair to execute first
+  std::optional<std::size_t> next;                // the index of the repair to execute first
 };
 
 // One diagnosis of the cluster, with its plans.

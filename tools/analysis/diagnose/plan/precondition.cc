@@ -1,4 +1,4 @@
-// One function for each condition that only a repair has.
+// Checks the conditions that a repair needs in addition to healthy nodes (Diagnosis::unhealthy).
 #include "tools/analysis/diagnose/plan/precondition.h"
 
 #include <algorithm>
@@ -10,7 +10,7 @@
 namespace slotlab::repair {
 namespace {
 
-// Whether the repair of the slots can send MIGRATE.
+// Whether the repair may send MIGRATE: the slot is migrating, or a non-owner may have its keys.
 bool may_move_keys(const SlotStatus& status) {
   if (!status.migrating.empty() || status.holders.size() > 1) return true;
   return !status.claimants.empty() && !std::ranges::includes(status.claimants, status.holders);
@@ -43,7 +43,8 @@ class PreconditionCheck {
   }
 
  private:
-  // Hidden keys can belong to any master. The source of a migration receives no keys.
+  // Extends `involved_` and `receivers_`. The slots of hidden keys are unknown, so such a finding
+  // involves every node. The source of a migration receives no keys.
   void add_involved(const Finding& finding) {
     if (finding.kind == FindingKind::hidden_keys) {
       for (const auto& [name, member] : topology_.members) involved_.insert(name);
@@ -124,8 +125,8 @@ class PreconditionCheck {
     return was_target && std::ranges::none_of(failed.successors, has_inherited);
   }
 
-  // If a former target returns after the source has released the slot, it takes the slot with a new
-  // epoch, which rolls back its whole shard. Observed on Valkey 9.1.0.
+  // If a failed migration target restarts after the source has released the slot, the target takes
+  // the slot with a new epoch. That undoes its failover. Observed on Valkey 9.1.0.
   bool may_undo_failover(const Member& failed, const Finding& finding) const {
     const auto may_take_slot = [&](const std::string& successor) {
       return finding.nodes.contains(successor) && !finding.status.claimants.contains(successor);
@@ -157,8 +158,8 @@ class PreconditionCheck {
     }
   }
 
-  // The plan that corrects the views of another slot may bump an epoch. That would decide these
-  // claims too, and the loser would delete its keys.
+  // A plan that corrects the views of another slot may bump an epoch. That would also decide which
+  // claimant of the `contested` slot wins, and the loser would delete its keys.
   void check_competing_claims(const Finding& contested) {
     const auto may_bump_first = [&](const Finding& other) {
       return &other != &contested && other.kind == FindingKind::slot_state &&
@@ -175,7 +176,7 @@ class PreconditionCheck {
   const Evidence& evidence_;
   const Diagnosis& diagnosis_;
   const Topology& topology_;
-  Names involved_;
+  Names involved_;   // the nodes that some finding involves
   Names receivers_;  // the involved masters to which a plan may move keys
   std::vector<UnmetCondition> unmet_;
 };

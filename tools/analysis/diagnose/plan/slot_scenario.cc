@@ -20,8 +20,8 @@ void require(bool condition, const char* reason) {
   if (!condition) throw InputError(reason);
 }
 
-// The constructor selects a few nodes. build() describes them and their views, and replaces each
-// reference to an omitted node: see map_owner() and map_peer().
+// The constructor selects the nodes of the scenario (`nodes_`). build() describes them and their
+// views. map_owner() and map_peer() replace each reference to a node that was not selected.
 class SlotScenarioBuilder {
  public:
   SlotScenarioBuilder(const SlotContext& context, bool with_replicas)
@@ -66,7 +66,7 @@ class SlotScenarioBuilder {
     for (const auto& [viewer, owner] : status_.views) {
       if (topology_.is_running_master(owner)) nodes_.insert(owner);
     }
-    // Each distinct view of the owner needs one node that has it.
+    // For each owner that some master lists, the scenario needs a master with that view.
     Names represented;
     for (const auto& [viewer, owner] : status_.views) {
       if (nodes_.contains(viewer)) represented.insert(owner);
@@ -82,7 +82,7 @@ class SlotScenarioBuilder {
     }
   }
 
-  // Prefers a replica that can be elected.
+  // Adds one running replica of each selected master, if possible one without the nofailover flag.
   void select_replicas() {
     for (const std::string& name : Names(nodes_)) {
       const auto replicas = topology_.list_running_replicas(topology_.at(name));
@@ -100,8 +100,7 @@ class SlotScenarioBuilder {
     return epoch;
   }
 
-  // Each holder has its own key, `number` (from 1). If duplicates are possible, all also have key
-  // 0.
+  // Returns the unique key `number` (from 1), and the shared key 0 if duplicates are possible.
   scenario::KeysInSlot make_keys(int number) const {
     scenario::KeysInSlot keys{.slot = {context_.slot}, .names = {}};
     keys.names.push_back({make_key_in_slot(context_.slot, number)});
@@ -172,7 +171,8 @@ class SlotScenarioBuilder {
     if (status_.claimants.contains(member.name)) seen_owner = member.name;
     if (seen_owner != owner_ || seen_owner.empty())
       view.owners.push_back({slot_range(), seen_owner});
-    // No plan can close a state that only a replica has; it has no effect until a promotion.
+    // Omit an open slot that only a replica has: no plan can close it, and it matters only after
+    // a promotion.
     const std::string& master = member.line.replica ? member.master : member.name;
     if (status_.migrating.contains(master))
       add_open_slot(member, member.line.migrating, view.migrating);
@@ -181,8 +181,7 @@ class SlotScenarioBuilder {
     if (!(view == converged)) out.views.push_back(std::move(view));
   }
 
-  // Drops the step's conditions on omitted nodes, and maps owners and peers as in the initial
-  // state.
+  // Drops the conditions on omitted nodes, and applies map_owner() or map_peer() to the rest.
   oper::Step restrict_step(oper::Step step) const {
     std::erase_if(step.expect, [&](const oper::Condition& each) {
       return each.tests_view() && !each.tests_slot() && !nodes_.contains(each.nodes.front());
@@ -200,7 +199,7 @@ class SlotScenarioBuilder {
   const Topology& topology_;
   const SlotStatus& status_;
   Names nodes_;
-  std::string owner_;  // one of the claimants, or empty
+  std::string owner_;  // a selected master that claims the slot, or empty
 };
 
 }  // namespace
@@ -235,7 +234,7 @@ Names list_volatile_masters(const Topology& topology) {
 }
 
 std::string make_key_in_slot(Slot slot, int number) {
-  // For each slot, the smallest number that hashes to it. That serves as the key's hash tag.
+  // The key's hash tag is the smallest number that hashes to the slot.
   static const std::vector<int> least_tags = [] {
     std::vector<int> tags(protocol::kSlots, -1);
     for (int tag = 0, missing = protocol::kSlots; missing > 0; ++tag) {

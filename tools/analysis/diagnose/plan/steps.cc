@@ -25,7 +25,7 @@ oper::Step expect_reply(oper::Step step, std::string reply) {
 std::string append_step(oper::Plan& plan, oper::Step step) {
   step.label.value = std::to_string(plan.size() + 1);
   step.error_policy = oper::kStopOnFailure;
-  // 0 means no limit: the executor bounds a poll by time, and a count would multiply model states.
+  // A poll has no retry limit (0): the executor times it out, and a counter would add model states.
   if (step.until) step.error_policy.max_retries = 0;
   return plan.emplace_back(std::move(step)).label.value;
 }
@@ -39,7 +39,7 @@ bool is_queued(const oper::Step& step) {
 }
 
 bool is_check(const oper::Step& step) {
-  // Within a transaction, the count is a part of the action.
+  // A COUNTKEYSINSLOT between MULTI and EXEC belongs to that action, and is not a separate check.
   if (is_cluster_command(step, "COUNTKEYSINSLOT")) return !is_queued(step);
   return is_cluster_command(step, "NODES");
 }

@@ -12,9 +12,10 @@ namespace slotlab::repair {
 
 using Test = oper::Condition::Test;
 
+// Returns a test of `node` in a CLUSTER NODES reply. `number` is the epoch or slot that it needs.
 oper::Condition make_node_condition(Test test, const std::string& node, std::uint64_t number = 0);
 
-// CLUSTER NODES, which must show the id, role and config epoch that were diagnosed.
+// Returns a CLUSTER NODES check for the diagnosed id, role and config epoch of `member`.
 // REQUIRES: `member` is a master.
 oper::Step make_identity_check(const Member& member);
 // Returns `step` with the expectation that its reply is exactly `reply`.
@@ -24,7 +25,7 @@ oper::Step expect_reply(oper::Step step, std::string reply = "OK");
 std::string append_step(oper::Plan& plan, oper::Step step);
 
 bool is_cluster_command(const oper::Step& step, std::string_view subcommand);
-bool is_queued(const oper::Step& step);  // between MULTI and EXEC
+bool is_queued(const oper::Step& step);  // whether the step is between MULTI and EXEC
 bool is_check(const oper::Step& step);
 // Returns the nodes that receive a command or are named in an argument or a condition.
 Names list_plan_nodes(const oper::Plan& plan);

@@ -31,7 +31,7 @@ unsigned rank_damage(const PlanViolation& violation) {
       kWorstFirst.end() - std::ranges::find(kWorstFirst, std::string_view(violation.property)));
 }
 
-// Returns an unchecked result with either a scenario or an error.
+// Builds the scenario for `plan`, without searching it. Sets `error` if the model cannot do so.
 VerificationResult prepare(const SlotContext& context, const std::string& title,
                            const oper::Plan& plan, bool with_replicas) try {
   Scenario setup = reduce_to_slot(context, plan, with_replicas);
@@ -49,7 +49,6 @@ void add_client(Scenario& setup, std::string name, const std::vector<client::Arg
   for (const client::Args& command : commands) session.program.push_back({.commands = {command}});
 }
 
-// An owned slot keeps an owner, and no key is lost.
 void add_invariants(Scenario& setup, const SlotStatus& status) {
   if (!status.claimants.empty()) add_check(setup, Modality::always, properties::kSlotHasOwner);
   if (!status.holders.empty()) add_check(setup, Modality::always, properties::kNoKeyLoss);
@@ -84,7 +83,7 @@ SearchOptions make_search_options(const SlotContext& context, std::optional<std:
   return options;
 }
 
-// Searches with the given delay bound, or exhaustively.
+// Searches with the given delay bound, or exhaustively if it is unset, and updates `out`.
 void search(const SlotContext& context, std::optional<std::uint32_t> delays,
             VerificationResult& out) try {
   if (!out.error.empty() || context.budget.exhausted()) return;
@@ -112,7 +111,8 @@ void search(const SlotContext& context, std::optional<std::uint32_t> delays,
   out.error = error.message();
 }
 
-// Uses the strongest search that is likely to end within its budget.
+// Tries an exhaustive search, then the delay bounds 1 and 0, until one is conclusive. Replicas and
+// faults enlarge the state space, so the searches that would likely hit their limit are skipped.
 VerificationResult search_within_budget(const SlotContext& context, VerificationResult out) {
   const bool has_replicas = std::ranges::any_of(
       out.scenario.nodes, [](const auto& node) { return node.replica_of.has_value(); });
@@ -183,7 +183,7 @@ VerificationResult check_cluster_fix(const SlotContext& context, const std::stri
 unsigned PlanVerification::risk() const {
   if (!with_crash) return 0;
   if (with_crash->verdict == Verdict::inconclusive) return UINT32_MAX;
-  unsigned sum = 0;
+  unsigned sum = 0;  // Each rank of damage weighs twice as much as the next lower one.
   for (const PlanViolation& violation : with_crash->violations) {
     if (violation.severity != sim::Severity::transient) sum += 1u << rank_damage(violation);
   }

@@ -1,5 +1,5 @@
 // Model-checks repair plans and unsafe actions. Each check starts from the observed state of one
-// slot (slot_scenario.h). Budgets count states, so the same evidence gives the same plans.
+// slot (slot_scenario.h). Searches are limited by states, not time, so their results repeat.
 #pragma once
 
 #include <optional>
@@ -21,7 +21,7 @@ struct PlanViolation {
 
 // The result of one search.
 struct VerificationResult {
-  scenario::Scenario scenario = {};  // its operator executes the plan; has the delay bound, if any
+  scenario::Scenario scenario = {};  // as searched, with an operator that executes the plan
   sim::Verdict verdict = sim::Verdict::inconclusive;
   std::uint64_t states = 0;
   std::string error = {};  // why the model cannot represent the check; empty if it can
@@ -43,7 +43,7 @@ struct PlanVerification {
   std::optional<VerificationResult> with_crash = {};
 
   std::uint64_t states() const { return fault_free.states + (with_crash ? with_crash->states : 0); }
-  // Orders plans that have passed. 0 means that a crash causes no lasting damage.
+  // Ranks the plans that have passed; lower is better. 0: a crash causes no lasting damage.
   unsigned risk() const;
 };
 

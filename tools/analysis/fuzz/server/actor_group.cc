@@ -5,7 +5,7 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-// An actor that takes more steps without progress is polling, and slows down.
+// An actor that takes this many steps in one phase is polling, so its pauses become longer.
 constexpr std::uint64_t kStepsBeforeBackoff = 8;
 constexpr sim::Duration kMaxBackoff = sim::milliseconds(500);
 
@@ -38,7 +38,7 @@ void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep&,
   Member& member = members_.at(id);
   if (member.phase != member.actor->phase()) member.steps_in_phase = 0;
   member.phase = member.actor->phase();
-  // The pause starts at 10 us, and each level multiplies it by 8.
+  // The minimum pause starts at 10 us and grows eightfold per level; level 6 exceeds kMaxBackoff.
   const std::uint64_t level =
       std::min<std::uint64_t>(++member.steps_in_phase / kStepsBeforeBackoff, 6);
   const sim::Duration backoff = std::min(sim::microseconds(10u << (3 * level)), kMaxBackoff);
@@ -66,7 +66,7 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
 }
 
 bool ActorGroup::is_reachable(sim::ActorId id, sim::ActorId node) const {
-  // kNoActor is the operator of a script's `migrate` step. Like a tool, it sends in any case.
+  // The operator of a script's `migrate` step is kNoActor. Like a real tool, it always sends.
   if (id == sim::kNoActor) return true;
   const std::string& name = context_.cluster.endpoints()[sim::index(node)].name;
   return context_.is_up(name) && !context_.is_partitioned(members_.at(id).name, name);

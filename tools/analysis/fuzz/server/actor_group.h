@@ -1,4 +1,4 @@
-// Runs operators and clients of the model in a run, with random pauses between their commands.
+// Runs the model's operators and clients against server binaries, with random pauses between steps.
 #pragma once
 
 #include <map>
@@ -14,10 +14,10 @@ class ActorGroup final : private cluster::ActorHost {
   struct Member {
     std::string name;
     std::unique_ptr<sim::Actor> actor;
-    std::map<std::uint32_t, std::uint32_t> connections = {};  // the actor's number -> the loop's
+    std::map<std::uint32_t, std::uint32_t> connections = {};  // actor's ID -> event loop's ID
     std::uint32_t phase = 0;                                  // Actor::phase() at the last step
     std::uint64_t steps_in_phase = 0;  // a high count means that the actor is polling
-    unsigned replies_to_drop = 0;
+    unsigned replies_to_drop = 0;      // injected fault: the actor misses this many replies
   };
   using Members = std::map<sim::ActorId, Member>;
 
@@ -25,7 +25,7 @@ class ActorGroup final : private cluster::ActorHost {
   ActorGroup(RunContext& context, Members members, sim::Random random, sim::Duration max_pause,
              std::function<void()> on_reply);
 
-  // Starts the actors. Call it again when reachability or an actor has changed.
+  // Schedules the enabled steps. Call it at the start, and when reachability or an actor changes.
   void update() { driver_.schedule_enabled_steps(); }
   bool is_idle() const { return driver_.is_idle(); }
 

@@ -21,16 +21,16 @@ namespace slotlab::fuzz::server {
 namespace {
 
 constexpr std::uint64_t kMaxGroupsPerWorker = 4;  // per batch
-// Shrinking budgets in runs. Server failures are rarer than other violations, and cheaper to
-// repeat.
+// Shrinking budgets. A server failure (a crash or hang) gets more runs, because it is rarer than
+// other violations and cheaper to repeat.
 constexpr std::uint64_t kServerFailureShrinkRuns = 400;
 constexpr std::uint64_t kViolationShrinkRuns = 80;
-constexpr std::uint64_t kWorkPerShrinkRun = 6000;  // somewhat more than an average run does
+constexpr std::uint64_t kWorkPerShrinkRun = 6000;  // simulation events; above a run's average
 // If a server failure remains larger than this, other runs with the same signature are shrunk too.
 constexpr std::size_t kTargetOperations = 6;
 constexpr std::size_t kMaxShrinkAttempts = 3;
 constexpr std::size_t kMaxUncheckedReasons = 20;
-// Generated migrations may fail, but not this many in a row.
+// A kind of generated migration that was tried this often must have succeeded at least once.
 constexpr std::uint64_t kMaxFailedMigrations = 20;
 
 // The result of a worker's task. Errors are values, so that all ranks stop together.
@@ -76,7 +76,7 @@ struct ShrunkRun {
   auto members() { return std::tie(original, reduction, signature); }
 };
 
-// Fails before the first run, because a restart that cannot be injected would only be skipped.
+// Rejects an unknown binary name up front, because a run would only skip the restart that uses it.
 void require_bound_binaries(const scenario::Scenario& scenario,
                             const cluster::ServerBinaries& binaries) {
   for (const auto& name : scenario::list_binary_names(scenario)) {
@@ -88,9 +88,9 @@ void require_bound_binaries(const scenario::Scenario& scenario,
   }
 }
 
-// search() groups the failures of all runs by signature, and one run of each group is then shrunk.
-// A shrunk run explains each failure whose signature it covers. The shrunk runs that no simpler one
-// explains are kept, and each becomes a finding.
+// search() groups the failures of all runs by signature, and one run per signature is shrunk. A
+// shrunk run "explains" each failure with the same violation and at least its kinds of operation
+// (Signature::covers). Each shrunk run that no simpler one explains becomes a finding.
 class Campaign {
  public:
   Campaign(const CampaignOptions& options, const AnalysisContext& context)
@@ -117,7 +117,7 @@ class Campaign {
 
  private:
   struct FailureClass {
-    std::vector<FailingRun> examples;  // the first ones
+    std::vector<FailingRun> examples;  // the first kMaxShrinkAttempts runs
     std::uint64_t runs = 0;
 
     void add(const FailingRun& failure) {
@@ -375,10 +375,10 @@ class Campaign {
                                   .max_runs = runs,
                                   .count_work = [&] { return runner.count_work(); },
                                   .max_work = runs * kWorkPerShrinkRun};
-    // Shrink with a shortened wait for recovery first.
+    // To save time, shrink first with only a short wait for the violation to disappear.
     request.is_provisional = !is_server_failure;
     Reduction reduction = reduce_scenario(scenario, failure.seed, limits, fails);
-    // If the full wait for recovery does not confirm the result, shrink again with that wait.
+    // If the violation disappears during the full wait, shrink again with the full wait.
     request.is_provisional = false;
     if (!is_server_failure && !fails(apply_reduction(scenario, reduction), reduction.seed)) {
       signature = failure.signature;
@@ -401,8 +401,8 @@ class Campaign {
     }
   }
 
-  // For each violation, shrinks the run with the fewest kinds of operation among those that no
-  // shrunk run explains. Returns false if there is none.
+  // Among the failures that no shrunk run explains, shrinks the one with the fewest kinds of
+  // operation for each violation. Returns false if all failures are explained.
   bool shrink_unexplained_failures() {
     std::vector<const FailingRun*> round;
     for (const auto& entry : failures_) {
@@ -484,7 +484,7 @@ class Campaign {
     return finding;
   }
 
-  // The runs of a failure count for the finding shrunk from them, else the first to explain them.
+  // Failing runs count for the finding shrunk from them, or else for the first that explains them.
   void collect_findings() {
     result_.findings = sim::run_local_batch(workers_, shrunk_runs_.size(),
                                             [&](std::size_t i) { return record(shrunk_runs_[i]); });
@@ -501,11 +501,11 @@ class Campaign {
   const AnalysisContext& context_;
   sim::Workers workers_;
   CampaignResult result_;
-  std::set<std::string> covered_;
+  std::set<std::string> covered_;  // the coverage goals that some run has achieved
   std::map<std::size_t, std::string> ignored_errors_;  // the first one of each script step
   std::uint64_t runs_without_verdict_ = 0;
   std::map<Signature, FailureClass> failures_;  // reportable, by signature before shrinking
-  bool has_unknown_origin_ = false;
+  bool has_unknown_origin_ = false;  // a failure may or may not exist in the old binaries
   std::vector<ShrunkRun> shrunk_runs_;
 };
 }  // namespace

@@ -17,9 +17,9 @@ namespace slotlab::fuzz::server {
 
 struct CampaignOptions {
   cluster::ServerBinaries binaries;
-  // If set, the search stops at the first new failure. Otherwise each seed generates a scenario.
+  // The scenario to run until the first new failure. If unset, each seed generates a scenario.
   std::optional<scenario::Scenario> scenario = {};
-  std::uint64_t seed = 1;  // the first one
+  std::uint64_t seed = 1;  // of the first run
   std::uint64_t runs = 1000;
   sim::Severity fail_on = sim::Severity::permanent;  // milder violations are only counted
   // The binaries before a patch, if any. Failures that they also have are only counted.
@@ -31,7 +31,7 @@ struct CampaignOptions {
 
 struct Occurrences {
   std::uint64_t runs = 0;
-  std::uint64_t seed = 0;  // the first
+  std::uint64_t seed = 0;  // of the first of these runs
 
   void add(std::uint64_t run_seed) {
     if (runs++ == 0) seed = run_seed;
@@ -40,20 +40,20 @@ struct Occurrences {
 
 struct Finding {
   Signature signature;
-  // Its `seed` is that of the run that was shrunk. `runs` is 0 for a replayed run of the model.
+  // Here `seed` names the run that was shrunk. `runs` is 0 for a replayed model counterexample.
   Occurrences occurrences;
   // The size of the scenario before and after shrinking.
   std::size_t operations_before = 0, operations_after = 0;  // script steps and fault rules
   // The remaining members describe the shrunk run, which trace.seed repeats.
   scenario::Scenario scenario;
   properties::Violation violation;
-  bool has_recurred = true;  // when the run was repeated
+  bool has_recurred = true;  // the violation occurred again when the run was repeated
   Cause cause;
   sim::Trace trace;                         // with the settings "server", "severity" and "outcome"
   std::map<std::string, std::string> logs;  // by node or tool; untrusted
 };
 
-// Describes the violation, and says if it did not recur.
+// Describes the violation, with a note if Finding::has_recurred is false.
 std::string format_outcome(const Finding& finding);
 
 struct CampaignResult {
@@ -62,7 +62,7 @@ struct CampaignResult {
   std::string server;        // "redis 8.8.0"
   std::string coverage_gap;  // why runs without a finding do not pass, or ""
   std::optional<sim::StopCause> stopped_by;
-  std::vector<Finding> findings;               // crashes and hangs first, then new causes
+  std::vector<Finding> findings;               // crashes and hangs, then undocumented causes
   std::map<Signature, Occurrences> known;      // failures that the old binaries also have
   std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
   std::map<Signature, properties::Violation> tolerated_outcomes;  // in the first run of each

@@ -17,12 +17,12 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-constexpr std::size_t kMaxContinuedEvents = 300;
+constexpr std::size_t kMaxContinuedEvents = 300;  // the events replayed after a counterexample
 
 struct CounterexampleTest {
   Status status = Status::passed;  // failed: a binary has the violation
   std::string text = {};           // what was done, as a sentence; empty if nothing
-  Finding finding = {};
+  Finding finding = {};            // set only if `status` is failed
 };
 
 bool can_replay(const scenario::Scenario& scenario) {
@@ -67,8 +67,8 @@ CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::R
   const std::string difference =
       fmt::format("at event {} ({}), node {}, {}: {} in the model, {} on the binary", result.event,
                   result.label.text(), found.node, found.field, found.model, found.server);
-  // A difference shows a fix only if it is within the counterexample. One in the initial state
-  // (event 0) or in the continuation does not, and neither does a crashed process.
+  // The binary avoids the violation only if it differs from the model within the counterexample. A
+  // difference in the initial state (event 0) or afterwards, or a failed process, proves nothing.
   if (result.event == 0 || result.event > run.actions.size() || found.field.ends_with("process")) {
     return {Status::inconclusive,
             fmt::format("the replay of the model's counterexample of {} does not tell whether the "
@@ -138,6 +138,7 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
   return test;
 }
 
+// Like test_counterexamples(), but a violation that the old binary also has is not a failure.
 CounterexampleTest test_new_binary(const CampaignOptions& options, const AnalysisContext& context) {
   CounterexampleTest test = test_counterexamples(options, options.binaries, context);
   if (test.status != Status::failed || options.old_binaries.empty()) return test;
@@ -154,7 +155,7 @@ CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_
   CounterexampleTest test;
   if (is_replay_first) test = test_new_binary(options, context);
   CampaignOptions remaining = options;
-  if (test.status == Status::failed) remaining.runs = 0;
+  if (test.status == Status::failed) remaining.runs = 0;  // skip the random runs
   CampaignResult result = fuzz_servers(remaining, context);
   if (!is_replay_first && result.status == Status::passed) test = test_new_binary(options, context);
   if (test.status != Status::inconclusive || result.findings.empty()) {

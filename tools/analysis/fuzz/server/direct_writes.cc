@@ -21,7 +21,7 @@ DirectWrites::Digests DirectWrites::read_digests(const std::string& node,
                                                  const protocol::Args& args) const {
   if (!scenario::may_write_keys(args[0])) return {};
   const std::string command = to_upper(args[0]);
-  const bool hides_keys =
+  const bool hides_keys =  // the command may write keys that are not among its arguments
       command == "EXEC" || command.starts_with("EVAL") || command.starts_with("FCALL");
   std::vector<std::string> keys;
   for (const std::string& key : known_keys_) {
@@ -42,7 +42,7 @@ bool DirectWrites::has_value(const std::string& node, const std::string& key,
   return reply && reply->text == value;
 }
 
-// Whether another node owns the key's slot and has the key.
+// Whether another node owns the key's slot and has the key. A non-owner replies with an error.
 bool DirectWrites::is_spare_copy(const std::string& node, const std::string& key) const {
   return std::ranges::any_of(cluster_.endpoints(), [&](const cluster::Endpoint& other) {
     if (other.name == node) return false;
@@ -62,8 +62,8 @@ void DirectWrites::record_values(const cluster::Exchange& exchange, bool needs_p
     if (client_keys_.contains(key)) continue;
     if (needs_proof && !has_value(exchange.node, key, value)) continue;
     changed.erase(key);
-    if (!exchange.reply && !values_.registers.contains(key)) continue;
-    // An acknowledged write ends the doubt about earlier ones that got no reply.
+    if (!exchange.reply && !values_.registers.contains(key)) continue;  // the key is not checked
+    // An acknowledged write resets the key's history, including writes that got no reply.
     if (exchange.reply) values_.registers[key] = client::Register();
     cluster::record_write(values_.registers[key], value, exchange.reply);
     if (!exchange.reply) continue;
@@ -79,13 +79,13 @@ void DirectWrites::record_change(const cluster::Exchange& exchange, const std::s
   if (exchange.reply && !exists) {
     // The key stays required if it is an initial one, or if only a second copy was deleted.
     if (initial_keys_.contains(key) || is_spare_copy(exchange.node, key)) return;
-    values_.registers[key] = client::Register();
+    values_.registers[key] = client::Register();  // from now on, the key must be absent
     unknown_values_.erase(key);
     return;
   }
   cluster_.query(exchange.node, {"ASKING"});
   const std::optional<protocol::Reply> ttl = cluster_.query(exchange.node, {"PTTL", key});
-  values_.registers.erase(key);
+  values_.registers.erase(key);  // the value is unknown; a key without a TTL must still exist
   const bool has_no_ttl = ttl && ttl->number == -1;
   if (exchange.reply && has_no_ttl) values_.registers.try_emplace(key, cluster::kKeyExists);
   if (exchange.reply && !unknown_values_.contains(key)) written_.push_back(key);
@@ -110,8 +110,8 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
     const auto old = before.find(entry.first);
     return exchange.reply && (old == before.end() || old->second == entry.second);
   });
-  record_values(exchange, session.has_selected, changed);
-  // A later command of the transaction may have replaced a value.
+  record_values(exchange, /*needs_proof=*/session.has_selected, changed);
+  // Verify the values of a transaction, because a later command in it may have replaced them.
   if (equals_ignore_case(args[0], "EXEC") && reply && reply->items.size() == queued.size()) {
     for (std::size_t i = 0; i < queued.size(); ++i) {
       record_values({node, queued[i], reply->items[i]}, /*needs_proof=*/true, changed);

@@ -16,10 +16,10 @@ namespace slotlab::fuzz::server {
 // Tracks what each key must contain at the end. SET and MSET without options determine the value of
 // a key in database 0. After another command has changed a known key, its value is unknown, so it
 // must merely exist, or may be absent if it has a TTL. Deleting an initial key or giving it a TTL
-// counts as a loss. The keys of the scenario's clients are checked by their own histories instead.
+// counts as a loss. A known key is an initial or written one that no client of the scenario uses.
 class DirectWrites {
  public:
-  using Digests = std::map<std::string, std::string>;  // by key; empty if the key is absent
+  using Digests = std::map<std::string, std::string>;  // of values, by key; "" if absent
 
   // Records the writes in `values`. All arguments must outlive this object.
   DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& scenario,
@@ -36,12 +36,12 @@ class DirectWrites {
 
  private:
   struct Session {
-    bool has_selected = false;  // it may be in another database
-    std::vector<protocol::Args> queued;
+    bool has_selected = false;           // it has sent SELECT, so it may not be in database 0
+    std::vector<protocol::Args> queued;  // the commands of an open MULTI
   };
 
-  // Records a SET or MSET, and removes its keys from `changed`. With `needs_proof`, skips the
-  // values that the node does not have in database 0.
+  // Records a SET or MSET, and removes its keys from `changed`. With `needs_proof`, a value counts
+  // only if a GET finds it in database 0: it may have gone to another one, or been overwritten.
   void record_values(const cluster::Exchange& exchange, bool needs_proof, Digests& changed);
   void record_change(const cluster::Exchange& exchange, const std::string& key, bool exists);
   bool has_value(const std::string& node, const std::string& key, const std::string& value) const;
@@ -51,7 +51,7 @@ class DirectWrites {
   cluster::Values& values_;
   std::set<std::string> client_keys_;
   std::set<std::string> initial_keys_;
-  std::set<std::string> known_keys_;  // initial or written, but not those of clients
+  std::set<std::string> known_keys_;  // excludes `client_keys_`, which their own histories check
   std::map<std::pair<std::string, std::uint32_t>, Session> sessions_;  // by node and connection
   std::map<std::string, std::string> unknown_values_;
   std::vector<std::string> written_;  // by the current command

@@ -14,7 +14,7 @@ std::string select_view_lines(const std::string& text, const oper::Condition& co
     const std::string name(line.substr(0, line.find(' ')));
     oper::Condition test = condition;
     test.nodes = {name};
-    // The tests after `owner` are about open slots, which only the node's own line shows.
+    // The tests after `owner` concern open slots, which appear only in the `myself` line.
     if (condition.test > oper::Condition::Test::owner) test.test = oper::Condition::Test::myself;
     const bool is_relevant = condition.tests_slot()
                                  ? oper::matches({oper::StepResult::Status::ok, text}, test)

@@ -18,8 +18,8 @@ using Shard = std::vector<std::string>;  // node names, the master first
 
 // The hash tags of the slots that have keys and migrate: 3300, 3168, 7365 and 15495.
 const std::vector<std::string> kHashTags = {"b", "f", "c", "a"};
-constexpr const char* kEmptyMaster = "X";
-constexpr const char* kForeignMaster = "Y";          // a cluster of its own
+constexpr const char* kEmptyMaster = "X";            // a member without slots
+constexpr const char* kForeignMaster = "Y";          // forms a separate cluster
 constexpr const char* kSilentAddress = "192.0.2.1";  // RFC 5737; exists only in the simulation
 
 bool has_atomic_migration(const cluster::ServerBinary& binary) {
@@ -52,7 +52,7 @@ scenario::NodeSpec make_master(std::size_t index, std::size_t count, protocol::E
   return node;
 }
 
-// In the lists of choices, a value is repeated according to its weight.
+// sample() picks uniformly, so each list of choices repeats a value according to its weight.
 std::vector<scenario::NodeSpec> generate_nodes(sim::Random& random) {
   const auto masters = sample<std::size_t>(random, {1, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4});
   const auto replica_counts =
@@ -64,7 +64,7 @@ std::vector<scenario::NodeSpec> generate_nodes(sim::Random& random) {
     const scenario::NodeSpec master = make_master(i, masters, sample(random, epochs));
     std::erase(epochs, master.epoch->value);
     nodes.push_back(master);
-    // The cost of a run grows with the number of nodes.
+    // Later masters of a large cluster get no replicas, because each node makes a run slower.
     const unsigned replicas = nodes.size() > 5 ? 0 : sample(random, replica_counts);
     for (unsigned number = 1; number <= replicas; ++number) {
       nodes.emplace_back().name.value = master.name.value + std::to_string(number);
@@ -75,7 +75,7 @@ std::vector<scenario::NodeSpec> generate_nodes(sim::Random& random) {
     nodes.emplace_back().name.value = kEmptyMaster;
     nodes.back().epoch = Sourced<protocol::Epoch>{0};
   }
-  // A replica has an epoch of its own after --cluster create, and none after add-node.
+  // A replica has its own config epoch after --cluster create, and epoch 0 after add-node.
   if (random.bernoulli(2, 3)) scenario::assign_replica_epochs(nodes);
   for (scenario::NodeSpec& node : nodes) {
     if (!node.epoch) node.epoch = Sourced<protocol::Epoch>{0};
@@ -127,7 +127,8 @@ class ScriptGenerator {
                                   std::holds_alternative<scenario::CliAction>(action);
       script.steps.push_back({action, wait, /*background=*/true, ignores_errors});
     }
-    // Lose at most one node permanently, and only if the cluster should survive that.
+    // At most one node crashes permanently, and only if the cluster should survive that: either a
+    // majority remains for a failover, or the node is a replica and no FAILOVER changes its role.
     const Shard& shard = sample_shard();
     if (shard.size() > 1 && random_.bernoulli(1, 8)) {
       const bool has_quorum = shards_.size() - (scenario_.node(kEmptyMaster) ? 1 : 0) >= 3;
@@ -160,7 +161,7 @@ class ScriptGenerator {
     // Without persistence, most restarts only show the documented loss of all keys.
     const bool persists = scenario_.servers.persist_keys;
     std::vector<Maker> makers;
-    // Enables a kind in `percent` of the scripts, with a weight of at least half of `max_weight`.
+    // Enables a kind in `percent` of the scripts, with a weight from half to all of `max_weight`.
     const auto add = [&](Maker maker, bool is_possible, unsigned percent, unsigned max_weight) {
       if (!is_possible || !random_.bernoulli(percent, 100)) return;
       makers.insert(makers.end(), random_.between((max_weight + 1) / 2, max_weight), maker);
@@ -187,7 +188,7 @@ class ScriptGenerator {
     return makers;
   }
 
-  // The protocol has three time scales: retries, cron ticks, and exchanges of a few round trips.
+  // Waits as long as a retry (`long_waits_in_8` times in 8), a cron tick, or a few round trips.
   sim::Duration sample_wait(std::uint64_t long_waits_in_8) {
     if (random_.bernoulli(long_waits_in_8, 8))
       return sample_duration(random_, sim::milliseconds(100), sim::seconds(2));
@@ -239,7 +240,7 @@ class ScriptGenerator {
     if (random_.bernoulli(1, 8)) ++migrate.slots.last;  // overlaps other migrations only in part
     return migrate;
   }
-  // The tool takes the lowest slots of the source, so it must take enough to reach a key.
+  // reshard moves the source's lowest slots, so the count must extend to the slot that has keys.
   Action make_atomic_reshard() {
     const scenario::MigrateAction migrate = sample_migration();
     const std::string& source = shards_[source_].front();
@@ -258,8 +259,8 @@ class ScriptGenerator {
     }
     return make_send(sample_shard(), {"CLUSTER", "MIGRATION", "CANCEL", "ALL"});
   }
-  // A node that was reset or has lost its disk knows no other. `fix` would make it a second
-  // cluster, by assigning all slots one by one, which costs as much as 200 runs.
+  // Avoids a node that was reset or has lost its disk, and so knows no other node. `fix` would make
+  // it a second cluster by assigning all slots one by one, which takes as long as 200 runs.
   Action make_fix() {
     const std::string node = sample_node();
     if (reset_nodes_.contains(node)) return make_command();
@@ -281,7 +282,7 @@ class ScriptGenerator {
     return {{.actor = node, .power_loss = way == 0}, sample_fault_duration(), way >= 4};
   }
   Action make_restart() { return sample_restart(sample_node()); }
-  // Only one node moves, because two that move at the same time need not find each other again.
+  // Only one member changes its address: two that do so at once may never find each other again.
   Action make_new_address() {
     scenario::FaultAction restart = sample_restart(moving_node_);
     restart.address = scenario::kNewAddress;
@@ -293,7 +294,7 @@ class ScriptGenerator {
     restart.address = moving_node_;
     return restart;
   }
-  // Only one node loses its disk. A later membership change may add it again.
+  // Restarts a node without its files, once per script. A later membership change may re-add it.
   Action make_new_identity() {
     if (std::exchange(has_lost_disk_, true)) return make_reset();
     const Shard* shard = &sample_shard();
@@ -325,7 +326,7 @@ class ScriptGenerator {
   }
   Action make_reset() { return scenario::FaultAction{sample_network_fault(sim::FaultKind::reset)}; }
 
-  // The servers and the tool refuse these changes for a node that owns slots.
+  // If the chosen node owns slots, the server refuses REPLICATE and redis-cli refuses del-node.
   Action make_membership_change() {
     has_changed_members_ = true;
     const std::string node = sample_shard().back();
@@ -374,17 +375,17 @@ class ScriptGenerator {
   std::vector<Shard> shards_;
   std::map<protocol::Slot, std::size_t> owners_;  // indices into shards_
   std::size_t source_ = 0, destination_ = 0;      // the shards of the latest migration
-  std::vector<std::string> tags_;
+  std::vector<std::string> tags_;                 // the subset of kHashTags that this script uses
   std::string removed_;      // a node that has left the cluster and may be added again, or ""
   std::string moving_node_;  // the only member whose address changes
-  std::set<std::string> reset_nodes_;
+  std::set<std::string> reset_nodes_;  // the nodes that del-node has reset, or that lost their disk
   bool has_changed_members_ = false, has_lost_disk_ = false;
 };
 
 }  // namespace
 
 scenario::Scenario generate_scenario(std::uint64_t seed, const cluster::ServerBinaries& binaries) {
-  const cluster::ServerBinary& binary = binaries.at("");
+  const cluster::ServerBinary& binary = binaries.at("");  // the default binary
   sim::Random random = sim::Random(seed / kSeedsPerGroup).stream("topology");
   scenario::Scenario scenario;
   scenario.title = fmt::format("Generated from seed {}", seed);

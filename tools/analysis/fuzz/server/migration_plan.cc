@@ -38,10 +38,10 @@ oper::Plan make_documented_plan(const RunContext& context, const scenario::Migra
                      oper::make_setslot_step(from, slot, "NODE", to)};
   oper::Step &move_keys = plan[2], &notify_source = plan[4];
   move_keys.move->timeout_ms = kMigrateTimeoutMs;
-  // A source that has lost its last slot may already be a replica.
+  // A source that has lost its last slot may already be a replica, which refuses SETSLOT.
   notify_source.ignored_errors = {"ERR Please use SETSLOT only with"};
   for (oper::Step& step : plan) step.error_policy = oper::kStopOnFailure;
-  if (migrate.last_step <= plan.size()) {
+  if (migrate.last_step <= plan.size()) {  // omit step 6, which notifies the other masters
     plan.resize(migrate.last_step);
     return plan;
   }

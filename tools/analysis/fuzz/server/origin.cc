@@ -18,7 +18,7 @@ bool has_violation(const RunOutcome& outcome, const RunViolation& violation, boo
 
 Origin OriginTest::find_origin(const scenario::Scenario& scenario, RunRequest request,
                                const RunViolation& violation, const Signature& signature) {
-  constexpr std::uint64_t kGroups = 8;
+  constexpr std::uint64_t kGroups = 8;  // of kSeedsPerGroup seeds each, 256 in total
   constexpr int kRecurrences = 14;
   if (old_failures.contains({signature, violation.damaged_keys})) return Origin::old_binary;
   const std::uint64_t first_seed = request.seed;
@@ -29,6 +29,7 @@ Origin OriginTest::find_origin(const scenario::Scenario& scenario, RunRequest re
     std::optional<Runner> new_runner;  // most failures do not need it
     for (std::uint64_t j = 0; j < kSeedsPerGroup; ++j) {
       budget.check();
+      // The seeds of a group are rotated, so that the failing seed is the first one tried.
       request.seed = group * kSeedsPerGroup + (first_seed + j) % kSeedsPerGroup;
       const auto fails = [&](Runner& runner) {
         return has_violation(runner.run(scenario, request), violation, is_from_file);

@@ -61,8 +61,8 @@ PropertyChecks::PropertyChecks(RunContext& context, const ActorGroup& actors)
   rate_wrong_reads();
 }
 
-// Returns the scenario's slots, without the anchor slots of permanently down nodes.
-// If it has none, returns those for which a member has listed an owner in the run.
+// Returns the scenario's slots, except those of permanently down nodes in ActorRoles::anchor_owner.
+// If the scenario names no slots, returns those for which a member has ever listed an owner.
 cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) const {
   if (roles_.slots.count() == 0) {
     protocol::SlotRanges never_owned = protocol::kEverySlot;
@@ -131,7 +131,7 @@ void PropertyChecks::sample_premises() {
   monitor_.sample_premises();
 }
 
-// Rates each violation as one that has ended. If it lasts, check_end_state() finds it again.
+// Rates each violation as if the cluster recovers. If it does not, check_end_state() finds it.
 void PropertyChecks::sample_invariants() {
   if (!sampled_.empty()) return;
   const ClusterSnapshot members = monitor_.take_members();
@@ -192,7 +192,8 @@ cluster::RoutingClient& PropertyChecks::prepare_reads() {
     client::Register& history = monitor_.values().registers[key];
     history = clients.state().registers.at(key);
     if (!history.is_violated()) continue;
-    // A violated history cannot judge the final read. Start a new one that allows any final value.
+    // A violated history cannot judge the final read. Start a new one, in which each possible final
+    // value is a write without a reply, so that the read may return any of them.
     const std::set<client::RegisterValue> values = properties::list_final_values(clients, key);
     history = client::Register(*values.begin());
     for (const auto& value : values) cluster::record_write(history, value, /*reply=*/std::nullopt);
@@ -237,7 +238,7 @@ void PropertyChecks::record_coverage(const cluster::FinalJudgement& result) {
     return each.severity > sim::Severity::transient;
   });
   for (const auto& [check, reason] : result.unchecked) {
-    // A lost slot or master explains why a key cannot be read, so that check still counts.
+    // If lasting damage explains why a key cannot be read, no-lost-writes still counts as covered.
     const bool is_explained =
         has_damage && check == properties::kNoLostWrites && reason == cluster::kUnservedKey;
     if (!is_explained) std::erase(completed, check);
@@ -256,7 +257,7 @@ void PropertyChecks::record_unchecked(const cluster::FinalJudgement& result) {
   }
   for (const auto& [check, reason] : result.unchecked) {
     outcome.unchecked.insert(check + ": " + reason);
-    // "P leads to Q" is not the name of a property. Without its verdict, the run is incomplete.
+    // Only a check "P leads to Q" is not in the registry. Without its verdict, a run is incomplete.
     const bool is_leads_to = properties::find_property(check) == nullptr;
     if (is_leads_to) outcome.has_final_state = false;
   }
@@ -297,6 +298,7 @@ void PropertyChecks::check_end_state() {
                                  .is_healthy = [&] { return monitor_.is_healthy(); },
                                  .is_provisional = context_.request.is_provisional});
   if (context_.must_stop()) return;
+  // A cluster that keeps changing can fail a check, but cannot pass one.
   if (state == cluster::Quiescence::unknown ||
       (state == cluster::Quiescence::changing && monitor_.is_healthy())) {
     context_.outcome.unchecked.insert("the final state: the cluster did not become quiescent");
@@ -304,7 +306,7 @@ void PropertyChecks::check_end_state() {
   }
   context_.outcome.has_final_state = true;
   sample_goals();
-  // Nodes with a new ID may be the only ones at which the keys can be read.
+  // Let the final reads use every member: a node with a new ID may be the only one with the keys.
   if (!context_.loop.foreign_nodes.empty()) {
     for (const NodeSnapshot& node : monitor_.take_members().nodes)
       context_.loop.foreign_nodes.erase(node.name);

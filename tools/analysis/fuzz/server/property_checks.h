@@ -18,15 +18,15 @@ class PropertyChecks final : private cluster::Participants {
 
   // Evaluates the invariants in the middle of a run.
   void sample_invariants();
-  // Call after each step and fault. Records which `sometimes` goals hold, and which premises (the P
-  // of "P leads to Q").
+  // Records which `sometimes` goals and which premises (the P of "P leads to Q") hold now. Call
+  // after each step and each fault.
   void sample_premises();
   // Sets the severity of each new wrong read. Call after each reply to a client, so that a later
-  // failure is not taken as its excuse.
+  // crash or failover is not mistaken for the cause of the wrong read.
   void rate_wrong_reads();
-  // Runs the cluster until it is quiescent, and reports the first of the worst violations, because
-  // the others are usually its consequences.
-  // REQUIRES: no further fault or recovery is scheduled, and the loop is not running.
+  // Runs the cluster until it is quiescent, and checks it. Reports only the first violation of the
+  // highest severity, because the others are usually its consequences.
+  // REQUIRES: no further fault or recovery is scheduled, and RunContext::loop is not running.
   void check_end_state();
 
  private:
@@ -51,9 +51,9 @@ class PropertyChecks final : private cluster::Participants {
   const ActorGroup& actors_;
   const properties::ActorRoles& roles_;
   std::optional<cluster::RoutingClient> reader_;
-  // By key, the values that a client could correctly read, as of before its first wrong read.
+  // By key, the values that a client could correctly read. Frozen at the first wrong read.
   std::map<std::string, std::set<cluster::KeyContent>> valid_values_;
-  std::vector<properties::Violation> sampled_;  // from the first sampled state that had any
+  std::vector<properties::Violation> sampled_;  // from the first sample that had a violation
 };
 
 }  // namespace slotlab::fuzz::server

@@ -5,7 +5,7 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-// Returns roughly how often a run calls on_step(). A fault without a window is planned within that.
+// Estimates how often a run calls on_step(). A fault without a window is due at one of these calls.
 std::uint64_t estimate_step_count(const scenario::Scenario& scenario) {
   std::size_t count = scenario::script_steps(scenario).size();
   for (const scenario::OperatorSpec& spec : scenario.operators) {
@@ -58,10 +58,11 @@ std::string make_fault_goal(const scenario::FaultSpec& rule) {
 
 RandomFaults::RandomFaults(RunContext& context, ActorGroup& actors)
     : context_(context), actors_(actors) {
-  std::map<std::string, unsigned> rules_by_name;
+  std::map<std::string, unsigned> rules_by_name;  // gives rules of equal name separate streams
   for (const scenario::FaultSpec& rule : list_fault_rules(context.scenario)) {
     const std::string name = scenario::format_fault_name(rule);
     sim::Random random = context.make_random(name + std::to_string(rules_by_name[name]++));
+    // A third of the runs do not use this rule.
     const std::uint64_t count = random.bernoulli(1, 3) ? 0 : random.between(1, rule.max_count);
     for (std::uint64_t i = 0; i < count; ++i) plan(rule, sim::Random(random.bits()));
   }
@@ -114,7 +115,7 @@ void RandomFaults::trigger(Injection& injection) {
            [this, &injection] { inject(injection); });
 }
 
-// Returns one fault, or one for each pair of nodes across the two sides that the rule names.
+// Returns one fault or, if the rule names two groups of nodes, one for each link between them.
 std::vector<sim::Fault> RandomFaults::choose_faults(Injection& injection) const {
   const scenario::FaultSpec& rule = injection.rule;
   std::vector<std::string> targets = list_targets(context_.scenario, rule);

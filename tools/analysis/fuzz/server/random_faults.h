@@ -10,7 +10,7 @@ namespace slotlab::fuzz::server {
 
 // Returns the scenario's faults, including the aborts that `may-abort` permits.
 std::vector<scenario::FaultSpec> list_fault_rules(const scenario::Scenario& scenario);
-// Returns the coverage goal of a fault rule.
+// Returns the name of the coverage goal that a run reaches when it injects a fault of `rule`.
 std::string make_fault_goal(const scenario::FaultSpec& rule);
 
 class RandomFaults {
@@ -19,7 +19,7 @@ class RandomFaults {
   // may have a window: the range of an operator's steps (phases) in which it applies.
   RandomFaults(RunContext& context, ActorGroup& actors);
 
-  // Call at the start of the run and after each step.
+  // Triggers the injections that are due. Call it at the start and after each actor or script step.
   void on_step();
   // Triggers the injections that were planned for a step that the run has not reached.
   void trigger_remaining();
@@ -40,18 +40,18 @@ class RandomFaults {
 
   void plan(const scenario::FaultSpec& rule, sim::Random random);
   std::uint32_t get_phase(const Injection& injection) const;
-  void trigger(Injection& injection);
+  void trigger(Injection& injection);  // schedules inject() after a random delay, only once
   void schedule(sim::Duration delay, std::function<void()> task);
   void inject(Injection& injection);
   std::vector<sim::Fault> choose_faults(Injection& injection) const;
-  bool inject_into_actor(const sim::Fault& fault);
+  bool inject_into_actor(const sim::Fault& fault);  // an abort or a lost reply; false if impossible
 
   RunContext& context_;
   ActorGroup& actors_;
-  std::list<Injection> injections_;
+  std::list<Injection> injections_;  // a list, because scheduled tasks refer to its elements
   std::vector<sim::Fault> permanent_;
-  std::uint64_t steps_ = 0;
-  std::size_t scheduled_ = 0;
+  std::uint64_t steps_ = 0;    // calls of on_step() so far
+  std::size_t scheduled_ = 0;  // pending injections and recoveries
 };
 
 }  // namespace slotlab::fuzz::server

@@ -8,7 +8,7 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-// Reductions of at most this size are not worth the passes that need many runs.
+// With at most this many removable operations, the costly passes (other seeds, pairs) are skipped.
 constexpr std::size_t kSmallReduction = 4;
 
 class Reducer {
@@ -46,7 +46,7 @@ class Reducer {
            (!options_.count_work || options_.count_work() - earlier_work_ < options_.max_work);
   }
 
-  // The remaining steps keep their start times.
+  // Adds the wait of the removed operation to the next one, so later steps keep their start times.
   static void remove_operation(Reduction& reduction, std::size_t position) {
     auto& operations = reduction.operations;
     const sim::Duration wait = operations[position].after;
@@ -58,7 +58,8 @@ class Reducer {
   bool try_candidate(Reduction candidate, std::uint64_t seed_count = 1) {
     const scenario::Scenario reduced = apply_reduction(scenario_, candidate);
     const std::uint64_t group_start = best_.seed / kSeedsPerGroup * kSeedsPerGroup;
-    // With several seeds, skip the current one (i = 0): the previous pass has already tried it.
+    // These seeds all have the same latency profile. If there are several, the current one (i = 0)
+    // is skipped, because the previous pass has already tried it.
     for (std::uint64_t i = seed_count > 1 ? 1 : 0; i < seed_count && has_budget(); ++i) {
       ++runs_;
       candidate.seed = group_start + (best_.seed + i * kProfilesPerGroup) % kSeedsPerGroup;
@@ -106,7 +107,7 @@ class Reducer {
   const Predicate& fails_;
   std::size_t fixed_;  // the number of leading operations that must remain
   const ReductionOptions& options_;
-  const std::uint64_t earlier_work_;
+  const std::uint64_t earlier_work_;  // the value of count_work() before this reduction
   std::uint64_t runs_ = 0;
   Reduction best_;
 };
@@ -130,7 +131,7 @@ scenario::Scenario apply_reduction(scenario::Scenario scenario, const Reduction&
     if (index < steps.size()) {
       script->steps.emplace_back(steps[index]).after = after;
       if (auto* log = std::get_if<scenario::LogAction>(&script->steps.back().action)) {
-        // The step that it refers to has a new number, or has been removed.
+        // `since` is a 1-based step number. It now names the last remaining step up to that one.
         log->since = static_cast<std::size_t>(std::ranges::count_if(
             reduction.operations, [&](const auto& each) { return each.index < log->since; }));
       }

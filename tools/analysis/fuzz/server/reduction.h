@@ -13,7 +13,7 @@ namespace slotlab::fuzz::server {
 struct Reduction {
   struct Operation {
     std::size_t index = 0;     // into the script's steps, followed by the fault rules
-    sim::Duration after = {};  // replaces ScriptStep::after
+    sim::Duration after = {};  // the wait before the step; replaces ScriptStep::after
   };
   std::uint64_t seed = 0;
   std::vector<Operation> operations;  // those that remain, in order
@@ -26,11 +26,11 @@ Reduction make_identity_reduction(const scenario::Scenario& scenario, std::uint6
 scenario::Scenario apply_reduction(scenario::Scenario scenario, const Reduction& reduction);
 
 struct ReductionOptions {
-  // Removing a step of a hand-written procedure would make it fail for another reason.
+  // Removes only fault rules. A hand-written script that lacks a step would fail for another cause.
   bool keeps_script = false;
   std::uint64_t max_runs = 0;
-  // Optional. Returns the work of all runs so far, as Runner does. A few runs cost far more than
-  // most, so the reduction also ends when its own runs have done `max_work`.
+  // Optional. Returns the number of simulation events so far; see Runner::count_work(). A few runs
+  // cost far more than most, so the reduction also ends once it has used `max_work` events.
   std::function<std::uint64_t()> count_work = {};
   std::uint64_t max_work = 0;
 };

@@ -24,7 +24,8 @@ bool forms_cluster(const scenario::Scenario& scenario) {
   return scenario.script && cluster::starts_empty(scenario);
 }
 
-// ProcessCluster waives full coverage if slots are unassigned, but a script will assign them.
+// ProcessCluster turns cluster-require-full-coverage off if slots are unassigned. This keeps it on
+// if the script forms the cluster, since the script will assign the slots.
 scenario::Scenario make_initial_state(scenario::Scenario scenario) {
   auto& options = scenario.servers.options;
   if (forms_cluster(scenario) && scenario.servers.require_full_coverage) {
@@ -77,7 +78,7 @@ ActorGroup::Members clone_actors(const scenario::CompiledScenario& compiled) {
   return members;
 }
 
-// The participants of one run.
+// Drives one run. `max_pause` bounds the random delay before each step of an operator or client.
 class Execution {
  public:
   Execution(RunContext& context, sim::Duration max_pause)
@@ -129,7 +130,8 @@ class Execution {
     if (request.samples_every_run || is_sampled_seed) properties_.sample_invariants();
   }
 
-  // Script steps and faults always end. An operator may poll or retry forever.
+  // Waits without a limit for the script and the faults, which always end, but only for `limit` for
+  // the operators and clients, which may poll or retry forever.
   void wait_until_idle() {
     const auto has_ended = [&] { return script_.is_idle() && faults_.is_idle(); };
     // Allows for a failover, and for one command that runs into its timeout of 70 s.
@@ -238,8 +240,8 @@ RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& req
       sim::Random(group_start + request.seed % kProfilesPerGroup).stream("profile");
   cluster_.restore(*start_);
   cluster_.simulation().reseed(request.seed, sample_latency(profile));
-  // A server counts as hung after this CPU time. Shrinking, which sets a horizon, uses less because
-  // it repeats the hang many times. A server in a debugger must not count as hung.
+  // A server counts as hung after this CPU time. Shrinking, which sets a horizon, has a lower limit
+  // because it repeats the hang many times. A server in a debugger must not count as hung.
   cluster_.simulation().set_hang_cpu_time(sim::milliseconds(request.horizon ? 250 : 1000));
   if (request.breakpoint) cluster_.simulation().set_hang_cpu_time(sim::seconds(3600));
   if (may_idle_) cluster_.advance({profile.below(sim::milliseconds(300).us)});
@@ -248,7 +250,7 @@ RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& req
   const auto max_pause_us = sample<std::uint64_t>(profile, {100, 500, 2000, 20'000, 500'000});
   Execution(context, sim::microseconds(max_pause_us)).run();
   if (!cluster_.failures().empty()) {
-    // Whatever else went wrong is likely to be a consequence.
+    // Report only the server's failure: any other violation is likely to be a consequence of it.
     context.outcome.violations.clear();
     context.outcome.unchecked.clear();
     context.report({describe_server_failure(cluster_.failures().front())});

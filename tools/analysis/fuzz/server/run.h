@@ -41,7 +41,7 @@ struct RunRequest {
   bool samples_every_run = false;
   bool records = false;                       // fill RunOutcome::events and logs
   std::optional<sim::Duration> horizon = {};  // abandon the run after this time
-  // Wait only briefly for a violation to disappear. Such a result needs confirmation.
+  // Wait only briefly for a violation to disappear. A violation then needs a normal run as proof.
   bool is_provisional = false;
   std::optional<Breakpoint> breakpoint = {};  // REQUIRES: `records`
 };
@@ -54,16 +54,16 @@ struct RunOutcome {
   sim::Duration duration;                           // virtual time
   std::vector<sim::TraceEvent> events;
   std::map<std::string, std::string> logs;            // by node
-  std::set<std::string> background_errors;            // of script steps
-  std::map<std::size_t, std::string> ignored_errors;  // by the index of the script step
-  bool has_final_state = false;                       // it was reached and checked
+  std::set<std::string> background_errors;            // of script steps that run in the background
+  std::map<std::size_t, std::string> ignored_errors;  // errors that do not stop the script, by step
+  bool has_final_state = false;                       // the final state was reached and checked
 };
 
 // Returns the coverage goals: phrases such as "completed the script", each of which some run must
 // achieve for a search to pass. The steps of a generated scenario need not succeed.
 std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario, bool is_generated);
-// Describes a `sometimes` property that the runs, which have achieved `covered`, do not confirm for
-// a binary of this dialect. Returns "" if there is none.
+// Describes a `sometimes` property that no run has reached, or that one has reached although the
+// scenario expects it to be unreachable in `dialect`. Returns "" if `covered` shows neither.
 std::string describe_unexpected_goal(const scenario::Scenario& scenario, const std::string& dialect,
                                      const std::set<std::string>& covered);
 // The phrases of the coverage goals. `index` is the 0-based position of a script step.

@@ -17,7 +17,7 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds that of MIGRATE
+constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // longer than MIGRATE's own timeout
 constexpr std::size_t kMaxSummaryBytes = 120;
 
 bool is_network_fault(const sim::Fault& fault) {
@@ -159,7 +159,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
         timeline.record_write(node, key, /*element=*/"");
       }
     } else if (may_write) {
-      // Of a write to another cluster, only note whether it has left keys; see note_merged_keys().
+      // In another cluster, only note whether the write has left keys; see note_merged_keys().
       const std::int64_t keys_after = count_keys(node);
       if (keys_after > keys_before) foreign_writers_.insert(node);
       if (reply && keys_after == 0) foreign_writers_.erase(node);
@@ -209,8 +209,8 @@ void RunContext::observe_command(const std::string& node, const protocol::Args& 
     for (std::size_t i = 3; i < args.size(); i += 2) observe_option(to_lower(args[i - 1]), args[i]);
   }
   if (is_call_of(args, "CLUSTER RESET", 0)) update_id(node);
-  // Only the MEET of a script obliges two nodes to join. An operator of the model may send one
-  // whose handshake times out.
+  // The monitor expects two nodes to join only if a script has sent the MEET. In a scenario without
+  // a script, the handshake is allowed to time out.
   if (scenario.script && is_call_of(args, "CLUSTER MEET", 2)) {
     const std::string peer = cluster.find_name(args[2] + ":" + args[3]);
     if (!peer.empty()) monitor.record_link({node, peer});
@@ -230,8 +230,8 @@ void RunContext::update_id(const std::string& node) {
   identities.push_back(std::move(old));
 }
 
-// Has the monitor note again which keys each terminating server may lose, since a server can still
-// receive keys after SIGTERM.
+// Reports a SHUTDOWN of each terminating server, so that the monitor records which keys it may
+// lose. This is repeated until the server exits, because it can still receive keys after SIGTERM.
 void RunContext::observe_terminating_nodes() {
   for (const std::string& node : terminating_) monitor.record_command(node, {"SHUTDOWN"});
 }
@@ -343,7 +343,7 @@ void RunContext::record(sim::EventId id, const std::string& label) {
   if (!request.breakpoint || request.breakpoint->event != outcome.events.size()) return;
   std::vector<replay::DebugTarget> targets;
   for (const std::string& node : scenario.node_names()) {
-    if (cluster.status(node) >= sim::Status::down) continue;
+    if (cluster.status(node) >= sim::Status::down) continue;  // down or permanently_down
     targets.push_back({node, cluster.simulation().debugger_command(cluster.host(node))});
   }
   request.breakpoint->on_stop(printable(label), targets);

@@ -28,16 +28,15 @@ class RunContext {
   bool is_up(const std::string& node) const { return cluster.status(node) == sim::Status::up; }
   bool is_down(const std::string& node) const { return cluster.status(node) == sim::Status::down; }
 
-  // Returns true if a server has failed or the horizon is reached.
+  // Returns true if a server has failed or the run has reached RunRequest::horizon.
   bool must_stop() const;
-  // Runs the loop for `time`, until `until` holds, or until must_stop().
+  // Runs the event loop until `time` has elapsed, `until` holds, or must_stop() is true.
   void advance(sim::Duration time, const std::function<bool()>& until = {});
 
-  // Sends a command, records it and checks its reply against the specification.
+  // Sends a command and records it. The reply is passed to observe_reply(), then to `on_reply`.
   void call(const std::string& caller, const std::string& node, const protocol::Args& args,
             std::uint32_t connection, cluster::ReplyHandler on_reply);
-
-  // Records a reply, and checks it against the specification.
+  // Passes a reply to the monitor, reports any violation, and records an acknowledged write.
   void observe_reply(const cluster::Exchange& exchange);
 
   // Injects a fault or a recovery. Returns false if it is impossible in the current state. A
@@ -62,8 +61,8 @@ class RunContext {
   // Adds the causes of the violations. REQUIRES: the run has ended.
   void explain_violations();
   void record(sim::EventId id, const std::string& label);  // if request.records, adds an event
-  bool is_skipped(const std::string& check) const;
-  void report(RunViolation violation);  // unless it is skipped or like an earlier one
+  bool is_skipped(const std::string& check) const;  // whether the scenario disables this check
+  void report(RunViolation violation);  // adds it, unless it is skipped or like an earlier one
   // Replaces node IDs and addresses with names, and makes the text one short printable line.
   std::string summarize(const std::string& text) const;
 
@@ -95,7 +94,7 @@ class RunContext {
 
  private:
   std::int64_t count_keys(const std::string& node);  // 0 if it does not reply
-  bool is_member(const std::string& node);
+  bool is_member(const std::string& node);           // false while it is outside the tested cluster
   void observe_command(const std::string& node, const protocol::Args& args);
   void observe_option(const std::string& name, const std::string& value);
   void update_id(const std::string& node);
@@ -105,7 +104,7 @@ class RunContext {
   sim::Instant start_;
   sim::Duration node_timeout_;
   std::vector<sim::Fault> active_faults_;
-  std::set<std::string> terminating_;
+  std::set<std::string> terminating_;      // the nodes that got SIGTERM and have not exited
   std::set<std::string> foreign_writers_;  // the nodes of other clusters that have stored a key
   std::size_t recorded_changes_ = 0;
 };

@@ -18,14 +18,14 @@ namespace slotlab::fuzz::server {
 struct Cause {
   std::string text = {};       // one or two sentences about this run
   std::string signature = {};  // the same for all runs with this mechanism, on any build
-  std::string entry = {};      // where the documentation lists it; empty if it is new
+  std::string entry = {};      // its entry in the documentation; empty if it has none
   auto members() { return std::tie(text, signature, entry); }
 };
 
 struct RunViolation : properties::Violation {
   Cause cause = {};
-  std::vector<std::string> other_checks = {};  // violated as severely, but not reported
-  std::vector<std::string> damaged_keys = {};  // missing, or with a lost write; sorted
+  std::vector<std::string> other_checks = {};  // other checks violated with the same severity
+  std::vector<std::string> damaged_keys = {};  // keys that are missing or lost a write; sorted
 
   bool is_server_failure() const {
     return property == properties::kNoServerCrash || property == properties::kNoServerHang;
@@ -43,9 +43,9 @@ struct RunViolation : properties::Violation {
 // REQUIRES: the run has ended, and `history` has recorded it.
 Cause find_server_cause(const cause::History& history, const properties::Violation& violation);
 
-// Returns the text that identifies a violation across runs and builds, or "". If the scenario is
-// from a file and not generated, the text includes the other violated checks, so that a lost slot
-// that is already known does not hide a newly lost key.
+// Returns the text that identifies a violation across runs and builds, or "" if nothing does. If
+// the scenario is from a file rather than generated, the text includes `other_checks`, so that a
+// known loss of a slot does not hide a new loss of a key.
 std::string describe_failure(const RunViolation& violation, bool is_from_file);
 
 // Returns the text of a cause for a report, with its entry in the documentation.

@@ -87,7 +87,7 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
     for (const std::string& check : options.scenario->skipped_checks) {
       list.push_back({"skipped-" + check, check + " skipped by the scenario"});
     }
-  } else if (options.binaries.at("").cli_path.empty()) {
+  } else if (options.binaries.at("").cli_path.empty()) {  // "" names the default binary
     list.push_back({"no-cli", "no fix or del-node, because there is no CLI beside the server"});
   }
   if (!options.old_binaries.empty()) {

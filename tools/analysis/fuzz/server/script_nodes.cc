@@ -33,6 +33,7 @@ void ScriptRunner::execute(Task& task, const scenario::FaultAction& action) {
   schedule_recovery(task, action);
 }
 
+// Polls until the node has exited after SIGTERM, and kills it once the grace period is over.
 void ScriptRunner::wait_for_exit(Task& task, const scenario::FaultAction& action) {
   if (context_.cluster.now() >= task.start + kGracePeriod && context_.inject(action.fault)) {
     context_.outcome.unchecked.insert(
@@ -60,7 +61,7 @@ void ScriptRunner::schedule_recovery(Task& task, const scenario::FaultAction& ac
   });
 }
 
-// Until the server has started, the name of the node would stand for its old ID in the next step.
+// A server without nodes.conf starts with a new ID. The next step must not use the old one.
 void ScriptRunner::wait_for_new_id(Task& task, const scenario::FaultAction& action,
                                    const std::string& old_id, sim::Instant start) {
   using enum scenario::DeletedFiles;
@@ -154,12 +155,12 @@ void ScriptRunner::search_log(Task& task, const scenario::LogAction& log, const 
   }
   const bool is_wanted = condition.test == oper::Condition::Test::contains;
   if (match && is_wanted) {
-    log_positions_[task.index + 1][node] = next;
+    log_positions_[task.index + 1][node] = next;  // by step number, which counts from 1
     context_.record(
         {sim::EventKind::step, task.name},
         fmt::format("{} finds in the log of {}: {}", task.name, node, context_.summarize(*match)));
   }
-  if (match.has_value() == is_wanted) return finish_part(task);
+  if (match.has_value() == is_wanted) return finish_part(task);  // `lacks` does not wait
   if (context_.cluster.now() < task.start + log.within) {
     return context_.loop.schedule(kNodePollInterval, [this, &task, &log, node, start, next] {
       search_log(task, log, node, start, next);

@@ -1,6 +1,5 @@
 // A step becomes a Task, which an execute() overload starts and callbacks of the event loop
-// continue. It has one part per node that it addresses, and ends when finish_part() has closed them
-// all.
+// continue. It has one part per addressed node, and ends when finish_part() has closed all parts.
 #include "tools/analysis/fuzz/server/script_runner.h"
 
 #include <fmt/format.h>
@@ -23,7 +22,7 @@ constexpr sim::Duration kToolPollInterval = sim::milliseconds(5);
 constexpr sim::Duration kMigrationPollInterval = sim::milliseconds(200);
 constexpr sim::Duration kToolTimeout = sim::seconds(70);
 
-// Returns the kind of operation that a command counts as.
+// Returns the name under which the run's statistics count a command.
 std::string classify_command(const oper::Command& command) {
   if (command.args.size() < 2 || !equals_ignore_case(command.args[0].text, "CLUSTER")) {
     return "command";
@@ -41,7 +40,7 @@ bool moves_slots(const std::string& subcommand) {
   return subcommand == "reshard" || subcommand == "rebalance" || subcommand == "fix";
 }
 
-// Returns true if a server or a tool has rejected the words of a command, whatever its state.
+// Returns true if a server or a tool has rejected a command as malformed.
 bool is_syntax_error(const std::string& error) {
   const std::string text = to_lower(error);
   const auto is_part = [&](const char* part) { return text.find(part) != std::string::npos; };
@@ -126,7 +125,7 @@ void ScriptRunner::watch_migration(const Task& task, const scenario::MigrateActi
     context_.outcome.covered.insert(make_operation_goal("atomic-migration"));
     return;
   }
-  // Reported only if no run, and no later poll in this one, completes the step.
+  // This error is reported only if neither a later poll nor another run completes the step.
   context_.outcome.ignored_errors[task.index] = migrate.to + " did not take over the slot";
   const sim::Duration age = context_.cluster.now() - task.start;
   if (age > kToolTimeout) return;
@@ -150,8 +149,8 @@ std::string ScriptRunner::expand_placeholders(std::string text) const {
 
 std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) const {
   const std::string literal = expand_placeholders(text);
-  if (literal.find(".old.id>") != std::string::npos) return {};
-  constexpr std::size_t kMaxPatterns = 256;  // further names stand only for IDs
+  if (literal.find(".old.id>") != std::string::npos) return {};  // <A.old.id> has no value
+  constexpr std::size_t kMaxPatterns = 256;                      // further names stand only for IDs
   const protocol::Directory& nodes = context_.binding.nodes;
   std::vector<std::string> patterns = {""};
   // A token is a word, "NODE.old" or one other character. Each of its forms extends every pattern.
@@ -258,7 +257,7 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
   condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
   using Test = oper::Condition::Test;
   bool matches = oper::matches(result, condition, epochs_);
-  // The name A is a part of A1 and A.old, so a search for it needs the IDs.
+  // A search for the name A would also find A1 and A.old, so search the raw reply for IDs instead.
   if (reply && (condition.test == Test::contains || condition.test == Test::lacks)) {
     const std::vector<std::string> patterns = list_patterns(send.assertion->text);
     if (patterns.empty()) return skip(task, kNoOldId);
@@ -275,7 +274,7 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
     return context_.loop.schedule(kAssertionInterval,
                                   [this, &task, &send, node] { send_to(task, send, node); });
   }
-  if (matches) return finish_part(task, outcome);
+  if (matches) return finish_part(task, outcome);  // vacuous: the step fails, not the assertion
   const std::string assertion = fmt::format("{}: {}", send.command.command_text.value,
                                             oper::format_condition(*send.assertion));
   const std::string excerpt = node + " replied " + select_excerpt(result.text, condition);
@@ -305,7 +304,7 @@ void ScriptRunner::execute(Task& task, const scenario::MigrateAction& migrate) {
   run_plan(task, std::move(plan.steps), fmt::format("{} {}", migrate.slots.first, migrate.to));
 }
 
-// `purpose` names the random stream. It has no step number, so that shrinking does not change it.
+// `purpose` names the random stream. It omits the step number, which shrinking a script changes.
 void ScriptRunner::run_plan(Task& task, oper::Plan plan, const std::string& purpose) {
   oper::OperatorConfig config;
   config.binding = context_.binding;
@@ -332,11 +331,11 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
     const protocol::NodeId removed = context_.binding.nodes.by_id(args.back());
     if (removed != protocol::kNoNode) task.removed_node = context_.binding.nodes[removed].name;
   } else {
-    context_.monitor.history().observe_all();
+    context_.monitor.history().observe_all();  // the monitor does not see the tool's commands
   }
   if (moves_slots(subcommand)) {
     for (const auto& open : list_open_slots()) {
-      if (subcommand != "fix") task.foreign_slots.insert(open.slot);
+      if (subcommand != "fix") task.foreign_slots.insert(open.slot);  // `fix` must close all
     }
     for (Task& other : tasks_) {
       const auto* tool = std::get_if<scenario::CliAction>(&steps_[other.index].action);
@@ -370,7 +369,7 @@ std::vector<RunContext::LeftOpenSlot> ScriptRunner::list_open_slots() const {
 }
 
 // Notes the slots that a successful tool should have closed but left open. `fix` must also close
-// those that others have opened, but not if a fault may have kept it from reaching a node.
+// slots that were open before it ran, so it is exempt if a fault may have made a node unreachable.
 void ScriptRunner::note_open_slots(const Task& task, const std::string& subcommand,
                                    const std::string& output) {
   const bool had_fault = !context_.active_faults().empty() || context_.last_fault >= task.start;

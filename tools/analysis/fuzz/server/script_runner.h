@@ -1,4 +1,4 @@
-// Executes the script of a scenario.
+// Executes a scenario's script, a list of steps such as commands and faults, on a running cluster.
 #pragma once
 
 #include <list>
@@ -17,11 +17,11 @@ class ScriptRunner {
   explicit ScriptRunner(RunContext& context);
 
   void start();
-  bool is_idle() const { return active_steps_ == 0; }  // including those in the background
+  bool is_idle() const { return active_steps_ == 0; }  // no step runs, even in the background
   // Returns why the script stopped at a step, or "" if it did not.
   const std::string& error() const { return error_; }
-  // Advances time until the atomic migrations that `send` steps have started end. If one runs for
-  // another 70 s, the script does not count as completed.
+  // Advances time until every atomic migration that a step started with a plain command has ended.
+  // If one still runs after 70 s, the script does not count as completed.
   void await_migrations();
 
  private:
@@ -35,8 +35,8 @@ class ScriptRunner {
     std::string error = {};
     std::unique_ptr<ActorGroup> procedure = {};  // the operator of a `migrate` step
     // The remaining members are for a step that runs `redis-cli --cluster`.
-    std::vector<std::string> nodes = {};          // those in its arguments
-    std::set<protocol::Slot> foreign_slots = {};  // already open, so it need not close them
+    std::vector<std::string> nodes = {};          // the nodes that its arguments name
+    std::set<protocol::Slot> foreign_slots = {};  // open before the tool, which may leave them so
     bool is_undisturbed = true;                   // no other tool moved slots at the same time
     std::string removed_node = {};                // of del-node
   };
@@ -90,17 +90,17 @@ class ScriptRunner {
   // Counts an atomic migration as completed once the destination's shard claims the slot.
   void watch_migration(const Task& task, const scenario::MigrateAction& migrate);
   std::string expand_placeholders(std::string text) const;
-  // Returns the texts that `contains TEXT` looks for in a server's output. Reports show a node's
-  // name in place of its ID and of its address, so each name in TEXT may stand for either, or for
-  // itself. If TEXT is only a name, it does not stand for the address. Returns no texts if TEXT
-  // refers to the previous ID ("A.old") of a node whose ID has never changed.
+  // Returns the texts that satisfy `contains TEXT` in a server's output: TEXT itself, and TEXT with
+  // each node name replaced by the node's ID or address, since reports show names in their place.
+  // A TEXT that is only a name does not match the address. Returns no texts if TEXT refers to the
+  // previous ID ("A.old") of a node whose ID has never changed.
   std::vector<std::string> list_patterns(const std::string& text) const;
 
   RunContext& context_;
   const std::vector<scenario::ScriptStep>& steps_;
   std::uint32_t connection_;  // shared by the steps in the foreground
   std::list<Task> tasks_;
-  // By the number of a step, the offsets in the logs at its start, or after the line that it found.
+  // By step number and node, the log offset at the step's start, or after the line that it found.
   std::map<std::size_t, std::map<std::string, std::size_t>> log_positions_;
   oper::ReportedEpochs epochs_;
   std::vector<SentMigration> migrations_;

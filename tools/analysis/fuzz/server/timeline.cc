@@ -27,7 +27,7 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
                    const std::vector<std::string>& keys)
     : cluster_(cluster),
       keys_(keys),
-      // SOURCE: Redis 8.8.0, clusterCron.
+      // A handshake gets the node timeout, but at least 1 s. SOURCE: Redis 8.8.0, clusterCron.
       handshake_timeout_(sim::milliseconds(std::max(scenario.servers.node_timeout_ms, 1000U))) {
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     const std::string& name = spec.name.value;
@@ -66,7 +66,8 @@ bool Timeline::has_address(const Node& node, const protocol::NodeLine& line) con
 }
 
 void Timeline::update() {
-  // `fix` assigns uncovered slots one by one in random order, and each changes a long file.
+  // `redis-cli --cluster fix` assigns uncovered slots one by one in random order, which makes
+  // nodes.conf long and changes it each time. Such a file is therefore parsed only at intervals.
   constexpr std::size_t kLongConfigBytes = 4096;
   constexpr sim::Duration kLongConfigInterval = sim::milliseconds(50);
   for (Node& node : nodes_) {
@@ -78,9 +79,8 @@ void Timeline::update() {
   }
 }
 
-// During `fix`, update() skips nodes, so this one may be out of date.
 void Timeline::catch_up(Node& node) {
-  if (running_fixes_ > 0) update(node);
+  if (running_fixes_ > 0) update(node);  // during `fix`, update() may have skipped this node
 }
 
 void Timeline::update(Node& node) {
@@ -215,7 +215,7 @@ cause::SharedView Timeline::read_view(Node& node) {
     return std::make_shared<const properties::LocalView>(properties::LocalView{
         .nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)});
   } catch (const InputError&) {
-    return nullptr;  // a fork may have another format; its failures then have no cause
+    return nullptr;  // a fork of Redis may use another format; no causes are found then
   }
 }
 
@@ -230,7 +230,7 @@ void Timeline::compare_views(Node& node) {
     server.has_new_id = true;
     return record_new_id(node, before, cluster::name_old_identity(node.name));
   }
-  // A change of role ends the failover. A takeover leaves the votes of an election in place.
+  // A promotion ends the failover. After a takeover, the node keeps the votes of its last election.
   if (old.replica && myself.master) {
     server.failover = Change::Reason::election;
     if (node.promotion != Change::Reason::takeover) server.has_candidacy = false;
@@ -268,8 +268,8 @@ void Timeline::join_clusters(const Node& a, const Node& b) {
   }
 }
 
-// When an address changes, forgets the MEETs whose handshake has timed out, so that a merge that
-// the new address causes does not count as requested.
+// If the node's address has changed and all handshakes have timed out, forgets the MEETs that had
+// no effect. A merge that the new address causes then does not count as requested.
 void Timeline::update_address(Node& node) {
   const auto endpoint =
       std::ranges::find(cluster_.endpoints(), node.name, &cluster::Endpoint::name);
@@ -289,7 +289,7 @@ void Timeline::end_meeting(const std::string& request, bool is_refused) {
   meetings_.erase(meeting);
 }
 
-// A handshake can end before the operator has the reply to MEET.
+// Pending meetings count too, because a handshake can end before MEET's reply reaches the operator.
 bool Timeline::is_merge_requested(const Node& a, const Node& b) {
   const auto get_cluster = [&](const std::string& name) { return find_node(name)->cluster; };
   return a.cluster == b.cluster || get_server(a).is_being_edited ||
@@ -314,7 +314,8 @@ void Timeline::add_merges(Node& node, const cause::SharedView& before) {
       }
     }
     const bool has_conflict = !contested.empty() && !has_common_owner(*before, *peer->view);
-    // Valkey invites the new node at a known address, which does no harm while it is empty.
+    // Valkey meets a node that has a new ID at a known address. That is harmless, and so counts as
+    // requested, if the node with the new ID knows no slot owners.
     const bool is_requested = is_merge_requested(node, *peer) ||
                               (get_server(node).has_new_id && !has_owners(*before)) ||
                               (get_server(*peer).has_new_id && !has_owners(*peer->view));

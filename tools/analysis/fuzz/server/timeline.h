@@ -20,7 +20,7 @@ using cause::Change;
 
 class Timeline : public cause::History {
  public:
-  // `keys` are those to track; the list may grow. It and `cluster` must outlive the timeline.
+  // `keys` lists the keys to track, and may grow. `keys` and `cluster` must outlive the timeline.
   Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
            const std::vector<std::string>& keys);
 
@@ -28,7 +28,7 @@ class Timeline : public cause::History {
   void update();
   // Call after the files of a node that is down have changed.
   void record_file_change(const std::string& node, bool is_power_loss);
-  // These extend the functions of History with MEET and MIGRATE.
+  // Like the functions of the same name in History, but these also record MEET and MIGRATE.
   void record_request(const std::string& node, const protocol::Args& args);
   void record_reply(const std::string& node, const protocol::Args& args, bool is_error);
   // Call when a tool starts, with the nodes that it is given, and when it ends. `tool` identifies
@@ -44,7 +44,7 @@ class Timeline : public cause::History {
   bool has_address(const Node& node, const protocol::NodeLine& line) const override;
 
  private:
-  // The state of reading one node.
+  // What has been read from the process, log and files of one node.
   struct Server {
     sim::process::HostId host = 0;
     std::uint64_t activations = 0;  // how often the process had run at the last update
@@ -55,6 +55,8 @@ class Timeline : public cause::History {
     // contrast, Node::cluster is already equal once a MEET between them has been accepted.
     unsigned component = 0;
     Change::Reason failover = Change::Reason::election;  // the kind of failover that it has begun
+    // Whether it has started an election since its last start or change of role, whether an edit of
+    // its files is being recorded, and whether its node ID has ever changed.
     bool has_candidacy = false, is_being_edited = false, has_new_id = false;
   };
 
@@ -84,8 +86,8 @@ class Timeline : public cause::History {
   std::vector<Server> servers_;  // in the order of nodes()
   // The nodes of each meeting, by the text of the MEET or the name of the tool.
   std::multimap<std::string, std::vector<std::string>> meetings_;
-  sim::Duration handshake_timeout_;
-  sim::Instant last_meeting_ = {};  // when the last meeting ended without being refused
+  sim::Duration handshake_timeout_;  // how long after a meeting its handshake may still complete
+  sim::Instant last_meeting_ = {};   // when the last meeting ended without being refused
 };
 
 }  // namespace slotlab::fuzz::server

@@ -21,15 +21,16 @@ function drawLine(line, kind = "") {
   return el("div", { class: kind }, nodeName(node), `> ${command}`);
 }
 
-// Of the current entry, only the first `frameCount` events appear.
+// Returns the log rows of an entry. The current entry shows only its first `frameCount` events.
 function drawEntry(entry, frameCount) {
-  const isTaken = entry.line.startsWith("take "); // names an event by its id, which is not shown
+  const isTaken = entry.line.startsWith("take "); // `take EVENT-ID`; the log hides this line
   const isCommand = Boolean(splitLine(entry.line).node);
   const rows = isTaken ? [] : [drawLine(entry.line)];
   const sentences = narrateFrames(entry);
   entry.frames.slice(0, entry === app.current ? frameCount : Infinity).forEach((frame, i) => {
     const isOperator = !findNode(frame.cluster, frame.from) && findNode(frame.cluster, frame.to);
-    // An entry with many events omits the routine ones. A line such as `crash B` needs no note.
+    // Ranks are listed in narration.js. A long entry omits routine events. A fault gets a note only
+    // after `take`, because a line such as `crash B` already describes it.
     const { rank } = sentences[i];
     const minRank = entry.frames.length > 3 ? NOTABLE_RANK : 1;
     const isNotable = rank >= minRank && (isTaken || rank < FAULT_RANK);
@@ -93,7 +94,7 @@ export function talkTo(name) {
   input.focus();
 }
 
-export function resetConsole() {
+export function resetConsole() { // also selects the node that received the latest command
   const names = app.root.cluster.nodes.map(({ name }) => name);
   setChildren(byId("node"), names.map((name) => el("option", { value: name }, `${name}>`)));
   const asked = listPath().map(({ line = "" }) => splitLine(line).node).findLast(Boolean);

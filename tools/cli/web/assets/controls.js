@@ -8,7 +8,7 @@ import { animateArrival, drawStage } from "./stage.js";
 import { addEntry, app, askAboutSession, enqueue, findLast, listLeaves } from "./state.js";
 import { listPath, select, shows } from "./state.js";
 
-let animation = 0; // the number of the latest animation; an older one stops when it sees this
+let animation = 0; // the number of the latest animation; one with an older number stops
 let isAnimating = false;
 let playback = 0; // the number of the latest call of play(); an older call stops
 
@@ -45,7 +45,7 @@ async function animateEntry() {
   finishAnimation();
 }
 
-// Selects `entry` and animates its events. Returns a promise of the end of the animation.
+// Selects `entry` and animates its events. The promise resolves when the animation ends.
 function advanceTo(entry) {
   finishAnimation();
   select(entry);
@@ -79,7 +79,7 @@ export function goTo(findEntry) {
 
 const canPassTime = () => hasEngine && shows("time") && app.current.next_ms != null;
 
-// Follows the undone entries if there are any, and otherwise lets time pass.
+// Redoes the undone entries one by one if there are any, and otherwise lets time pass.
 export async function play() {
   const id = ++playback;
   app.isPlaying = true;
@@ -93,7 +93,7 @@ export async function play() {
     });
     if (!animationEnd) break;
     await animationEnd;
-    // A replay hardly pauses after minor events, because a failover has dozens of them.
+    // A replay pauses only briefly after minor events, because a failover has dozens of them.
     const isMinor = isReplay && narrateFrames(app.current).every(({ rank }) => rank < NOTABLE_RANK);
     await sleep(isMinor ? 100 : isAnimated() ? 1100 : 500);
   }

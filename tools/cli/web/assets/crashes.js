@@ -27,7 +27,7 @@ function makeCrashRequest() {
 }
 
 // Sends one request per failing process (a node or the operator), so that the rows appear one by
-// one and commands can run in between.
+// one and the learner's commands can run in between.
 async function computeCrashMap() {
   const request = makeCrashRequest();
   const map = { rows: [], isRunning: true };
@@ -49,7 +49,7 @@ const replayCrash = (row, cell, title) => enqueue(async () => {
   const source = { name: "crash map", scenario: row.scenario, dialect: app.place.dialect };
   const response = await callEngine({ op: "open", ...source, lines: cell.lines });
   const { info, root, current } = app;
-  const back = app.replay?.back ?? { source: app.source, info, root, current };
+  const back = app.replay?.back ?? { source: app.source, info, root, current }; // for leaveReplay()
   const [kind, text] = CRASH_RESULTS[cell.result];
   app.replay = { cell, title, kind, text, back };
   adopt(source, response);
@@ -69,7 +69,7 @@ function drawCrashCell(row, column, label) {
     return el("td", { title: "The search ran out of its budget" }, "?");
   }
   if (!cell) return el("td", { title: "It cannot fail here" }, "–");
-  const who = hues.has(row.process) ? row.process : `The ${row.process}`;
+  const who = hues.has(row.process) ? row.process : `The ${row.process}`; // only nodes have a hue
   const title = `${who} ${row.kind} ${label ? `before step ${label}` : "after the last step"}`;
   const [kind, text] = CRASH_RESULTS[cell.result];
   const caption = (content) => () => (byId("crash-caption").textContent = content);

@@ -16,7 +16,7 @@ function openDialog(title, kind, ...content) {
   if (!byId("dialog").open) byId("dialog").showModal();
 }
 
-// A link, a command or the backdrop closes the dialog.
+// A click on a tile, on a button that runs a console line, or on the backdrop closes the dialog.
 byId("dialog").onclick = ({ target, currentTarget, clientX, clientY }) => {
   const box = currentTarget.getBoundingClientRect();
   const isOutside = target === currentTarget &&

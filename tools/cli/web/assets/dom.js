@@ -20,7 +20,7 @@ export function setChildren(element, ...children) {
   element.replaceChildren(...children.flat(Infinity).filter((child) => child || child === 0));
 }
 
-// Rebuilding a part of the page must not lose the keyboard focus.
+// Calls `rebuild`. If that drops the keyboard focus, focuses the element with the same data-key.
 export function keepFocus(rebuild) {
   const key = document.activeElement?.dataset.key;
   rebuild();
@@ -39,7 +39,7 @@ export function shrinkToFit(box, content = box) {
 export const shorten = (text, length) =>
   text.length > length ? `${text.slice(0, length - 1)}…` : text;
 
-export const hues = new Map(); // node name -> CSS class of its shard; has exactly the nodes
+export const hues = new Map(); // node name -> CSS class of its shard; hues.has() tests for a node
 export const nodeName = (name) => el("b", { class: `name ${hues.get(name) ?? ""}` }, name);
 
 // Formats **bold**, *italic* and `code`. A bold node name gets the node's colour.

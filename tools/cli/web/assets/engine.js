@@ -1,9 +1,9 @@
-// Sends requests to the native program or to the WebAssembly engine. tools/cli/web/page_api.h
-// documents them.
+// Sends the requests of tools/cli/web/page_api.h to `slotlab learn` or to the WebAssembly module.
 
 import { byId } from "./dom.js";
 
-// The data that render_page.cc has embedded. `levels[0]` is the sandbox.
+// The data that render_page.cc has embedded. `levels[0]` is the sandbox, and `served` is true if
+// the page comes from the HTTP server of `slotlab learn`.
 export const catalog = JSON.parse(byId("data").textContent);
 export const hasEngine = Boolean(catalog.served) || byId("engine").textContent !== "";
 
@@ -17,7 +17,7 @@ async function postToServer(request) {
 
 const waiting = new Map(); // request id -> its resolve function
 let lastRequestId = 0;
-let workerStarted = null;
+let workerStarted = null; // the promise of startWorker(), from the first request on
 
 async function startWorker() {
   const compressed = Uint8Array.from(atob(byId("engine").textContent), (c) => c.charCodeAt(0));

@@ -2,7 +2,7 @@
 //
 //   level=8, level=sandbox, finding=NAME or scenario=YAML; none of them for the embedded run
 //   dialect=NAME
-//   do=LINES, or at=N for the first N lines of the checker's run
+//   do=LINES (the user's input, one action per line), or at=N for N lines of the checker's run
 
 import { byId, el, loadStored, setChildren, shrinkToFit, store } from "./dom.js";
 import { drawLog, resetConsole } from "./console.js";
@@ -15,7 +15,7 @@ import { adopt, app, enqueue, listLines, listPath, listSolved } from "./state.js
 import { saveProgress, select, shows } from "./state.js";
 import { drawTask, giveFeedback, scheduleReachabilityCheck } from "./task.js";
 
-// The user's lines, even while a run of the crash map is shown in their place.
+// Returns the user's input lines, even while a run of the crash map is shown in their place.
 const listOwnLines = () => listLines(app.replay?.back.current);
 
 function updateLink() {
@@ -31,14 +31,14 @@ function updateLink() {
 }
 
 function drawProgress() {
-  const solved = listSolved();
+  const solved = listSolved(); // Level 0 is the sandbox, which does not count.
   byId("solved-count").textContent = `${solved.length}/${catalog.levels.length - 1}`;
   setChildren(byId("progress"), catalog.levels.map((_, i) => i > 0 && el("i", {
     class: `${solved.includes(i) ? "done" : ""} ${app.place.level === `${i}` ? "current" : ""}`,
   })));
 }
 
-// With `isArriving`, an animation of the current entry follows, and calls this again at its end.
+// Redraws. With `isArriving`, an animation of the current entry follows and calls it again.
 app.onChange = ({ isArriving } = {}) => {
   if (!app.current) return drawTask();
   if (app.level) saveProgress();
@@ -95,7 +95,7 @@ async function load({ do: typedLines, at, ...place }, searches) {
     run = await callEngine({ op: "search", ...source });
   }
   const lines = (hasEngine && typedLines?.split("\n")) || (run?.lines ?? []);
-  // The file contains the response for its own run, so that it can be replayed without an engine.
+  // The page embeds the response for its own run, so that the run can be shown without an engine.
   const response = lines === catalog.run?.lines ? catalog.opened
     : await callEngine({ op: "open", ...source, lines });
   Object.assign(app, { place, run, level: response.info.level, verdict: null });
@@ -118,7 +118,7 @@ export const openPlace = (place) => enqueue(() => load(place, false));
 export const findCounterexample = () => enqueue(() => load(app.place, true));
 const openLink = () => openPlace(Object.fromEntries(new URLSearchParams(location.hash.slice(1))));
 
-// Repeats the user's lines under another version, up to the first that is not possible there.
+// Replays the user's lines in another dialect, and stops at the first that is not possible there.
 byId("dialect").onchange = ({ target }) =>
   openPlace({ ...app.place, dialect: target.value, do: listOwnLines().join("\n") || undefined });
 

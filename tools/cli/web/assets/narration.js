@@ -1,8 +1,8 @@
-// Says in one sentence what an event did, and why. `before` and `after` are the cluster around the
-// event; `was` and `now` are the affected node in them. A sentence has a rank, its importance:
-// 0 no known effect, 1-2 routine, 3 notable, 4 a command or an abandoned migration, 5-8 a change
-// of ownership, epoch or role, or a loss of keys, 9 a fault or recovery.
-
+// Describes in one sentence what an event did, and why. An entry (state.js) has one frame for each
+// event. `before` and `after` are the cluster before and after the event; `was` and `now` are the
+// affected node in each. A node's `keys` are [key, value, slot]. The rank of a sentence is its
+// importance: 0 no known effect, 1-2 routine, 3 notable, 4 a command or an abandoned migration,
+// 5-8 a change of ownership, epoch or role, or a loss of keys, 9 a fault or recovery.
 import { listNames } from "./dom.js";
 import { findNode, formatRange, listSegments, lookUp, summarizeSlot } from "./slots.js";
 import { app, shows } from "./state.js";
@@ -15,7 +15,7 @@ const say = (rank, text) => ({ rank, text });
 const listKeys = (keys) =>
   keys.length > 3 ? `${keys.length} keys` : keys.map(([key]) => `\`${key}\``).join(" and ");
 
-// Splits "A> GET k" into the node and the words.
+// Splits "A> GET k" into the node, the command and its words. `node` is null without "A> ".
 export function splitLine(line) {
   const [, node, command] = line.match(/^(\S+)> (.*)$/) ?? [null, null, line];
   return { node, command, words: command.split(/\s+/) };
@@ -236,10 +236,10 @@ export function narrateFrame(frame, before) {
   const after = frame.cluster;
   const fault = explainFault(frame);
   if (fault) return say(FAULT_RANK, fault);
-  const isCommand = frame.kind === "step" && !findNode(after, frame.from);
+  const isCommand = frame.kind === "step" && !findNode(after, frame.from); // not a node's step
   const change = isCommand ? null : explainChange(frame, before, after);
   if (frame.answers.length > 0 && !(change?.rank > COMMAND_RANK)) {
-    const [line, reply] = frame.answers.at(-1);
+    const [line, reply] = frame.answers.at(-1); // `answers` are the replies to typed commands
     const { node, words } = splitLine(line);
     return say(COMMAND_RANK, explainCommand(node, words, reply, before, after));
   }

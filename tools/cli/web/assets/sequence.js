@@ -11,8 +11,9 @@ export function drawSequence() {
   const frames = listPath().flatMap((entry) => entry.frames);
   if (frames.length === 0) return el("p", {}, "Nothing has happened yet.");
   const nodes = app.root.cluster.nodes.map(({ name }) => name);
-  // A fault of several nodes, such as "A+B", is drawn at the first.
+  // All consoles share the column "you". A fault of several nodes ("A+B") is drawn at the first.
   const findActor = (name) => (name.startsWith("console") ? "you" : name.split("+")[0]);
+  // Actors other than nodes get the leftmost columns. The keys of `hues` are the node names.
   const callers = frames.map(({ from }) => findActor(from)).filter((name) => !hues.has(name));
   const actors = [...new Set([...callers, ...nodes])];
   const column = Math.max(90, DIAGRAM_WIDTH / actors.length);
@@ -30,13 +31,13 @@ export function drawSequence() {
     const group = (...parts) =>
       svg("g", { class: hues.get(frame.from) }, svg("title", {}, frame.text), parts);
     if (isFault || !frame.to) {
-      const side = x > width / 2 ? -1 : 1;
+      const side = x > width / 2 ? -1 : 1; // the label extends towards the middle
       const place = { x: x + 9 * side, y, "text-anchor": side < 0 ? "end" : "start" };
       return group(svg("circle", { cx: x, cy: y - 4, r: 4 }),
         svg("text", { ...place, class: isFault ? "fault" : "" }, label));
     }
     const end = findX(frame.to);
-    const base = end - 8 * Math.sign(end - x);
+    const base = end - 8 * Math.sign(end - x); // where the arrowhead starts
     return group(svg("line", { x1: x, x2: base, y1: y, y2: y }),
       svg("polygon", { points: `${end},${y} ${base},${y - 4} ${base},${y + 4}` }),
       svg("text", { x: Math.min(x, end) + 10, y: y - 6 }, label));

@@ -9,8 +9,8 @@ export const lookUp = (ranges, slot) =>
 export const findNode = (cluster, name) => cluster.nodes.find((node) => node.name === name);
 export const formatRange = (first, last) => (first === last ? `${first}` : `${first}–${last}`);
 
-// Returns {kind, owners, text}. The owners are the masters that claim the slot. The kind is owned,
-// stale (a view differs), open, contested, unserved (the owner is down) or unowned.
+// Returns {kind, owners, text}. `owners` are the masters that claim the slot. `kind` is owned,
+// stale (a view differs), open (in migration), contested, unserved (the owner is down) or unowned.
 export function summarizeSlot(cluster, slot) {
   const live = cluster.nodes.filter((node) => node.status !== "down");
   const claiming = (nodes) =>
@@ -20,7 +20,7 @@ export function summarizeSlot(cluster, slot) {
   if (owners.length > 1) return result("contested", `is claimed by ${listNames(owners)}`);
   if (owners.length === 0) {
     // A crashed master still counts as the owner if a running node regards it as such, and none of
-    // its replicas has been promoted.
+    // its replicas in the initial state (`app.root`) has been promoted.
     const [down] = claiming(cluster.nodes);
     const isKnown = live.some((node) => lookUp(node.owners, slot) === down);
     const isReplaced = live.some(
@@ -45,7 +45,8 @@ export function summarizeSlot(cluster, slot) {
   return result("stale", `${text}; ${who} ${stale.length > 1 ? "do" : "does"} not know yet`);
 }
 
-// Splits the slots wherever a view differs. `apart` is a slot that gets a segment of its own.
+// Splits the slots into segments at the ends of every range in an initial or a current view. Omits
+// the slots that no view mentions. `apart` is a slot that gets a segment of its own.
 export function listSegments(cluster, apart) {
   const nodes = [...app.root.cluster.nodes, ...cluster.nodes];
   const ranges = nodes.flatMap((node) => [...node.owners, ...node.migrating, ...node.importing]);
@@ -58,7 +59,7 @@ export function listSegments(cluster, apart) {
     .filter(({ first }) => lookUp(ranges, first));
 }
 
-// Returns the slots that the nodes' cards show: `cluster.slot`, and segments of only one slot.
+// Returns up to 3 slots for the nodes' cards: the selected `cluster.slot`, then one-slot segments.
 export function listShownSlots(cluster) {
   const singles = listSegments(cluster, cluster.slot).filter(({ first, last }) => first === last);
   const slots = new Set([cluster.slot, ...singles.map(({ first }) => first)]);

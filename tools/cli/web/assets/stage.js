@@ -1,6 +1,7 @@
-// Draws the cluster: the slot bar, a card per node, the messages and what a client gets. The
-// `cluster` is the value of tools/cli/web/cluster_json.h. `was` is a node before the last event;
-// what differs from it is highlighted. A child that is false or null is omitted; see dom.js.
+// Draws the cluster: the slot bar, a card per node, the messages and the replies to a client.
+// `cluster` is the JSON of tools/cli/web/cluster_json.h, and app.root.cluster is its initial value.
+// `was` is a node before the last event; what differs from it is highlighted. shows(part) is false
+// if the level hides that part. el() omits a child that is false or null; see dom.js.
 
 import { byId, el, hues, isAnimated, keepFocus, nodeName, rich, setChildren, svg } from "./dom.js";
 import { shorten, shrinkToFit } from "./dom.js";
@@ -28,7 +29,7 @@ const findCard = (name) => document.querySelector(`.card[data-node="${CSS.escape
 const identifyMessage = ({ from, to, connection }) => `${from} ${to} ${connection}`;
 const findMessage = (id) => byId("shards").querySelector(`[data-message="${CSS.escape(id)}"]`);
 
-// For the levels that hide the state: who owned which slots at the start.
+// Returns the initial owner of each slot range, for the levels that hide the current state.
 function listInitialSegments() {
   const merged = [];
   for (const { first, last, owners } of listSegments(app.root.cluster, null)) {
@@ -65,7 +66,7 @@ function drawSlots(cluster) {
   setChildren(byId("slots"), segments.map((each) => drawSegment(each, countSlots(each) / total)));
 }
 
-// Marks the slot of each key on the bar, which is to scale in the levels that hide the views.
+// In the levels that hide the views, the bar is to scale; marks the slot of each key on it.
 function drawPins(cluster) {
   byId("pins").hidden = shows("views");
   const keys = shows("views") ? [] : cluster.nodes
@@ -128,7 +129,7 @@ function listFlags(node, cluster) {
   ].filter(Boolean);
 }
 
-// Returns [label, line] for each fault or recovery of a node that the session allows now.
+// Returns [label, console command] for each fault or recovery of `node` that is allowed now.
 export function listFaults(node, cluster) {
   const own = { up: ["crash", "pause"], paused: ["resume", "crash"], down: ["restart"] };
   const faults = own[node.status].map((fault) => [capitalize(fault), `${fault} ${node.name}`]);
@@ -237,7 +238,7 @@ function drawExchange(name, [line, reply] = [""]) {
       el("code", { class: kind }, kind === "bad" ? text.split(" ")[0] : shorten(text, 28))));
 }
 
-// A node keeps the place of its initial role, so that a failover moves nothing.
+// Draws a column per shard. Cards are placed by their initial roles, so a failover moves none.
 function drawNodes(cluster, before, answer) {
   const initial = app.root.cluster.nodes;
   const masters = initial.filter((node) => !node.master);
@@ -327,7 +328,7 @@ function findWorstSlot(cluster) {
     slots.find(({ kind }) => kind !== "owned") ?? slots[0];
 }
 
-// Below the cards: a violated property of a scenario, or else the state of the slot.
+// Draws the text below the cards: a violated property (not in a level), or the state of the slot.
 function drawOutcome(cluster) {
   const isShown = shows("state") && shows("views") && cluster.slot != null;
   const summary = isShown ? findWorstSlot(cluster) : null;

@@ -1,18 +1,18 @@
 // The state of the page: what is open, and the tree of entries that the user has visited. An entry
-// is the engine's result for one console line (see page_api.h), with links to its `parent`, its
-// `children` and the `next` child, to which redo leads. Typing after an undo starts a branch.
+// is the engine's result for one console line (see page_api.h), with one of its `frames` per event.
+// It has a `parent`, `children` and the `next` child for redo. Typing after an undo adds a branch.
 
 import { hues, loadStored, store } from "./dom.js";
 import { callEngine } from "./engine.js";
 
 export const app = {
-  place: {}, // the parameters of the link that opens this session
-  source: null, // the members of a request that define the session
-  info: null, // the "info" of the response to "open"
-  level: null, // also set while a counterexample to the learner's procedure is shown
+  place: {}, // the URL parameters that open this session, such as {level: "3"}
+  source: null, // the fields that identify the session in each request to the engine
+  info: null, // the `info` field of the engine's response to the "open" request
+  level: null, // the open level; stays set while a counterexample to a procedure is shown
   run: null, // the checker's result, if its run is shown
-  root: null,
-  current: null,
+  root: null, // the entry of the initial state
+  current: null, // the entry that is shown
   feedback: null, // {kind, text, lines} about the current entry
   verdict: null, // {kind, text} about the last check of the learner's procedure
   proven: null, // the learner's procedure, if it has passed
@@ -81,7 +81,7 @@ export function adopt(source, response) {
     last = addEntry(last, entry, lines);
     lines = [];
   }
-  hues.clear();
+  hues.clear(); // each master gets one of six colours, which its replicas share
   const masters = first.cluster.nodes.filter((node) => !node.master).map((node) => node.name);
   for (const node of first.cluster.nodes) {
     hues.set(node.name, `hue${Math.max(0, masters.indexOf(node.master ?? node.name)) % 6}`);
@@ -98,11 +98,11 @@ let queued = 0;
 
 // Runs actions one at a time, so that fast typing cannot overtake the engine.
 export function enqueue(action) {
-  document.body.dataset.busy = ++queued;
+  document.body.dataset.busy = ++queued; // read by the style sheet and the browser tests
   queue = queue
     .then(action)
     .catch((error) => {
-      if (error.text === undefined) return reportError(error);
+      if (error.text === undefined) return reportError(error); // only engine errors have `text`
       app.feedback = { kind: "bad", text: `Error: ${error.text}.` };
       app.onChange();
     })

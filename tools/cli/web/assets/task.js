@@ -9,13 +9,14 @@ import { findCounterexample } from "./main.js";
 import { adopt, app, askAboutSession, enqueue, findLast, isSolved, listPath } from "./state.js";
 import { select } from "./state.js";
 
-// An entry's `progress.goals` and `progress.steps` have bit i set if goal or step i is done.
+// In a session entry, such as `app.current`, bit i of `progress.goals` or `progress.steps` is set
+// if goal or step i is done.
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
 const action = (id, label, onclick, kind = "quiet") =>
   el("button", { id, class: kind, "data-key": id, onclick }, label);
 const toSentence = (text) => `${text[0].toUpperCase()}${text.slice(1).replace(/\.$/, "")}.`;
 
-export function giveFeedback(kind, text, lines) {
+export function giveFeedback(kind, text, lines) { // the `kind` "stuck" adds an undo button
   app.feedback = { kind, text, lines };
   drawTask();
 }
@@ -38,7 +39,7 @@ const requestHint = (count) => enqueue(async () => {
 
 let reachabilityTimer = 0;
 
-// Tells the learner about a dead end without being asked.
+// After a pause in the input, runs a quick hint search and warns if the goal is unreachable.
 export function scheduleReachabilityCheck() {
   clearTimeout(reachabilityTimer);
   const entry = app.current;
@@ -220,7 +221,7 @@ export function drawTask() {
   if (!app.current) return (byId("feedback").textContent = app.feedback?.text ?? "");
   keepFocus(() => {
     byId("task").className = app.level && !app.replay && isSolved() ? "solved" : "";
-    // The buttons are replaced only if they change, since that can swallow a click on one.
+    // Replacing a button can discard a click on it, so replace the buttons only if they change.
     const actions = el("div", {},
       app.replay ? drawCrashReplay() : app.level ? drawLevel() : drawScenario());
     const signature = `${app.place.level} ${actions.innerHTML}`;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <utility>
 
 #include "models/scenario/budgets.h"
@@ -53,6 +54,16 @@ Status status_without_expectation(const CheckResult& result) {
   if (result.verdict == sim::Verdict::violated) return Status::failed;
   const bool is_requested_bound = result.verdict == sim::Verdict::bounded && result.max_delays;
   return is_requested_bound ? Status::passed : Status::inconclusive;
+}
+
+Answer choose_answer(const CheckResult& result) {
+  if (result.verdict == sim::Verdict::violated) return Answer::fail;
+  if (result.verdict == sim::Verdict::inconclusive) return Answer::inconclusive;
+  if (std::ranges::count(result.tolerated, sim::Severity::documented,
+                         &properties::Violation::severity) > 0) {
+    return Answer::documented_loss;
+  }
+  return result.verdict == sim::Verdict::holds ? Answer::pass : Answer::no_failure_found;
 }
 
 // An unexpected verdict takes precedence over an inconclusive one.
@@ -227,6 +238,7 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   result.initial_states = target.space->initial().size();
   const auto& properties = result.search.properties;
   result.verdict = combine_verdicts(target, properties);
+  result.answer = choose_answer(result);
   result.status = status_without_expectation(result);
   result.unexpected.assign(properties.size(), false);
   if (target.has_expectations) compare_with_expected(target, result);
@@ -267,6 +279,12 @@ std::optional<std::size_t> find_displayed_property(const CheckResult& result) {
   }
   if (properties.empty() || !properties.front().run) return std::nullopt;
   return 0;
+}
+
+const char* answer_name(Answer answer) {
+  constexpr std::array kNames = {"PASS", "NO FAILURE FOUND", "DOCUMENTED LOSS", "INCONCLUSIVE",
+                                 "FAIL"};
+  return kNames.at(static_cast<std::size_t>(answer));
 }
 
 const char* verdict_name(sim::Verdict verdict) {

@@ -18,6 +18,15 @@ namespace slotlab {
 // State limit for scenarios when SearchOptions sets no limit.
 inline constexpr std::uint64_t kDefaultMaxStates = 10'000'000;
 
+// The first line of a report, from best to worst. It does not depend on the expectations.
+enum class Answer : std::uint8_t {
+  pass,              // An exhaustive search has found no failure.
+  no_failure_found,  // A bounded search or a sample has found none.
+  documented_loss,   // The worst run found loses a slot, key or write in a documented way.
+  inconclusive,      // Less than the minimum was searched, or some input was not honoured.
+  fail,
+};
+
 // The description of a counterexample. Its severity is in sim::PropertyResult.
 // check_target() sets only `outcome`; explain_violations() adds the rest.
 struct ViolationSummary {
@@ -31,6 +40,7 @@ struct ViolationSummary {
   std::string cause = {};     // Sentences; empty unless removing a cause avoids the outcome.
   std::uint32_t line = 0;     // The line of the scenario file that has the cause, or 0.
   std::vector<std::string> delays = {};  // The delays (see max_delays) that the outcome needs.
+  std::uint32_t delay_count = 0;         // The fewest delays with which the search found it.
   std::vector<Change> changes = {};
   RunTable table = {};
   properties::Violation violation = {};  // The structured form of `outcome`.
@@ -50,6 +60,7 @@ struct CheckResult {
   std::string unhonoured;                      // What the model ignores in the scenario, or "".
   std::string unreached_step;                  // "no run completes step 2", or empty.
   sim::Verdict verdict = sim::Verdict::inconclusive;
+  Answer answer = Answer::inconclusive;
   // nullopt if the target has no expectations: a textbook model, or a dialect that the scenario
   // does not list.
   std::optional<bool> as_expected;
@@ -91,6 +102,8 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
 // target without expectations. `bounded` counts as `holds` only if the bound was requested.
 bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index);
 
+// Returns "PASS", "NO FAILURE FOUND", "DOCUMENTED LOSS", "INCONCLUSIVE" or "FAIL".
+const char* answer_name(Answer answer);
 // Returns "holds", "violated", "inconclusive" or "bounded".
 const char* verdict_name(sim::Verdict verdict);
 // Returns "always", "eventually-always", "leads-to" or "sometimes".

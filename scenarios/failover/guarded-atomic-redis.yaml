@@ -1,6 +1,6 @@
 # Same as guarded.yaml, with atomic slot migration. See docs/howto/migrate-under-failover.md.
 title: The guarded procedure with atomic migration on Redis
-description: Tolerates the crash and restart of any one node, within the delay bound.
+description: Fails far less often, but stale heartbeats and a crash of B still defeat it.
 dialect: [redis-8]
 
 cluster:    # anchor: a slot that never migrates
@@ -43,20 +43,8 @@ operator:
     - {step: enable A1, to: A1, send: CONFIG SET cluster-replica-no-failover no}
     - {step: enable B1, to: B1, send: CONFIG SET cluster-replica-no-failover no}
 
-faults:
-  - {crash: any}
+faults:    # the guide lists the faults for which no failure was found
+  - {crash: B, after-step: enable B1, restart: never}
 
-max-delays: 0
-
-check:
-  always: [slot-has-owner, one-owner, no-key-loss]
-  eventually-always: [views-agree]
-  sometimes: [procedure-done, promoted]
-
-expect:
-  slot-has-owner: holds
-  one-owner: holds
-  no-key-loss: holds
-  views-agree: holds
-  procedure-done: reached
-  promoted: reached
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: permanent}

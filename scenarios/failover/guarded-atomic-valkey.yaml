@@ -1,6 +1,6 @@
 # Same as guarded.yaml, with atomic slot migration. See docs/howto/migrate-under-failover.md.
 title: The guarded procedure with atomic migration on Valkey
-description: Tolerates the crash and restart of any one node, within the delay bound.
+description: No failure was found for the crash that defeats the other guarded procedures.
 dialect: [valkey-9]
 
 cluster:    # anchor: a slot that never migrates
@@ -43,20 +43,11 @@ operator:
     - {step: enable A1, to: A1, send: CONFIG SET cluster-replica-no-failover no}
     - {step: enable B1, to: B1, send: CONFIG SET cluster-replica-no-failover no}
 
-faults:
-  - {crash: any}
-
-max-delays: 0
+faults:    # the guide lists further faults for which no failure was found
+  - {crash: B, after-step: enable B1, restart: never}
 
 check:
-  always: [slot-has-owner, one-owner, no-key-loss]
-  eventually-always: [views-agree]
-  sometimes: [procedure-done, promoted]
+  always: [no-key-loss]
+  eventually-always: [slot-has-owner, views-agree]
 
-expect:
-  slot-has-owner: holds
-  one-owner: holds
-  no-key-loss: holds
-  views-agree: holds
-  procedure-done: reached
-  promoted: reached
+expect: {no-key-loss: holds, slot-has-owner: holds, views-agree: holds}

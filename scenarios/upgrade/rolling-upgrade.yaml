@@ -20,8 +20,6 @@ faults:
   - {crash: A1, before-step: synced}
   - {crash: A, after-step: await}
 
-max-delays: 0
-
 check:
   always: [no-lost-writes]
   sometimes: [procedure-done]

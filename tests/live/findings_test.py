@@ -175,6 +175,8 @@ def list_workarounds():
 @parametrize(list_workarounds(), lambda finding: (ROOT / finding.workaround).stem)
 def test_workaround(slotlab, write_file, finding, release, fault):
     text = (ROOT / finding.workaround).read_text(encoding="utf-8")
+    if finding.workaround == catalog.GUARDED:
+        text = catalog.read_guarded("guarded")
     assert "{crash:" in text and "promoted: reached" in text
     path = write_file(text.replace("{crash:", f"{{{fault}:"))
     report = run_to_verdict(slotlab, "check", path, "--dialect", release)

@@ -132,6 +132,27 @@ FINDINGS = [
 ]
 
 
+def read_guarded(name, fault="crash: any"):
+    """Returns a guarded procedure with a fault that it is meant to survive, and without delays."""
+    text = (ROOT / f"scenarios/failover/{name}.yaml").read_text(encoding="utf-8")
+    return text[: text.index("\nfaults:")] + f"""
+faults:
+  - {{{fault}}}
+max-delays: 0
+check:
+  always: [slot-has-owner, one-owner, no-key-loss]
+  eventually-always: [views-agree]
+  sometimes: [procedure-done, promoted]
+expect:
+  slot-has-owner: holds
+  one-owner: holds
+  no-key-loss: holds
+  views-agree: holds
+  procedure-done: reached
+  promoted: reached
+"""
+
+
 def read_results():
     """Returns "yes", "possible" or "no" by finding and release. The page defines these terms."""
     return json.loads(RESULTS.read_text(encoding="utf-8"))

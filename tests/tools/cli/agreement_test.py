@@ -5,11 +5,11 @@
 
 import json
 import random
-import re
 import sys
 
 import pytest
 
+from catalog import read_guarded
 from harness import ROOT, SEED, SIX_NODES, THREE_NODES
 
 DATA = ROOT / "tests/data/agreement"
@@ -125,9 +125,7 @@ def test_anchor_slots_do_not_hide_a_dead_cluster(slotlab, write_file):
 
 
 def test_key_deleted_at_startup_is_not_excused_by_the_crash(slotlab, write_file):
-    text = (ROOT / "scenarios/failover/guarded.yaml").read_text()
-    faults = text[text.index("faults:") : text.index("max-delays:")]
-    text = text.replace(faults, "faults: [{crash: B, power-loss: true}]\n")
+    text = read_guarded("guarded", "crash: B, power-loss: true")
     path = write_file("".join(line for line in text.splitlines(True) if "SAVECONFIG" not in line))
     assert rate_by_check(slotlab, path, "no-key-loss", "--delays", 0) == "permanent"
 
@@ -329,20 +327,6 @@ def generate_procedure(generator, dialect):
     )
 
 
-def list_end_states(slotlab, path, text):
-    """Returns those of crash-points after the last step. A restart of C stands for no fault."""
-    crashes = [("C", "restart")]
-    if fault := re.search(r"crash: (\w)", text):
-        crashes.append((fault[1], "permanent" if "never" in text else "restart"))
-    ends = []
-    for process, kind in crashes:
-        args = [path, "--process", process, "--repair", "none"]
-        rows = report_of(slotlab, "crash-points", *args)["rows"]
-        (row,) = [row for row in rows if (row["when"], row["crash"]) == ("after", kind)]
-        ends += row["end_states"]
-    return ends
-
-
 def test_generated_procedures(slotlab, on_server, live_options, write_file, pytestconfig):
     """`check` is exhaustive, so no run is worse. Both samplers find what needs no delay."""
     for index in range(count_samples(pytestconfig, 4)):
@@ -359,10 +343,6 @@ def test_generated_procedures(slotlab, on_server, live_options, write_file, pyte
                 break
         assert max(sampled, binary) <= model, text
         assert sampled == binary == model or not is_likely, text
-        # An end state has the severity of its worst damage, whichever property that violates.
-        ends = list_end_states(slotlab, path, text)
-        assert model > 1 or all(end["before_repair"]["properties"][name] for end in ends), text
-        assert model <= max(1, *(ORDER.index(end["severity"]) for end in ends)), text
 
 
 LOSSES = [

@@ -51,7 +51,7 @@ def test_only_applicable_assumptions_are_listed(slotlab):
         ([ROOT / "scenarios/atomic/replica-takes-over-unaware.yaml"], "failed server assertions"),
         ([DATA / "suppression-hides-a-lost-slot.yaml"], "no backlog overflow"),
         (["findings/failover-before-first-sync"], "equal offsets without a sync"),
-        (["upgrade/rolling-upgrade"], "A1 on redis-7.2.11 until it restarts"),
+        (["upgrade/rolling-upgrade", "--delays", 0], "A1 on redis-7.2.11 until it restarts"),
         ([RIGHT_WITH_FAULTS, "--dialect", "redis-6.2"], "redis-6.2"),
     ]:
         assert text in run_unwrapped(slotlab, "check", "--quiet", "--max-states", 100, *args)

@@ -165,7 +165,7 @@ std::vector<PropertyInfo> list_failover_properties() {
        .description = "Every live node's cluster state is ok.",
        .modality = sim::Modality::eventually_always,
        .backends = kEverywhere,
-       .defaults = kRunningCluster | kCrashPoints,
+       .defaults = kRunningCluster,
        .holds = state_ok,
        .find = find_fail_state,
        .message = "{node} is in cluster state fail",

@@ -132,11 +132,11 @@ def each_engine(request, browser, server):
 def write_procedure(page):
     """Solves level 14: types the first wait, and gets the second as a hint."""
     page.click("#check")
-    assert "Not safe. The key alice is lost" in page.text("#feedback")
+    assert "FAIL The key alice is lost" in page.text("#feedback")
     page.find("#procedure-text").send_keys(Keys.CONTROL, Keys.HOME)
     page.find("#procedure-text").send_keys("B> CLUSTER NODES until greatest-epoch A\n")
     page.click("#check")
-    assert "Not safe. B crashes" in page.text("#feedback")
+    assert "FAIL B crashes" in page.text("#feedback")
     assert_run_is_readable(page, 14)
     page.click("#hint")
     assert "B1> CLUSTER NODES until owner 749 B after line 5" in page.text("#feedback")
@@ -204,7 +204,7 @@ def test_a_cell_of_the_crash_map_replays_its_run(each_engine):
     link = page.current_url
     page.click("#map-crashes")
     # The pointer may rest on a cell, whose meaning then replaces the usual caption.
-    page.wait(lambda: len(page.find_all("#crashes tr")) == 6)
+    page.wait(lambda: len(page.find_all("#crashes td button")) == 34)
     assert page.evaluate(CLIPPED) == []
     cell = '[data-key="crash B crashes before step 5"]'
     assert page.text(cell) == "LOST"

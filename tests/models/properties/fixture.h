@@ -12,7 +12,6 @@
 #include "models/node/initial.h"
 #include "models/node/node.h"
 #include "models/operator/operator.h"
-#include "models/properties/cluster_summary.h"
 #include "models/properties/registry.h"
 
 namespace slotlab::properties {
@@ -77,10 +76,6 @@ class Properties : public ::testing::Test, public sim::SystemView {
     system_ = std::make_shared<const sim::System>(std::move(spec));
   }
 
-  ClusterSummary summarize() {
-    make_nodes();
-    return summarize_cluster(*roles_, *this);
-  }
   void make_nodes() {
     nodes_.clear();
     for (const NodeState& state : states) {

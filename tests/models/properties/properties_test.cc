@@ -286,33 +286,6 @@ TEST_F(Properties, FailedCommandIsClientError) {
   EXPECT_EQ(evaluate("linearizable"), "holds");
 }
 
-TEST_F(Properties, SummaryListsOwnersOpenSlotsAndKeys) {
-  add_initial_key();
-  EXPECT_EQ(format_summary(summarize()),
-            "slot 7: all live nodes see A as the owner; k{41432} on A");
-  config(kA).migrating_to[kSlot7] = kB;
-  config(kB).owner[kSlot7] = kB;
-  put_key(kB, "older");
-  const ClusterSummary split_summary = summarize();
-  EXPECT_EQ(
-      format_summary(split_summary),
-      "slot 7: A and C see A as the owner, B sees B; A migrating 7 to B; k{41432} on A and B");
-  ASSERT_EQ(split_summary.slots.size(), 1u);  // anchor slots are omitted
-  EXPECT_EQ(format_owner(split_summary.slots[0]), "split");
-  EXPECT_TRUE(split_summary.slots[0].owned);
-  EXPECT_EQ(split_summary.operators,
-            (std::vector<std::pair<std::string, std::string>>{{"operator", "step 1 next"}}));
-  set(kA, Status::permanently_down);
-  set(kB, Status::down);
-  remove_key(kB);
-  states[1].written.owner[kSlot7] = kA;
-  const ClusterSummary lost = summarize();
-  EXPECT_EQ(
-      format_summary(lost),
-      "slot 7: all live nodes see A as the owner; k{41432} on no node; B down; A permanently down");
-  EXPECT_FALSE(lost.slots[0].owned);
-}
-
 TEST_F(Properties, LeadsToCombinesTwoProperties) {
   const sim::Property property =
       make_leads_to("crashed", "slot-has-owner", std::make_shared<const ActorRoles>());

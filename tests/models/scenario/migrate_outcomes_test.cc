@@ -1,13 +1,15 @@
 // Tests the reply of MIGRATE and the location of the keys under faults. Each test runs one explicit
 // sequence of events.
 // SOURCE: behaviour observed on Redis 7.0.15.
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "models/properties/cluster_summary.h"
+#include "models/properties/view.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "sim/system/world.h"
@@ -86,14 +88,22 @@ class MigrateRun {
 
   const std::string& reply() const { return reply_; }
   std::string operator_status() const {
-    return properties::summarize_cluster(*compiled_.roles, world_).operators.front().second;
+    const auto& op = properties::get_operator(world_, compiled_.roles->operators.front());
+    return fmt::format("{}", fmt::join(sim::format_fact(op.local_view()), ", "));
   }
   // Lists the nodes that hold each key, without hash tags: "a:AB b:B".
   std::string keys() const {
+    std::map<std::string, std::string> holders;
+    for (const auto& [slot, key] : compiled_.roles->initial_keys) holders[key];
+    for (const sim::ActorId id : compiled_.roles->nodes) {
+      if (properties::status(world_, id) == sim::Status::permanently_down) continue;
+      for (const auto& stored : properties::node_state(world_, id).keys) {
+        for (const auto& [key, value] : stored) holders[key] += world_.system().name(id);
+      }
+    }
     std::string out;
-    for (const auto& key : properties::summarize_cluster(*compiled_.roles, world_).keys) {
-      out += (out.empty() ? "" : " ") + key.key.substr(0, 1) + ":";
-      for (const std::string& node : key.nodes) out += node;
+    for (const auto& [key, nodes] : holders) {
+      out += (out.empty() ? "" : " ") + key.substr(0, 1) + ":" + nodes;
     }
     return out;
   }

@@ -188,6 +188,7 @@ def test_random_runs_evaluate_goals(
 
 def test_crash_points_shows_an_outage_and_an_ignored_count(slotlab, write_file):
     args = ["--process", "C", "--delays", 0]
-    slotlab.expect(0, "damaged", "crash-points", write_file(ANCHORS + OPEN_AND_CLOSE), *args)
+    path = write_file(ANCHORS + OPEN_AND_CLOSE + "check: {eventually-always: [state-ok]}\n")
+    slotlab.expect(1, "FAIL", "crash-points", path, *args)
     path = write_file(ANCHORS + OPEN_AND_CLOSE + "faults: [{crash: any, max: 2}]\n")
     slotlab.expect(3, "one failure per run", "crash-points", path, *args)

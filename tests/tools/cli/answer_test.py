@@ -306,18 +306,44 @@ def test_redirections_and_collision_take_one_command(slotlab):
 
 @pytest.mark.no_sanitize
 def test_grid_agrees_with_check(slotlab):
-    text = slotlab.output("crash-points", "--process", "B")
+    text = slotlab.output("crash-points", "--process", "B", "--delays", 0, status=1)
     assert_readable(text, 25)
-    (row,) = [line.split()[3:] for line in text.splitlines() if "B (destination) crashes" in line]
+    assert re.match("FAIL .*at most 0 delays", text)
+    assert "slotlab check --delays 0 --crash B --between " in text
+    row = re.search(r"B \(destination\) crashes(.*)", text)[1].split()[::2]
     steps = ["start", *"123456", "end"]
-    assert row[4] == "LOST"
-    for cell, after, before in zip(row, steps, steps[1:], strict=False):
-        args = ("check", "--crash", "B", "--between", f"{after},{before}", "--quiet")
+    for cell, after, before in zip(row, steps[:-1], steps[1:], strict=True):
+        args = ("check", "--crash", "B", "--between", f"{after},{before}", "--delays", 0, "--quiet")
         assert slotlab.run(*args).returncode == int(cell.isupper()), (cell, before)
-    assert "Replay:   slotlab check --crash B --between " in text
 
 
-def test_zero_delays_mean_the_same_in_both_commands(slotlab):
-    rows = slotlab.json("crash-points", "demo/right-order", "--process", "B")["rows"]
-    assert not [row for row in rows if row["lost"]]
-    slotlab.output("check", "demo/right-order")
+@pytest.mark.parametrize(
+    "dialect, command",
+    [
+        ("redis-8", "to: B, send: CLUSTER MIGRATION IMPORT 0 0 99 99"),
+        ("valkey-9", "to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 0 0 99 99 NODE B"),
+    ],
+)
+def test_atomic_migration_moves_the_slots(slotlab, tmp_path, dialect, command):
+    path = tmp_path / "atomic.yaml"
+    args = ("--atomic", "--dialect", dialect, "--replicas", 0, "--slots", "0-99", "--delays", 0)
+    slotlab.output("check", *args, "--abort", "--out", path)
+    assert command in path.read_text()
+    slotlab.output("check", path, "--goal", "procedure-done and owner(0) = B and owner(99) = B")
+
+
+def test_atomic_migration_needs_a_server_that_has_it(slotlab):
+    slotlab.expect_error("no atomic migration", "check", "--atomic", "--dialect", "redis-7.2")
+    slotlab.expect_error("edit the file", "check", "--atomic", "manual/right-order")
+
+
+def test_list_of_dialects_starts_with_the_worst(slotlab, write_file):
+    # Finding 17, which Redis 7.0.15 does not have.
+    path = ROOT / "scenarios/findings/new-masters-epoch-goes-back.yaml"
+    path = write_file(path.read_text().split("\nexpect:")[0])
+    text = slotlab.output("check", path, "--dialect", "redis-7.0,redis-8", status=1)
+    assert re.fullmatch(r"(?s)FAIL +redis-8 .*\n(PASS|NO FAILURE FOUND) +redis-7.0 .*", text)
+    args = ("check", "manual/right-order", "--dialect")
+    slotlab.output(*args, "redis-7.0,redis-8", "--max-states", 1, status=3)
+    slotlab.expect_error("unknown dialect", *args, "redis-8,")
+    slotlab.expect_error("name one dialect", *args, "redis-8,valkey-9", "--explain")

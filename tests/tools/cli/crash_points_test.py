@@ -1,12 +1,20 @@
 """Tests the analysis of crash points and step orders."""
 
+import contextlib
+import os
+import pty
+import subprocess
+
 import pytest
 
-from harness import EQUAL_EPOCHS, ROOT, UNREACHABLE_FAULT, UNREACHABLE_STEP, WRONG_ORDER
+from harness import EQUAL_EPOCHS, RIGHT_ORDER, ROOT
+from harness import UNREACHABLE_FAULT, UNREACHABLE_STEP, WRONG_ORDER
 
 PERMUTE = "--permute-steps"
+# Without fairness, the operator may idle forever between steps 5 and 4, whatever the fault is.
+FAIR_WRONG_ORDER = (ROOT / WRONG_ORDER).read_text().replace("may-abort: true", "fair: true")
+TINY = ("--max-states", 1)
 WITH_KEYS = "scenarios/manual/right-order-with-keys.yaml"
-WITH_REPLICAS = "scenarios/crashes/with-keys-and-replicas.yaml"
 ABORTED_MIGRATION = """title: The operator aborts after step {step}
 dialect: redis-7.0
 cluster: {{A: {{slots: [7, anchor]}}, B: {{slots: [anchor]}}, C: {{slots: [anchor]}}}}
@@ -25,25 +33,10 @@ expect:
 """
 
 
-def list_outcomes(rows):
-    """Returns all pairs of a state after the crash and a state after its repair."""
-    outcomes = []
-    for row in rows:
-        for end in row["end_states"]:
-            outcomes += [(end["before_repair"], state) for state in end["after_repair"]]
-    return outcomes
-
-
-def analyze(slotlab, file, process, crash_kind, repair, *options):
-    args = ("--process", process, "--repair", repair, *options)
-    rows = slotlab.json("crash-points", file, *args)["rows"]
-    outcomes = list_outcomes(row for row in rows if row["crash"] == crash_kind)
-    assert outcomes
-    return outcomes
-
-
-def list_lost_keys(state):
-    return [key["key"] for key in state["keys"] if not key["nodes"]]
+def list_failures(slotlab, *args):
+    """Returns the label of each failing cell, by its kind of fault and its steps."""
+    cells = slotlab.json("crash-points", *args, status=1)["cells"]
+    return {f"{c['failure']} {c['between']}": c["label"] for c in cells if c["answer"] == "FAIL"}
 
 
 # SOURCE: the documentation of CLUSTER SETSLOT. Only SETSLOT NODE closes the slot on a node.
@@ -53,19 +46,16 @@ def test_abort_leaves_the_slot_open_until_step_5(slotlab, write_file, step, open
     closed = "violated" if open_on else "holds"
     path = write_file(ABORTED_MIGRATION.format(step=step, next_step=step + 1, closed=closed))
     assert slotlab.json("check", path)["as_expected"]
-    rows = slotlab.json("crash-points", path, "--process", "operator")["rows"]
-    (row,) = [each for each in rows if (each["when"], each["step"]) == ("before", str(step + 1))]
-    (state,) = [end["before_repair"] for end in row["end_states"]]
-    assert sorted(each["node"] for each in state["open_slots"]) == list(open_on)
-    assert state["properties"]["slot-has-owner"] and state["properties"]["views-agree"]
+    failures = list_failures(slotlab, path, "--process", "operator")
+    assert (f"stops {step},{step + 1}" in failures) == bool(open_on)
 
 
 @pytest.mark.no_sanitize
 def test_orders_identifies_critical_steps(slotlab):
-    report = slotlab.json("crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<6")
+    report = slotlab.json("crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<6", status=1)
     assert report["sufficient"] == [{"before": "4", "after": "5"}]
     assert report["necessary"] == [{"before": step, "after": "5"} for step in "1234"]
-    safe = [" ".join(item["steps"]) for item in report["orders"] if item["safety"] == "safe"]
+    safe = [" ".join(item["steps"]) for item in report["orders"] if item["answer"] == "PASS"]
     assert safe == ["1 2 3 4 5 6", "1 2 3 4 6 5"]
     slotlab.expect_error(
         "unknown step '9'", "crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<9"
@@ -77,107 +67,67 @@ def test_orders_identifies_critical_steps(slotlab):
     slotlab.expect_error(
         f"{PERMUTE} excludes --repair", "crash-points", WRONG_ORDER, PERMUTE, "--repair", "fix"
     )
-    truncated = slotlab.json(
-        "crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<6", "--max-states", "10", status=3
-    )
-    assert {item["safety"] for item in truncated["orders"]} == {"inconclusive", "unsafe"}
     slotlab.expect_error(
         "cycle", "crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2", "--keep", "2<1"
     )
 
 
 @pytest.mark.no_sanitize
-def test_dependent_procedure_is_rejected(slotlab):
-    slotlab.expect_error(
-        "waits for another actor", "crash-points", "scenarios/tools/one-right-after-the-other.yaml"
-    )
-
-
-@pytest.mark.no_sanitize
 def test_covers_every_step_and_process(slotlab):
-    report = slotlab.json("crash-points", WITH_KEYS)
-    assert report["complete"]
-    rows = {(row["step"], row["when"], row["process"], row["crash"]): row for row in report["rows"]}
-    assert len(rows) == len(report["rows"])
-    for step in "123456":
-        assert (step, "before", "operator", "permanent") in rows
-        for node in "ABC":
-            for crash_kind in ("permanent", "restart"):
-                assert (step, "before", node, crash_kind) in rows
-    # The source deletes a key only after the target has acknowledged it.
-    for (_, _, process, crash_kind), row in rows.items():
-        if process == "operator" or crash_kind == "restart":
-            assert not (row["lost"] or row["lost_after_repair"]), row
-    # Between steps 3 and 4, the source owns the slot but the target has the keys.
-    state = rows[("4", "before", "B", "permanent")]["end_states"][0]["before_repair"]
-    assert state["properties"]["slot-has-owner"] and state["properties"]["views-agree"]
-    assert [text.split()[0] for text in state["lost"]] == ["key", "key"]
-    both = [
-        key
-        for end in rows[("3", "during", "A", "restart")]["end_states"]
-        for key in end["before_repair"]["keys"]
-        if key["nodes"] == ["A", "B"]
-    ]
-    assert both
-    # The source is dispensable once it has sent all keys, and the bystander always is.
-    for (step, _, process, crash_kind), row in rows.items():
-        if process in "AC" and crash_kind == "permanent":
-            assert row["lost"] == (process == "A" and step in "123"), row
+    cells = slotlab.json("crash-points", WITH_KEYS, "--delays", 0, status=1)["cells"]
+    windows = ["start,1", "1,2", "2,3", "3,4", "4,5", "5,6", "6,end"]
+    expected = [("operator", "stops", window) for window in windows[:-1]]
+    expected += [(n, kind, w) for n in "ABC" for kind in ("crashes", "restarts") for w in windows]
+    assert [(cell["process"], cell["failure"], cell["between"]) for cell in cells] == expected
+    assert "PASS" not in {cell["answer"] for cell in cells}  # a bounded search proves nothing
 
 
 @pytest.mark.no_sanitize
 def test_builtin_procedures(slotlab):
-    report = slotlab.json("crash-points", "reshard", "--process", "operator")
-    assert [row["step"] for row in report["rows"] if row["when"] == "before"] == [
-        "1",
-        "2",
-        "3",
-        "4",
-        "5",
-        "6",
-    ]
-    assert not any(row["lost"] for row in report["rows"])
+    for tool in "reshard", "rebalance":
+        slotlab.output("crash-points", tool, "--process", "operator")
     # Redis 3.0 updates the source first, so an abort at that point leaves the slot unowned.
-    old = slotlab.json("crash-points", "reshard", "--process", "operator", "--dialect", "redis-3.0")
-    assert [row["step"] for row in old["rows"] if row["lost"]] == ["5"]
-    fix = slotlab.run("crash-points", "fix", "--process", "operator", "--verbose").stdout
-    assert "fix does not repair an abort before step 8, before step 9" in " ".join(fix.split())
+    old = list_failures(slotlab, "reshard", "--process", "operator", "--dialect", "redis-3.0")
+    assert old == {"stops 4,5": "LOST"}
+    # Observed on Redis 7.0.15: docs/howto/before-you-reshard.md.
+    fix = list_failures(slotlab, "fix", "--process", "operator", "--repair", "fix")
+    assert fix["stops 7,8"] == fix["stops 8,9"] == "KEYS"
     slotlab.expect_error(
         "unknown dialect 'redis-1'", "crash-points", "reshard", "--dialect", "redis-1"
     )
 
 
-@pytest.mark.parametrize(
-    "repair, owners, message",
-    (
-        ("fix", ["A"], "refused to run"),
-        ("fix-unreachable", ["B"], "done"),
-        ("manual", ["B"], "done"),
-        ("none", [], ""),
-    ),
-)
 @pytest.mark.no_sanitize
-def test_repair_strategies_differ(slotlab, repair, owners, message):
-    args = ("crash-points", WITH_KEYS, "--process", "A")
-
-    def owner(row):
-        return [state["owners"][0]["owner"] for _, state in list_outcomes([row])]
-
-    row = slotlab.json(*args, "--repair", repair)["rows"][0]
-    assert (row["step"], row["crash"]) == ("1", "permanent")
-    assert owner(row) == owners, repair
-    for after in row["end_states"][0]["after_repair"]:
-        assert after["repair_status"].startswith(message), after
+def test_wrong_order_loses_the_slot_before_step_4(slotlab, write_file):
+    args = (write_file(FAIR_WRONG_ORDER), "--process", "operator")
+    failures = list_failures(slotlab, *args)
+    assert [cell for cell in failures if failures[cell] == "LOST"] == ["stops 5,4"]
+    one, two = (slotlab.output("crash-points", *args, "--threads", n, status=1) for n in (1, 2))
+    assert one == two
 
 
-@pytest.mark.no_sanitize
-def test_wrong_order_loses_the_slot_before_step_4(slotlab):
-    rows = slotlab.json("crash-points", WRONG_ORDER, "--process", "operator")["rows"]
-    lost = [(row["step"], row["when"]) for row in rows if row["lost"]]
-    assert lost == [("4", "before")]
-    assert slotlab.output("crash-points", WRONG_ORDER, "--threads", "1") == slotlab.output(
-        "crash-points", WRONG_ORDER, "--threads", "2"
-    )
+def test_a_terminal_gets_a_first_table_and_the_same_report(slotlab):
+    args = ["crash-points", WRONG_ORDER, "--process", "operator", "--delays", "1"]
+    screen, terminal = pty.openpty()
+    with subprocess.Popen(
+        [slotlab.path, *args], cwd=ROOT, stdout=subprocess.PIPE, stderr=terminal, text=True
+    ) as process:
+        os.close(terminal)
+        drawn = b""
+        with contextlib.suppress(OSError), open(screen, "rb", buffering=0) as file:
+            while chunk := file.read(4096):  # Linux reports the end as an error
+                drawn += chunk
+        assert process.stdout.read() == slotlab.output(*args, status=1)
+    first, refined = drawn.split(b"Refining", 1)
+    assert b"LOST 0" in first and b"operator stops" in refined
+
+
+@pytest.mark.parametrize("label", ["start", "end", "1 (A, slot 7)"])
+def test_any_label_selects_its_cell(slotlab, write_file, label):
+    text = FAIR_WRONG_ORDER.replace("step: 5", f'step: "{label}"')
+    path = write_file(text.replace("between-steps: [5, 4], ", ""))
+    failures = list_failures(slotlab, path, "--process", "operator", "--delays", 0)
+    assert [cell for cell in failures if failures[cell] == "LOST"] == [f"stops {label},4"]
 
 
 @pytest.mark.no_sanitize
@@ -190,44 +140,29 @@ def test_invalid_input_and_truncated_search(slotlab):
     slotlab.expect_error("--repair", "crash-points", WRONG_ORDER, "--repair", "glue")
     slotlab.expect_error("unknown dialect", "crash-points", WRONG_ORDER, "--dialect", "redis-9.9")
     slotlab.expect_error("No such file", "crash-points", "scenarios/none.yaml")
-    truncated = slotlab.json("crash-points", WRONG_ORDER, "--max-states", "10", status=3)
-    assert (truncated["complete"], truncated["rows"]) == (False, [])
+    truncated = slotlab.json("crash-points", "reshard", "--process", "operator", *TINY, status=3)
+    assert {cell["label"] for cell in truncated["cells"]} == {"?"}
 
 
-def test_fix_deletes_keys(slotlab):
+@pytest.mark.parametrize("dialect", ("redis-8", "valkey-9"))
+@pytest.mark.no_sanitize
+def test_fix_deletes_keys(slotlab, tmp_path, dialect):
     """Observed on Redis 8.6.2 and 8.8.0, Valkey 9.0.3 and 9.1.0: docs/findings.md."""
-    for dialect in ("redis-8", "valkey-9"):
-        slotlab.expect(
-            0,
-            "fix can LOSE DATA after an abort during step 3",
-            "crash-points",
-            "reshard",
-            "--process",
-            "operator",
-            "--dialect",
-            dialect,
-            "--verbose",
-        )
-    slotlab.expect(
-        0, "fix can delete keys", "crash-points", "fix", "--process", "operator", "--repair", "none"
-    )
+    path = tmp_path / "mine.yaml"
+    args = ("reshard", "--process", "operator", "--dialect", dialect, "--repair", "fix")
+    assert list_failures(slotlab, *args, "--delays", 1, "--out", path)["stops 2,3"] == "KEYS"
+    slotlab.expect(1, "k3{41432}", "check", path, "--abort", "--between", "2,3")
 
 
 def test_unreached_steps(slotlab, write_file):
-    slotlab.expect(3, "no run completes step 1", "crash-points", write_file(UNREACHABLE_FAULT))
-
-
-def test_text_report_shows_every_outcome_and_the_approximated_fix(slotlab):
-    args = ("crash-points", "reshard", "--dialect", "redis-8", "--process", "A")
-    text = " ".join(slotlab.expect(0, "redis-cli 7.0.15", *args, "--verbose").split())
-    for crashed, repaired in list_outcomes(slotlab.json(*args)["rows"]):
-        assert crashed["text"] in text and repaired["text"] in text
+    args = ("crash-points", write_file(UNREACHABLE_FAULT), "--process", "operator")
+    assert slotlab.output(*args, status=3).startswith("INCONCLUSIVE")
 
 
 def test_truncated_orders(slotlab):
-    args = ("crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<6", "--max-states", "100")
+    args = ("crash-points", RIGHT_ORDER, PERMUTE, "--keep", "1<2<3<4<6,4<5", *TINY)
     report = slotlab.json(*args, status=3)
-    assert (report["complete"], report["necessary"]) == (False, [])
+    assert (report["answer"], report["necessary"]) == ("INCONCLUSIVE", [])
 
 
 @pytest.mark.parametrize("constraint", ("1", "1<2<", "1<2,3", ""))
@@ -235,76 +170,13 @@ def test_malformed_constraint(slotlab, constraint):
     slotlab.expect_error("--keep", "crash-points", WRONG_ORDER, PERMUTE, "--keep", constraint)
 
 
-@pytest.mark.no_sanitize
-def test_orders_of_a_tool(slotlab):
-    report = slotlab.json("crash-points", "reshard", PERMUTE, "--keep", "1<2<3<4<6,3<5<6")
-    assert report["sufficient"] == [{"before": "4", "after": "5"}]
+def test_orders_with_an_unreachable_fault(slotlab):
+    args = ("crash-points", WRONG_ORDER, PERMUTE, "--keep", "1<2<3<4<5<6")
+    slotlab.expect(3, "every order reverses the steps", *args)
 
 
-def test_rebalance_migrates_the_key(slotlab):
-    rows = slotlab.json("crash-points", "rebalance", "--process", "operator")["rows"]
-    locations = [crashed["keys"][0]["nodes"] for crashed, _ in list_outcomes(rows)]
-    assert (locations[0], locations[-1]) == (["A"], ["B"])
-
-
-def test_orders_without_a_requirement(slotlab, write_file):
-    text = UNREACHABLE_FAULT.replace("always", "sometimes").replace("holds", "reached")
-    slotlab.expect(2, "no property", "crash-points", write_file(text), PERMUTE)
-
-
-def test_orders_with_an_unreachable_fault(slotlab, write_file):
-    path = write_file(UNREACHABLE_FAULT)
-    text = slotlab.expect(3, "never injected", "crash-points", path, PERMUTE, "--keep", "1<2<3")
-    assert "INCONCLUSIVE: no order reaches the fault '" in text
-
-
-def test_orders_are_inconclusive_if_none_completes(slotlab, write_file):
-    path = write_file(UNREACHABLE_STEP)
-    text = slotlab.expect(3, "INCONCLUSIVE: no order completes", "crash-points", path, PERMUTE)
-    assert "no run completes step 1" in text and "SAFE" not in text
-
-
-def test_blocked_order_is_not_safe(slotlab, write_file):
+def test_blocked_order_is_inconclusive(slotlab, write_file):
     # B accepts step 1 only after step 2 has made it the owner.
     text = UNREACHABLE_STEP.replace("SETSLOT 7 STABLE", "SETSLOT 7 NODE B", 1)
-    report = slotlab.json("crash-points", write_file(text), PERMUTE, "--keep", "1<3,2<3")
-    assert [(order["safety"], order["blocked_reason"]) for order in report["orders"]] == [
-        ("blocked", "no run completes step 1"),
-        ("safe", None),
-    ]
-
-
-@pytest.mark.parametrize("repair", ("fix-unreachable", "manual"))
-@pytest.mark.no_sanitize
-def test_repair_without_the_source_keeps_the_migrated_keys(slotlab, repair):
-    outcomes = analyze(slotlab, WITH_KEYS, "A", "permanent", repair)
-    assert {len(list_lost_keys(crashed)) for crashed, _ in outcomes} == {0, 1, 2}
-    for crashed, repaired in outcomes:
-        assert repaired["owners"][0]["views"] == {"B": "B", "C": "B"}
-        assert (repaired["keys"], repaired["open_slots"]) == (crashed["keys"], [])
-
-
-@pytest.mark.no_sanitize
-def test_duplicate_keys_need_replace(slotlab):
-    """MIGRATE without REPLACE fails with BUSYKEY if its target already has the key."""
-    outcomes = analyze(slotlab, WITH_KEYS, "B", "restart", "fix")
-    failed = [pair for pair in outcomes if pair[1]["repair_status"] != "done"]
-    assert failed
-    for crashed, repaired in failed:
-        assert "BUSYKEY" in repaired["repair_status"]
-        assert ["A", "B"] in [key["nodes"] for key in crashed["keys"]]
-    for _, repaired in analyze(slotlab, WITH_KEYS, "B", "restart", "fix-replace"):
-        assert all(repaired["properties"].values()), repaired
-
-
-# Replication is asynchronous, so the source can delete a key that the target's replica lacks.
-@pytest.mark.parametrize("master, loses_key", (("A", False), ("B", True)))
-@pytest.mark.no_sanitize
-def test_takeover_restores_the_slot_and_the_replicated_keys(slotlab, master, loses_key):
-    outcomes = analyze(slotlab, WITH_REPLICAS, master, "permanent", "takeover", "--delays", 1)
-    for crashed, repaired in outcomes:
-        assert repaired["properties"]["slot-has-owner"] and repaired["properties"]["views-agree"]
-        assert list_lost_keys(repaired) == list_lost_keys(crashed)
-    assert any(list_lost_keys(repaired) for _, repaired in outcomes) == loses_key
-    assert any(repaired["owners"][0]["owner"] == f"{master}1" for _, repaired in outcomes)
-    assert any("BUSYKEY" in repaired["repair_status"] for _, repaired in outcomes)
+    report = slotlab.json("crash-points", write_file(text), PERMUTE, "--keep", "1<3,2<3", status=3)
+    assert [order["answer"] for order in report["orders"]] == ["INCONCLUSIVE", "PASS"]

@@ -203,7 +203,7 @@ def test_documented_exit_statuses(slotlab, tmp_path):
         (("check", wrong, "--explain"), 0),
         (("fuzz", wrong), 1),
         (("check", wrong, "--goal", "unowned"), 0),
-        (("crash-points", wrong, "--permute-steps", "--keep", "1<2<3<4<6"), 0),
+        (("crash-points", wrong, "--permute-steps", "--keep", "1<2<3<4<6"), 1),
         (("show", trace, "--format", "mermaid"), 0),
         (("check", wrong), 0),
         (("list",), 0),

@@ -190,5 +190,5 @@ def test_disabled_elections_are_not_hidden(slotlab, write_file):
     path = write_file(text + "check: {always: [one-owner]}\nexpect: {one-owner: holds}\n")
     assumptions = slotlab.json("fuzz", path, "--runs", 20)["assumptions"]
     assert assumptions["election-bound"] == "at most 0 elections per run"
-    options = ["--process", "A", "--delays", 0, "--repair", "none"]
-    slotlab.expect(3, "need more elections", "crash-points", path, *options)
+    options = ["--process", "A", "--delays", 0]
+    slotlab.expect(0, "at most 0 elections per run", "crash-points", path, *options)

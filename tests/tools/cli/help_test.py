@@ -16,10 +16,10 @@ STATUSES = {
     "check epochs/collision": 0,
     "check redirections/moved-ask-tryagain": 0,
     "check demo/wrong-order --server redis-server": 0,
-    # A complete table is a success, whatever it shows.
-    "crash-points": 0,
-    "crash-points reshard --process operator --verbose": 0,
-    "crash-points manual/wrong-order --permute-steps": 0,
+    # A table has the status of its worst cell.
+    "crash-points": 1,
+    "crash-points reshard --process operator --repair fix": 1,
+    "crash-points manual/wrong-order --permute-steps --keep '1<2<3<6'": 1,
     # The wrong order loses the slot, and concurrent operations lose keys.
     "fuzz manual/wrong-order": 1,
     "fuzz --count 10 --out violations": 1,
@@ -61,7 +61,7 @@ STATUSES = {
     "route user:1 user:2 --nodes nodes.txt --by node": 3,
 }
 # Extra options that keep an example short.
-OPTIONS = {"test": "--faults 0", "learn": "--list"}
+OPTIONS = {"test": "--faults 0", "learn": "--list", "crash-points": "--delays 0"}
 # Smaller inputs, and no fixed port.
 SUBSTITUTIONS = {
     "src/valkey-server --against old/valkey-server": "redis-8 --against redis-8 --only probe",

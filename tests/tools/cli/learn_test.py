@@ -168,28 +168,25 @@ def test_a_hint_addresses_the_counterexample(server):
     assert server.call("hint", level=LEVELS[14], text=text)["advice"] == "delete line 8"
 
 
-def test_the_crash_map_equals_crash_points_and_its_runs_end_as_it_says(server, slotlab, write_file):
+@pytest.mark.no_sanitize
+@pytest.mark.parametrize("step, label", [(3, "KEYS"), (4, "LOST")])  # the second solves the level
+def test_a_failure_of_the_crash_map_ends_as_it_says(server, slotlab, write_file, step, label):
     text = "\n".join(line for _, line in describe(server, 8)["steps"])
-    rows = server.call("crashes", level=LEVELS[8], text=text, process="B")["rows"]
-    results = [[cell["result"] for cell in row["cells"]] for row in rows]
-    assert results[0][4] == "LOST"  # the level's own solution
-    path = write_file(rows[1]["scenario"])
-    grid = slotlab.output("crash-points", path, "--process", "B", "--delays", 0)
-    assert [line.split()[-7:] for line in grid.splitlines() if " restarts  " in line] == results[1:]
-    for row in rows:
-        assert row["complete"]
-        for step, cell in enumerate(row["cells"]):
-            (crash,) = [i for i, line in enumerate(cell["lines"]) if line.startswith("take crash")]
-            sent = sum(line.startswith("take step operator") for line in cell["lines"][:crash])
-            assert sent == step or (step == 2 and sent == 3)  # MIGRATE takes several events
-            end = replay(server, row["scenario"], cell["lines"])
-            replies = [probe["hops"][-1][1] for probe in end["probes"]]
-            is_open = any(node["migrating"] or node["importing"] for node in end["nodes"])
-            assert (list_claims({"cluster": end}, 749) == []) == (cell["result"] == "LOST")
-            if cell["result"] in ("ok", "open"):
-                assert is_open == (cell["result"] == "open")
-            if cell["result"] in ("ok", "KEYS"):
-                assert (replies == ['"v0"'] * 2) == (cell["result"] == "ok")
+    cell = server.call("crashes", level=LEVELS[8], text=text, process="B", cell=step)
+    assert (cell["kind"], cell["answer"], cell["label"]) == ("crashes", "FAIL", label)
+    slotlab.output("check", write_file(cell["scenario"]), "--delays", 1, "--quiet", status=1)
+    (crash,) = [i for i, line in enumerate(cell["lines"]) if line.startswith("take crash")]
+    assert sum(line.startswith("take step operator") for line in cell["lines"][:crash]) == step
+    end = replay(server, cell["scenario"], cell["lines"])
+    assert (list_claims({"cluster": end}, 749) == []) == (label == "LOST")
+    assert [probe["hops"][-1][1] for probe in end["probes"]] != ['"v0"'] * 2
+
+
+def test_the_crash_map_does_not_call_a_bounded_search_a_pass(server):
+    request = {"level": LEVELS[14], "text": "A> PING", "process": "operator"}
+    cell = server.call("crashes", **request, cell=0)
+    assert (cell["answer"], cell["delays"], cell["last"]) == ("NO FAILURE FOUND", 1, True)
+    assert "no such cell" in server.call("crashes", **request, cell=1)["error"]["text"]
 
 
 def test_a_run_survives_export_and_import(server):
@@ -211,7 +208,7 @@ def test_each_finding_opens_as_a_replay(server):
             assert line.split("scenarios/")[1].split(".yaml")[0] in texts
     for name, scenario in texts.items():
         run = server.call("search", scenario=scenario)
-        assert run["violation"] and replay(server, scenario, run["lines"]), name
+        assert run["violation"] and replay(server, run["scenario"], run["lines"]), name
     scenario = texts["findings/fix-deletes-keys"]
     lines = server.call("search", scenario=scenario)["lines"]
     assert replay(server, scenario, lines)["violations"] == [["no-key-loss", "{foo}1 is lost"]]

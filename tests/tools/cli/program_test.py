@@ -233,7 +233,7 @@ def test_builtin_scenarios(slotlab, tmp_path):
 @pytest.mark.parametrize(
     "args",
     (
-        ("crash-points", RIGHT_ORDER, "--process", "operator"),
+        ("crash-points", "rebalance", "--process", "operator"),
         ("show", RIGHT_ORDER),
         ("crash-points", RIGHT_ORDER, "--permute-steps", "--keep", "1<2<3<4<5<6"),
         ("fuzz", RIGHT_ORDER, "--runs", 2),

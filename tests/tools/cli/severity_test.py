@@ -129,26 +129,17 @@ def test_ci_reports_have_the_severity(slotlab, write_file, tmp_path):
 
 
 def test_crash_points_with_failover(slotlab):
-    report = slotlab.json("crash-points", DEMO / "right-order.yaml", "--process", "B")
+    args = ["--process", "B", "--delays", 0]
+    report = slotlab.json("crash-points", *args, status=1)
     assert report["max_delays"] == 0
-    rows = {(row["crash"], row["when"], row["step"]): row for row in report["rows"]}
-    (end,) = rows["permanent", "after", "6"]["end_states"]
-    assert (end["before_repair"]["owners"][0]["owner"], end["severity"]) == ("B1", None)
-    undone = [end for end in rows["restart", "before", "4"]["end_states"] if end["failover_undone"]]
-    assert {end["severity"] for end in undone} == {"permanent"}
-
-
-def test_crash_points_does_not_pass_on_a_bound_of_its_own(slotlab, write_file):
-    args = ["crash-points", write_file(edit_demo("right-order", ("max-delays: 0", "")))]
-    slotlab.expect(3, "Pass --delays 0", *args, "--process", "operator")
-    slotlab.expect(0, "and up to 1 delay", *args, "--process", "operator", "--delays", 1)
+    labels = {(cell["failure"], cell["between"]): cell["label"] for cell in report["cells"]}
+    assert (labels["crashes", "6,end"], labels["restarts", "start,1"]) == ("none", "WRITES")
 
 
 def test_step_orders_under_a_delay_bound_are_not_called_safe(slotlab):
-    args = ["--permute-steps", "--keep", "1<2<3<4<6,3<5<6"]
-    report = slotlab.json("crash-points", DEMO / "right-order.yaml", *args)
-    results = [(order["safety"], order["severity"]) for order in report["orders"]]
-    assert results == [("bounded", None), ("unsafe", "permanent")]
+    args = ["--permute-steps", "--keep", "1<2<3<4<6,3<5<6", "--delays", 0]
+    report = slotlab.json("crash-points", DEMO / "right-order.yaml", *args, status=1)
+    assert [order["answer"] for order in report["orders"]] == ["NO FAILURE FOUND", "FAIL"]
     assert (report["necessary"], report["sufficient"]) == ([{"before": "4", "after": "5"}], [])
 
 

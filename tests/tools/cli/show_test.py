@@ -96,7 +96,7 @@ def test_inconclusive_check_falls_back_to_a_timed_run(slotlab, write_file):
     path = write_file(UNREACHABLE_FAULT)
     report = slotlab.json("show", path, status=3)
     assert report["verdict"] == "inconclusive"
-    assert re.match("inconclusive: no run reaches .*; a run in virtual time", report["origin"])
+    assert re.match("INCONCLUSIVE: no run reaches .*; a run in virtual time", report["origin"])
     slotlab.expect(3, "inconclusive", "show", path, "--format", "html")
 
 

@@ -62,7 +62,6 @@ def test_expected_violation_does_not_hide_an_ignored_option(slotlab, write_file)
     [
         ("faults: [{partition: [A, B]}]", "partition"),
         ("faults: [{crash: A, power-loss: true}]", "power loss"),
-        ("clients: {sessions: {c: {program: [GET foo]}}}", "clients"),
     ],
 )
 def test_crash_points_reports_what_it_does_not_run(slotlab, write_file, part, message):
@@ -77,7 +76,7 @@ def test_crash_points_reports_a_refused_last_step(slotlab, write_file, options):
     command = ("crash-points", "--process", "operator", *options)
     slotlab.output(*command, write_file(text))
     text = text.replace("B, send: PING", "B, send: CLUSTER SETSLOT 12182 MIGRATING A")
-    slotlab.expect(3, "no run completes step 2", *command, write_file(text))
+    slotlab.expect(3, "step 2", *command, write_file(text))
 
 
 @pytest.mark.parametrize(

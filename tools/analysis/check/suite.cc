@@ -1,5 +1,6 @@
 #include "tools/analysis/check/suite.h"
 
+#include "sim/base/text.h"
 #include "tools/analysis/check/scenario_files.h"
 
 namespace slotlab {
@@ -7,6 +8,10 @@ namespace {
 
 std::vector<std::optional<std::string>> select_dialects(const std::string& file,
                                                         const std::optional<std::string>& dialect) {
+  if (dialect && dialect->find(',') != std::string::npos) {
+    const std::vector<std::string> given = split_dialects(*dialect);
+    return {given.begin(), given.end()};
+  }
   if (dialect || is_textbook(file)) return {dialect};  // A single case, even for nullopt.
   try {
     const std::vector<std::string> listed = read_scenario_dialects(file);
@@ -22,6 +27,12 @@ CaseStatus to_case_status(Status status) {
 }
 
 }  // namespace
+
+std::vector<std::string> split_dialects(const std::string& list) {
+  std::vector<std::string> names;
+  for (const std::string_view name : split(list, ',')) require_dialect(names.emplace_back(name));
+  return names;
+}
 
 Suite make_suite(const std::vector<std::string>& paths, const std::optional<std::string>& dialect) {
   Suite suite;

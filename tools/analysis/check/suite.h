@@ -40,4 +40,7 @@ Suite make_suite(const std::vector<std::string>& paths, const std::optional<std:
 CaseResult check_case(const SuiteCase& test_case, const SearchOptions& options, bool prune,
                       const AnalysisContext& context = {});
 
+// Splits "redis-8,valkey-9". ERRORS: throws InputError for an unknown dialect.
+std::vector<std::string> split_dialects(const std::string& list);
+
 }  // namespace slotlab

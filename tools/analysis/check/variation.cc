@@ -211,20 +211,31 @@ void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
   for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;
 }
 
+// Returns the positions in `labels` of the two that `list` names, in ascending order.
+std::pair<std::size_t, std::size_t> find_window_ends(const std::string& list,
+                                                     const std::vector<std::string>& labels) {
+  // Neighbours match as a whole, since a label can contain a comma, or be "start" or "end" itself.
+  for (std::size_t i = 1; i < labels.size(); ++i) {
+    if (list == labels[i - 1] + "," + labels[i]) return {i - 1, i};
+  }
+  const std::vector<std::string> ends = split_option("--between", list, labels, "step");
+  if (ends.size() != 2) reject_option("--between", "expected two steps, such as 4,5");
+  const auto find = [&](const std::string& label) {
+    return static_cast<std::size_t>(std::ranges::find(labels, label) - labels.begin());
+  };
+  return std::minmax({find(ends[0]), find(ends[1])});
+}
+
 void restrict_faults(const std::string& list, scenario::Scenario& scenario) {
   const scenario::OperatorSpec& op = require_steps("--between", scenario);
   std::vector<std::string> labels = {"start"};
   for (const oper::Step& step : op.steps) labels.push_back(step.label.value);
   labels.emplace_back("end");
-  std::vector<std::string> ends = split_option("--between", list, labels, "step");
-  if (ends.size() != 2) reject_option("--between", "expected two steps, such as 4,5");
+  const auto [first, last] = find_window_ends(list, labels);
   if (scenario.faults.empty()) reject_option("--between", "add a fault, such as --crash B");
-  if (std::ranges::find(labels, ends[0]) > std::ranges::find(labels, ends[1])) {
-    std::swap(ends[0], ends[1]);
-  }
   scenario::WindowSpec window{.operator_name = op.name.value, .after = {}, .before = {}};
-  if (ends[0] != "start") window.after = Sourced<std::string>{ends[0], {}};
-  if (ends[1] != "end") window.before = Sourced<std::string>{ends[1], {}};
+  if (first > 0) window.after = Sourced<std::string>{labels[first], {}};
+  if (last + 1 < labels.size()) window.before = Sourced<std::string>{labels[last], {}};
   for (scenario::FaultSpec& fault : scenario.faults) {
     fault.window = window.after || window.before ? std::optional(window) : std::nullopt;
   }
@@ -252,14 +263,51 @@ void validate_windows(const scenario::Scenario& scenario) {
   }
 }
 
+// Returns the command that starts an atomic migration of `slots`, and the poll for its end.
+// SOURCE: the documentation of CLUSTER MIGRATION (Redis) and CLUSTER MIGRATESLOTS (Valkey).
+oper::Plan make_atomic_plan(bool is_redis, const std::string& from, const std::string& to,
+                            const std::vector<protocol::Slot>& slots) {
+  std::vector<oper::CommandArg> start = {"CLUSTER", is_redis ? "MIGRATION" : "MIGRATESLOTS",
+                                         is_redis ? "IMPORT" : "SLOTSRANGE"};
+  for (const protocol::Slot slot : slots) start.insert(start.end(), 2, oper::slot_arg(slot));
+  if (!is_redis) start.insert(start.end(), {"NODE", oper::id_arg(to)});
+  oper::Step poll = oper::make_command_step(to, {"CLUSTER", "NODES"});
+  poll.until = {.test = oper::Condition::Test::owner, .number = slots.back(), .nodes = {to}};
+  poll.error_policy.max_retries = 0;  // unlimited
+  return {oper::make_command_step(is_redis ? to : from, std::move(start)), poll};
+}
+
+// Replaces the documented steps with one atomic migration from each source.
+void use_atomic_migration(scenario::Scenario& scenario) {
+  const std::string& name = scenario.dialects.front().value;
+  const protocol::Dialect dialect = *protocol::find_dialect(name);
+  const bool is_redis = dialect.descends_from(protocol::Release::redis_8);
+  if (!is_redis && !dialect.descends_from(protocol::Release::valkey_9)) {
+    reject_option("--atomic", name + " has no atomic migration; expected redis-8 or valkey-9");
+  }
+  oper::Plan& steps = scenario.operators.front().steps;
+  std::map<std::pair<std::string, std::string>, std::vector<protocol::Slot>> moves;  // by from, to
+  for (const oper::Step& step : steps) {
+    if (!step.move) continue;
+    moves[{step.move->from.value, step.move->to.value}].push_back(step.move->slot.value);
+  }
+  steps.clear();
+  for (const auto& [nodes, slots] : moves) {
+    const oper::Plan part = make_atomic_plan(is_redis, nodes.first, nodes.second, slots);
+    steps.insert(steps.end(), part.begin(), part.end());
+  }
+  oper::number_steps(steps);
+  scenario.title += ", by atomic migration";
+}
+
+}  // namespace
+
 void drop_expectations(scenario::Scenario& scenario) {
   scenario.expects.clear();
   std::erase_if(scenario.checks,
                 [](const auto& check) { return check.modality == sim::Modality::sometimes; });
   if (scenario.checks.empty()) scenario.checks = scenario::make_default_checks(scenario);
 }
-
-}  // namespace
 
 CheckTarget load_varied_target(const std::optional<std::string>& path, const Variation& variation,
                                const std::optional<std::string>& dialect,
@@ -270,6 +318,7 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
     if (variation == Variation{}) return target;
     if (!target.scenario) throw InputError("a textbook model has no nodes or steps to vary");
     if (variation.slots) reject_option("--slots", "the scenario names its slots; edit the file");
+    if (variation.atomic) reject_option("--atomic", "the scenario has its steps; edit the file");
     scenario = std::move(*target.scenario);
     drop_expectations(scenario);
     if (variation.masters) add_masters(*variation.masters, scenario);
@@ -285,6 +334,12 @@ CheckTarget load_varied_target(const std::optional<std::string>& path, const Var
     require_dialect(*dialect);
     scenario.dialects = {{*dialect, {}}};
   }
+  if (variation.atomic) use_atomic_migration(scenario);
+  return make_varied_target(std::move(scenario), variation, search);
+}
+
+CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& variation,
+                               std::optional<SearchKind> search) {
   if (variation.order) reorder_steps(*variation.order, scenario);
   replace_faults(variation, scenario);
   if (variation.between) restrict_faults(*variation.between, scenario);

@@ -21,6 +21,7 @@ struct Variation {
   std::optional<std::string> order = {};    // the steps to run
   std::optional<std::uint32_t> masters = {}, replicas = {};  // replicas per master
   std::optional<std::string> slots = {};                     // "7" or "0-99"; only without a file
+  bool atomic = false;  // the dialect's atomic migration; only without a file
 
   bool operator==(const Variation&) const = default;
 };
@@ -32,6 +33,14 @@ struct Variation {
 CheckTarget load_varied_target(const std::optional<std::string>& path, const Variation& variation,
                                const std::optional<std::string>& dialect,
                                std::optional<SearchKind> search);
+
+// The last part of load_varied_target(): applies the faults, `between` and `order` of `variation`.
+CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& variation,
+                               std::optional<SearchKind> search = {});
+
+// Removes the expected verdicts and the reachability goals, which a variant need not share. If no
+// property remains, the scenario gets the default ones.
+void drop_expectations(scenario::Scenario& scenario);
 
 // Returns the scenario as YAML, with a comment that explains each section.
 std::string format_commented_scenario(const scenario::Scenario& scenario);

@@ -4,12 +4,14 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
+#include <utility>
 
 #include "models/operator/operator.h"
-#include "models/properties/names.h"
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
 #include "sim/system/world.h"
+#include "tools/analysis/check/variation.h"
 
 namespace slotlab::crash_points {
 
@@ -87,6 +89,37 @@ std::optional<sim::Action> find_next_step(const sim::World& world, sim::ActorId 
   return next == enabled.end() ? std::nullopt : std::optional(*next);
 }
 
+void expand_tool(scenario::Scenario& scenario, const std::string& dialect) {
+  scenario::OperatorSpec& spec = scenario.operators.front();
+  const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
+  const sim::ActorId operator_id = compiled.roles->operators.front();
+  sim::World world(compiled.system);
+  const auto tool = [&]() -> const oper::Operator& {
+    return dynamic_cast<const oper::Operator&>(world.actor(operator_id));
+  };
+  // Run the tool until it has a plan. The loop is bounded because no other actor takes steps here,
+  // so a tool that waits for one would poll forever.
+  for (int queries = 0; !tool().state().planned && queries < kMaxPlanningQueries; ++queries) {
+    const auto next = find_next_step(world, operator_id);
+    if (!next) break;
+    world.take(*next);
+  }
+  const bool has_fixed_plan = spec.tool->kind != oper::ToolKind::controller;
+  if (!has_fixed_plan || !tool().state().planned || !tool().is_running()) {
+    throw InputError(fmt::format("'{}' {}, expected a fixed sequence of steps", scenario.file,
+                                 has_fixed_plan
+                                     ? "has a tool that plans no steps or waits for another actor"
+                                     : "has a controller, which replans at each step"));
+  }
+  spec.steps = tool().plan();
+  spec.tool.reset();
+  // A real slot needs many MIGRATE batches, so an aborted tool leaves keys at both ends. The few
+  // keys of a scenario reach those states only with a batch size of one.
+  for (oper::Step& step : spec.steps) {
+    if (step.move) step.move->batch = 1;
+  }
+}
+
 }  // namespace
 
 oper::ToolVersion select_tool_version(const std::string& dialect) {
@@ -119,37 +152,45 @@ std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
   scenario.servers.failure_detection = false;  // keeps the searches exhaustive
   scenario.title = fmt::format("{} {}", kPrograms[static_cast<std::size_t>(tool.version)], name);
   scenario.dialects.push_back({dialect, {}});
-  for (const char* invariant : {properties::kSlotHasOwner, properties::kNoKeyLoss}) {
-    add_check(scenario, sim::Modality::always, invariant);
-  }
+  scenario.checks = scenario::make_default_checks(scenario);
   return scenario;
 }
 
-void expand_tool(scenario::Scenario& scenario, const std::string& dialect,
-                 std::size_t operator_index) {
-  scenario::OperatorSpec& spec = scenario.operators[operator_index];
-  const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
-  const sim::ActorId operator_id = compiled.roles->operators[operator_index];
-  sim::World world(compiled.system);
-  const auto tool = [&]() -> const oper::Operator& {
-    return dynamic_cast<const oper::Operator&>(world.actor(operator_id));
-  };
-  // Run the tool until it has a plan. The loop is bounded because no other actor takes steps here,
-  // so a tool that waits for one would poll forever.
-  for (int queries = 0; !tool().state().planned && queries < kMaxPlanningQueries; ++queries) {
-    const auto next = find_next_step(world, operator_id);
-    if (!next) break;
-    world.take(*next);
+scenario::Scenario make_procedure_scenario(const CheckTarget& target) {
+  scenario::Scenario scenario = *target.scenario;
+  if (scenario.operators.empty()) {
+    throw InputError(scenario.file, {1, 1},
+                     "the scenario has no operator; add one with 'steps' or a 'tool'");
   }
-  const bool has_fixed_plan = spec.tool->kind != oper::ToolKind::controller;
-  if (!has_fixed_plan || !tool().state().planned || !tool().is_running()) {
-    throw InputError(fmt::format("'{}' {}, expected a fixed sequence of steps", scenario.file,
-                                 has_fixed_plan
-                                     ? "has a tool that plans no steps or waits for another actor"
-                                     : "has a controller, which replans at each step"));
+  drop_expectations(scenario);
+  scenario.dialects = {{target.dialect, {}}};
+  if (scenario.operators.front().tool) expand_tool(scenario, target.dialect);
+  return scenario;
+}
+
+void add_repair(RepairKind kind, scenario::Scenario& scenario) {
+  std::set<protocol::Slot> slots;
+  for (oper::Step& step : scenario.operators.front().steps) {
+    oper::OnNoReply& on_no_reply = step.error_policy.on_no_reply;
+    if (on_no_reply == oper::OnNoReply::wait) on_no_reply = oper::OnNoReply::stop;
+    if (step.move) slots.insert(step.move->slot.value);
+    if (!step.send) continue;
+    for (const protocol::SlotRange& range : step.send->slots) slots.insert(range.first);
   }
-  spec.steps = tool().plan();
-  spec.tool.reset();
+  Sourced<std::string> previous = scenario.operators.front().name;
+  for (const protocol::Slot slot : slots) {
+    scenario::OperatorSpec& repair = scenario.operators.emplace_back();
+    repair.name.value = fmt::format("fix-{}", slot);
+    repair.fair = true;
+    repair.wait_for = std::exchange(previous, repair.name);
+    scenario::ToolSpec& tool = repair.tool.emplace();
+    tool.kind = oper::ToolKind::fix;
+    tool.version = select_tool_version(scenario.dialects.front().value);
+    tool.slot.value = slot;
+    tool.replace = kind == RepairKind::fix_replace;
+    tool.unreachable_masters = kind == RepairKind::fix_unreachable;
+  }
+  scenario.title += ", followed by --cluster fix";
 }
 
 }  // namespace slotlab::crash_points

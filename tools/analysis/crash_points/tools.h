@@ -2,11 +2,12 @@
 // provides a small default scenario for each tool.
 #pragma once
 
-#include <cstddef>
+#include <array>
+#include <cstdint>
 #include <optional>
 #include <string>
 
-#include "models/scenario/scenario.h"
+#include "tools/analysis/check/target.h"
 
 namespace slotlab::crash_points {
 
@@ -18,10 +19,24 @@ std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
 // Returns the modelled tool version that is closest to the one shipped with `dialect`.
 oper::ToolVersion select_tool_version(const std::string& dialect);
 
-// Replaces the operator's tool with the steps that it executes in a fault-free run. Like the tool,
-// the steps stop at the first command that gets no reply.
-// ERRORS: throws InputError if the tool plans no steps or is a controller, which has no fixed plan.
-void expand_tool(scenario::Scenario& scenario, const std::string& dialect,
-                 std::size_t operator_index);
+// Returns the target's scenario with only its dialect, and without expectations. If the first
+// operator is a tool, it gets the steps that the tool executes in a fault-free run, and migrates
+// one key at a time. REQUIRES: `target` is a scenario. ERRORS: throws InputError if there is no
+// operator, or the tool has no fixed plan.
+scenario::Scenario make_procedure_scenario(const CheckTarget& target);
+
+enum class RepairKind : std::uint8_t {
+  fix,              // `--cluster fix`, in the version that matches the dialect.
+  fix_replace,      // The same with --cluster-replace.
+  fix_unreachable,  // The same with --cluster-fix-with-unreachable-masters.
+};
+// User-visible names, indexed by RepairKind.
+inline constexpr std::array<const char*, 3> kRepairNames = {"fix", "fix-replace",
+                                                            "fix-unreachable"};
+
+// Adds operators that repair the slots of the procedure in turn, once it has ended for any reason.
+// The procedure then stops at a command that gets no reply, instead of waiting.
+// REQUIRES: `scenario` is a result of make_procedure_scenario().
+void add_repair(RepairKind kind, scenario::Scenario& scenario);
 
 }  // namespace slotlab::crash_points

@@ -1,38 +1,28 @@
 #include "tools/analysis/learn/crash_map.h"
 
-#include "sim/trace/event_text.h"
+#include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/learn/procedure.h"
 
 namespace slotlab::learn {
 
-std::vector<CrashMapRow> map_crashes(const Level& level, const std::string& procedure,
-                                     const std::string& dialect, const std::string& process) {
-  const CheckTarget target = make_target(compile_procedure(level, procedure),
-                                         dialect.empty() ? std::nullopt : std::optional(dialect));
-  crash_points::CrashOptions options;
-  options.repair = crash_points::RepairKind::none;
-  options.process = process;
-  options.restarts_without_delays = true;
-  options.records_runs = true;
-  options.search.max_delays = 1;
-  const crash_points::CrashAnalysis analysis = crash_points::analyze_crashes(target, options);
-  std::vector<CrashMapRow> rows;
-  for (const crash_points::CrashResult& result : analysis.crashes) {
-    CrashMapRow& row = rows.emplace_back();
-    row.kind = result.crash.kind;
-    row.is_complete = result.complete && !result.has_blocked_states && result.unchecked.empty();
-    row.scenario = result.scenario_text;
-    row.cells.resize(analysis.steps.size() + 1);
-    for (const auto& [point, run] : result.worst_runs) {
-      std::optional<CrashMapCell>& cell = row.cells[point.column()];
-      if (cell && cell->result >= run.result) continue;
-      cell = CrashMapCell{run.result};
-      for (const sim::EventId& event : run.events) {
-        cell->lines.push_back("take " + sim::format_event_id(event));
-      }
-    }
-  }
-  return rows;
+CrashMapCell check_crash_cell(const Level& level, const std::string& procedure,
+                              const std::string& dialect, const std::string& process,
+                              std::size_t cell) {
+  scenario::Scenario scenario = compile_procedure(level, procedure);
+  scenario.checks.clear();  // The grid then has the default properties.
+  scenario.expects.clear();
+  const crash_points::CrashGrid grid = crash_points::make_crash_grid(
+      make_target(scenario, dialect.empty() ? std::nullopt : std::optional(dialect)), process);
+  if (cell >= grid.cells.size()) throw InputError("the crash map has no such cell");
+  const crash_points::CrashKind kind = grid.row_of(cell).kind;
+  SearchOptions options;
+  options.max_delays = kind == crash_points::CrashKind::restart ? 0 : 1;
+  CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, cell));
+  const CheckResult result = check_pruned_target(target, options);
+  return {.kind = kind,
+          .answer = make_brief_answer(result),
+          .trace = make_trace(target, result).value_or(sim::Trace{}),
+          .is_last = cell + 1 == grid.cells.size()};
 }
 
 }  // namespace slotlab::learn

@@ -11,6 +11,7 @@
 #include "models/properties/violation_text.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
+#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/search.h"
@@ -114,7 +115,7 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
       .max_states = kMaxProcedureStates};
   const sim::ExploreResult found =
       search(target, BoundedSearch{.options = options, .is_bound_requested = true}, context).search;
-  ProcedureResult result{.status = Status::passed, .states = found.states};
+  ProcedureResult result{.status = Status::passed};
   for (const sim::PropertyResult& property : found.properties) {
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
     result.status = Status::failed;
@@ -142,11 +143,12 @@ std::pair<ProcedureResult, std::size_t> run_procedure_stages(const Level& level,
   ProcedureResult result;
   std::size_t passed = 0;
   for (; passed < count; ++passed) {
-    const std::uint64_t earlier = result.states;
     result = run_procedure_stage(level, scenario, kProcedureStages[passed], context);
-    result.states += earlier;
     if (result.status != Status::passed) break;
   }
+  const std::uint32_t delays = scenario.max_delays.value_or(1);
+  result.extent = fmt::format("all runs of this cluster with up to {}, or {} without a fault",
+                              format_count(delays, "delay"), delays + 1);
   return {std::move(result), passed};
 }
 

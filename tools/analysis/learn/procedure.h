@@ -2,7 +2,6 @@
 // optionally followed by "until" and a condition of models/operator/condition.h.
 #pragma once
 
-#include <cstdint>
 #include <string>
 
 #include "tools/analysis/context.h"
@@ -18,8 +17,8 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
 struct ProcedureResult {
   Status status = Status::inconclusive;
   std::string reason = {};  // why the procedure has not passed
-  std::uint64_t states = 0;
-  sim::Trace trace = {};  // the counterexample; has no events if there is none
+  std::string extent = {};  // the runs that a complete check searches, as a clause
+  sim::Trace trace = {};    // the counterexample; has no events if there is none
 };
 
 // Searches the runs with up to the scenario's `max-delays` delays (see sim/bounded), or one more

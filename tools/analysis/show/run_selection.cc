@@ -11,6 +11,7 @@
 #include "sim/drive/timed.h"
 #include "sim/explain/shrink.h"
 #include "tools/analysis/cause/run_summary.h"
+#include "tools/analysis/check/brief_answer.h"
 #include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/run_verdicts.h"
@@ -74,13 +75,11 @@ const sim::PropertyResult* find_undecided_property(const CheckResult& result) {
 SelectedRun select_run_without_violation(const CheckTarget& target, CheckResult result) {
   const auto& properties = result.search.properties;
   sim::Verdict verdict = sim::Verdict::holds;
-  std::string outcome = "no checked property is violated";
+  const BriefAnswer brief = make_brief_answer(result);
+  std::string outcome = fmt::format("{}: {}", answer_name(brief.answer), describe_answer(brief));
   if (const sim::PropertyResult* const undecided = find_undecided_property(result)) {
-    // As in `check`, the verdict can be `bounded` only if a delay bound was requested.
-    verdict = result.max_delays ? undecided->verdict : sim::Verdict::inconclusive;
-    const std::string& reason = undecided->explanation;
-    outcome = fmt::format("{}: {}", verdict_name(verdict),
-                          reason.empty() ? "the search is incomplete" : reason);
+    verdict =
+        result.status == Status::inconclusive ? sim::Verdict::inconclusive : undecided->verdict;
   } else if (result.selected_property) {
     const sim::PropertyResult& property = properties[*result.selected_property];
     const bool is_goal = property.modality == sim::Modality::sometimes;
@@ -108,9 +107,7 @@ SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::str
   SIM_ASSERT(target.scenario.has_value());
   std::optional<std::size_t> selected;
   if (property) selected = find_property_index(*target.space, *property, "--property");
-  search.allow_bounded = true;
-  prune_bystanders(target);
-  CheckResult result = check_target(target, search, context);
+  CheckResult result = check_pruned_target(target, search, context);
   result.selected_property = selected;
   const auto reported = find_reported_property(result);
   if (!reported || !result.violations[*reported]) {

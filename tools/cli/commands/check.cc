@@ -19,6 +19,7 @@
 #include "tools/cli/commands/variation_options.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/answer_report.h"
+#include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/check_summary.h"
 #include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/initial_orders_report.h"
@@ -341,13 +342,43 @@ void validate_server_options(const CheckOptions& options, bool is_single) {
   }
 }
 
+// Checks one scenario on each dialect of a list, and prints one line for each.
+ExitStatus check_each_dialect(const CheckOptions& options) {
+  if (options.out || options.trace || options.property || options.goal || options.explain ||
+      options.verbose) {
+    throw InputError(
+        "--dialect: a list gives one line for each; name one dialect to use --explain, --goal, "
+        "--out, --property, --trace or --verbose");
+  }
+  std::optional<std::string> path;
+  if (!options.paths.empty()) path = options.paths.front();
+  const std::vector<std::string> dialects = split_dialects(*options.dialect);
+  std::vector<CheckTarget> targets;  // All are loaded first, so that bad input is reported at once.
+  for (const std::string& dialect : dialects) {
+    targets.push_back(load_varied_target(path, options.variation, dialect, options.search.kind));
+  }
+  const Interrupt interrupt;
+  std::vector<CheckResult> results;
+  for (CheckTarget& loaded : targets) {
+    CheckTarget target = std::move(loaded);  // Frees the memory of its search before the next one.
+    if (!options.all_nodes) prune_bystanders(target);
+    ProgressLine progress(!options.quiet);
+    results.push_back(
+        check_target(target, options.search, progress.make_context(target.dialect + ": ")));
+  }
+  return write_report(make_dialects_report(dialects, results),
+                      {.json = options.json, .junit = {}, .sarif = {}});
+}
+
 ExitStatus run_check(const CheckOptions& given) {
   CheckOptions options = given;
   options.search.allow_bounded = true;
   if (options.explain) options.search.kind = SearchKind::exact;  // Also for textbook models.
   const bool is_single = options.paths.size() <= 1 && !options.junit && !options.sarif &&
                          std::ranges::none_of(options.paths, is_scenario_directory);
+  const bool has_dialect_list = options.dialect && options.dialect->find(',') != std::string::npos;
   if (!options.server_options.servers.empty()) {
+    if (has_dialect_list) throw InputError("--server: a binary has one dialect; omit the list");
     validate_server_options(options, is_single);
     const bool has_only_traces =  // A trace records its dialect.
         !options.paths.empty() && std::ranges::all_of(options.paths, is_trace_file);
@@ -355,6 +386,7 @@ ExitStatus run_check(const CheckOptions& given) {
     options.server = make_server_check(options.server_options);
     if (!options.dialect) options.dialect = options.server->dialect();
   }
+  if (is_single && has_dialect_list) return check_each_dialect(options);
   return is_single ? check_one(options) : check_as_suite(options);
 }
 
@@ -366,6 +398,8 @@ void declare(CLI::App& command, CheckOptions& options) {
       "B on three masters and three replicas of Redis 8, with a crash of any node "
       "and one delay");
   add_dialect(command, options.dialect);
+  command.get_option("--dialect")
+      ->description("Server version to model, or a list such as redis-8,valkey-9");
   add_server_check(command, options.server_options);
   command
       .add_option("--delays", options.search.max_delays,

@@ -1,5 +1,5 @@
-// `slotlab crash-points`: shows the cluster state after a crash at each step of a procedure or,
-// with --permute-steps, which orders of its steps are safe.
+// `slotlab crash-points`: runs `check` for each failure at each step of a procedure or, with
+// --permute-steps, for each order of its steps.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,7 +12,6 @@
 #include "tools/cli/commands/variation_options.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/crash_grid.h"
-#include "tools/cli/report/crash_report.h"
 #include "tools/cli/report/order_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
@@ -21,11 +20,14 @@
 namespace slotlab::cli {
 namespace {
 
-struct CrashPointsOptions : crash_points::CrashOptions {
+struct CrashPointsOptions {
+  SearchOptions search;
+  std::optional<std::string> process;
+  std::optional<crash_points::RepairKind> repair;
   std::optional<std::string> file;  // A scenario file or the name of a tool.
   Variation variation;              // Changes to the scenario, such as --masters and --order.
   std::optional<std::string> out;   // The file to which the scenario is saved.
-  bool verbose = false;             // Lists the end states and repairs instead of the grid.
+  bool verbose = false;
   std::optional<std::string> dialect;
   bool json = false;
   bool permutes_steps = false;           // Check step orders instead of crashes.
@@ -55,11 +57,11 @@ CheckTarget load_file_or_tool(const CrashPointsOptions& options) {
   return make_target(*tool);
 }
 
-// Returns the `check` command for the same cluster and steps, or nullopt if a modelled tool, such
-// as reshard, generates the steps.
-std::optional<std::string> make_replay_command(const CrashPointsOptions& options,
-                                               const CheckTarget& target) {
-  if (target.scenario->operators.front().tool) return std::nullopt;
+// Returns the `check` command for the same cluster and steps, or nullopt if no file has the steps.
+std::optional<std::string> make_check_command(const CrashPointsOptions& options,
+                                              const CheckTarget& loaded) {
+  if (options.out) return "slotlab check " + shell_quote(*options.out);
+  if (options.repair || loaded.scenario->operators.front().tool) return std::nullopt;
   std::string text = "slotlab check" + (options.file ? " " + shell_quote(*options.file) : "");
   const auto add = [&](const char* flag, const auto& value) {
     if (value) text += fmt::format(" {} {}", flag, shell_quote(fmt::format("{}", *value)));
@@ -70,7 +72,7 @@ std::optional<std::string> make_replay_command(const CrashPointsOptions& options
   add("--replicas", options.variation.replicas);
   add("--slots", options.variation.slots);
   add("--delays", options.search.max_delays);
-  return text;
+  return text + (options.variation.atomic ? " --atomic" : "");
 }
 
 // Parses chains such as "1<2<4,3<5".
@@ -92,34 +94,45 @@ std::vector<crash_points::OrderConstraint> parse_order_constraints(
   return constraints;
 }
 
+// On a terminal, first fills the table without delays, and then refines it in place.
+void check_and_draw_grid(crash_points::CrashGrid& grid, const SearchOptions& search) {
+  if (!ProgressLine().is_active()) return check_crash_grid(grid, search, [](std::size_t) {});
+  const auto check_all = [&](const SearchOptions& options, const char* activity) {
+    check_crash_grid(grid, options, [&](std::size_t cell) {
+      write_status_block(fmt::format("  {}: cell {} of {}. Ctrl-C ends the search.\n\n{}", activity,
+                                     cell + 1, grid.cells.size(), format_crash_grid(grid)));
+    });
+  };
+  SearchOptions first = search;
+  first.max_delays = 0;
+  check_all(first, "Searching without delays");
+  if (search.max_delays != 0u) check_all(search, "Refining with delays");
+  write_status_block("");
+}
+
 ExitStatus run_crash_points(const CrashPointsOptions& options) {
-  const CheckTarget target = load_file_or_tool(options);
+  const CheckTarget loaded = load_file_or_tool(options);
+  scenario::Scenario procedure = crash_points::make_procedure_scenario(loaded);
+  if (options.repair) crash_points::add_repair(*options.repair, procedure);
+  const CheckTarget target = make_varied_target(procedure, {});
   save_scenario(options.out, target, options.search.max_delays);
+  SearchOptions search = options.search;
+  if (!search.max_delays) search.max_delays = target.scenario->max_delays;
   const Interrupt interrupt;
-  // The progress lines are temporaries, so they are cleared before the report is written.
+  Report report;
   if (options.permutes_steps) {
+    // The progress line is a temporary, so it is cleared before the report is written.
     const auto analysis =
-        crash_points::analyze_orders(target, parse_order_constraints(options.constraints),
-                                     options.search, ProgressLine().make_context());
-    write_out(options.json ? format_json(order_analysis_to_json(target, analysis))
-                           : format_order_report(target, analysis));
-    return to_exit_status(analysis.status);
-  }
-  const bool shows_grid = !options.json && !options.verbose;
-  crash_points::CrashOptions crashes = options;
-  if (shows_grid) crashes.repair = crash_points::RepairKind::none;  // The grid omits repairs.
-  // Without FILE and --delays, restarts are searched with a delay bound of 0, which is much faster.
-  crashes.restarts_without_delays = !options.file && !options.search.max_delays;
-  const auto analysis =
-      crash_points::analyze_crashes(target, crashes, ProgressLine().make_context());
-  if (options.json) {
-    write_out(format_json(crash_analysis_to_json(target, analysis)));
-  } else if (shows_grid) {
-    write_out(format_crash_grid(target, analysis, make_replay_command(options, target)));
+        crash_points::analyze_orders(target, parse_order_constraints(options.constraints), search,
+                                     ProgressLine().make_context());
+    report = make_order_report(target, analysis);
   } else {
-    write_out(format_crash_report(target, analysis, /*interrupted=*/Interrupt::flag()));
+    crash_points::CrashGrid grid = crash_points::make_crash_grid(target, options.process);
+    check_and_draw_grid(grid, search);
+    report = make_grid_report(
+        target, grid, {search.max_delays, make_check_command(options, loaded), options.verbose});
   }
-  return to_exit_status(analysis.status);
+  return write_report(report, {.json = options.json, .junit = {}, .sarif = {}});
 }
 
 void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options) {
@@ -138,12 +151,10 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
   const auto store_repair = [&options](const std::string& name) {
     const auto index = std::ranges::find(kRepairNames, name) - kRepairNames.begin();
     options.repair = static_cast<crash_points::RepairKind>(index);
-    options.verbose = true;
   };
   command
-      .add_option_function<std::string>(
-          "--repair", store_repair,
-          "Like --verbose, with this repair after each crash (default: fix)")
+      .add_option_function<std::string>("--repair", store_repair,
+                                        "Run --cluster fix once the procedure has ended or stopped")
       ->type_name("NAME")
       ->check(CLI::IsMember(std::vector<std::string>(kRepairNames.begin(), kRepairNames.end())))
       ->excludes(permute);
@@ -156,7 +167,8 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
       ->type_name("K")
       ->transform(count_validator(0, sim::kMaxDelays));
   add_dialect(command, options.dialect);
-  command.add_flag("--verbose", options.verbose, "List every end state, before and after a repair")
+  command
+      .add_flag("--verbose", options.verbose, "Also list the steps, and the outcome of each cell")
       ->excludes(permute);
   add_json(command, options.json);
   add_scenario_options(command, options.variation, options.out);
@@ -168,13 +180,14 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
 }  // namespace
 
 void add_crash_points(Program& program) {
-  program.add({.name = "crash-points",
-               .group = kExploreGroup,
-               .description = "Show what each failure does at each step",
-               .examples = "  slotlab crash-points\n"
-                           "  slotlab crash-points reshard --process operator --verbose\n"
-                           "  slotlab crash-points manual/wrong-order --permute-steps"},
-              declare_crash_points_options, run_crash_points);
+  program.add(
+      {.name = "crash-points",
+       .group = kExploreGroup,
+       .description = "Show what each failure does at each step",
+       .examples = "  slotlab crash-points\n"
+                   "  slotlab crash-points reshard --process operator --repair fix\n"
+                   "  slotlab crash-points manual/wrong-order --permute-steps --keep '1<2<3<6'"},
+      declare_crash_points_options, run_crash_points);
 }
 
 }  // namespace slotlab::cli

@@ -42,6 +42,10 @@ void add_scenario_options(CLI::App& command, Variation& variation,
   command.add_option("--slots", variation.slots, "The slots to move, such as 0-99 (default: 7)")
       ->type_name("RANGE")
       ->group(group);
+  command
+      .add_flag("--atomic", variation.atomic,
+                "Use atomic migration: step 1 starts it, and step 2 waits for its end")
+      ->group(group);
   command.add_option("-o,--out", out, "Also save the scenario to FILE, as a starting point")
       ->type_name("FILE")
       ->group(group);

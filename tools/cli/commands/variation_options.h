@@ -11,7 +11,7 @@ namespace slotlab::cli {
 
 // Adds --crash, --restart, --pause, --partition, --abort and --between.
 void add_fault_options(CLI::App& command, Variation& variation);
-// Adds --order, --masters, --replicas, --slots and --out.
+// Adds --order, --masters, --replicas, --slots, --atomic and --out.
 void add_scenario_options(CLI::App& command, Variation& variation, std::optional<std::string>& out);
 // Adds --goal. REQUIRES: the command has all other options of `check`.
 void add_goal(CLI::App& command, std::optional<std::string>& goal);

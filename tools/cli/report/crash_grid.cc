@@ -1,17 +1,15 @@
-// The grid has a row for each failure and a column for each step. A cell is the worst end state.
-// Below it are a legend, the scope of the search, and the command that replays the worst cell.
 #include "tools/cli/report/crash_grid.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
 
+#include "models/scenario/default_checks.h"
 #include "sim/base/quantities.h"
-#include "tools/analysis/check/event_clause.h"
 #include "tools/cli/report/answer_report.h"
-#include "tools/cli/report/colour.h"
+#include "tools/cli/report/assumptions.h"
+#include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/table.h"
 #include "tools/cli/report/wrap.h"
@@ -19,170 +17,137 @@
 namespace slotlab::cli {
 namespace {
 
-using crash_points::CrashRole;
-using crash_points::EndResult;
+using crash_points::CrashGrid;
 
-constexpr std::size_t kMaxProcessesPerRow = 4;
-constexpr std::size_t kGridColumns = 100, kMinCellWidth = 7, kCellGap = 2;
+constexpr std::size_t kGridColumns = 100, kCellWidth = 8, kCellGap = 2;
 
-// The text of the legend, indexed by EndResult.
-constexpr const char* kCellMeanings[] = {"",
-                                         "the procedure is stuck and the slot stays open",
-                                         "a documented loss, such as a key that no replica had yet",
-                                         "the procedure finishes, but the slot stays open",
-                                         "the nodes never agree on the owner",
-                                         "a failover is undone, which loses acknowledged writes",
-                                         "keys are lost or unreadable",
-                                         "a slot is left without an owner"};
-
-// One cell per step, and one for after the last step. nullopt: the failure cannot occur there.
-using GridCells = std::vector<std::optional<EndResult>>;
-
-struct GridRow {
-  const crash_points::CrashResult* first;  // The result of processes.front().
-  std::vector<std::string> processes;
-  GridCells cells;
-};
-
-bool can_share_row(const crash_points::CrashResult& result) {
-  const CrashRole role = result.crash.role;
-  return result.complete && (role == CrashRole::bystander || role == CrashRole::replica);
+bool is_pending_cell(const BriefAnswer& cell) {
+  return cell.answer == Answer::inconclusive && cell.unchecked.empty();
 }
 
-// Replicas and bystanders (masters that move no keys) share a row if their cells are equal.
-std::vector<GridRow> make_grid_rows(const crash_points::CrashAnalysis& analysis) {
-  std::vector<GridRow> rows;
-  for (const crash_points::CrashResult& result : analysis.crashes) {
-    GridCells cells(analysis.steps.size() + 1);
-    for (const auto& [point, outcomes] : result.rows) {
-      auto& cell = cells[point.column()];
-      for (const auto& outcome : outcomes) cell = std::max(cell, std::optional(outcome.result));
-    }
-    const auto same = std::ranges::find_if(rows, [&](const GridRow& row) {
-      if (!can_share_row(result) || !can_share_row(*row.first)) return false;
-      if (row.processes.size() >= kMaxProcessesPerRow) return false;
-      return row.cells == cells && row.first->crash.kind == result.crash.kind;
-    });
-    if (same == rows.end()) {
-      rows.push_back({&result, {result.crash.process}, std::move(cells)});
-    } else {
-      same->processes.push_back(result.crash.process);
-    }
-  }
-  return rows;
+std::string format_grid_cell(const BriefAnswer& cell) {
+  if (is_pending_cell(cell)) return {};
+  std::string text = crash_points::label_cell(cell).word;
+  if (cell.delays && cell.status != Status::inconclusive) text += fmt::format(" {}", *cell.delays);
+  return colour_answer(cell, text);
 }
 
-std::string format_grid_cell(const GridRow& row, std::size_t column) {
-  if (!row.first->complete) return yellow("?");
-  const std::optional<EndResult> cell = row.cells[column];
-  if (!cell) return "-";
-  const char* const word = end_result_name(*cell);
-  if (cell == EndResult::ok) return word;
-  const bool fails_check = cell >= EndResult::left_open;
-  return fails_check ? red(word) : yellow(word);
+std::string format_crash(const crash_points::CrashSpec& crash) {
+  const std::string role = crash.role.empty() ? "" : " (" + crash.role + ")";
+  return fmt::format("{}{} {}", crash.process, role, crash_kind_name(crash.kind));
 }
 
 // Splits the grid into several tables if it is wider than kGridColumns characters.
-std::string format_grid_rows(const crash_points::CrashAnalysis& analysis,
-                             const std::vector<GridRow>& rows) {
-  std::vector<TableRow> start = {{"failure before or during step"}};  // The first column.
-  std::size_t first_width = start[0][0].size();
-  for (const GridRow& row : rows) {
-    const crash_points::CrashSpec& crash = row.first->crash;
-    const bool names_role = crash.role == CrashRole::source || crash.role == CrashRole::destination;
-    start.push_back({fmt::format("{}{} {}", fmt::join(row.processes, " or "),
-                                 names_role ? " (" + format_role(crash) + ")" : "",
-                                 crash_kind_name(crash.kind))});
-    first_width = std::max(first_width, start.back()[0].size());
-  }
+std::string format_grid_rows(const CrashGrid& grid) {
+  std::vector<TableRow> start = {{"before or during step"}};  // The first column.
+  for (const crash_points::CrashSpec& crash : grid.rows) start.push_back({format_crash(crash)});
+  std::size_t first_width = 0;
+  for (const TableRow& row : start) first_width = std::max(first_width, kCellGap + row[0].size());
   std::string text;
   std::vector<TableRow> block = start;
-  std::size_t width = kCellGap + first_width;
-  for (std::size_t column = 0; column <= analysis.steps.size(); ++column) {
-    const std::string heading = fmt::format(
-        "{:<6}", column < analysis.steps.size() ? analysis.steps[column].label.value : "after");
-    const std::size_t needed = kCellGap + std::max(heading.size(), kMinCellWidth);
-    if (width + needed > kGridColumns && block[0].size() > 1) {
-      text += "\n" + format_table(std::exchange(block, start), 2);
-      width = kCellGap + first_width;
+  std::size_t width = first_width;
+  for (std::size_t column = 0; column <= grid.points.back().column; ++column) {
+    const bool is_step = column < grid.steps().size();
+    const std::string heading =
+        fmt::format("{:<{}}", is_step ? grid.steps()[column].label.value : "after", kCellWidth);
+    if (width + kCellGap + heading.size() > kGridColumns && block[0].size() > 1) {
+      text += format_table(std::exchange(block, start), kCellGap) + "\n";
+      width = first_width;
     }
-    width += needed;
-    block[0].push_back(heading);
-    for (std::size_t i = 0; i < rows.size(); ++i) {
-      block[i + 1].push_back(format_grid_cell(rows[i], column));
+    width += kCellGap + heading.size();
+    for (TableRow& row : block) row.emplace_back("-");
+    block[0].back() = heading;
+    for (std::size_t cell = 0; cell < grid.cells.size(); ++cell) {
+      const crash_points::CrashPoint point = grid.points[cell];
+      if (point.column == column) block[point.row + 1].back() = format_grid_cell(grid.cells[cell]);
     }
   }
-  return text + "\n" + format_table(block, 2);
+  return text + format_table(block, kCellGap);
+}
+
+std::string format_grid_legend(const CrashGrid& grid) {
+  std::map<std::string, std::string> meanings;
+  bool has_numbers = false;
+  for (const BriefAnswer& cell : grid.cells) {
+    if (is_pending_cell(cell)) continue;
+    const crash_points::CellLabel label = crash_points::label_cell(cell);
+    meanings[label.word] = label.meaning;
+    if (cell.delays) has_numbers = true;
+  }
+  std::vector<TableRow> lines;
+  for (const auto& [word, meaning] : meanings) lines.push_back({word, meaning});
+  if (has_numbers) {
+    lines.push_back(
+        {"0, 1", "the delays that a failure needs, or else up to which all runs were searched"});
+    lines.push_back({"", explain_delay_bound(1)});
+  }
+  if (scenario::has_default_checks(grid.scenario)) {
+    lines.push_back(
+        {"A fault that stops the procedure can leave the slot open. That alone is no failure."});
+  }
+  return format_table(lines, kCellGap);
 }
 
 // Returns the options of `check` that select a cell, such as "--crash B --between 4,5".
-std::string format_cell_options(const crash_points::CrashAnalysis& analysis, const GridRow& row,
-                                std::size_t column) {
-  static constexpr const char* kFlags[] = {"--abort", "--crash ", "--restart "};  // by CrashKind
-  const crash_points::CrashSpec& crash = row.first->crash;
-  const oper::Plan& steps = analysis.steps;
-  const std::string node =
-      crash.kind == crash_points::CrashKind::abort ? "" : shell_quote(crash.process);
-  const std::string from = column == 0 ? "start" : steps[column - 1].label.value;
-  const std::string to = column == steps.size() ? "end" : steps[column].label.value;
-  return fmt::format("{}{} --between {}", kFlags[static_cast<std::size_t>(crash.kind)], node,
-                     shell_quote(from + "," + to));
+std::string format_cell_options(const CrashGrid& grid, std::size_t cell) {
+  const Variation variation = make_cell_variation(grid, cell);
+  std::string fault = "--abort";
+  if (!variation.crash.empty()) fault = "--crash " + shell_quote(variation.crash.front());
+  if (!variation.restart.empty()) fault = "--restart " + shell_quote(variation.restart.front());
+  return fault + " --between " + shell_quote(*variation.between);
 }
 
-std::string format_grid_bounds(const crash_points::CrashAnalysis& analysis) {
-  if (!analysis.max_delays) return "all runs with one failure";
-  const std::uint32_t delays = *analysis.max_delays;
-  const bool differs = std::ranges::any_of(
-      analysis.crashes, [&](const auto& result) { return result.max_delays != delays; });
-  return fmt::format("all runs with one failure and {}{}{}\n{}", delays == 0 ? "" : "up to ",
-                     format_count(delays, "delay"),
-                     differs ? " (for restarts only with --delays)" : "",
-                     explain_delay_bound(delays));
+std::string format_procedure_step(const oper::Step& step) {
+  if (step.send) return fmt::format("to {}: {}", step.to.value, step.send->command_text.value);
+  return fmt::format("migrate keys of slot {} from {} to {}", step.move->slot.value,
+                     step.move->from.value, step.move->to.value);
+}
+
+std::string format_grid_details(const CrashGrid& grid) {
+  std::vector<TableRow> steps, cells;
+  for (const oper::Step& step : grid.steps()) {
+    steps.push_back({step.label.value, format_procedure_step(step)});
+  }
+  for (std::size_t i = 0; i < grid.cells.size(); ++i) {
+    const BriefAnswer& cell = grid.cells[i];
+    cells.push_back(
+        {format_cell_options(grid, i), answer_name(cell.answer), describe_answer(cell)});
+  }
+  return format_table(steps, kCellGap) + "\n" + format_table(cells, kCellGap) + "\n";
 }
 
 }  // namespace
 
-std::string format_crash_grid(const CheckTarget& target,
-                              const crash_points::CrashAnalysis& analysis,
-                              const std::optional<std::string>& check_command) {
-  const std::vector<GridRow> rows = make_grid_rows(analysis);
-  // Maps each result other than `ok`, worst first, to the `check` options for its first cell.
-  std::map<EndResult, std::string, std::greater<>> options;
-  for (const GridRow& row : rows) {
-    for (std::size_t column = 0; column < row.cells.size(); ++column) {
-      if (!row.cells[column] || row.cells[column] == EndResult::ok) continue;
-      options.emplace(*row.cells[column], format_cell_options(analysis, row, column));
-    }
+std::string format_crash_grid(const CrashGrid& grid) {
+  return format_grid_rows(grid) + "\n" + format_grid_legend(grid);
+}
+
+Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,
+                        const GridReportOptions& options) {
+  Report report = make_target_report(target, "slotlab-crash-points/2", Status::inconclusive);
+  report.unchecked = grid.unchecked;
+  report.assumptions = grid.assumptions;
+  report.details["max_delays"] = value_or_null(options.max_delays);
+  for (std::size_t i = 0; i < grid.cells.size(); ++i) {
+    const Json question = {{"process", grid.row_of(i).process},
+                           {"failure", crash_kind_name(grid.row_of(i).kind)},
+                           {"between", *make_cell_variation(grid, i).between},
+                           {"label", crash_points::label_cell(grid.cells[i]).word}};
+    report.details["cells"].push_back(add_brief_answer(grid.cells[i], question, report));
   }
-  std::vector<std::string> gaps = analysis.unchecked;
-  if (!std::ranges::all_of(analysis.crashes, &crash_points::CrashResult::complete)) {
-    gaps.emplace_back("a limit stopped the rows with '?'; raise --max-states or pass --delays 0");
-  }
-  if (analysis.max_delays && !analysis.is_bound_requested) {
-    gaps.emplace_back("no message was delayed. Pass --delays 0 to accept this, or --delays 1");
-  }
-  std::string text;
-  for (const std::string& gap : gaps) text += wrap_text("INCONCLUSIVE  ", make_sentence(gap));
-  text += wrap_text("", fmt::format("The worst outcome of one failure at each step ({}).",
-                                    format_dialect(target.dialect)));
-  text += format_grid_rows(analysis, rows) + "\n";
-  for (const auto& [result, ignored] : options) {
-    text += fmt::format("  {:<8}{}\n", end_result_name(result),
-                        kCellMeanings[static_cast<std::size_t>(result)]);
-  }
-  if (!options.empty()) text += "\n";
-  for (const std::string& warning : analysis.warnings) text += wrap_text("Warning:  ", warning);
-  text +=
-      wrap_text("Scenario: ", target.title) + wrap_text("Checked:  ", format_grid_bounds(analysis));
-  // Print only the assumptions that most affect the grid; --verbose lists all.
-  for (const scenario::Assumption& assumption : analysis.assumptions) {
-    for (const char* name :
-         {"approximate-version", "no-failure-detection", "suppressed-heartbeats"}) {
-      if (assumption.name == name) text += wrap_text("Assumes:  ", assumption.text);
-    }
-  }
-  if (options.empty() || !check_command) return text;
-  return text + fmt::format("Replay:   {} {}\n", *check_command, options.begin()->second);
+  std::string scope = format_dialect(target.dialect);
+  if (options.max_delays) scope += ", at most " + format_count(*options.max_delays, "delay");
+  conclude_answers(grid.cells, "case", "of one fault at one step (" + scope + ")", report);
+  report.text += "\n" + format_crash_grid(grid) + "\n";
+  if (options.verbose) report.text += format_grid_details(grid);
+  report.text += wrap_text("Scenario:   ", target.title) + format_assumptions(grid.assumptions);
+  const std::size_t worst = find_worst_answer(grid.cells);
+  if (grid.cells[worst].answer == Answer::pass) return report;
+  report.text += fmt::format(
+      "Details:    {} {}\n",
+      options.check_command.value_or("add --out mine.yaml, then: slotlab check mine.yaml"),
+      format_cell_options(grid, worst));
+  return report;
 }
 
 }  // namespace slotlab::cli

@@ -1,17 +1,26 @@
-// The default report of `slotlab crash-points`: the worst outcome of each failure at each step.
+// The report of `slotlab crash-points`: the answer of `check` for each failure at each step.
 #pragma once
 
 #include <optional>
 #include <string>
 
 #include "tools/analysis/crash_points/crash_analysis.h"
+#include "tools/cli/report/report.h"
 
 namespace slotlab::cli {
 
-// `check_command` checks the same scenario, and is completed to replay the worst cell. It is unset
-// if there is no such command.
-std::string format_crash_grid(const CheckTarget& target,
-                              const crash_points::CrashAnalysis& analysis,
-                              const std::optional<std::string>& check_command);
+// Formats the table and its legend. A cell that has not been checked yet is empty.
+std::string format_crash_grid(const crash_points::CrashGrid& grid);
+
+struct GridReportOptions {
+  std::optional<std::uint32_t> max_delays;  // The bound of the option or the scenario.
+  // The `check` command for the grid's scenario, without faults; nullopt if it is in no file.
+  std::optional<std::string> check_command;
+  bool verbose = false;  // Also lists the steps, and the outcome of each cell.
+};
+
+// Returns the text, and a "slotlab-crash-points/2" object.
+Report make_grid_report(const CheckTarget& target, const crash_points::CrashGrid& grid,
+                        const GridReportOptions& options);
 
 }  // namespace slotlab::cli

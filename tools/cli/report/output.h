@@ -18,6 +18,10 @@ void write_err(std::string_view text);
 // Replaces the current line of standard error. REQUIRES: it is a terminal.
 void write_status_line(std::string_view text);
 
+// Replaces the previous block, or erases it if `text` is empty. The block starts at the cursor of
+// standard error, which stays there, and is clipped to the window. REQUIRES: it is a terminal.
+void write_status_block(std::string_view text);
+
 // Checks that a file can be created at `path`. Call it before a long search in order to fail early.
 // ERRORS: throws InputError that names `flag` and `path`.
 void require_writable(std::string_view flag, const std::string& path);

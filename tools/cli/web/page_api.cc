@@ -71,20 +71,6 @@ const char* page_status_name(Status status) {
   return kStatuses[static_cast<std::size_t>(status)];
 }
 
-Json crash_map_row_to_json(const learn::CrashMapRow& row) {
-  Json json;
-  json["kind"] = crash_kind_name(row.kind);
-  json["complete"] = row.is_complete;
-  json["scenario"] = row.scenario;
-  for (const std::optional<learn::CrashMapCell>& cell : row.cells) {
-    Json& entry = json["cells"].emplace_back();
-    if (!cell) continue;
-    entry["result"] = end_result_name(cell->result);
-    entry["lines"] = cell->lines;
-  }
-  return json;
-}
-
 // The answer_*() functions implement the operations that need no session (see page_api.h).
 Json answer_search(const Json& request, const AnalysisContext& context) {
   const std::string dialect = request.value("dialect", "");
@@ -92,7 +78,9 @@ Json answer_search(const Json& request, const AnalysisContext& context) {
       parse_target(request.value("name", "scenario"), request.value("scenario", ""),
                    dialect.empty() ? std::nullopt : std::optional(dialect), SearchKind::exact);
   const show::SelectedRun run = show::select_checked_run(target, std::nullopt, {}, context);
-  return selected_run_to_page_json(target, run);
+  Json response = selected_run_to_page_json(target, run);
+  response["scenario"] = target.scenario_text;  // It states the run's order of epochs and IDs.
+  return response;
 }
 
 Json answer_trace(const Json& request) {
@@ -110,7 +98,7 @@ Json answer_procedure(const Json& request, const AnalysisContext& context) {
       learn::check_procedure(read_page_level(request), request.value("text", ""), context);
   return {{"status", page_status_name(result.status)},
           {"reason", result.reason},
-          {"states", result.states},
+          {"extent", result.extent},
           {"scenario", result.trace.scenario_text},
           {"lines", learn::list_trace_lines(result.trace)}};
 }
@@ -125,13 +113,18 @@ Json answer_procedure_hint(const Json& request, const AnalysisContext& context) 
 }
 
 Json answer_crashes(const Json& request) {
-  Json response;
-  for (const learn::CrashMapRow& row :
-       learn::map_crashes(read_page_level(request), request.value("text", ""),
-                          request.value("dialect", ""), request.value("process", ""))) {
-    response["rows"].push_back(crash_map_row_to_json(row));
-  }
-  return response;
+  const learn::CrashMapCell cell = learn::check_crash_cell(
+      read_page_level(request), request.value("text", ""), request.value("dialect", ""),
+      request.value("process", ""), request.value("cell", std::size_t{0}));
+  const crash_points::CellLabel label = crash_points::label_cell(cell.answer);
+  return {{"kind", crash_kind_name(cell.kind)},
+          {"last", cell.is_last},
+          {"answer", answer_name(cell.answer.answer)},
+          {"label", label.word},
+          {"meaning", label.meaning},
+          {"delays", value_or_null(cell.answer.delays)},
+          {"scenario", cell.trace.scenario_text},
+          {"lines", learn::list_trace_lines(cell.trace)}};
 }
 
 Json make_page_error(const std::string& text, Position position = {}) {

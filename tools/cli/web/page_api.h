@@ -13,12 +13,13 @@
 //              {"result", "lines"}. If the request has the learner's procedure as "text",
 //              suggests a change to it instead; {"status", "reason", "advice", "text"}
 //   export     returns the session as the text of two files; {"trace", "scenario"}
-//   search     checks "scenario"; {"lines", "verdict", "origin", "violation", "cause"}
+//   search     checks "scenario"; {"scenario", "lines", "verdict", "origin", "violation", "cause"}
 //   trace      converts the trace file "text" to {"name", "scenario", "dialect", "lines"}
-//   procedure  model-checks the procedure "text" for the level; {"status", "reason", "states",
+//   procedure  model-checks the procedure "text" for the level; {"status", "reason", "extent",
 //              "scenario", "lines"}
-//   crashes    crashes "process" at each step of the procedure "text"; {"rows"}. A row has "kind",
-//              "complete", "scenario" and "cells"; a cell is null or {"result", "lines"}.
+//   crashes    checks the "cell" with this number in the crash map of "process" and the procedure
+//              "text"; {"kind", "last", "answer", "label", "meaning", "delays", "scenario",
+//              "lines"}
 //
 // An entry has the "line", its visible events as "frames", the resulting "cluster" and the level's
 // "progress". A request that fails returns {"error": {"text", "line", "column"}}.

@@ -1,42 +1,43 @@
-// The crash map: the worst result of each failure at each step. A cell replays its run.
+// The crash map: the answer of `check` for each fault at each step. A failure replays its run.
 
 import { byId, el, hues, keepFocus, nodeName, rich, setChildren } from "./dom.js";
 import { play } from "./controls.js";
 import { callEngine, catalog } from "./engine.js";
 import { adopt, app, enqueue, isSolved, select } from "./state.js";
+import { toSentence } from "./task.js";
 
-// [CSS class, explanation] for each result that `slotlab crash-points` prints.
-const CRASH_RESULTS = {
-  ok: ["good", "Nothing is lost, and the slot is not left open."],
-  open: ["warn", "The move is stuck, and the slot stays open."],
-  damaged: ["warn", "A loss that Redis documents, such as a key with no copy."],
-  OPEN: ["bad", "All steps succeed, but the slot stays open."],
-  SPLIT: ["bad", "The nodes never agree on the owner."],
-  WRITES: ["bad", "A failover is undone, which loses writes."],
-  KEYS: ["bad", "Keys are lost, or no client can read them."],
-  LOST: ["bad", "The slot is left without an owner."],
-};
-const CRASH_CAPTION = "Point for the meaning; click to replay.";
-const crashMaps = new Map(); // by request: {rows, isRunning}
+const CRASH_CLASSES = { FAIL: "bad", PASS: "good", "NO FAILURE FOUND": "plain" }; // else "warn"
+const CRASH_CAPTION = "Point for the meaning; click a failure to replay it.";
+const crashMaps = new Map(); // by request: {rows, count, isRunning}
+
+function describeCrashCell({ answer, meaning, delays }) {
+  const count = `${delays} ${delays === 1 ? "delay" : "delays"}`;
+  const extent = answer === "FAIL" ? `needs ${count}` : `searched with ${count}`;
+  return toSentence(delays === null ? meaning : `${meaning} (${extent})`);
+}
 
 function makeCrashRequest() {
   const { level, place } = app;
-  const text = level.procedure ? app.proven : level.steps.map(([, line]) => line).join("\n");
+  const text = level.procedure ? app.accepted : level.steps.map(([, line]) => line).join("\n");
   const source = catalog.levels[Number(place.level) || 0].text;
   return { op: "crashes", level: source, dialect: place.dialect, text };
 }
 
-// Sends one request per failing process (a node or the operator), so that the rows appear one by
-// one and the learner's commands can run in between.
+// Sends one request per cell, so that the cells appear one by one and the learner's commands can
+// run in between.
 async function computeCrashMap() {
   const request = makeCrashRequest();
-  const map = { rows: [], isRunning: true };
+  const map = { rows: [], count: 0, isRunning: true };
   crashMaps.set(JSON.stringify(request), map);
   try {
     for (const process of app.level.crash_map) {
-      drawCrashMap();
-      const { rows } = await callEngine({ ...request, process });
-      map.rows.push(...rows.map((row) => ({ ...row, process })));
+      for (let index = 0, cell = null; !cell?.last; ++index, ++map.count) {
+        drawCrashMap();
+        const previous = cell;
+        cell = await callEngine({ ...request, process, cell: index });
+        if (cell.kind !== previous?.kind) map.rows.push({ process, kind: cell.kind, cells: [] });
+        map.rows.at(-1).cells.push(cell);
+      }
     }
   } catch (error) {
     map.error = error.text ?? `${error}`;
@@ -45,13 +46,13 @@ async function computeCrashMap() {
   drawCrashMap();
 }
 
-const replayCrash = (row, cell, title) => enqueue(async () => {
-  const source = { name: "crash map", scenario: row.scenario, dialect: app.place.dialect };
+const replayCrash = (cell, title) => enqueue(async () => {
+  const source = { name: "crash map", scenario: cell.scenario, dialect: app.place.dialect };
   const response = await callEngine({ op: "open", ...source, lines: cell.lines });
   const { info, root, current } = app;
   const back = app.replay?.back ?? { source: app.source, info, root, current }; // for leaveReplay()
-  const [kind, text] = CRASH_RESULTS[cell.result];
-  app.replay = { cell, title, kind, text, back };
+  const kind = CRASH_CLASSES[cell.answer] ?? "warn";
+  app.replay = { cell, title, kind, text: describeCrashCell(cell), back };
   adopt(source, response);
   select(app.root);
   app.onChange();
@@ -65,19 +66,18 @@ export const leaveReplay = () => enqueue(() => {
 
 function drawCrashCell(row, column, label) {
   const cell = row.cells[column];
-  if (!row.complete && (!cell || cell.result === "ok")) {
-    return el("td", { title: "The search ran out of its budget" }, "?");
-  }
-  if (!cell) return el("td", { title: "It cannot fail here" }, "–");
+  if (!cell) return el("td");
   const who = hues.has(row.process) ? row.process : `The ${row.process}`; // only nodes have a hue
   const title = `${who} ${row.kind} ${label ? `before step ${label}` : "after the last step"}`;
-  const [kind, text] = CRASH_RESULTS[cell.result];
+  const kind = CRASH_CLASSES[cell.answer] ?? "warn";
+  const text = describeCrashCell(cell);
   const caption = (content) => () => (byId("crash-caption").textContent = content);
   return el("td", {}, el("button", {
     class: kind, title: `${title}. ${text}`, "data-key": `crash ${title}`,
-    "aria-pressed": `${app.replay?.cell === cell}`, onclick: () => replayCrash(row, cell, title),
+    "aria-pressed": `${app.replay?.cell === cell}`,
+    onclick: cell.lines.length > 0 ? () => replayCrash(cell, title) : caption(text),
     onfocus: caption(text), onmouseenter: caption(text), onmouseleave: caption(CRASH_CAPTION),
-  }, cell.result));
+  }, cell.label));
 }
 
 function drawCrashTable(rows, procedure) {
@@ -89,7 +89,7 @@ function drawCrashTable(rows, procedure) {
     rows.map((row) => el("tr", {},
       el("th", { scope: "row" },
         hues.has(row.process) ? nodeName(row.process) : row.process, ` ${row.kind}`),
-      row.cells.map((_, column) => drawCrashCell(row, column, labels[column])))));
+      [...labels, null].map((label, column) => drawCrashCell(row, column, label)))));
 }
 
 let drawnCrashMap = "";
@@ -102,7 +102,7 @@ export function drawCrashMap() {
   const request = makeCrashRequest();
   const map = crashMaps.get(JSON.stringify(request));
   // Redraws only after a change: replacing a button during playback would swallow a click on it.
-  const signature = JSON.stringify([request, map?.rows.length, map?.isRunning, app.replay?.title]);
+  const signature = JSON.stringify([request, map?.count, map?.isRunning, app.replay?.title]);
   if (signature === drawnCrashMap) return;
   drawnCrashMap = signature;
   byId("crash-caption").textContent =

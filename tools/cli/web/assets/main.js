@@ -26,6 +26,10 @@ function updateLink() {
     if (lines.length < app.run.lines.length) place.at = lines.length;
   } else if (lines.length > 0) {
     place.do = lines.join("\n");
+    if (app.run?.isReordered) {
+      delete place.finding;
+      place.scenario = app.run.scenario;
+    }
   }
   history.replaceState(null, "", `#${new URLSearchParams(place)}`);
 }
@@ -93,13 +97,15 @@ async function load({ do: typedLines, at, ...place }, searches) {
   if (searches || (place.finding && !typedLines)) {
     giveFeedback("", "The checker is searching for a counterexample…");
     run = await callEngine({ op: "search", ...source });
+    run.isReordered = run.scenario !== source.scenario; // it needs another order of epochs or IDs
+    source.scenario = run.scenario;
   }
   const lines = (hasEngine && typedLines?.split("\n")) || (run?.lines ?? []);
   // The page embeds the response for its own run, so that the run can be shown without an engine.
   const response = lines === catalog.run?.lines ? catalog.opened
     : await callEngine({ op: "open", ...source, lines });
   Object.assign(app, { place, run, level: response.info.level, verdict: null });
-  app.proven = app.replay = null;
+  app.accepted = app.replay = null;
   adopt(source, response);
   if (at) select(listPath().findLast((entry) => listLines(entry).length <= at) ?? app.root);
   const dialects = new Set([...catalog.dialects, app.info.dialect]);

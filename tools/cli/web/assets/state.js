@@ -15,7 +15,7 @@ export const app = {
   current: null, // the entry that is shown
   feedback: null, // {kind, text, lines} about the current entry
   verdict: null, // {kind, text} about the last check of the learner's procedure
-  proven: null, // the learner's procedure, if it has passed
+  accepted: null, // the learner's procedure, if its check has found no failure
   replay: null, // the crash map's `cell` that is being replayed, and the session to go `back` to
   isPlaying: false,
   onChange: () => {}, // redraws the page; main.js sets it
@@ -25,7 +25,7 @@ export const app = {
 export const shows = (part) =>
   !app.level?.hide.includes(part) || (part === "state" && isSolved());
 export const isSolved = () =>
-  Boolean(app.proven || (app.replay?.back ?? app).current.progress?.solved);
+  Boolean(app.accepted || (app.replay?.back ?? app).current.progress?.solved);
 export const listSolved = () => [loadStored("solved", [])].flat();
 
 export function saveProgress() {

@@ -14,7 +14,7 @@ import { select } from "./state.js";
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
 const action = (id, label, onclick, kind = "quiet") =>
   el("button", { id, class: kind, "data-key": id, onclick }, label);
-const toSentence = (text) => `${text[0].toUpperCase()}${text.slice(1).replace(/\.$/, "")}.`;
+export const toSentence = (text) => `${text[0].toUpperCase()}${text.slice(1).replace(/\.$/, "")}.`;
 
 export function giveFeedback(kind, text, lines) { // the `kind` "stuck" adds an undo button
   app.feedback = { kind, text, lines };
@@ -64,13 +64,13 @@ const checkProcedure = () => enqueue(async () => {
   adopt(source, await callEngine({ op: "open", ...source, lines: result.lines }));
   select(app.root);
   app.replay = null;
-  app.proven = result.status === "passed" ? text : null;
+  app.accepted = result.status === "passed" ? text : null;
   // The checker's text begins with the bare name of a lost key, which must not be capitalized.
   const reason = result.reason.replace(/^\S+ is lost/, "the key $&") || "-";
   app.verdict = {
-    passed: { kind: "", text: `No counterexample in ${result.states} states.` },
-    failed: { kind: "bad", text: `**Not safe.** ${toSentence(reason)}` },
-    inconclusive: { kind: "", text: `**No verdict.** ${toSentence(reason)}` },
+    passed: { kind: "", text: `**NO FAILURE FOUND** in ${result.extent}.` },
+    failed: { kind: "bad", text: `**FAIL** ${toSentence(reason)}` },
+    inconclusive: { kind: "", text: `**INCONCLUSIVE** ${toSentence(reason)}` },
   }[result.status];
   app.onChange();
   if (result.lines.length > 0) play();
@@ -87,7 +87,7 @@ const requestProcedureHint = () => enqueue(async () => {
     app.verdict = null;
     giveFeedback("", "Changed. Check it again.");
   };
-  if (hint.status === "passed") return giveFeedback("", "Nothing is missing. Press **Check it**.");
+  if (hint.status === "passed") return giveFeedback("", "No failure found. Press **Check it**.");
   if (!hint.advice) return giveFeedback("", `**No hint.** ${toSentence(hint.reason || "-")}`);
   app.feedback = { kind: "", text: toSentence(hint.advice), apply };
   drawTask();
@@ -173,13 +173,12 @@ function drawLevel() {
 const replayFromStart = () => goTo(() => app.root).then(play);
 
 function drawCrashReplay() {
-  const { title, kind, text, cell } = app.replay;
+  const { title, kind, text } = app.replay;
   byId("kicker").textContent = "Crash map";
   byId("title").textContent = title;
   setChildren(byId("intro"),
     el("p", { class: `result ${kind}` }, text),
-    el("p", {}, cell.result === "ok" ? "Every run that Slotlab tried ends like this one."
-      : "This is the worst of the runs that Slotlab tried. Others may end better."),
+    el("p", {}, "This is the worst of the runs that Slotlab tried. Others may end better."),
     el("p", {}, "The operator sends the steps, and waits if a node does not reply. Drag the " +
       "slider to move through the run."));
   setChildren(byId("goals"));
@@ -199,7 +198,7 @@ function drawScenario() {
     run && [
       run.violation
         ? el("p", { class: `result ${run.severity === "permanent" ? "bad" : "warn"}` },
-          `${run.violation} (${run.severity || "violated"})`.replace(/^slot/, "Slot"))
+          `FAIL: ${run.violation} (${run.severity || "violated"})`)
         : section("Result", run.origin),
       section("Cause", run.cause),
       run.assumptions && el("details", {}, el("summary", {}, "Assumptions"), run.assumptions),

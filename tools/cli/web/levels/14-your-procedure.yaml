@@ -1,27 +1,29 @@
 title: Write a procedure
 intro: |
-  Edit the list of commands, your **procedure**, so that it moves slot 749 to B safely. The
+  Edit the list of commands, your **procedure**, so that it moves slot 749 to B. The
   **checker** attacks it: it delays messages, and crashes B at any moment. If a run goes wrong, it
   plays that **counterexample**. Remember levels 8 and 10.
 
   A line can wait for a node's view. `C> CLUSTER NODES until owner 749 B` waits until C thinks that
   B owns the slot. With `until greatest-epoch B`, it waits until C sees B's epoch above all others.
 lesson: |
-  Your procedure survives any two delayed messages. With one of them and a crash of B, the slot
-  keeps an owner. Few tests would hit those timings.
+  The checker found no failure with two delays, or with one delay and a crash of B. That is not a
+  proof: with two delays and a crash, old heartbeats can still make B1 forget the slot.
 
-  A crash can still lose keys, as the crash map shows. To prevent that too, turn failover off during
-  the move.
+  A crash can also lose keys, as the crash map shows. Turning failover off during the move makes
+  that rarer.
 
-  `slotlab check` attacks your own procedures in the same way.
+  `slotlab check` attacks your own procedures, with more delays.
 slot: 749
 crash-map: [operator, B]
 scenario: |
   cluster:
-    A: {epoch: 2, slots: [0-748, 749, 750-5460], keys: {749: [alice, "{alice}:cart"]}}
-    B: {epoch: 2, slots: [5461-10922]}
-    C: {epoch: 1, slots: [10923-16383]}
-    B1: {replica-of: B}
+    # The IDs decide who wins the collision of epochs. With them, no order is left open.
+    A: {epoch: 2, slots: [0-748, 749, 750-5460], keys: {749: [alice, "{alice}:cart"]},
+        id: "0101010101010101010101010101010101010101"}
+    B: {epoch: 2, slots: [5461-10922], id: "0202020202020202020202020202020202020202"}
+    C: {epoch: 1, slots: [10923-16383], id: "0303030303030303030303030303030303030303"}
+    B1: {replica-of: B, id: "0404040404040404040404040404040404040404"}
   faults:
     - {crash: B, restart: never}
   max-delays: 1

@@ -1,0 +1,93 @@
+#include "tools/analysis/check/brief_answer.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+
+#include "sim/base/assert.h"
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/stop_text.h"
+#include "tools/analysis/check/violation.h"
+
+namespace slotlab {
+namespace {
+
+std::string find_inconclusive_reason(const CheckResult& result) {
+  if (!result.unchecked().empty()) return result.unchecked();
+  const std::optional<sim::StopCause> cause = result.search.stopped_by;
+  if (cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided) {
+    return format_stop_cause(*cause);
+  }
+  for (const sim::PropertyResult& property : result.search.properties) {
+    const bool is_undecided = property.verdict == sim::Verdict::inconclusive;
+    if (is_undecided && !property.explanation.empty()) return property.explanation;
+  }
+  return result.unreached_step.empty() ? "the search is incomplete" : result.unreached_step;
+}
+
+}  // namespace
+
+CheckResult check_pruned_target(CheckTarget& target, SearchOptions options,
+                                const AnalysisContext& context) {
+  options.allow_bounded = true;
+  prune_bystanders(target);
+  return check_target(target, options, context);
+}
+
+BriefAnswer make_brief_answer(const CheckResult& result) {
+  BriefAnswer brief{.answer = result.answer, .status = result.status};
+  if (result.status == Status::inconclusive) brief.unchecked = find_inconclusive_reason(result);
+  const auto reported = find_reported_property(result);
+  if (result.answer == Answer::fail) {
+    if (!reported || !result.violations[*reported]) return brief;
+    brief.violation = result.violations[*reported]->violation;
+    brief.delays = result.violations[*reported]->delay_count;
+    return brief;
+  }
+  for (const properties::Violation& each : result.tolerated) {
+    if (each.severity != sim::Severity::documented) continue;
+    // A lost key also raises the severity of other violations in its run, which say less.
+    if (!brief.violation || !each.key.empty()) brief.violation = each;
+  }
+  if (result.answer != Answer::pass && result.bounded && !result.bounded->level_states.empty()) {
+    brief.delays = static_cast<std::uint32_t>(result.bounded->level_states.size() - 1);
+  }
+  return brief;
+}
+
+void merge_assumptions(const CheckResult& result, std::vector<scenario::Assumption>& list) {
+  for (const scenario::Assumption& each : result.assumptions) {
+    if (std::ranges::count(list, each.text, &scenario::Assumption::text) == 0) list.push_back(each);
+  }
+}
+
+std::string describe_answer(const BriefAnswer& brief) {
+  if (brief.answer == Answer::inconclusive) return brief.unchecked;
+  if (brief.answer == Answer::pass) return "all runs were searched";
+  const std::string delays = format_count(brief.delays.value_or(0), "delay");
+  if (brief.answer == Answer::no_failure_found) {
+    return brief.delays ? "all runs with up to " + delays + " were searched"
+                        : "a sample of the runs was searched";
+  }
+  if (!brief.violation) return "a property does not have its expected verdict";
+  std::string text = format_headline(*brief.violation);
+  if (brief.violation->severity == sim::Severity::transient) {
+    text = brief.violation->property + " is violated, but nothing is lost";
+  }
+  if (brief.answer == Answer::fail) text += " (" + delays + ")";
+  return brief.unchecked.empty() ? text : text + "; inconclusive: " + brief.unchecked;
+}
+
+std::size_t find_worst_answer(std::span<const BriefAnswer> answers) {
+  SIM_ASSERT(!answers.empty());
+  const auto rank = [](const BriefAnswer& brief) {  // The least rank is the worst.
+    const bool is_permanent =
+        brief.violation && brief.violation->severity == sim::Severity::permanent;
+    return std::tuple(brief.status != Status::failed, brief.status != Status::inconclusive,
+                      !is_permanent, -static_cast<int>(brief.answer), brief.delays);
+  };
+  return static_cast<std::size_t>(std::ranges::min_element(answers, {}, rank) - answers.begin());
+}
+
+}  // namespace slotlab

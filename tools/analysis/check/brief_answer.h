@@ -1,0 +1,41 @@
+// The answer of `check` without its evidence, for a report on many questions: the cells of
+// `crash-points`, the orders of steps, or a list of dialects.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "tools/analysis/check/check.h"
+
+namespace slotlab {
+
+struct BriefAnswer {
+  Answer answer = Answer::inconclusive;
+  Status status = Status::inconclusive;
+  std::optional<properties::Violation> violation = {};  // The failure, or the documented damage.
+  // For a failure, the delays that it needs. Otherwise the number of delays up to which all runs
+  // were searched; nullopt after an exhaustive search, or if no bound was completed.
+  std::optional<std::uint32_t> delays = {};
+  std::string unchecked = {};  // Why the status is inconclusive, as a clause; otherwise empty.
+};
+
+// Calls check_target() as `slotlab check` does: with all searches, and without uninvolved masters.
+CheckResult check_pruned_target(CheckTarget& target, SearchOptions options,
+                                const AnalysisContext& context = {});
+
+BriefAnswer make_brief_answer(const CheckResult& result);
+
+// Appends those assumptions of `result` whose text is not yet in `list`.
+void merge_assumptions(const CheckResult& result, std::vector<scenario::Assumption>& list);
+
+// Returns a clause to follow the name of the answer, such as "the key k is lost (2 delays)".
+std::string describe_answer(const BriefAnswer& brief);
+
+// Returns the index of the worst answer: a failure, an inconclusive check, a documented loss, a
+// bounded search, and last a proof. Of equal answers, the first with the fewest delays is worst.
+// REQUIRES: `answers` is not empty.
+std::size_t find_worst_answer(std::span<const BriefAnswer> answers);
+
+}  // namespace slotlab

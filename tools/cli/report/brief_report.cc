@@ -1,0 +1,81 @@
+#include "tools/cli/report/brief_report.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/violation.h"
+#include "tools/cli/report/colour.h"
+#include "tools/cli/report/table.h"
+#include "tools/cli/report/wrap.h"
+
+namespace slotlab::cli {
+
+std::string colour_answer(const BriefAnswer& brief, std::string_view text) {
+  if (brief.answer == Answer::fail) return red(text);
+  if (brief.violation || brief.status == Status::inconclusive) return yellow(text);
+  return brief.answer == Answer::pass ? green(text) : std::string(text);
+}
+
+Json add_brief_answer(const BriefAnswer& brief, Json question, Report& report) {
+  if (brief.violation) {
+    report.findings.push_back({.property = brief.violation->property,
+                               .severity = brief.violation->severity,
+                               .outcome = format_headline(*brief.violation),
+                               .details = question});
+  }
+  if (!brief.unchecked.empty() && std::ranges::count(report.unchecked, brief.unchecked) == 0) {
+    report.unchecked.push_back(brief.unchecked);
+  }
+  question["answer"] = answer_name(brief.answer);
+  question["status"] = result_status_name(brief.status);
+  question["outcome"] = describe_answer(brief);
+  question["delays"] = value_or_null(brief.delays);
+  return question;
+}
+
+void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
+                      const std::string& subject, Report& report) {
+  BriefAnswer worst = answers[find_worst_answer(answers)];
+  if (worst.status != Status::failed && !report.unchecked.empty()) worst = {};  // inconclusive
+  std::string scope = format_count(answers.size(), noun);
+  if (worst.answer == Answer::fail || worst.answer == Answer::documented_loss) {
+    const auto count = std::ranges::count(answers, worst.answer, &BriefAnswer::answer);
+    scope = fmt::format("{} of {}", count, scope);
+  }
+  std::string text = fmt::format("In {} {}.", scope, subject);
+  if (worst.answer == Answer::no_failure_found) text += " " + make_sentence(describe_answer(worst));
+  const auto unknown = std::ranges::count(answers, Status::inconclusive, &BriefAnswer::status);
+  if (unknown > 0) text += fmt::format("\nNo answer for {} of them:", unknown);
+  for (const std::string& reason : report.unchecked) text += "\n" + make_sentence(reason);
+  const std::string word = answer_name(worst.answer);
+  report.status = worst.status;
+  report.details["answer"] = word;
+  report.text = wrap_text(word + "  ", text).replace(0, word.size(), colour_answer(worst, word));
+}
+
+Report make_dialects_report(std::span<const std::string> dialects,
+                            std::span<const CheckResult> results) {
+  Report report{.format = "slotlab-dialects/1"};
+  std::vector<BriefAnswer> answers;
+  std::vector<TableRow> lines;
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    const BriefAnswer& brief = answers.emplace_back(make_brief_answer(results[i]));
+    report.details["dialects"].push_back(
+        add_brief_answer(brief, {{"dialect", dialects[i]}}, report));
+    merge_assumptions(results[i], report.assumptions);
+    std::string text = describe_answer(brief);
+    if (brief.answer == Answer::fail && brief.status == Status::passed) text += ", as expected";
+    lines.push_back({colour_answer(brief, answer_name(brief.answer)), dialects[i], text});
+  }
+  const std::size_t worst = find_worst_answer(answers);
+  const auto first = lines.begin() + static_cast<std::ptrdiff_t>(worst);
+  std::rotate(lines.begin(), first, first + 1);
+  report.status = answers[worst].status;
+  report.text = format_table(lines);
+  return report;
+}
+
+}  // namespace slotlab::cli

@@ -100,11 +100,6 @@ void ChildProcess::reap(int flags) {
   }
 }
 
-bool ChildProcess::has_exited() {
-  if (!exit_status_) reap(WNOHANG);
-  return exit_status_.has_value();
-}
-
 int ChildProcess::wait() {
   while (!exit_status_) reap(0);
   return *exit_status_;

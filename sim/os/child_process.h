@@ -31,7 +31,6 @@ class ChildProcess {
   // because the process ID may be reused.
   void kill() const;
 
-  bool has_exited();
   // Blocks until the process exits. Returns its exit status, or 128 plus the fatal signal.
   int wait();
   // Returns a descriptor that becomes readable when the process exits. The caller closes it.

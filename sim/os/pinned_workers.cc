@@ -61,11 +61,6 @@ class BlockedInterrupts {
 
 }  // namespace
 
-unsigned available_cores() {
-  const auto count = static_cast<unsigned>(list_cores().size());
-  return count > 0 ? count : std::max(1U, std::thread::hardware_concurrency());
-}
-
 void run_pinned_workers(unsigned count, const std::function<void(unsigned worker)>& work) {
   const std::vector<std::size_t> cores = list_cores();
   // The kernel prefers the main thread for a signal. Under load, it can wait for a core while a

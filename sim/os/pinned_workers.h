@@ -5,9 +5,6 @@
 
 namespace slotlab::os {
 
-// Returns the number of cores that the calling thread may use, at least 1.
-unsigned available_cores();
-
 // Calls work(0) to work(count - 1) on one new thread each, and waits for all of them. The threads
 // are pinned to different cores while there are enough. Meanwhile only they handle SIGINT and
 // SIGTERM.

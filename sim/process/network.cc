@@ -11,6 +11,10 @@
 namespace slotlab::sim::process {
 namespace {
 
+// The time after which connect() fails if no host has the address.
+// SOURCE: Linux, arp(7): mcast_solicit (3) requests at intervals of retrans_time_ms (1000).
+constexpr Duration kArpTimeout = seconds(3);
+
 bool is_external(const Stream& stream) {
   return stream.from == kExternalHost || stream.to == kExternalHost;
 }
@@ -172,6 +176,12 @@ void Network::handle(HostId host, const Request& request, std::string payload) {
 
 // Segments in flight.
 
+bool Network::connects_to_no_host(const End& end) const {
+  if (directed_ || is_external(end) || end.held || end.in_flight.empty()) return false;
+  return end.in_flight.front().type == Segment::Type::syn &&
+         (end.unroutable || unpowered_.contains(end.to));
+}
+
 bool Network::is_deliverable(const End& end) const {
   if (end.immediate) return true;
   if (end.held || end.unroutable || link(end.from, end.to).blocked) return false;
@@ -181,8 +191,10 @@ bool Network::is_deliverable(const End& end) const {
 void Network::schedule(End& end) {
   if (end.queued) queue_.erase(*end.queued);
   end.queued.reset();
-  if (end.in_flight.empty() || !is_deliverable(end)) return;
-  end.queued = QueueKey{end.in_flight.front().due, end.in_flight.front().serial};
+  const bool fails = connects_to_no_host(end);
+  if (end.in_flight.empty() || !(fails || is_deliverable(end))) return;
+  const Segment& first = end.in_flight.front();
+  end.queued = QueueKey{fails ? first.due + kArpTimeout : first.due, first.serial};
   queue_.emplace(*end.queued, end.id);
 }
 
@@ -238,6 +250,12 @@ bool Network::should_drop(const End& sender) {
 
 void Network::deliver(StreamId stream) {
   End& sender = ends_.at(stream);
+  if (connects_to_no_host(sender)) {
+    File* const socket = find_socket(sender);
+    reset(stream);
+    if (socket != nullptr) socket->error = EHOSTUNREACH;
+    return;
+  }
   const Segment segment = pop(sender);
   if (segment.type == Segment::Type::data && should_drop(sender)) return reset(stream);
   record(sender, segment);

@@ -41,6 +41,8 @@ class Network {
 
   // Returns the stream with the earliest segment that is neither held nor blocked, or null.
   const Stream* find_next() const;
+  // Returns when that segment is due. REQUIRES: find_next() is not null.
+  Instant next_due() const { return queue_.begin()->first.first; }
   std::uint64_t digest() const { return digest_; }
   std::uint64_t delivery_count() const { return delivery_count_; }
 
@@ -96,6 +98,7 @@ class Network {
   void release(End& end, Segment::Type notice);
   void erase_if_unused(StreamId stream);
 
+  bool connects_to_no_host(const End& end) const;
   bool is_deliverable(const End& end) const;
   void schedule(End& end);
   void schedule_all();

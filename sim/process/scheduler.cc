@@ -101,8 +101,7 @@ std::int64_t Scheduler::find_wake_time(const ScheduledProcess& process) {
 
 std::optional<Instant> Scheduler::next_due() {
   std::int64_t time = kNoDeadline;
-  if (const Stream* const stream = network().find_next())
-    time = static_cast<std::int64_t>(stream->in_flight.front().due.us);
+  if (network().find_next() != nullptr) time = static_cast<std::int64_t>(network().next_due().us);
   for (const ScheduledProcess& process : processes_) time = std::min(time, find_wake_time(process));
   if (time == kNoDeadline) return std::nullopt;
   return Instant{static_cast<std::uint64_t>(std::max(time, kernel_.now))};
@@ -120,7 +119,7 @@ bool Scheduler::step(Instant deadline) {
   }
   const Stream* const stream = time > kernel_.now ? network().find_next() : nullptr;
   const std::int64_t arrival =
-      stream == nullptr ? kNoDeadline : static_cast<std::int64_t>(stream->in_flight.front().due.us);
+      stream == nullptr ? kNoDeadline : static_cast<std::int64_t>(network().next_due().us);
   const std::int64_t first = std::min(time, arrival);
   if (first == kNoDeadline || static_cast<std::uint64_t>(first) > deadline.us) return false;
   kernel_.now = std::max(kernel_.now, first);

@@ -23,8 +23,7 @@ using IpAddress = std::uint32_t;
 inline constexpr IpAddress kSharedIp = 0x7f000001;  // 127.0.0.1
 
 // A simulated machine with its own clock and files. Hosts without an address of their own share
-// kSharedIp and are distinguished by their ports. Connections to addresses outside 127.0.0.0/8 get
-// no response.
+// kSharedIp and are distinguished by their ports. No host has an address outside 127.0.0.0/8.
 using HostId = std::uint32_t;
 inline constexpr HostId kExternalHost = 0;  // the caller's end of Simulation::connect()
 

@@ -76,7 +76,7 @@ void DamageMonitor::observe(const sim::SystemView& view) {
   for (NodeHistory& node : nodes_) {
     const sim::Status old_status = std::exchange(node.status, status(view, node.id));
     if (node.status != sim::Status::up || is_partitioned(roles_, view, node.id)) {
-      node.has_failed = true;
+      node.had_fault = node.has_failed = true;
     }
     const node::NodeState& before = *std::exchange(node.state, &node_state(view, node.id));
     if (&before == node.state) continue;
@@ -288,10 +288,23 @@ bool DamageMonitor::is_reassigned(protocol::SlotClass slot, protocol::NodeId for
   return has_owner;
 }
 
+// Whether a recovery has unassigned `slot`, and has reassigned only other slots of `former_owner`.
+bool DamageMonitor::is_left_out(protocol::SlotClass slot,
+                                const node::DurableState& former_owner) const {
+  const bool is_unassigned = std::ranges::any_of(nodes_, [&](const NodeHistory& node) {
+    return node.status <= sim::Status::paused &&
+           node.state->config.owner[slot] == protocol::kNoNode;
+  });
+  for (protocol::SlotClass other = 0; is_unassigned && other < roles_.slots.count(); ++other) {
+    if (claims(former_owner, other) && is_reassigned(other, former_owner.me)) return true;
+  }
+  return false;
+}
+
 // Rates a slot that only permanently down nodes claim, if any.
 Rating DamageMonitor::rate_gone_owner(protocol::SlotClass slot) const {
   for (const NodeHistory& node : nodes_) {
-    if (!claims(node.state->config, slot)) continue;
+    if (!claims(node.state->config, slot) || is_left_out(slot, node.state->config)) continue;
     LossFacts facts = describe_holder(node, /*key=*/"");
     facts.slots = format_slot_class(roles_, slot);
     facts.was_served_later = is_reassigned(slot, node.state->config.me);
@@ -307,6 +320,10 @@ Rating DamageMonitor::rate_gone_owner(protocol::SlotClass slot) const {
 
 Rating DamageMonitor::rate_lasting_violation(std::string_view property,
                                              const sim::SystemView& view) const {
+  if (property == kSlotsMoved) {
+    const bool had_fault = std::ranges::any_of(nodes_, &NodeHistory::had_fault);
+    return classify({.is_unfinished = true, .was_interrupted = had_fault});
+  }
   LossFacts facts{.is_partitioned = !is_connected(roles_, view),
                   .is_unfinished = property == kNoOpenSlots || property == kNoOrphanedKeys,
                   .was_interrupted = operator_aborted(roles_, view)};

@@ -67,7 +67,8 @@ class DamageMonitor {
     sim::ActorId id = sim::kNoActor;
     const node::NodeState* state = nullptr;
     sim::Status status = sim::Status::up;
-    // It was down, paused or partitioned. A failover resets this to whether a failure caused it.
+    bool had_fault = false;  // it was down, paused or partitioned
+    // Likewise, but a failover resets this to whether a failure caused it.
     bool has_failed = false;
     bool was_forced_out = false;  // the latest failover was forced
     // The promoted replica that has replaced this master, until this node is demoted.
@@ -94,6 +95,7 @@ class DamageMonitor {
   Rating rate_slot(protocol::SlotClass slot, bool is_unowned, const sim::SystemView& view) const;
   Rating rate_gone_owner(protocol::SlotClass slot) const;
   bool is_reassigned(protocol::SlotClass slot, protocol::NodeId former_owner) const;
+  bool is_left_out(protocol::SlotClass slot, const node::DurableState& former_owner) const;
   bool is_open_on_any(protocol::SlotClass slot) const;
 
   const ActorRoles& roles_;

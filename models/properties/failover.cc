@@ -123,11 +123,13 @@ bool failover_impossible(const ActorRoles& roles, const sim::SystemView& view) {
   return find_stuck_failover(roles, view).has_value();
 }
 
+// Prefers a violation without an excuse.
 std::optional<Violation> find_replica_without_master(const ActorRoles& roles,
                                                      const sim::SystemView& view) {
   using enum Violation::Kind;
+  std::optional<Violation> excused;
   for (const sim::ActorId id : roles.nodes) {
-    if (!is_live(view, id) || is_master(node_state(view, id).config)) continue;
+    if (!is_live_member(roles, view, id) || is_master(node_state(view, id).config)) continue;
     const node::DurableState& config = node_state(view, id).config;
     const NodeId master_id = config.nodes.at(config.me).master;
     const std::string& name = view.system().name(id);
@@ -135,10 +137,17 @@ std::optional<Violation> find_replica_without_master(const ActorRoles& roles,
     const protocol::Identity& master = roles.directory[master_id];
     const node::DurableState* const master_config = effective_config(view, master.actor);
     if (master_config != nullptr && is_master(*master_config)) continue;
-    return Violation{.kind = master_config == nullptr ? gone_master : general,
-                     .nodes = {name, master.name}};
+    Violation violation{.kind = master_config == nullptr ? gone_master : general,
+                        .nodes = {name, master.name}};
+    const node::DurableState& last = node_state(view, master.actor).config;
+    const bool is_empty = std::count(last.owner.begin(), last.owner.end(), last.me) == 0;
+    violation.rate(classify({.holder_was_master = is_master(last),
+                             .holder_is_gone = master_config == nullptr,
+                             .holder_was_empty = is_empty}));
+    if (violation.excuse.empty()) return violation;
+    excused = violation;
   }
-  return std::nullopt;
+  return excused;
 }
 
 bool is_refusing_clients(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
@@ -177,10 +186,11 @@ std::vector<PropertyInfo> list_failover_properties() {
        .find = find_stuck_failover,
        .message =
            "{node} is permanently down, and {peer} would get {0} of {1} required votes ({2})"},
-      {.name = "replicas-have-master",
+      {.name = kReplicasHaveMaster,
        .description = "Every live replica replicates a master that is live or can restart.",
        .modality = sim::Modality::eventually_always,
        .backends = kEverywhere,
+       .defaults = kToolTest,
        .projection = encode_slots_and_keys,
        .find = find_replica_without_master,
        .message = "{node} replicates {peer}, which is a replica"},

@@ -73,6 +73,23 @@ bool owner_changed(const ActorRoles& roles, const sim::SystemView& view) {
   });
 }
 
+// Finds a slot of a requested move that only its initial shard claims.
+std::optional<Violation> find_unmoved_slot(const ActorRoles& roles, const sim::SystemView& view) {
+  for (const RequestedMove& move : roles.moves) {
+    const auto slot = roles.slots.find_class(move.slots.first);
+    if (!slot) continue;
+    std::vector<std::string> owners;
+    for (const sim::ActorId id : roles.nodes) {
+      if (is_live(view, id) && claims(node_state(view, id).config, *slot))
+        owners.push_back(view.system().name(id));
+    }
+    const auto is_source = [&](const auto& name) { return std::ranges::count(move.sources, name); };
+    if (!owners.empty() && std::ranges::all_of(owners, is_source))
+      return at_slot(roles, *slot, {.nodes = owners});
+  }
+  return std::nullopt;
+}
+
 bool unowned(const ActorRoles& roles, const sim::SystemView& view) {
   return !slot_has_owner(roles, view);
 }
@@ -181,6 +198,13 @@ std::vector<PropertyInfo> list_progress_properties() {
       make_goal("partitioned", partitioned, Input::actors, "A network partition is active."),
       make_goal("owner-changed", owner_changed, Input::views,
                 "A live node claims a slot that it did not own initially."),
+      {.name = kSlotsMoved,
+       .description = "Every slot that an operator's steps migrate has left its initial shard.",
+       .modality = sim::Modality::sometimes,
+       .backends = kModel | kServerFuzz,
+       .projection = encode_slots_and_keys,
+       .find = find_unmoved_slot,
+       .message = "the migration has not happened: {node} still owns {slots}"},
       make_goal("unowned", unowned, Input::views,
                 "Some slot is not claimed by any node that is live or can restart."),
       make_goal("conflicting-claims", conflicting_claims, Input::views,

@@ -22,6 +22,12 @@
 
 namespace slotlab::properties {
 
+// Slots that an operator's steps ask to move out of their shard.
+struct RequestedMove {
+  protocol::SlotRange slots;
+  std::vector<std::string> sources;  // the names of the initial owner and of its replicas
+};
+
 // Identifies the nodes, operators and clients of a system, and its initial slots and keys.
 struct ActorRoles {
   std::vector<sim::ActorId> nodes;       // node::Node
@@ -36,6 +42,7 @@ struct ActorRoles {
   std::vector<sim::ActorId> anchor_owner;
   // The nodes that start outside the cluster. Empty if no node starts inside.
   std::vector<sim::ActorId> unjoined;
+  std::vector<RequestedMove> moves;
 };
 using ActorRolesPtr = std::shared_ptr<const ActorRoles>;
 

@@ -83,11 +83,12 @@ class SnapshotState final : public sim::SystemView {
     system_ = std::make_unique<sim::System>(std::move(spec));
   }
 
-  // Copies the initial owners and the anchor slots of a scenario. Nodes are matched by name.
+  // Copies the initial owners, anchor slots and moves of a scenario. Nodes are matched by name.
   void copy_start(const ActorRoles& start) {
     const auto find_node = [&](protocol::NodeId id) {
       return id == protocol::kNoNode ? id : roles_.directory.by_name(start.directory[id].name);
     };
+    roles_.moves = start.moves;
     roles_.initial_owner.assign(roles_.slots.count(), protocol::kNoNode);
     for (std::size_t i = 0; i < roles_.slots.count(); ++i) {
       const auto slot = static_cast<protocol::SlotClass>(i);

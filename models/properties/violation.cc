@@ -1,5 +1,7 @@
 #include "models/properties/violation.h"
 
+#include "models/properties/names.h"
+
 namespace slotlab::properties {
 namespace {
 
@@ -14,6 +16,7 @@ Excuse::Kind find_failover_excuse(const LossFacts& facts) {
 Excuse::Kind find_master_excuse(const LossFacts& facts) {
   using enum Excuse::Kind;
   if (facts.was_volatile) return volatile_write;
+  if (facts.holder_is_gone && facts.holder_was_empty) return empty_master;
   if (facts.holder_is_gone && facts.is_only_copy && facts.successor.empty()) return only_copy;
   return find_failover_excuse(facts);
 }
@@ -37,6 +40,13 @@ Rating classify(const LossFacts& facts) {
   if (kind == Excuse::Kind::none) return {sim::Severity::permanent};
   return {sim::Severity::documented,
           {kind, !facts.holder_failed, facts.key, facts.slots, facts.holder, facts.successor}};
+}
+
+bool Violation::is_documented_loss() const {
+  using enum Excuse::Kind;
+  if (row() == kTopologyRepliesAgree) return false;
+  return excuse.kind == unreplicated_write || excuse.kind == volatile_write ||
+         excuse.kind == only_copy;
 }
 
 void Violation::report_as(const std::string& check) {

@@ -34,6 +34,7 @@ struct LossFacts {
   bool was_unreplicated = false;     // `successor` lacked the subject when it was promoted
   bool was_volatile = false;         // `holder` crashed with it, and does not persist each write
   bool holder_is_gone = false;       // it is permanently down with the subject
+  bool holder_was_empty = false;     // it owned no slots, so no replica replaces it
   bool is_only_copy = false;         // no replica could take over the subject from `holder`
 
   bool is_stale_read = false;      // `holder` returned an old value, and the current one exists
@@ -55,6 +56,7 @@ struct Excuse {
     stale_replica,
     volatile_write,
     only_copy,
+    empty_master,
     new_address,
     partition,
     interruption,
@@ -95,6 +97,8 @@ struct Violation {
 
   // Returns the name of the row of the registry that has found the violation.
   const std::string& row() const { return found_by.empty() ? property : found_by; }
+  // Whether a slot, key or write is lost in a documented way. An open slot is no loss, for example.
+  bool is_documented_loss() const;
   // Attributes the violation to another check: one of Q to "P leads to Q", for example.
   void report_as(const std::string& check);
   void rate(const Rating& rating);

@@ -57,9 +57,10 @@ constexpr const char* kExcuseMessages[] = {
     "the replica {holder} serves a stale copy of {subject}",
     "{holder} crashed and does not persist {subject}",
     "{holder} crashed permanently, and no replica has {subject}",
+    "a master without slots has no failover",
     "only MEET or cluster-announce-ip changes a node's own address",
     "a partition never heals",
-    "a fault interrupted the operation",
+    "the operation was interrupted",
     "it precedes the first change"};
 
 std::string expand_message(const char* message, const Violation& violation,

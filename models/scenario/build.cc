@@ -10,9 +10,11 @@
 #include "models/node/node.h"
 #include "models/operator/operator.h"
 #include "models/protocol/packet.h"
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/budgets.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
+#include "sim/base/text.h"
 
 namespace slotlab::scenario {
 
@@ -158,6 +160,41 @@ std::optional<oper::Dependency> make_dependency(const SystemLayout& layout,
   return std::nullopt;  // an analysis has removed that operator from the scenario
 }
 
+// Whether the operators' steps give `slot` to another shard than `sources`, and never revoke that.
+bool requests_move(const Scenario& scenario, protocol::Slot slot,
+                   const std::vector<std::string>& sources) {
+  bool is_requested = false;
+  for (const OperatorSpec& op : scenario.operators) {
+    for (const oper::Step& step : op.steps) {
+      if (!step.send || step.send->args.size() < 2) continue;
+      const auto has = [&](const char* word) {
+        return std::ranges::any_of(step.send->args, [&](const oper::CommandArg& arg) {
+          return equals_ignore_case(arg.text, word);
+        });
+      };
+      if (has("CANCEL") || has("CANCELSLOTMIGRATIONS")) return false;
+      if (!contains_slot(step.send->slots, slot) || !(has("NODE") || has("IMPORT"))) continue;
+      const std::string& destination = has("NODE") ? step.send->args.back().text : step.to.value;
+      if (std::ranges::count(sources, destination) > 0) return false;
+      if (!step.only_if) is_requested = true;
+    }
+  }
+  return is_requested;
+}
+
+void add_requested_moves(const Scenario& scenario, properties::ActorRoles& roles) {
+  for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
+    if (roles.initial_owner[slot] == protocol::kNoNode) continue;
+    const std::string& owner = roles.directory[roles.initial_owner[slot]].name;
+    properties::RequestedMove move{roles.slots.range(slot), {owner}};
+    for (const NodeSpec& node : scenario.nodes) {
+      if (node.replica_of && node.replica_of->value == owner)
+        move.sources.push_back(node.name.value);
+    }
+    if (requests_move(scenario, move.slots.first, move.sources)) roles.moves.push_back(move);
+  }
+}
+
 properties::ActorRolesPtr make_roles(const SystemLayout& layout,
                                      const std::vector<node::NodeState>& states) {
   properties::ActorRoles roles;
@@ -196,6 +233,7 @@ properties::ActorRolesPtr make_roles(const SystemLayout& layout,
       }
     }
   }
+  add_requested_moves(*layout.scenario, roles);
   roles.anchor_owner.assign(layout.slots.count(), sim::kNoActor);
   for (const auto& [name, slot] : layout.anchors) {
     roles.anchor_owner[*layout.slots.find_class(slot)] = layout.actors.at(name);

@@ -34,7 +34,10 @@ std::vector<CheckSpec> make_default_checks(const Scenario& scenario) {
     return node.replica_of && scenario.node(node.replica_of->value)->anchor;
   });
   if (can_lose_anchor) add("state-ok", sim::Modality::eventually_always);
-  if (!scenario.operators.empty()) add("procedure-done", sim::Modality::leads_to, "no-open-slots");
+  add("replicas-have-master", sim::Modality::eventually_always);
+  if (scenario.operators.empty()) return checks;
+  add("procedure-done", sim::Modality::leads_to, "no-open-slots");
+  add("procedure-done", sim::Modality::leads_to, "slots-moved");
   return checks;
 }
 

@@ -13,8 +13,8 @@ namespace slotlab::scenario {
 void add_check(Scenario& scenario, sim::Modality modality, const std::string& property,
                const std::string& then = {});
 
-// They cover owners and keys, the replies to clients if there are any, and slots that an operator
-// leaves open although it has finished.
+// They cover owners, keys and replicas, the replies to clients if there are any, and slots that an
+// operator leaves open or unmoved although it has finished.
 std::vector<CheckSpec> make_default_checks(const Scenario& scenario);
 
 // Whether the scenario has these properties because its file names none. Only a permanent violation

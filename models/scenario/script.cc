@@ -112,6 +112,9 @@ void add_default_script_checks(Scenario& scenario) {
   add_check(scenario, sim::Modality::always, properties::kSlotHasOwner);
   add_check(scenario, sim::Modality::always, properties::kNoKeyLoss);
   add_check(scenario, sim::Modality::eventually_always, properties::kViewsAgree);
+  if (!scenario.script) return;
+  add_check(scenario, sim::Modality::eventually_always, properties::kNoOpenSlots);
+  add_check(scenario, sim::Modality::eventually_always, properties::kReplicasHaveMaster);
 }
 
 // SOURCE: redis-cli 7.0.15, clusterManagerCommandCreate.

@@ -65,7 +65,7 @@ def test_subcommands_end_as_on_an_ordinary_cluster(
     output = tmp_path / "results.json"
     program = [*LIFECYCLE, live_options.tool, output, *(f"{{{name}.port}}" for name in "ABCDE")]
     options = ["--faults", 0, "--seeds", 1, "--goal", "owner(0) = C, left(D), left(E)"]
-    slotlab.expect(0, "PASSED", "test", EMPTY_NODES, *backend, *options, "--", *program)
+    slotlab.expect(0, "NO FAILURE FOUND", "test", EMPTY_NODES, *backend, *options, "--", *program)
     assert json.loads(output.read_text()) == ordinary_results
     assert {step["status"] for step in ordinary_results} == {0}
 
@@ -81,14 +81,14 @@ def test_fix_on_an_idle_cluster(expect, live_options):
     if get_major_version(live_options) >= 8:
         assert "BUMPEPOCH" in expect(1, "{foo}1 is lost", *args).split("Program output")[0]
     else:
-        expect(0, "PASSED", *args)
+        expect(0, "NO FAILURE FOUND", *args)
 
 
 def test_rebalance_that_drains_a_master(expect, live_options, write_file):
     """D becomes a replica and refuses the next SETSLOT, which only valkey-cli tolerates."""
     args = [write_file(SMALL_SHARD), "rebalance {A} --cluster-weight {D.id}=0", "--faults", 0]
     if live_options.dialect.startswith("valkey"):
-        expect(0, "PASSED", *args, "--goal", "slots(D) = 0")
+        expect(0, "NO FAILURE FOUND", *args, "--goal", "slots(D) = 0")
     else:
         expect(1, "failed: ERR Please use SETSLOT only with masters", *args)
 

@@ -49,9 +49,15 @@ def reproduces(slotlab, finding, release, repetition):
 
 
 def assert_harmless(slotlab, path, servers, runs, expected_details=()):
-    args = [path, *servers, "--runs", runs, "--fail-on", "documented"]
-    report = run_to_verdict(slotlab, "fuzz", *args)
-    others = [each for each in report["findings"] if each["detail"] not in expected_details]
+    """Allows no documented violation either, except for a slot that the script leaves open."""
+    report = run_to_verdict(slotlab, "fuzz", path, *servers, "--runs", runs)
+    others = report["findings"] + [
+        each
+        for each in report["tolerated"]
+        if each["severity"] == "documented"
+        and each["property"] != "no-open-slots"
+        and each["detail"] not in expected_details
+    ]
     assert [each["outcome"] for each in others] == []
     assert report["statistics"]["runs"] == runs
 
@@ -224,7 +230,7 @@ script:
 """ % moves)
     args = ["fuzz", path, "--server", install_server(catalog.VALKEY[-1]), "--runs", 1]
     if 1 in databases:
-        slotlab.expect(0, "PASSED", *args)
+        slotlab.expect(0, "NO FAILURE FOUND", *args)
     else:
         slotlab.expect(1, "'DBSIZE: is 1', but D replied 0", *args)
 
@@ -276,7 +282,7 @@ def test_campaign(slotlab, write_file, name, release):
         assert all(each["entry"] for each in report["findings"])
         text = re.sub(*replacement, text)
     has_moved = re.search("restart: .*address:", text)
-    expected = ["own address; A node keeps announcing its old address"] if has_moved else []
+    expected = ["own address"] if has_moved else []
     assert_harmless(slotlab, write_file(text), servers, 1, expected)
 
 

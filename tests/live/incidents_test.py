@@ -117,5 +117,5 @@ def test_run_waits_for_a_migration_that_a_tool_has_requested(run):
 
 def test_failed_atomic_migration_is_reported(run):
     start = "{to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}"
-    report = run("{to: B, send: CONFIG SET maxmemory 1}", start, status=0)
-    assert "step 2, which failed" in str(report["unchecked"])
+    report = run("{to: B, send: CONFIG SET maxmemory 1}", start, status=3)
+    assert "step 2: the migration was accepted, but did not complete" in str(report["unchecked"])

@@ -94,7 +94,7 @@ def test_old_replica_rejects_a_command(slotlab, live_options, write_file, keeps_
     if is_rejected and keeps_dump:
         slotlab.expect(1, "'HGET b f: is 2', but A replied 1", *args)
     else:
-        slotlab.expect(0, "PASSED", *args)
+        slotlab.expect(0, "NO FAILURE FOUND", *args)
 
 
 def test_fuzz_runs_each_node_on_its_binary(slotlab, servers):

@@ -17,6 +17,7 @@ TEST_F(Properties, InitialStateSatisfiesAllButTermination) {
 
 TEST_F(Properties, InitialStateReachesNoGoal) {
   for (const PropertyInfo& entry : registry()) {
+    if (entry.name == kSlotsMoved) continue;  // true if no move is requested
     if (entry.modality == sim::Modality::sometimes) {
       EXPECT_NE(evaluate(std::string(entry.name)), "holds") << entry.name;
     }

@@ -104,7 +104,7 @@ def expect_tool(slotlab, write_file):
 @pytest.mark.parametrize(
     "commands, status, message",
     [
-        ([send("B", "PING")], 0, "PASSED"),
+        ([send("B", "PING")], 0, "NO FAILURE FOUND"),
         ([send("B", "PEXPIRE b 3600000"), send("B", "PING")], 1, "has been given a TTL"),
         ([send("B", "CONFIG SET min-replicas-to-write 5")], 1, "can be read but not written"),
         ([send("B1", command) for command in BREAK_REPLICATION], 3, "B1 is not in sync with B"),
@@ -161,7 +161,7 @@ def test_ignored_properties_are_named(slotlab, expect_tool, write_file):
     expect_tool(0, "whether a run reaches demoted", MOVE, "--faults", 0, text=text % "")
     for status, message, name in [
         (3, "property failover-possible", "failover-possible"),
-        (0, "PASSED", "unique-epochs"),
+        (0, "NO FAILURE FOUND", "unique-epochs"),
         (0, "TRANSIENT slot 3300 is still open", "no-open-slots"),
     ]:
         expect_tool(status, message, MOVE, "--faults", 0, text=text % f", {name}")
@@ -171,8 +171,8 @@ def test_ignored_properties_are_named(slotlab, expect_tool, write_file):
     "goal, expectation, status, message",
     [
         ("demoted", "reached", 3, "the goal 'demoted'"),
-        ("demoted", "unreachable", 0, "PASS"),
-        ("owner-changed", "reached", 0, "PASS"),
+        ("demoted", "unreachable", 0, "NO FAILURE FOUND"),
+        ("owner-changed", "reached", 0, "NO FAILURE FOUND"),
         ("owner-changed", "unreachable", 3, "should be unreachable"),
     ],
 )

@@ -203,7 +203,7 @@ def test_long_commands_count_as_progress(slotlab):
     command = f"{CLI} cluster addslots $(seq 20) $n; timeout 0.1 tail -f /dev/null"
     script = f"for n in $(seq 21 35); do {command}; done; {RESHARD}"
     options = ["--faults=0", "--seeds=1", "--timeout=1s"]
-    slotlab.expect(0, "PASSED", "test", THREE_NODES, *options, "--", "sh", "-c", script)
+    slotlab.expect(0, "NO FAILURE FOUND", "test", THREE_NODES, *options, "--", "sh", "-c", script)
 
 
 @pytest.mark.no_sanitize
@@ -234,7 +234,7 @@ def assert_verdict(slotlab, tmp_path, status, message, script, *options, scenari
     args = [scenario, *options, "--", "sh", "-c", script]
     text = slotlab.expect(status, message, "test", "--junit", junit, *args)
     name = {0: "passed", 1: "failed", 3: "inconclusive"}[status]
-    assert text.startswith(name.upper()), text
+    assert text.startswith({0: "NO FAILURE FOUND", 1: "FAIL", 3: "INCONCLUSIVE"}[status]), text
     report = json.loads(slotlab.run("test", "--json", *args).stdout)
     assert (report["status"], bool(report["findings"])) == (name, status == 1)
     tags = {element.tag for element in xml.parse(junit).iter()}
@@ -454,7 +454,7 @@ def test_node_has_left_only_if_all_have_forgotten_it(slotlab):
 def test_new_cluster_needs_all_slots(slotlab):
     scenario = "scenarios/serve/empty-nodes.yaml"
     create = "redis-cli --cluster create {A} {B} {C} {D} {E} {F} --cluster-replicas 1 --cluster-yes"
-    expect_script(slotlab, 0, "PASSED", create, scenario=scenario)
+    expect_script(slotlab, 0, "NO FAILURE FOUND", create, scenario=scenario)
     expect_script(slotlab, 1, "have no owner", CLI + " cluster addslots 0", scenario=scenario)
 
 
@@ -467,7 +467,7 @@ def test_traffic_exposes_a_stale_copy(slotlab):
     script = " && ".join(
         [OPEN_SLOT, MOVE_KEYS.replace("keys", "copy keys"), CLI + " del {06S}1 {06S}2", CLOSE_SLOT]
     )
-    expect_script(slotlab, 0, "PASSED", script)
+    expect_script(slotlab, 0, "NO FAILURE FOUND", script)
     expect_script(slotlab, 1, "PERMANENT GET {06S}1 returned", script, "--traffic")
     expect_script(slotlab, 0, "client writes in the first run", RESHARD, "--traffic")
 
@@ -483,7 +483,7 @@ def test_severities(slotlab):
 def test_success_after_an_ignored_failure(slotlab):
     script = f"{OPEN_SLOT} && {MOVE_KEYS} && {CLOSE_SLOT}"
     options = ["--goal", "owner(0) = B", "--inject", "1 close"]
-    expect_script(slotlab, 0, "PASSED", script, *options)
+    expect_script(slotlab, 0, "NO FAILURE FOUND", script, *options)
     expect_script(slotlab, 1, "no reply, but the goal is not met", script + "; true", *options)
 
 
@@ -512,7 +512,7 @@ def test_failover_does_not_excuse_a_deleted_key(slotlab, write_file, traffic):
 @pytest.mark.parametrize("command, status", [("ping", 0), ("set {b}1 other", 1)])
 def test_values_are_read_although_the_cluster_is_down(slotlab, command, status):
     script = f"{CLI} ping; redis-cli -u redis://{{C}} ping || {CLI} {command}; {RESHARD}"
-    message = "GET {b}1 returned" if status else "PASSED"
+    message = "GET {b}1 returned" if status else "NO FAILURE FOUND"
     expect_script(slotlab, status, message, script, "--inject", "1 crash C")
 
 

@@ -65,7 +65,7 @@ class MechanismFinder {
   }
 
  private:
-  bool violates(const char* property) const { return violation_.property == property; }
+  bool violates(const char* property) const { return violation_.row() == property; }
 
   std::optional<Damage> identify_damage() const {
     const std::string& key = violation_.key;
@@ -158,6 +158,12 @@ class MechanismFinder {
     if (violates(properties::kNoUndoneFailover)) return find_for_undone_failover();
     if (violates(properties::kNoOpenSlots) || violates(properties::kMigrationPeersAreMasters)) {
       return find_for_open_slot();
+    }
+    if (violates(properties::kReplicasHaveMaster) && violation_.nodes.size() == 2) {
+      const Node& replica = *history_.find_node(violation_.nodes[0]);
+      const Result result =
+          replica.view ? match_view(Group::master, replica, violation_.nodes[1]) : Result();
+      return result ? result : find_in_any_view();
     }
     if (!damage_ && history_.is_complete()) return find_for_stalled_progress();
     if (!damage_ || !damage_->key.empty()) {

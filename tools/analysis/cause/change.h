@@ -42,14 +42,18 @@ struct Change {
     pause_timeout,     // it resumes writes during the handoff of an atomic migration
     rejected_payload,  // it cannot load a key of a newer RDB version
     // Only on binaries:
-    candidacy,      // it starts an election
-    vote,           // it votes in `epoch`
-    merge,          // it adds `peer`, a node of another cluster; both have owners for `slots`
-    edit,           // a script edits its nodes.conf
-    full_sync,      // it completes a full synchronization with its master
-    partial_sync,   // it completes a partial resynchronization
-    atomic_import,  // it starts the import of an atomic slot migration
-    log_line,       // it logs a line of none of these kinds, which a trace shows
+    candidacy,       // it starts an election
+    vote,            // it votes in `epoch`
+    merge,           // it adds `peer`, a node of another cluster; both have owners for `slots`
+    edit,            // a script edits its nodes.conf
+    full_sync,       // it completes a full synchronization with its master
+    partial_sync,    // it completes a partial resynchronization
+    atomic_import,   // it starts the import of an atomic slot migration
+    snapshot_end,    // it has received the snapshot of that import
+    stale_data,      // it starts no election, because it lost its master's link too long ago
+    other_database,  // in the end, it has `keys` in the database args[0], with the value args[1]
+    logged_error,    // it logs that a manual failover or a replicated command has failed
+    log_line,        // it logs a line of none of these kinds, which a trace shows
     // Only in the model, where every event is visible:
     crash,         // it goes down while it claims `slots`
     relisting,     // its view reassigns `slots` from a third node to `peer`

@@ -47,6 +47,8 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   };
   if (command == "MIGRATION IMPORT") return from_to(owner, receiver);
   if (!history.find_node(operand)) return std::nullopt;  // The other commands end with a node.
+  if (operand == receiver && command == "SETSLOT MIGRATING") return std::nullopt;
+  if (operand == receiver && command == "SETSLOT IMPORTING") return from_to(owner, receiver);
   if (command == "MIGRATESLOTS" || command == "SETSLOT MIGRATING")
     return from_to(receiver, operand);
   if (command == "SETSLOT IMPORTING") return from_to(operand, receiver);

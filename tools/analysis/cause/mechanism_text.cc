@@ -1,6 +1,6 @@
 // The placeholders in the texts of the table in mechanisms.cc. {name} is replaced with the result
-// of its function in kPhrases, and {Name} also capitalizes it. A function omits the null checks
-// that the predicates of its rows imply. `node` and `peer` are members of the Candidate `c`.
+// of its function in a table below, and {Name} also capitalizes it. A function omits the null
+// checks that the predicates of its rows imply. `node` and `peer` are members of the Candidate `c`.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -8,6 +8,7 @@
 #include <map>
 
 #include "models/properties/violation_text.h"
+#include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/mechanisms.h"
@@ -370,7 +371,9 @@ Text describe_deletion(C c) {
   return c.sender.empty() ? text : text + " on a message from " + mention(c.sender);
 }
 
-const std::map<std::string, Text (*)(C)> kPhrases = {
+using Phrases = std::map<std::string, Text (*)(C)>;
+
+const Phrases kNames = {
     // Nodes
     {"node", [](C c) { return mention(c.node); }},
     {"peer", [](C c) { return mention(c.peer); }},
@@ -387,6 +390,11 @@ const std::map<std::string, Text (*)(C)> kPhrases = {
      [](C c) {
        return mention(c.find_last([](const Change& e) { return e.kind == Kind::lost_vote; })->node);
      }},
+    {"peer_master", [](C c) { return name_id(c, c.peer_view->myself().master_id); }},
+    {"first_owner",
+     [](C c) {
+       return name_id(c, c.history->find_node(c.node)->first_view->find_owner(c.damage.slot)->id);
+     }},
     {"old_master", name_old_master},
     // Values
     {"slot", name_slot},
@@ -402,10 +410,14 @@ const std::map<std::string, Text (*)(C)> kPhrases = {
     {"listed_epoch", [](C c) { return std::to_string(c.find_listed_owner()->epoch); }},
     {"winning_epoch", [](C c) { return std::to_string(get_epoch(*c.find_winning_epoch())); }},
     {"vote_epoch", [](C c) { return std::to_string(c.epoch); }},
+    {"database", [](C c) { return printable(c.args[0]); }},
+    {"value", [](C c) { return quote_input(c.args[1]); }},
     {"last_output", [](C c) { return printable(c.violation->values.at(1)); }},
     {"last_changes",
      [](C c) { return printable(fmt::format("{}", fmt::join(c.describe_last_changes(), "; "))); }},
-    // Clauses
+};
+
+const Phrases kClauses = {
     {"bump",
      [](C c) { return expand(c, "bumps its config epoch to {winning_epoch} without a vote"); }},
     {"defeat", describe_defeat},
@@ -425,6 +437,12 @@ const std::map<std::string, Text (*)(C)> kPhrases = {
     {"late_claim", describe_late_claim},
     {"missing_claim", describe_missing_claim},
     {"no_failover", describe_missing_failover},
+    {"phase",
+     [](C c) {
+       const Change* const end = c.find_last(c.node, Kind::snapshot_end);
+       return Text(end && c.damage.write->time < end->time ? "during the snapshot"
+                                                           : "before the end");
+     }},
     {"refusal",
      [](C c) {
        return expand(c, "the procedure stops because {request} on {node} fails: ") +
@@ -446,7 +464,8 @@ Text expand(C c, std::string_view text) {
   for (std::size_t open = text.find('{'); open != text.npos; open = text.find('{')) {
     const std::size_t close = text.find('}');
     const std::string name(text.substr(open + 1, close - open - 1));
-    Text phrase = kPhrases.at(to_lower(name))(c);
+    const Phrases& phrases = kNames.contains(to_lower(name)) ? kNames : kClauses;
+    Text phrase = phrases.at(to_lower(name))(c);
     if (name != to_lower(name)) phrase.replace(0, 1, to_upper(phrase.substr(0, 1)));
     out.append(text.substr(0, open)).append(phrase);
     text.remove_prefix(close + 1);

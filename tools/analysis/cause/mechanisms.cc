@@ -9,6 +9,8 @@
 
 #include "models/properties/names.h"
 #include "models/properties/violation_kinds.h"
+#include "sim/base/input_error.h"
+#include "sim/base/text.h"
 
 namespace slotlab::cause::table {
 namespace {
@@ -34,7 +36,7 @@ bool has_lost_key(C c) { return is_about_key(c) && c.has_key(); }
 bool keeps_key(C c, const std::string& node) {
   return c.history->find_node(node)->keys.contains(c.damage.key);
 }
-bool violates(C c, const char* property) { return c.violation->property == property; }
+bool violates(C c, const char* property) { return c.violation->row() == property; }
 bool has_reason(const Change* change, Reason reason) { return change && change->reason == reason; }
 bool ends_import(const Change* change) {
   return has_reason(change, Reason::import) || has_reason(change, Reason::atomic);
@@ -68,7 +70,7 @@ bool misses_import(C c) {
 
 bool misses_migration(C c) {
   const bool may_be_read = c.damage.write || (is_about_key(c) && c.history->is_complete());
-  return may_be_read && c.is_migrating(c.peer_view) && !c.is_migrating(c.after);
+  return may_be_read && c.has_slot() && c.is_migrating(c.peer_view) && !c.is_migrating(c.after);
 }
 
 // Whether `peer` had acknowledged the lost write, and no manual failover has waited for that write.
@@ -232,6 +234,23 @@ bool claims_at_start(C c) {
          !intersect_ranges(c.slots, join->slots).empty();
 }
 
+// Whether the value that another database has is the lost write, and the source has acknowledged
+// that write while the node was importing the slot atomically.
+bool has_misplaced_write(C c) {
+  const Change *const claim = c.find_claim(c.node), *const job = c.find_last(c.node, atomic_import);
+  if (!c.has_key() || !c.damage.write || !job || !has_reason(claim, Reason::atomic)) return false;
+  const std::vector<std::string>& values = c.violation->values;  // as read, and as expected
+  const bool is_expected = values.size() == 2 && values[1] == quote_input(c.args[1]);
+  return is_expected && c.damage.write->node == claim->peer && job->time <= c.damage.write->time;
+}
+
+bool has_running_replica(C c) {
+  return std::ranges::any_of(c.history->nodes(), [&](const History::Node& each) {
+    return each.view && c.history->is_running(each) &&
+           each.view->myself().master_id == c.after->myself().id;
+  });
+}
+
 // Predicates on a final view.
 
 bool lists_replica(C c) {
@@ -265,6 +284,20 @@ bool has_old_address(C c) {
 
 bool has_majority(C c) { return c.count_voters().has_majority(); }
 
+// Whether the first owner of the slot is down with it, and a command has reassigned only others.
+bool is_left_out(C c) {
+  const protocol::NodeLine* const first =
+      c.history->find_node(c.node)->first_view->find_owner(c.damage.slot);
+  if (first == nullptr || !c.peer.empty() || c.find_last_gain()) return false;
+  const History::Node* const owner = c.history->find_node(c.history->find_name(first->id));
+  if (owner && (c.history->is_running(*owner) || !is_claimed(owner->view, c.damage.slot)))
+    return false;
+  return c.find_last([&](const Change& each) {
+    return each.kind == gain && each.reason != Reason::import && each.reason != Reason::atomic &&
+           !intersect_ranges(each.slots, first->slots).empty();
+  });
+}
+
 bool shares_shard_id(C c) {
   const protocol::NodeLine* const owner = c.find_listed_owner();
   const protocol::NodeLine* const other = c.find_listed_peer();
@@ -278,6 +311,17 @@ bool is_opened_at_start(C c) {
   return restart && is_after(opening, restart) &&
          opening->time <= restart->time + kMaxReplyLatency &&
          !c.history->find_node(c.node)->keys.empty();
+}
+
+// Whether the last SETSLOT that the node has received for the slot is NODE or STABLE.
+bool has_closing_request(C c) {
+  const Change* const last = c.find_last([&](const Change& each) {
+    return each.kind == request && each.node == c.node && each.args.size() > 3 &&
+           equals_ignore_case(each.args[1], "SETSLOT") &&
+           protocol::parse_slot(each.args[2]) == c.damage.slot;
+  });
+  return last &&
+         (equals_ignore_case(last->args[3], "NODE") || equals_ignore_case(last->args[3], "STABLE"));
 }
 
 // The names that several rows share.
@@ -483,6 +527,11 @@ const std::vector<Mechanism> kMechanisms = {
      {release}, [](C c) { return has_late_write(c) && has_write_after_claim(c); },
      "{node} has ended the write pause of the atomic migration. {Yield}."},
 
+    {"An atomic migration applies a write to another database", kUnlisted, decisive,
+     {other_database}, has_misplaced_write,
+     "{source} acknowledges the write of {key} {phase} of the atomic migration to {node}. It does "
+     "not reach database 0 of {node}: the value {value} is now in database {database}."},
+
     // The source of a migration fails over.
     {"The source's replica is promoted before it learns of the migration", kCampaign, decisive,
      {release},
@@ -493,6 +542,15 @@ const std::vector<Mechanism> kMechanisms = {
      [](C c) {
        return c.find_source_promotion() && !c.peer_claims() && c.reason != Reason::command;
      }, "{Yield}."},
+    {"The source's successor takes back a migrated slot", kUnlisted, decisive, {release},
+     [](C c) {
+       const Change* const promoted = c.find_last(c.peer, promotion);
+       const Change* const own = c.find_new_claim();
+       return promoted && promoted->shard != c.shard && is_after(own, promoted) &&
+              own->reason == Reason::other && own->peer == promoted->peer;
+     },
+     "{peer} lists {slot} under its old master {peer_source}, and takes it over when {peer_source} "
+     "becomes its replica. {Yield}."},
 
     // Imports that overlap or end early.
     {"Two migrations move the same slot", 15, decisive, {release, closure},
@@ -513,6 +571,9 @@ const std::vector<Mechanism> kMechanisms = {
        return is_lost_with_slot(c) && has_reason(claim, Reason::import) && own &&
               claim->peer == own->peer;
      }, "{node} takes {slot} from {source}, from which {peer} is also importing it. {Yield}."},
+    {"A node migrates a slot to itself", kUnlisted, risk, {migration},
+     [](C c) { return c.peer == c.node && is_about_key(c) && !keeps_key(c, c.node); },
+     "{node} is migrating {slot} to itself, so it does not redirect for a key that has moved."},
     {"Two masters migrate slots to each other", 13, risk, {migration, block}, migrates_both_ways,
      "{node} and {peer} each block in a MIGRATE, so neither can answer that of the other."},
     {"A migration ends and leaves keys behind", kUnlisted, risk, {rollback},
@@ -609,8 +670,8 @@ const std::vector<Mechanism> kMechanisms = {
      [](C c) { return c.is_importing(c.peer_view) && !c.is_migrating(c.after); },
      "The key has moved to {peer}, but {node} is not in the migrating state, so it replies nil "
      "instead of ASK."},
-    {"A key stays on a node that does not serve it", kUnlisted, symptom, {missed_key}, always,
-     "{node} serves {slot}, but never receives {key} from {peer}."},
+    {"A key stays on a node that does not serve it", kUnlisted, symptom, {missed_key},
+     [](C c) { return keeps_key(c, c.peer); }, "{node} serves {slot}, but {key} is on {peer}."},
     {kDiscardedData, kUnlisted, symptom, {deletion}, discards_data, "{Discard}."},
     {"The last copy of a key is deleted", kUnlisted, symptom, {deletion}, is_last_deletion,
      "{Deletion}."},
@@ -663,11 +724,23 @@ const std::vector<Mechanism> kMechanisms = {
     {"A replica that has not synced does not fail over", kCampaign, failover, {final_view},
      [](C c) { return c.sync != Sync::done; },
      "{No_failover}, as it has restarted or changed its master."},
+    {"A replica is too stale to fail over", kUnlisted, failover, {final_view},
+     [](C c) { return is_after(c.find_last(c.node, stale_data), c.find_last(c.node, candidacy)); },
+     "{No_failover}: it starts no election, because it has been disconnected for longer than "
+     "cluster-replica-validity-factor allows. That is documented behaviour."},
     {kNoElection, kUnlisted, failover, {final_view},
      [](C c) { return c.peer_view && c.find_listed_peer()->epoch < c.peer_view->myself().epoch; },
      "The {replica} has missed the new config epoch of {peer}, and is denied the votes to replace "
      "it."},
-    {kNoElection, kUnlisted, failover, {final_view}, always, "{No_failover}: it wins no election."},
+    {kNoElection, kUnlisted, failover, {final_view},
+     [](C c) { return is_after(c.find_last(c.node, candidacy), c.find_last(c.node, follow)); },
+     "{No_failover}: it starts an election, but does not win it."},
+    {"A replica follows a replica", kUnlisted, master, {final_view},
+     [](C c) {
+       return c.peer_view && c.peer_view->myself().replica && c.find_last(c.peer, follow);
+     },
+     "{peer} becomes a replica of {peer_master}, but {node} does not follow. As the replica of a "
+     "replica, it cannot be elected."},
     {"A procedure waits for a node that is down", kUnlisted, symptom, {crash},
      [](C c) { return stays_down(c) && violates(c, properties::kProcedureTerminates); },
      "The operator keeps waiting for {node}."},
@@ -683,8 +756,9 @@ const std::vector<Mechanism> kMechanisms = {
               });
      }, "The {successor} has already replaced {node}, without the slot."},
     {"A master without a replica is gone", kUnlisted, symptom, {crash},
-     [](C c) { return stays_down(c) && c.has_slot() && ends_last_claim(c); },
-     "{node} has no replica to take over."},
+     [](C c) {
+       return stays_down(c) && c.has_slot() && ends_last_claim(c) && !has_running_replica(c);
+     }, "{node} has no replica to take over."},
     {"A master comes back with a new ID", kUnlisted, departure, {new_id},
      [](C c) { return c.has_slot(); },
      "{node} owns {slot}, and comes back with a new ID. It is no longer a member of the cluster."},
@@ -700,6 +774,14 @@ const std::vector<Mechanism> kMechanisms = {
      "again."},
     {"Two masters get the same config epoch", kUnlisted, view, {final_view}, has_tied_claim,
      "Neither has heard of the other when both get that epoch: {epoch_origins}."},
+    {"A slot is never assigned", kUnlisted, view, {final_view},
+     [](C c) {
+       return std::ranges::all_of(c.history->nodes(), [&](const History::Node& each) {
+         return contains_slot(each.never_owned, c.damage.slot);
+       });
+     }, "No node has ever been assigned {slot}."},
+    {"A recovery leaves out a slot", kUnlisted, view, {final_view}, is_left_out,
+     "{first_owner} is gone. Some of its slots are assigned to another node, but {slot} is not."},
     {kReplicaOwner, kCampaign, view, {final_view}, lists_replica, "{Replica_owner}."},
     {kForgottenOwner, kCampaign, view, {final_view},
      [](C c) { return is_member(c) && !c.find_listed_peer(); },
@@ -735,6 +817,12 @@ const std::vector<Mechanism> kMechanisms = {
      [](C c) {
        return c.find_last([](const Change& each) { return each.kind == refusal; }) != nullptr;
      }, "Nothing clears the {open_state} state of {node}."},
+    {"A demoted master keeps its open slot", kUnlisted, open_slot, {final_view},
+     [](C c) {
+       const Change* const demotion = c.find_last(c.node, follow);
+       return c.after->myself().replica && demotion && demotion->before->myself().master &&
+              (c.is_importing(demotion->after) || c.is_migrating(demotion->after));
+     }, "{node} keeps its {open_state} state when it becomes a replica, and nothing clears it."},
     {"A replica keeps the open slot of its master", kUnlisted, open_slot, {final_view},
      [](C c) { return c.after->myself().replica; },
      "{node} copies the {open_state} state from its master, and nothing clears it afterwards."},
@@ -745,8 +833,11 @@ const std::vector<Mechanism> kMechanisms = {
     {kUnfinished, kUnlisted, open_slot, {final_view},
      [](C c) { return c.peer_view && c.peer_view->myself().replica; },
      "The {open_state} state on {node} does not follow the failover of {peer}."},
-    {kUnfinished, kUnlisted, open_slot, {final_view}, always,
+    {kUnfinished, kUnlisted, open_slot, {final_view},
+     [](C c) { return !has_closing_request(c); },
      "{node} stays in the {open_state} state until it gets SETSLOT NODE or STABLE."},
+    {kUnfinished, kUnlisted, open_slot, {final_view}, has_closing_request,
+     "{node} gets {command}, but ends in the {open_state} state."},
     {"A command of the procedure fails", kUnlisted, symptom, {refusal}, always, "{Refusal}"},
     {"", kUnlisted, context, {refusal},
      [](C c) {
@@ -781,7 +872,8 @@ const std::vector<Mechanism> kMechanisms = {
      [](C c) { return c.reason == Reason::command; },
      "{node} meets {peer}, which claims the same slots in another cluster. The greater config "
      "epoch takes them."},
-    {"A reused address merges two clusters", kCampaign, joined_clusters, {merge}, always,
+    {"A reused address merges two clusters", kCampaign, joined_clusters, {merge},
+     [](C c) { return c.find_last(c.node, start) || c.find_last(c.peer, start); },
      "{node} and {peer} belong to different clusters. One receives a MEET for the previous holder "
      "of its address, and the clusters merge."},
 

@@ -27,6 +27,7 @@ enum class Group : std::uint8_t {
   rival,         // The node lists another owner, with a config epoch that is at least as great.
   address,       // The node lacks the address of `peer`.
   failover,      // The node is a replica of `peer`, which is down.
+  master,        // The node is a replica of `peer`, which is no master any more.
   departure,     // The owner has been forgotten, or a change has given it a new ID.
   open_slot,     // The node is left in the migrating or importing state.
   topology,      // The node gives a wrong reply about the topology.

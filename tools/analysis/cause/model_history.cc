@@ -145,8 +145,9 @@ void ModelHistory::identify_violation(const sim::Property& property) {
   violation_.property = row == nullptr ? property.name : row->name;
   violation_.severity = run.severity;
   if (run.damage) violation_.property = run.outcome.row();
-  if (run.damage == DamageKind::undone_failover) violation_.nodes = run.outcome.nodes;
   const auto is_about = [&](const char* name) { return violation_.property == name; };
+  if (run.damage == DamageKind::undone_failover || is_about(properties::kReplicasHaveMaster))
+    violation_.nodes = run.outcome.nodes;
   const bool is_about_key =
       run.damage == DamageKind::data || run.damage == DamageKind::documented_data ||
       is_about(properties::kNoOrphanedKeys) || (!run.damage && scope == properties::Scope::data);

@@ -163,6 +163,37 @@ class MigrationComparer {
   std::array<std::optional<std::size_t>, kSteps + 1> indices_ = {};  // in plan_, by step number
 };
 
+// If one IMPORTING and one MIGRATING step open `slot`, makes each name the other's receiver.
+std::optional<PlanChange> correct_peers(const oper::Plan& plan, protocol::Slot slot) {
+  std::map<std::string, std::size_t> indices;  // by action
+  for (std::size_t i = 0; i < plan.size(); ++i) {
+    const auto step = parse_migration_step(plan[i]);
+    if (!step || step->slot != slot || step->action == "MIGRATE" || step->action == "NODE")
+      continue;
+    if (!indices.emplace(step->action, i).second) return std::nullopt;
+  }
+  if (!indices.contains("IMPORTING") || !indices.contains("MIGRATING")) return std::nullopt;
+  PlanChange change = copy_plan(plan);
+  std::vector<std::string> differences, corrections;
+  for (const auto& [action, index] : indices) {
+    oper::Step& step = change.plan[index];
+    const std::string& peer =
+        plan[indices.at(action == "IMPORTING" ? "MIGRATING" : "IMPORTING")].to.value;
+    const std::string named = step.send->args[4].text;
+    if (named == peer) continue;
+    differences.push_back(fmt::format("step {} (SETSLOT {} on {}) names {}", step.label.value,
+                                      action, mention(step.to.value),
+                                      named == step.to.value ? "the node itself" : named));
+    corrections.push_back(fmt::format("{} {} in step {}", action, peer, step.label.value));
+    step.send = oper::make_setslot_step(step.to.value, slot, action, peer).send;
+    change.line = step.label.at.line;
+  }
+  if (differences.empty()) return std::nullopt;
+  change.difference = join_with_and(differences);
+  change.advice = "send " + join_with_and(corrections);
+  return change;
+}
+
 }  // namespace
 
 std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
@@ -175,6 +206,7 @@ std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
   }
   std::vector<PlanChange> changes;
   for (const auto& [slot, first] : first_steps) {
+    if (const auto change = correct_peers(plan, slot)) changes.push_back(*change);
     MigrationComparer(scenario, plan, first).add_corrections(changes);
   }
   return changes;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
 
 #include "tools/analysis/cause/cause.h"
 #include "tools/analysis/cause/headline.h"
@@ -58,7 +59,8 @@ class RunDescriber {
     }
     mechanism_ = find_mechanism(history, target_.properties[property_], summary);
     try {
-      if (stem_.actions.size() * target_.system->link_count() <= kMaxProbedSize) {
+      if (is_too_long()) shorten_stem();
+      if (!is_too_long()) {
         probe(history, summary);
       } else {
         summary.delays = {"not analyzed: the run is too long for a cluster of this size"};
@@ -74,6 +76,19 @@ class RunDescriber {
   bool has_same_outcome(const sim::Run& run) {
     budget_.check();
     return classifier_.evaluate(property_, run).has_same_outcome(result_);
+  }
+
+  bool is_too_long() const {
+    return stem_.actions.size() * target_.system->link_count() > kMaxProbedSize;
+  }
+
+  // Removes, by binary search, the last events that the default schedule can replace.
+  void shorten_stem() {
+    for (std::size_t count = std::bit_floor(stem_.actions.size()); count > 0; count /= 2) {
+      if (count > stem_.actions.size()) continue;
+      const sim::Run prefix = make_prefix(stem_.actions, stem_.actions.size() - count);
+      if (has_same_outcome(prefix)) stem_ = prefix;
+    }
   }
 
   // Replays variants of the run to set `decisive_event`, `delays` and `cause` in `summary`.
@@ -110,7 +125,7 @@ class RunDescriber {
   const std::size_t property_;
   const sim::Budget& budget_;
   const Classification result_;
-  const sim::Run stem_;    // the counterexample without its cycle, and not continued to quiescence
+  sim::Run stem_;          // the counterexample without its cycle, and not continued to quiescence
   std::string mechanism_;  // the sentences from find_mechanism()
 };
 

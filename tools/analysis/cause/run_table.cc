@@ -101,6 +101,8 @@ class RunTableBuilder {
       cell += history_.name(state.config.owner[slot_]);
       if (state.config.migrating_to[slot_] != protocol::kNoNode) cell += " migrating";
       if (state.config.importing_from[slot_] != protocol::kNoNode) cell += " importing";
+      if (state.config.migrating_to[slot_] == state.config.me) cell += " to itself";
+      if (state.config.importing_from[slot_] == state.config.me) cell += " from itself";
       if (shows_keys_ && !state.keys[slot_].empty()) {
         cell += ", " + format_count(state.keys[slot_].size(), "key");
       }

@@ -151,7 +151,8 @@ void Classifier::decide(const sim::Property& property, const properties::DamageM
   } else {
     result.outcome = is_history ? *loop : find_lasting_violation(property, end);
     const properties::PropertyInfo* const row = properties::find_row(property);
-    if (!is_data) result.outcome.rate(monitor.rate_lasting_violation(row ? row->name : "", end));
+    if (!is_data && result.outcome.excuse.empty())
+      result.outcome.rate(monitor.rate_lasting_violation(row ? row->name : "", end));
   }
   result.evidence = std::max(result.evidence, find_last_promotion(result, end));
 }

@@ -29,6 +29,19 @@ std::vector<scenario::CheckSpec> list_testable_checks(const scenario::Scenario& 
   return checks;
 }
 
+// Every injected fault ends, so only the program can have left a node down.
+std::optional<Violation> find_stopped_member(const ClusterSnapshot& members) {
+  for (const NodeSnapshot& node : members.nodes) {
+    if (node.status < sim::Status::down || !node.view) continue;
+    for (const NodeSnapshot& peer : members.nodes) {
+      if (peer.status == sim::Status::up && peer.view &&
+          peer.view->find_node(node.view->myself().id))
+        return Violation{.property = properties::kMembersRunning, .nodes = {node.name, peer.name}};
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& server, CommandLog& log,
@@ -171,7 +184,8 @@ properties::LossFacts RunChecks::describe_task(const std::string& property) cons
   const auto known = invariants_.active().find(property);
   const bool is_initial =
       known != invariants_.active().end() && known->second.origin == Origin::initial_state;
-  return {.is_unfinished = is_initial || starts_without_slots_,
+  return {.is_unfinished =
+              is_initial || starts_without_slots_ || property == properties::kReplicasHaveMaster,
           .was_interrupted = !must_be_complete_};
 }
 
@@ -277,6 +291,13 @@ void RunChecks::check_end_state(bool must_be_complete) {
   for (const TestViolation& each : invariants_.resolved()) {  // violations that have ended
     if (invariants_.is_invariant(each.property) && each.origin != Origin::initial_state)
       outcome.add(each);
+  }
+  const bool allows_stop =
+      std::ranges::count(options_.scenario.skipped_checks, properties::kMembersRunning) > 0;
+  if (auto stopped = find_stopped_member(result.members); stopped && !allows_stop) {
+    stopped->rate(
+        properties::classify({.is_unfinished = true, .was_interrupted = !must_be_complete}));
+    outcome.add({*stopped});
   }
   if (unmet) outcome.add(*unmet);
   if (are_all_running(result.members)) traffic_.check_writable();

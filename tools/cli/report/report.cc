@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/output.h"
@@ -35,9 +36,14 @@ std::string format_finding_lines(const ReportedFinding& finding, const std::stri
   return text + "\n";
 }
 
-std::string format_fuzz_status(Status status) {
-  if (status == Status::passed) return green("PASSED");
-  return status == Status::failed ? red("VIOLATED") : yellow("INCONCLUSIVE");
+std::string format_sample_banner(Status status, const std::string& damage,
+                                 const std::vector<std::string>& clauses) {
+  std::string text = damage;
+  for (const std::string& clause : clauses) text += (text.empty() ? "" : "\n") + clause;
+  if (status == Status::failed) return format_banner("FAIL", red, text);
+  if (!damage.empty()) return format_banner("DOCUMENTED LOSS", yellow, text);
+  if (status == Status::passed) return format_banner("NO FAILURE FOUND", green, text);
+  return format_banner("INCONCLUSIVE", yellow, text);
 }
 
 std::string format_early_stop(std::optional<sim::StopCause> cause) {

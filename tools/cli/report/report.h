@@ -63,8 +63,10 @@ Json tolerated_to_json(const std::vector<Violation>& violations) {
 
 // Returns the lines "Severity:" and "Cause:", then `details`, then the finding's commands.
 std::string format_finding_lines(const ReportedFinding& finding, const std::string& details);
-// Returns "PASSED", "VIOLATED" or "INCONCLUSIVE", in colour.
-std::string format_fuzz_status(Status status);
+// Returns the first lines of the report on a sample of runs, which is never a PASS. `damage`
+// describes the failure, or else a documented loss, or is empty. Each of `clauses` gets a line.
+std::string format_sample_banner(Status status, const std::string& damage,
+                                 const std::vector<std::string>& clauses);
 // Returns a suffix for the verdict, such as " (interrupted)", or "" if there is no cause.
 std::string format_early_stop(std::optional<sim::StopCause> cause);
 

@@ -64,7 +64,7 @@ std::string format_trigger(const fuzz::server::Finding& finding) {
   return text;
 }
 
-// `reported` is passed by value, because the text report also marks its cause as new or unknown.
+// `reported` is passed by value, because the text report also marks its cause as known or unknown.
 std::string format_server_finding(const fuzz::server::Finding& finding, ReportedFinding reported) {
   reported.cause = fuzz::server::format_cause(finding.cause);
   std::string text = wrap_text("Signature:  ", format_server_signature(finding.signature));
@@ -92,6 +92,15 @@ std::string describe_campaign_verdict(const fuzz::server::CampaignResult& result
   text += " in " + (is_replay ? "a run of the model" : format_count(result.runs, "run"));
   if (!result.coverage_gap.empty()) text += ", but " + result.coverage_gap;
   return text + format_early_stop(result.stopped_by);
+}
+
+// Describes the first finding, or else the first documented loss, or returns "".
+std::string describe_campaign_damage(const fuzz::server::CampaignResult& result) {
+  if (!result.findings.empty()) return format_outcome(result.findings.front());
+  for (const auto& [signature, violation] : result.tolerated_outcomes) {
+    if (violation.is_documented_loss()) return format_outcome(violation);
+  }
+  return "";
 }
 
 std::string format_campaign_statistics(const fuzz::server::CampaignResult& result) {
@@ -198,8 +207,13 @@ Report make_server_fuzz_report(const std::optional<std::string>& file,
     report.unchecked.push_back(reason + ", in " + format_occurrences(occurrences));
   }
   const std::string verdict = describe_campaign_verdict(result);
-  report.text = fmt::format("{}, {}\n\n{}: {}\n\n", printable(result.title), result.server,
-                            format_fuzz_status(result.status), verdict);
+  std::vector<std::string> clauses = {verdict};
+  for (const auto& [error, occurrences] : result.errors) {
+    report.unchecked.push_back(error + ", in " + format_occurrences(occurrences));
+    if (result.findings.empty()) clauses.push_back(printable(report.unchecked.back()));
+  }
+  report.text = format_sample_banner(result.status, describe_campaign_damage(result), clauses) +
+                "\n" + wrap_text("Scenario:   ", printable(result.title) + ", " + result.server);
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     report.text +=
         report.findings.emplace_back(report_server_finding(result.findings[i], commands[i])).text;

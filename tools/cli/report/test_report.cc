@@ -383,11 +383,31 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
           {"replay", format_replay_command(options, run)}};
 }
 
+// `report` must have its findings and what was not checked.
+std::string format_test_banner(const CampaignResult& result, const Report& report) {
+  std::string damage;
+  if (!report.findings.empty())
+    damage = std::ranges::max_element(report.findings, {}, &ReportedFinding::severity)->outcome;
+  for (const auto* runs : {&result.baselines, &result.runs}) {
+    for (const TestRun& run : *runs) {
+      for (const test::TestViolation& each : run.outcome.violations) {
+        if (damage.empty() && each.is_documented_loss()) damage = properties::format_outcome(each);
+      }
+    }
+  }
+  std::vector<std::string> clauses;
+  if (result.status == Status::inconclusive && !report.unchecked.empty())
+    clauses = {report.unchecked.front()};
+  if (result.status == Status::failed && result.missing > 0)
+    clauses = {describe_missing_runs(result)};
+  clauses.push_back(fmt::format("tested {} without faults and {} with faults",
+                                format_count(result.baselines.size(), "run"),
+                                format_number(result.runs.size())));
+  return format_sample_banner(result.status, damage, clauses);
+}
+
 std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {
-  std::string text = fmt::format("{}: {}\n", to_upper(result_status_name(result.status)),
-                                 fmt::join(options.program, " "));
-  if (const std::string reason = describe_missing_runs(result); !reason.empty())
-    text += reason + "\n";
+  std::string text = fmt::format("\nProgram: {}\n", fmt::join(options.program, " "));
   if (result.status == Status::passed) text += format_pass_limits(options, result);
   const TestRun& baseline = select_baseline(options, result);
   text += "\n" + format_test_run(options, baseline);
@@ -481,7 +501,7 @@ void add_test_run(const ToolTestOptions& options, const TestRun& run, Report& re
     found->details["runs"] = found->details.value("runs", 0) + 1;
   }
   std::vector<std::string> reasons = run.outcome.inconclusive;
-  if (run.outcome.timed_out) reasons.emplace_back("the end of a run that timed out");
+  if (run.outcome.timed_out) reasons.emplace_back("the end of a run that timed out is unknown");
   for (const std::string& reason : reasons) {
     if (std::ranges::count(report.unchecked, reason) == 0) report.unchecked.push_back(reason);
   }
@@ -494,13 +514,13 @@ Report make_test_report(const ToolTestOptions& options, const CampaignResult& re
                 .status = result.status,
                 .assumptions = result.assumptions,
                 .details = campaign_details_to_json(options, result),
-                .text = format_campaign(options, result),
                 .cases = make_test_cases(options, result)};
   if (const std::string reason = describe_missing_runs(result); !reason.empty())
     report.unchecked = {reason};
   for (const TestRun& run : result.baselines) add_test_run(options, run, report);
   for (const TestRun& run : result.runs) add_test_run(options, run, report);
   std::ranges::copy(list_unchecked(options, result), std::back_inserter(report.unchecked));
+  report.text = format_test_banner(result, report) + format_campaign(options, result);
   return report;
 }
 

@@ -141,6 +141,11 @@ std::optional<Violation> Monitor::record_reply(const Exchange& exchange) {
 void Monitor::record_command(const std::string& node, const protocol::Args& args) {
   const std::string command = args.size() > 1 ? to_upper(args[0] + " " + args[1]) : "";
   if (command == "CLUSTER FORGET") has_forgotten_node_ = true;
+  if (command.starts_with("CLUSTER ADDSLOTS")) {
+    for (const Endpoint& each : cluster_.endpoints()) {
+      if (cluster_.status(each.name) >= sim::Status::down) recovered_.insert(each.name);
+    }
+  }
   if (command == "CONFIG SET") {
     for (std::size_t i = 3; i < args.size(); i += 2) {
       if (hides_notices(args[i - 1], args[i])) incomplete_logs_.insert(node);
@@ -292,7 +297,8 @@ SnapshotResult Monitor::evaluate_slots(const std::string& property, const Cluste
   }
   const SlotRanges checked = subtract_ranges(slots, foreign);
   if (checked.empty() &&
-      (property == properties::kSlotHasOwner || property == properties::kViewsAgree)) {
+      (property == properties::kNoOpenSlots || property == properties::kSlotHasOwner ||
+       property == properties::kViewsAgree)) {
     return {sim::Verdict::holds};
   }
   return properties::evaluate_property(property, members, checked);
@@ -304,7 +310,15 @@ SnapshotResult Monitor::evaluate(const std::string& property,
   const bool is_goal = row.modality == sim::Modality::sometimes && (row.backends & backend_) != 0;
   if (is_goal || row.input == properties::Input::actors)
     return participants_->evaluate(row, members);
-  return evaluate_slots(property, members, participants_->list_slots(members));
+  const SlotRanges slots = participants_->list_slots(members);
+  SnapshotResult result = evaluate_slots(property, members, slots);
+  if (property != properties::kNoOpenSlots || result.verdict != sim::Verdict::violated)
+    return result;
+  const SlotRanges finished = subtract_ranges(slots, participants_->list_interrupted_slots());
+  const SnapshotResult unexcused = evaluate_slots(property, members, finished);
+  if (unexcused.verdict == sim::Verdict::violated) return unexcused;
+  result.violation.rate(properties::classify({.is_unfinished = true, .was_interrupted = true}));
+  return result;
 }
 
 // `P leads to Q` is violated if Q is false in the end, and P has held since Q last did.
@@ -337,12 +351,26 @@ void Monitor::sample_premises() {
   }
 }
 
+// Returns the slots whose loss the permanent crash of `owner` explains. That is none once a
+// recovery has reassigned some of them, after FORGET or with ADDSLOTS.
+SlotRanges Monitor::list_lost_slots(const NodeSnapshot& owner,
+                                    const ClusterSnapshot& members) const {
+  const protocol::NodeLine& line = owner.view->myself();
+  const SlotRanges reassigned = intersect_ranges(line.slots, list_reassigned_slots(owner, members));
+  const bool is_forgotten = std::ranges::any_of(members.nodes, [&](const NodeSnapshot& node) {
+    return node.view && !is_down(node) && node.view->find_node(line.id) == nullptr;
+  });
+  if (!reassigned.empty() && (is_forgotten || recovered_.contains(owner.name))) return {};
+  return subtract_ranges(line.slots, reassigned);
+}
+
 // Looks for an excuse for the violation. Permanently down masters excuse it if the property holds
 // without their slots. Otherwise an unfinished task or a partition may excuse it.
 properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapshot& members) {
   using properties::kSlotHasOwner, properties::kStateOk, properties::kViewsAgree;
   const std::string& property = violation.row();
-  if (property == properties::kNoKeyLoss) return {violation.severity, violation.excuse};
+  if (property == properties::kNoKeyLoss || !violation.excuse.empty())
+    return {violation.severity, violation.excuse};
   if (const auto rating = participants_->rate(property)) return *rating;
   const bool needs_owners =
       property == kSlotHasOwner || property == kViewsAgree || property == kStateOk;
@@ -351,8 +379,7 @@ properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapsh
   std::map<protocol::Slot, properties::Rating> excuses;  // by the first slot of each lost master
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !node.view) continue;
-    const SlotRanges owned =
-        subtract_ranges(node.view->myself().slots, list_reassigned_slots(node, members));
+    const SlotRanges owned = list_lost_slots(node, members);
     const properties::Rating rating =
         properties::classify({.holder = node.name,
                               .holder_was_master = node.view->myself().master,
@@ -541,7 +568,7 @@ bool Monitor::is_healthy() {
   const ClusterSnapshot members = take_final_members();
   for (const scenario::CheckSpec& check : checks_) {
     const SnapshotResult found = evaluate_check(check, members);
-    // Only a lost key can have an excuse at this point. Waiting would not bring that key back.
+    // What has an excuse at this point, such as a lost key, does not end with time.
     if (found.verdict == sim::Verdict::violated && found.violation.excuse.empty()) return false;
   }
   Judgement result = check_topology(members);

@@ -39,6 +39,8 @@ class Participants {
                                               const properties::ClusterSnapshot& members) const = 0;
   // Returns the rating of a violated property, or nullopt to let the monitor rate it.
   virtual std::optional<properties::Rating> rate(const std::string&) { return std::nullopt; }
+  // Returns the slots whose migration has stopped without reporting success. They may stay open.
+  virtual SlotRanges list_interrupted_slots() const { return {}; }
   virtual void add_own_checks(const properties::ClusterSnapshot&, Judgement&) {}
   virtual bool delays_messages() const { return false; }  // by a fault that never ends
 
@@ -113,6 +115,8 @@ class Monitor {
                                             const SlotRanges& slots) const;
   properties::SnapshotResult evaluate_check(const scenario::CheckSpec& check,
                                             const properties::ClusterSnapshot& members) const;
+  SlotRanges list_lost_slots(const properties::NodeSnapshot& owner,
+                             const properties::ClusterSnapshot& members) const;
   properties::Rating rate(const Violation& violation, const properties::ClusterSnapshot& members);
   properties::Rating rate_by_task(const std::string& property,
                                   const properties::ClusterSnapshot& members,
@@ -141,6 +145,7 @@ class Monitor {
   std::set<std::string> unjoined_, removed_, incomplete_logs_;  // node names
   std::vector<std::vector<std::string>> links_;                 // see record_link()
   std::vector<properties::NodeSnapshot> old_identities_;
+  std::set<std::string> recovered_;  // the nodes that were down when ADDSLOTS was sent
   bool has_forgotten_node_ = false;  // CLUSTER FORGET or del-node has been used
 };
 

@@ -60,12 +60,12 @@ struct RunSummary {
   std::uint64_t seed = 0;
   sim::Duration duration;
   std::vector<FailingRun> failures;
-  std::vector<std::string> operations, unchecked, covered;
+  std::vector<std::string> operations, unchecked, errors, covered;
   std::vector<StepError> ignored_errors;
   bool has_verdict = false;
   auto members() {
-    return std::tie(seed, duration, failures, operations, unchecked, covered, ignored_errors,
-                    has_verdict);
+    return std::tie(seed, duration, failures, operations, unchecked, errors, covered,
+                    ignored_errors, has_verdict);
   }
 };
 
@@ -163,11 +163,11 @@ class Campaign {
     return "";
   }
 
-  // Lists as unchecked the script steps whose errors are ignored and that failed in every run.
+  // Lists the script steps whose errors are ignored and that failed in every run.
   void report_failing_steps() {
     for (const auto& [index, error] : ignored_errors_) {
       if (covered_.contains(make_step_goal(index))) continue;
-      result_.unchecked[fmt::format("step {} never succeeded ({})", index + 1, error)] = {
+      result_.errors[fmt::format("step {} never succeeded ({})", index + 1, error)] = {
           .runs = result_.runs, .seed = options_.seed};
     }
   }
@@ -252,7 +252,7 @@ class Campaign {
     }
     summary.has_verdict = outcome.has_final_state || !outcome.violations.empty();
     if (options_.scenario) {
-      outcome.unchecked.merge(outcome.background_errors);
+      summary.errors.assign(outcome.errors.begin(), outcome.errors.end());
       for (const auto& [index, text] : outcome.ignored_errors) {
         summary.ignored_errors.push_back({index, text});
       }
@@ -298,6 +298,11 @@ class Campaign {
       const bool fits = reasons.size() < kMaxUncheckedReasons || reasons.contains(reason);
       reasons[fits ? reason : "further checks"].add(run.seed);
     }
+    for (const std::string& error : run.errors) {
+      const bool fits =
+          result_.errors.size() < kMaxUncheckedReasons || result_.errors.contains(error);
+      result_.errors[fits ? error : "other errors"].add(run.seed);
+    }
     covered_.insert(run.covered.begin(), run.covered.end());
     for (const StepError& error : run.ignored_errors)
       ignored_errors_.emplace(error.index, error.text);
@@ -312,7 +317,10 @@ class Campaign {
         result_.unchecked["whether the old binary also violates " + signature.check].add(run.seed);
       } else {
         result_.tolerated[signature].add(run.seed);
-        result_.tolerated_outcomes.try_emplace(signature, failure.violation);
+        auto& example =
+            result_.tolerated_outcomes.try_emplace(signature, failure.violation).first->second;
+        if (failure.violation.is_documented_loss() && !example.is_documented_loss())
+          example = failure.violation;
       }
     }
   }

@@ -65,13 +65,14 @@ struct CampaignResult {
   std::vector<Finding> findings;               // crashes and hangs, then undocumented causes
   std::map<Signature, Occurrences> known;      // failures that the old binaries also have
   std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
-  std::map<Signature, properties::Violation> tolerated_outcomes;  // in the first run of each
+  std::map<Signature, properties::Violation> tolerated_outcomes;  // the first loss or run
   // A sentence on the replay of the model's counterexample (counterexample.h), or "". Untrusted.
   std::string counterexample;
   std::uint64_t runs = 0;
   sim::Duration virtual_time;
   std::map<std::string, std::uint64_t> operations;  // by kind
   std::map<std::string, Occurrences> unchecked;     // checks without a result, by the reason
+  std::map<std::string, Occurrences> errors;  // see RunOutcome; only for a scenario from a file
   std::vector<std::string> checks;
   std::vector<scenario::Assumption> assumptions;
 };

@@ -407,9 +407,9 @@ scenario::Scenario generate_scenario(std::uint64_t seed, const cluster::ServerBi
     node.binary.value = std::next(binaries.begin(), choice)->first;
   }
   scenario::separate_unjoined_nodes(scenario);
-  scenario::add_default_script_checks(scenario);
   scenario.script = std::make_shared<const scenario::Script>(
       ScriptGenerator(scenario, binary, sim::Random(seed).stream("script")).generate());
+  scenario::add_default_script_checks(scenario);
   return scenario;
 }
 

@@ -47,6 +47,14 @@ const client::Clients& get_clients(const properties::ActorRoles& roles, const Ac
   return dynamic_cast<const client::Clients&>(actors.actor(roles.clients));
 }
 
+// At equal severity, a loss or a tool's false success says more than the state that it leaves.
+std::pair<sim::Severity, bool> rank_violation(const Violation& violation) {
+  const bool is_state = violation.row() == properties::kNoOpenSlots ||
+                        violation.row() == properties::kReplicasHaveMaster ||
+                        violation.row() == properties::kSlotsMoved;
+  return {violation.severity, !is_state || violation.kind == Violation::Kind::left_open_by_tool};
+}
+
 }  // namespace
 
 PropertyChecks::PropertyChecks(RunContext& context, const ActorGroup& actors)
@@ -62,7 +70,8 @@ PropertyChecks::PropertyChecks(RunContext& context, const ActorGroup& actors)
 }
 
 // Returns the scenario's slots, except those of permanently down nodes in ActorRoles::anchor_owner.
-// If the scenario names no slots, returns those for which a member has ever listed an owner.
+// If the scenario names no slots, returns those for which a member has ever listed an owner,
+// or all if the cluster is down for lack of the others.
 cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) const {
   if (roles_.slots.count() == 0) {
     protocol::SlotRanges never_owned = protocol::kEverySlot;
@@ -70,7 +79,11 @@ cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) c
       if (std::ranges::count(members.nodes, node.name, &NodeSnapshot::name) == 0) continue;
       never_owned = intersect_ranges(never_owned, node.never_owned);
     }
-    return subtract_ranges(protocol::kEverySlot, never_owned);
+    const protocol::SlotRanges owned = subtract_ranges(protocol::kEverySlot, never_owned);
+    const auto is_ok = [](const NodeSnapshot& node) { return node.view && node.view->state_ok; };
+    const bool needs_all = context_.scenario.servers.require_full_coverage && !owned.empty() &&
+                           std::ranges::none_of(members.nodes, is_ok);
+    return needs_all ? protocol::kEverySlot : owned;
   }
   std::set<sim::ActorId> lost;
   for (const NodeSnapshot& node : members.nodes) {
@@ -84,7 +97,9 @@ cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) c
   return slots;
 }
 
-properties::LossFacts PropertyChecks::describe_task(const std::string&) const {
+properties::LossFacts PropertyChecks::describe_task(const std::string& property) const {
+  if (property == properties::kSlotsMoved)
+    return {.is_unfinished = true, .was_interrupted = context_.last_fault.has_value()};
   return {.was_interrupted =
               monitor_.evaluate(properties::kOperatorAborted, {}).verdict == Verdict::holds};
 }
@@ -272,7 +287,7 @@ void PropertyChecks::report_worst(const cluster::FinalJudgement& result) {
   std::vector<Violation> violations = sampled_;
   violations.insert(violations.end(), result.violations.begin(), result.violations.end());
   if (violations.empty()) return;
-  RunViolation worst{*std::ranges::max_element(violations, {}, &Violation::severity)};
+  RunViolation worst{*std::ranges::max_element(violations, {}, rank_violation)};
   std::set<std::string> damaged_keys;
   for (const Violation& other : violations) {
     if (other.severity == sim::Severity::permanent && !other.key.empty())

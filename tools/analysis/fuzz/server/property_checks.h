@@ -38,6 +38,7 @@ class PropertyChecks final : private cluster::Participants {
   std::optional<properties::Rating> rate(const std::string& property) override;
   void add_own_checks(const properties::ClusterSnapshot& members,
                       cluster::Judgement& result) override;
+  cluster::SlotRanges list_interrupted_slots() const override { return context_.interrupted_slots; }
   bool delays_messages() const override;
 
   void sample_goals();

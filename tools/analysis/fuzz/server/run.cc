@@ -103,24 +103,27 @@ class Execution {
     faults_.trigger_remaining();
     wait_until_idle();
     if (context_.must_stop()) return;
-    if (!script_.error().empty()) {
-      context_.outcome.unchecked.insert("the final state: " + script_.error());
-      return;
-    }
+    if (script_.has_stopped() && !can_judge_stopped_script()) return;
     // A node that the script crashed stays down. All other faults of the script end now.
     for (const sim::Fault& fault : std::vector(context_.active_faults())) {
       if (fault.kind != sim::FaultKind::crash && !faults_.is_permanent(fault)) {
         context_.recover(fault);
       }
     }
-    script_.await_migrations();
+    script_.await_operations();
     if (context_.must_stop()) return;
     properties_.check_end_state();
+    script_.note_operations();
     context_.note_merged_keys();
     note_finished_operators();
   }
 
  private:
+  // A failed assertion is a verdict already, and the remaining steps might have ended a fault.
+  bool can_judge_stopped_script() const {
+    return context_.outcome.violations.empty() && context_.active_faults().empty();
+  }
+
   void on_step() {
     faults_.on_step();
     properties_.rate_wrong_reads();
@@ -146,9 +149,12 @@ class Execution {
       const auto& actor = dynamic_cast<const oper::Operator&>(actors_.actor(id));
       const std::string& name = context_.compiled.system->name(id);
       if (actor.is_done()) context_.outcome.covered.insert(make_operator_goal(name));
-      if (!actor.is_refused()) continue;
-      context_.outcome.unchecked.insert("the last steps of " + name + ": " +
-                                        context_.summarize(actor.format_error()));
+      if (actor.is_done()) continue;
+      std::string text = name + (actor.is_running() ? " keeps waiting" : " stopped");
+      if (actor.phase() < actor.plan().size())
+        text += " at step " + actor.plan()[actor.phase()].label.value;
+      if (actor.is_refused()) text += ": " + context_.summarize(actor.format_error());
+      if (!actor.is_aborted()) context_.outcome.errors.insert(text);
     }
   }
 

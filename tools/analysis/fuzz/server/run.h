@@ -53,8 +53,8 @@ struct RunOutcome {
   std::map<std::string, std::uint64_t> operations;  // the number started, by kind
   sim::Duration duration;                           // virtual time
   std::vector<sim::TraceEvent> events;
-  std::map<std::string, std::string> logs;            // by node
-  std::set<std::string> background_errors;            // of script steps that run in the background
+  std::map<std::string, std::string> logs;  // by node
+  std::set<std::string> errors;  // where the script or an operator has failed, with the reply
   std::map<std::size_t, std::string> ignored_errors;  // errors that do not stop the script, by step
   bool has_final_state = false;                       // the final state was reached and checked
 };

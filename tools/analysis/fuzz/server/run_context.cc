@@ -119,6 +119,7 @@ void RunContext::observe() {
 void RunContext::explain_violations() {
   observe();
   for (RunViolation& violation : outcome.violations) {
+    if (!violation.key.empty()) timeline.record_other_databases(violation.key);
     violation.cause = find_server_cause(timeline, violation);
     violation.cause.text = printable(binding.replace_ids_with_names(violation.cause.text));
     if (!request.records || violation.kind != RunViolation::Kind::lost_element) continue;

@@ -88,7 +88,8 @@ class RunContext {
     std::string tool;  // "step 2 (--cluster rebalance)"
     std::string last_output = {};
   };
-  std::vector<LeftOpenSlot> left_open;  // a later SETSLOT removes the entries of its slot
+  std::vector<LeftOpenSlot> left_open;     // a later SETSLOT removes the entries of its slot
+  protocol::SlotRanges interrupted_slots;  // see cluster::Participants
   std::map<protocol::Slot, sim::Instant> setslot_times;  // when call() last sent a SETSLOT
   std::optional<sim::Instant> last_fault;                // the time of the last fault or recovery
 

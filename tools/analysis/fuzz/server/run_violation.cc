@@ -38,7 +38,8 @@ std::string describe_failure(const RunViolation& violation, bool is_from_file) {
 
 std::string format_cause(const Cause& cause) {
   if (cause.text.empty()) return "unknown";
-  if (cause.entry.empty()) return cause.text + " (New: the findings do not list this.)";
+  if (cause.signature.empty()) return "unknown. " + cause.text;  // only the last changes
+  if (cause.entry.empty()) return cause.text;
   return fmt::format("{} (Known: {}.)", cause.text, cause.entry);
 }
 

@@ -10,6 +10,7 @@
 #include "models/operator/operator.h"
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/node_names.h"
+#include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/excerpt.h"
 #include "tools/analysis/fuzz/server/migration_plan.h"
@@ -20,6 +21,7 @@ namespace {
 constexpr sim::Duration kAssertionInterval = sim::milliseconds(50);
 constexpr sim::Duration kToolPollInterval = sim::milliseconds(5);
 constexpr sim::Duration kMigrationPollInterval = sim::milliseconds(200);
+constexpr sim::Duration kManualFailoverTimeout = sim::seconds(5);  // CLUSTER_MF_TIMEOUT
 constexpr sim::Duration kToolTimeout = sim::seconds(70);
 
 // Returns the name under which the run's statistics count a command.
@@ -101,36 +103,36 @@ void ScriptRunner::finish_part(Task& task, const std::string& error) {
     context_.outcome.covered.insert(kAnyStepGoal);
   }
   if (!is_syntax_error(task.error)) context_.outcome.covered.insert(make_syntax_goal(task.index));
-  if (task.error.empty() && migrate != nullptr && migrate->atomic) {
-    watch_migration(task, *migrate);
-  } else if (task.error.empty()) {
-    context_.outcome.covered.insert(make_step_goal(task.index));
-    if (migrate != nullptr) context_.outcome.covered.insert(make_operation_goal("migration"));
-  } else if (step.ignores_errors) {
-    context_.outcome.ignored_errors[task.index] = context_.summarize(task.error);
-  } else if (step.background) {
-    context_.outcome.background_errors.insert(task.name + ": " + context_.summarize(task.error));
+  if (migrate != nullptr && task.procedure) {
+    constexpr unsigned kClosingStep = 5;  // SETSLOT NODE on the source
+    if (migrate->atomic) {
+      if (task.error.empty()) operations_.push_back({&task, migrate->to, migrate->slots.first});
+    } else if (!task.error.empty() || migrate->last_step < kClosingStep) {
+      context_.interrupted_slots.push_back(migrate->slots);
+    }
+    if (task.error.empty() && !migrate->atomic)
+      context_.outcome.covered.insert(make_operation_goal("migration"));
   }
-  if (step.background) return;
-  if (task.error.empty() || step.ignores_errors) return schedule_step(task.index + 1);
-  error_ = fmt::format("the script stopped at {}: {}", task.name, context_.summarize(task.error));
-}
-
-void ScriptRunner::watch_migration(const Task& task, const scenario::MigrateAction& migrate) {
-  const auto view =
-      context_.is_up(migrate.to) ? context_.cluster.snapshot_node(migrate.to).view : std::nullopt;
-  const protocol::NodeLine* owner = view ? view->find_owner(migrate.slots.first) : nullptr;
-  if (owner != nullptr && (owner->myself || owner->id == view->myself().master_id)) {
-    context_.outcome.covered.insert(make_step_goal(task.index));
-    context_.outcome.covered.insert(make_operation_goal("atomic-migration"));
+  if (task.error.empty()) context_.outcome.covered.insert(make_step_goal(task.index));
+  if (task.error.empty() || step.ignores_errors || step.background) {
+    if (!task.error.empty()) note_error(task, context_.summarize(task.error));
+    if (!step.background) schedule_step(task.index + 1);
     return;
   }
-  // This error is reported only if neither a later poll nor another run completes the step.
-  context_.outcome.ignored_errors[task.index] = migrate.to + " did not take over the slot";
-  const sim::Duration age = context_.cluster.now() - task.start;
-  if (age > kToolTimeout) return;
-  context_.loop.schedule(std::clamp(age, kToolPollInterval, sim::seconds(1)),
-                         [this, &task, &migrate] { watch_migration(task, migrate); });
+  has_stopped_ = true;
+  context_.interrupted_slots = protocol::kEverySlot;
+  context_.outcome.errors.insert(
+      fmt::format("the script stopped at {}: {}", task.name, context_.summarize(task.error)));
+}
+
+// Records the failure of a step after which the script continues.
+void ScriptRunner::note_error(const Task& task, const std::string& error) {
+  context_.outcome.covered.erase(make_step_goal(task.index));
+  if (steps_[task.index].ignores_errors) {
+    context_.outcome.ignored_errors[task.index] = error;
+  } else {
+    context_.outcome.errors.insert(task.name + ": " + error);
+  }
 }
 
 void ScriptRunner::skip(Task& task, const std::string& reason) {
@@ -190,26 +192,29 @@ void ScriptRunner::send_to(Task& task, const scenario::SendAction& send, const s
   }
   context_.call(task.name, node, args, task.connection,
                 [this, &task, &send, node, args](const auto& reply) {
-                  if (reply && !reply->is_error()) note_migration(task, node, args);
+                  if (reply && !reply->is_error()) add_operation(task, node, args);
                   on_reply(task, send, node, reply);
                 });
 }
 
-void ScriptRunner::note_migration(const Task& task, const std::string& node,
-                                  const protocol::Args& args) {
-  const auto slot = args.size() > 3 ? protocol::parse_slot(args[3]) : std::nullopt;
-  if (!slot) return;
-  const std::string command = to_upper(args[0] + " " + args[1] + " " + args[2]);
-  if (command == "CLUSTER MIGRATESLOTS SLOTSRANGE") {
-    migrations_.push_back({task.name, node, *slot, {"CLUSTER", "GETSLOTMIGRATIONS"}});
-  } else if (command == "CLUSTER MIGRATION IMPORT") {
-    migrations_.push_back({task.name, node, *slot, {"CLUSTER", "MIGRATION", "STATUS", "ALL"}});
+void ScriptRunner::add_operation(const Task& task, const std::string& node,
+                                 const protocol::Args& args) {
+  const std::string command = to_upper(join_with_spaces(args));
+  if (command.starts_with("CLUSTER FAILOVER")) operations_.push_back({&task, node});
+  if (args.size() < 4) return;
+  if (command.starts_with("CLUSTER MIGRATESLOTS") ||
+      command.starts_with("CLUSTER MIGRATION IMPORT")) {
+    if (const auto slot = protocol::parse_slot(args[3])) operations_.push_back({&task, node, slot});
   }
+  // A script that takes over an interrupted migration must close the slot.
+  const auto slot = protocol::parse_slot(args[2]);
+  if (slot && command.starts_with("CLUSTER SETSLOT"))
+    context_.interrupted_slots = subtract_ranges(context_.interrupted_slots, {{*slot, *slot}});
 }
 
 void ScriptRunner::note_call(Task& task, const protocol::Args& command) {
+  add_operation(task, /*node=*/"", command);
   for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
-    note_migration(task, node.name, command);
     if (command.size() > 3 && to_upper(command[0] + " " + command[1]) == "CLUSTER MEET" &&
         command[2] + ":" + command[3] == node.address()) {
       task.nodes.push_back(node.name);
@@ -217,27 +222,80 @@ void ScriptRunner::note_call(Task& task, const protocol::Args& command) {
   }
 }
 
-void ScriptRunner::await_migrations() {
-  const auto has_state = [&](const SentMigration& migration, const char* state) {
-    if (!context_.is_up(migration.node)) return false;
-    const auto reply = context_.cluster.query(migration.node, migration.query);
-    return reply && oper::matches({oper::StepResult::Status::ok, oper::flatten_reply(*reply)},
-                                  {oper::Condition::Test::migration, state, migration.slot});
+std::optional<std::string> ScriptRunner::find_migration(protocol::Slot slot,
+                                                        const char* state) const {
+  const auto has_state = [&](const protocol::Reply& reply) {
+    return oper::matches({oper::StepResult::Status::ok, oper::flatten_reply(reply)},
+                         {oper::Condition::Test::migration, state, slot});
   };
+  std::optional<std::string> errors;
+  for (const std::string& node : context_.scenario.node_names()) {
+    protocol::Args query = {"CLUSTER", "MIGRATION", "STATUS", "ALL"};
+    if (context_.cluster.binary(node).product == "valkey") query = {"CLUSTER", "GETSLOTMIGRATIONS"};
+    const auto reply = context_.cluster.query(node, query);
+    if (!reply || !has_state(*reply)) continue;
+    if (!errors) errors = "";
+    const auto job = std::ranges::find_if(reply->items, has_state);
+    for (std::size_t i = 1; job != reply->items.end() && i < job->items.size(); i += 2) {
+      const std::string &field = job->items[i - 1].text, &value = job->items[i].text;
+      if ((field == "message" || field == "last_error") && !value.empty())
+        *errors += fmt::format("; {} reports: {}", node, context_.summarize(value));
+    }
+  }
+  return errors;
+}
+
+bool ScriptRunner::has_taken_effect(const Operation& operation) const {
+  return std::ranges::any_of(context_.timeline.changes(), [&](const Change& change) {
+    if (change.time < operation.task->start) return false;
+    if (operation.slot)
+      return change.kind == Change::Kind::gain && contains_slot(change.slots, *operation.slot);
+    return change.kind == Change::Kind::promotion &&
+           (operation.node.empty() || change.node == operation.node);
+  });
+}
+
+bool ScriptRunner::is_pending(const Operation& operation) const {
+  if (has_taken_effect(operation)) return false;
+  if (operation.slot) return find_migration(*operation.slot, "running").has_value();
+  return context_.cluster.now() < operation.task->start + kManualFailoverTimeout;
+}
+
+void ScriptRunner::await_operations() {
   const sim::Instant deadline = context_.cluster.now() + kToolTimeout;
-  for (const SentMigration& migration : migrations_) {
-    while (!context_.must_stop() && has_state(migration, "running")) {
+  for (const Operation& operation : operations_) {
+    const scenario::ScriptStep& step = steps_[operation.task->index];
+    if (step.background && step.ignores_errors) continue;  // nothing depends on its end
+    while (!context_.must_stop() && is_pending(operation)) {
       if (context_.cluster.now() >= deadline) {
         context_.outcome.covered.erase(kScriptGoal);
-        context_.outcome.unchecked.insert("the end of the atomic migration of " + migration.step);
         break;
       }
       context_.advance(kMigrationPollInterval);
     }
-    if (has_state(migration, "failed")) {
-      context_.outcome.unchecked.insert(
-          fmt::format("the handoff of the atomic migration of {}, which failed", migration.step));
+  }
+}
+
+void ScriptRunner::note_operations() {
+  for (const Operation& operation : operations_) {
+    const auto& [task, node, slot] = operation;
+    if (has_taken_effect(operation)) {
+      if (slot) context_.outcome.covered.insert(make_operation_goal("atomic-migration"));
+      continue;
     }
+    std::string error = "the failover was accepted, but did not happen";
+    if (slot) {
+      if (find_migration(*slot, "cancelled") || find_migration(*slot, "canceled")) continue;
+      error = "the migration was accepted, but did not complete" +
+              find_migration(*slot, "failed").value_or("");
+    }
+    const auto& changes = context_.timeline.changes();
+    const auto logged = std::ranges::find_if(changes, [&](const Change& change) {
+      return change.kind == Change::Kind::logged_error && change.time >= operation.task->start;
+    });
+    if (logged != changes.end())
+      error += "; " + printable(context_.binding.replace_ids_with_names(describe_change(*logged)));
+    note_error(*task, error);
   }
 }
 
@@ -360,7 +418,7 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
 std::vector<RunContext::LeftOpenSlot> ScriptRunner::list_open_slots() const {
   std::vector<RunContext::LeftOpenSlot> slots;
   for (const properties::NodeSnapshot& node : context_.cluster.snapshot().nodes) {
-    if (node.status != sim::Status::up || !node.view || !node.view->myself().master) continue;
+    if (!node.view || !node.view->myself().master) continue;
     for (const auto* list : {&node.view->myself().migrating, &node.view->myself().importing}) {
       for (const protocol::OpenSlot& open : *list) slots.push_back({node.name, open.slot, ""});
     }
@@ -424,7 +482,14 @@ void ScriptRunner::record_tool_effects(const Task& task, const cluster::ToolStat
   // The tool refuses an unknown node, and one that has slots, before it changes anything.
   const bool is_refused = has_given_up && !has_printed("FORGET");
   if (subcommand == "del-node" && !is_refused) context_.monitor.record_removal(task.removed_node);
-  if (status.exit_status != 0) return;
+  if (status.exit_status != 0) {
+    if (subcommand != "reshard" && subcommand != "rebalance") return;
+    for (const RunContext::LeftOpenSlot& open : list_open_slots()) {
+      if (!task.foreign_slots.contains(open.slot))
+        context_.interrupted_slots.push_back({open.slot, open.slot});
+    }
+    return;
+  }
   const bool joins = subcommand == "create" || subcommand == "add-node" || subcommand == "call";
   if (joins) context_.monitor.record_link(task.nodes);
   note_open_slots(task, subcommand, status.output);

@@ -18,11 +18,12 @@ class ScriptRunner {
 
   void start();
   bool is_idle() const { return active_steps_ == 0; }  // no step runs, even in the background
-  // Returns why the script stopped at a step, or "" if it did not.
-  const std::string& error() const { return error_; }
-  // Advances time until every atomic migration that a step started with a plain command has ended.
-  // If one still runs after 70 s, the script does not count as completed.
-  void await_migrations();
+  bool has_stopped() const { return has_stopped_; }    // at an error; see RunOutcome::errors
+  // Advances time until the atomic migrations and manual failovers of the steps have ended. If one
+  // still runs after 70 s, the script does not count as completed.
+  void await_operations();
+  // Counts each step that has started one as completed if it has taken effect, or else as failed.
+  void note_operations();
 
  private:
   // One execution of a step.
@@ -41,11 +42,11 @@ class ScriptRunner {
     std::string removed_node = {};                // of del-node
   };
 
-  // An atomic migration that a step has started with a plain command.
-  struct SentMigration {
-    std::string step, node;
-    protocol::Slot slot = 0;  // the first one
-    protocol::Args query;     // lists the node's migrations
+  // An atomic migration or a manual failover, which continues after `node` has accepted it.
+  struct Operation {
+    const Task* task = nullptr;
+    std::string node;                         // empty if a tool has sent the command to all nodes
+    std::optional<protocol::Slot> slot = {};  // the first one of a migration
   };
 
   void schedule_step(std::size_t index);
@@ -79,16 +80,19 @@ class ScriptRunner {
   void send_to(Task& task, const scenario::SendAction& send, const std::string& node);
   void on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
                 const std::optional<protocol::Reply>& reply);
-  void note_migration(const Task& task, const std::string& node, const protocol::Args& args);
+  void add_operation(const Task& task, const std::string& node, const protocol::Args& args);
+  bool has_taken_effect(const Operation& operation) const;
+  bool is_pending(const Operation& operation) const;
+  // If the newest migration of `slot` is in `state` on some node, returns the errors that it lists.
+  std::optional<std::string> find_migration(protocol::Slot slot, const char* state) const;
+  void note_error(const Task& task, const std::string& error);
   // Notes the MEET or the migration that `--cluster call` sends to every node.
   void note_call(Task& task, const protocol::Args& command);
   void run_plan(Task& task, oper::Plan plan, const std::string& purpose);
   void wait_for_tool(Task& task);
   void record_tool_effects(const Task& task, const cluster::ToolStatus& status);
-  std::vector<RunContext::LeftOpenSlot> list_open_slots() const;  // of the running masters
+  std::vector<RunContext::LeftOpenSlot> list_open_slots() const;  // of the masters
   void note_open_slots(const Task& task, const std::string& subcommand, const std::string& output);
-  // Counts an atomic migration as completed once the destination's shard claims the slot.
-  void watch_migration(const Task& task, const scenario::MigrateAction& migrate);
   std::string expand_placeholders(std::string text) const;
   // Returns the texts that satisfy `contains TEXT` in a server's output: TEXT itself, and TEXT with
   // each node name replaced by the node's ID or address, since reports show names in their place.
@@ -103,9 +107,9 @@ class ScriptRunner {
   // By step number and node, the log offset at the step's start, or after the line that it found.
   std::map<std::size_t, std::map<std::string, std::size_t>> log_positions_;
   oper::ReportedEpochs epochs_;
-  std::vector<SentMigration> migrations_;
+  std::vector<Operation> operations_;
   std::size_t active_steps_ = 0;
-  std::string error_;
+  bool has_stopped_ = false;
 };
 
 }  // namespace slotlab::fuzz::server

@@ -108,6 +108,24 @@ void Timeline::record_file_change(const std::string& name, bool is_power_loss) {
   get_server(node).is_being_edited = false;
 }
 
+void Timeline::record_other_databases(const std::string& key) {
+  for (const Node& node : nodes_) {
+    if (!node.view || !node.view->myself().master) continue;
+    const auto reply = cluster_.query(node.name, {"INFO", "keyspace"});
+    if (!reply) continue;
+    for (const std::string_view line : split(reply->text, '\n')) {  // "db1:keys=2,..."
+      if (!line.starts_with("db") || line.starts_with("db0:")) continue;
+      const std::string database(line.substr(2, line.find(':') - 2));
+      cluster_.query(node.name, {"SELECT", database});
+      const auto value = cluster_.query(node.name, {"GET", key});
+      cluster_.query(node.name, {"SELECT", "0"});
+      if (!value || value->type != protocol::Reply::Type::bulk) continue;
+      add(node,
+          {.kind = Change::Kind::other_database, .keys = {key}, .args = {database, value->text}});
+    }
+  }
+}
+
 void Timeline::record_request(const std::string& name, const protocol::Args& args) {
   History::record_request(name, args);
   if (args.size() < 4 || to_upper(args[0] + " " + args[1]) != "CLUSTER MEET") return;
@@ -177,6 +195,9 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     server.failover = has("Forced") ? forced : manual;
   } else if (has("Manual failover timed out")) {
     server.failover = election;
+    quote(Kind::logged_error);
+  } else if (has("Currently unable to failover: Disconnected")) {
+    add(node, {.kind = Kind::stale_data});
   } else if (has("Starting a failover election")) {
     server.has_candidacy = true;
     quote(Kind::candidacy);
@@ -190,10 +211,14 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     node.has_atomic_import = true;
   } else if (has("New slot import job created")) {
     add(node, {.kind = Kind::atomic_import});
+  } else if (has("successfully received slot snapshot")) {
+    add(node, {.kind = Kind::snapshot_end});
   } else if (has("Write pause timeout") || has("Write loss risk")) {
     quote(Kind::pause_timeout);
   } else if (has("payload version or checksum are wrong")) {
     quote(Kind::rejected_payload);
+  } else if (has("== CRITICAL ==")) {
+    quote(Kind::logged_error);
   } else if (has("Failover auth granted")) {  // "... to ID for epoch 5"
     quote(Kind::vote, read_number<protocol::Epoch>(line.substr(line.rfind(' ') + 1)).value_or(0));
   } else if (has("Clear my importing source")) {

@@ -28,6 +28,8 @@ class Timeline : public cause::History {
   void update();
   // Call after the files of a node that is down have changed.
   void record_file_change(const std::string& node, bool is_power_loss);
+  // Records the masters that store `key` in another database than 0. Call when the run has ended.
+  void record_other_databases(const std::string& key);
   // Like the functions of the same name in History, but these also record MEET and MIGRATE.
   void record_request(const std::string& node, const protocol::Args& args);
   void record_reply(const std::string& node, const protocol::Args& args, bool is_error);

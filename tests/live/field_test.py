@@ -1,0 +1,29 @@
+"""Rebuilds of public bug reports, on the releases that have them."""
+
+import pytest
+
+from harness import ROOT, install_server
+
+REDIS, VALKEY = "redis-8.8.0", "valkey-9.1.0"
+NONE = "NO FAILURE FOUND"
+
+
+@pytest.mark.parametrize(
+    "name, release, status, answer, evidence",
+    [
+        ("slot-left-out", VALKEY, 1, "FAIL slot 5461 has no owner", "but slot 5461 is not"),
+        ("restart-reopens-a-slot", REDIS, 0, NONE, "no-open-slots"),
+        ("replica-of-a-replica", REDIS, 1, "FAIL A2 replicates A", "A becomes a replica of A1"),
+        ("replica-of-a-replica", VALKEY, 0, NONE, "replicas-have-master"),
+        ("migration-fails-later", VALKEY, 3, "INCONCLUSIVE", "NOPERM"),
+        ("new-master-not-ready", REDIS, 3, "INCONCLUSIVE", "stopped at step 3: ERR Target"),
+        ("replica-too-stale", VALKEY, 1, "FAIL", "cluster-replica-validity-factor"),
+        ("wrong-database", VALKEY, 1, "FAIL", "during the snapshot of the atomic migration to B"),
+        ("wrong-database", VALKEY, 1, "FAIL", "'new' is now in database 1"),
+        ("add-node-after-pod-loss", REDIS, 0, NONE, "membership (1)"),
+    ],
+)
+def test_report(slotlab, name, release, status, answer, evidence):
+    args = [ROOT / f"tests/data/field/{name}.yaml", "--server", install_server(release)]
+    text = " ".join(slotlab.output("fuzz", *args, "--runs", 1, status=status).split())
+    assert text.startswith(answer) and evidence in text and "New" not in text

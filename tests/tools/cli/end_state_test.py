@@ -1,0 +1,140 @@
+"""The default checks of how a run ends, on the model and on a binary. Each has a control."""
+
+import pytest
+
+from harness import ROOT
+
+CLUSTER = """title: t
+cluster:
+  A: {slots: [0-5460], keys: {3300: [b]}, epoch: 1}
+  B: {slots: [5461-10922], epoch: 2}
+  C: {slots: [10923-16383], epoch: 3}
+"""
+REPLICATED = CLUSTER + "  B1: {replica-of: B}\n"
+NONE = "NO FAILURE FOUND"
+
+
+def read_case(name):
+    return (ROOT / f"tests/data/field/{name}.yaml").read_text(encoding="utf-8")
+
+
+def script(*steps, cluster=CLUSTER):
+    lines = "".join(f"  - {{{step}}}\n" for step in steps)
+    return cluster + "servers: {node-timeout-ms: 1000}\nscript:\n" + lines
+
+
+def operator(*steps, cluster=CLUSTER):
+    lines = "".join(f"    - {{step: {n}, {step}}}\n" for n, step in enumerate(steps, 1))
+    return cluster + "operator:\n  steps:\n" + lines
+
+
+@pytest.fixture
+def answer(slotlab, live_options, write_file):
+    """Returns the first paragraph of the report of `fuzz --server`, on one line."""
+
+    def run(text, status, runs=1):
+        args = [write_file(text), "--server", live_options.server, "--runs", runs, "--threads", 1]
+        return " ".join(slotlab.output("fuzz", *args, status=status).split("\n\n")[0].split())
+
+    return run
+
+
+@pytest.mark.parametrize("release", ["FORGET A", "DELSLOTSRANGE 0 {}"])
+def test_recovery_ends_the_excuse_of_a_crash(answer, release):
+    def recover(last):
+        unassign = f"after: 3s, to: [B, C], send: CLUSTER {release.format(last)}"
+        return script("crash: A", unassign, f"to: C, send: CLUSTER ADDSLOTSRANGE 0 {last}")
+
+    assert answer(recover(5459), 1).startswith("FAIL slot 5460 has no owner")
+    assert answer(recover(5460), 0).startswith("DOCUMENTED LOSS no node lists the key b")
+
+
+def test_recovery_ends_the_excuse_in_the_model(slotlab, write_file):
+    steps = ["to: C, send: CLUSTER NODES, until: failing A, retries: unlimited"]
+    steps += [f"to: {node}, send: CLUSTER FORGET A" for node in "BC"]
+    for last, status in [(5459, 1), (5460, 0)]:
+        text = operator(*steps, f"to: C, send: CLUSTER ADDSLOTSRANGE 0 {last}")
+        path = write_file(text + "faults: [{crash: A, restart: never, before-step: 1}]\n")
+        slotlab.expect(status, "slot 5460 is not" * status, "check", path, "--delays", 0)
+
+
+def test_new_cluster_needs_every_slot(answer):
+    cluster = "title: t\ncluster: {A: {joined: false}}\n"
+    text = script("to: A, send: CLUSTER ADDSLOTSRANGE %d 16383", cluster=cluster)
+    assert answer(text % 1, 1).startswith("FAIL slot 0 has no owner")
+    assert answer(text % 0, 0).startswith(NONE)
+
+
+def test_restart_reopens_a_slot(answer):
+    """Needs a Redis release before 8."""
+    assert answer(read_case("restart-reopens-a-slot"), 1).startswith("FAIL slot 0 is still open")
+
+
+@pytest.mark.parametrize(
+    "step, status, first_line",
+    [
+        ("sleep: 1ms", 0, NONE),
+        ("to: [A, B], send: CLUSTER SETSLOT 7 STABLE", 0, NONE),
+        ("to: A, send: CLUSTER SETSLOT 7 STABLE", 1, "FAIL slot 7 is still open on B"),
+        ("to: C, send: CLUSTER SETSLOT 8 IMPORTING A", 1, "FAIL slot 8 is still open on C"),
+    ],
+)
+def test_interruption_excuses_only_its_slot_until_a_repair(answer, step, status, first_line):
+    assert answer(script("migrate: 7, to: B, last-step: 2", step), status).startswith(first_line)
+
+
+def test_accepted_failover_must_happen(answer):
+    failover = "to: B1, send: CLUSTER FAILOVER"
+    assert answer(script(failover, cluster=REPLICATED), 0).startswith(NONE)
+    text = answer(script("partition: [B, B1]", failover, "sleep: 6s", cluster=REPLICATED), 3)
+    assert text.startswith("INCONCLUSIVE") and "B1 logs: Manual failover timed out" in text
+
+
+def test_script_that_stops_in_some_runs(answer):
+    race = ["to: A, send: SET f 1, background: true", "to: A, send: RENAME f f"]
+    text = answer(script(*race), 0, runs=16)
+    assert text.startswith(NONE) and "stopped at step 2: A replied ERR no such key" in text
+
+
+def test_script_that_stops_is_still_judged(answer):
+    error = "to: A, send: RENAME f f"
+    assert answer(script(error), 3).startswith("INCONCLUSIVE")
+    assert answer(script("to: A, send: FLUSHALL", error), 1).startswith("FAIL")
+
+
+def test_replica_of_a_replica_in_the_model(slotlab, write_file):
+    cluster = CLUSTER + "  X: {epoch: 0}\n  X1: {replica-of: X}\n"
+    path = write_file(operator("to: X, send: CLUSTER REPLICATE C", cluster=cluster))
+    args = ["check", path, "--delays", 0, "--dialect"]
+    slotlab.expect(1, "X1 replicates X, which is a replica", *args, "redis-6.2")
+    slotlab.output(*args, "valkey-9")
+
+
+def test_empty_master_has_no_failover(answer):
+    cluster = CLUSTER + "  X: {epoch: 0}\n  X1: {replica-of: X}\n"
+    assert answer(script("crash: X", cluster=cluster), 0).startswith(NONE)
+
+
+def test_finished_procedure_must_have_moved_the_slot(slotlab, answer, write_file):
+    """A refuses to give up a slot in which it has a key."""
+    text = operator("to: A, send: CLUSTER SETSLOT 3300 NODE B, on-error: continue")
+    slotlab.expect(1, "A still owns slot 3300", "check", write_file(text), "--delays", 0)
+    assert answer(text, 1).startswith("FAIL the migration has not happened")
+
+
+@pytest.mark.parametrize("importing", ["A", "B"])
+def test_step_that_names_the_node_itself(slotlab, write_file, importing):
+    text = read_case("own-id-with-a-reader").replace("IMPORTING B", f"IMPORTING {importing}")
+    report = " ".join(slotlab.output("check", write_file(text), "--delays", 1, status=1).split())
+    for part in ("from A to B", "names the node itself", "not redirect", "MIGRATING B in step 2"):
+        assert part in report
+
+
+@pytest.mark.parametrize("forgetting, status", [("", 1), ("AB", 1), ("ABC", 0)])
+def test_tool_stops_a_replica(slotlab, write_file, forgetting, status):
+    commands = [("B1", "SHUTDOWN")] + [(node, "CLUSTER FORGET {B1.id}") for node in forgetting]
+    program = "".join(f"redis-cli -u redis://{{{node}}} {text}; " for node, text in commands)
+    args = [write_file(REPLICATED), "--dialect", "redis-7.0", "--faults", 0, "--seeds", 1]
+    args += ["--goal", "owner(0) = A", "--", "sh", "-c", program + "true"]
+    text = slotlab.output("test", *args, status=status)
+    assert text.startswith("FAIL  B1 is down" if status else NONE)

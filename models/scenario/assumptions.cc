@@ -173,7 +173,8 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
     list.push_back(
         {"suppressed-heartbeats", format_suppressed(scenario.network.suppressed_heartbeats)});
   }
-  list.push_back({"initial-order", format_epoch_order(scenario) + ", fixed node IDs"});
+  list.push_back({"initial-order", format_epoch_order(scenario)});
+  list.push_back({"node-ids", "fixed node IDs"});
   const unsigned heartbeats = scenario.network.max_heartbeats_in_flight;
   list.push_back({"links", fmt::format("{}{} heartbeat{} in flight",
                                        settings.streams == 1 ? "FIFO links, " : "", heartbeats,

@@ -11,22 +11,13 @@
 #include "models/properties/names.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/involvement.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
 namespace {
 
 using protocol::Epoch;
-
-bool is_query(const oper::Command& command) {
-  static const std::set<std::string> kQueries = {
-      "NODES",           "SLOTS",         "SHARDS",  "INFO",     "MYID",   "MYSHARDID",
-      "COUNTKEYSINSLOT", "GETKEYSINSLOT", "KEYSLOT", "REPLICAS", "SLAVES", "LINKS"};
-  const auto& args = command.args;
-  if (args.size() == 1) return equals_ignore_case(args[0].text, "PING");
-  return args.size() > 1 && equals_ignore_case(args[0].text, "CLUSTER") &&
-         kQueries.contains(to_upper(args[1].text));
-}
 
 // Receiving CLUSTER SETSLOT ... NODE does not make a node involved.
 bool is_setslot_node(const oper::Command& command) {

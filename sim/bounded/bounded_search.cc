@@ -35,6 +35,7 @@ class BoundedSearch {
       search.stopped_by = error.reason;
     }
     result_.summary.walks = walks_.count();
+    result_.summary.work = collector_.work();
     result_.walks = walks_.statistics();
     result_.gaps = collector_.gaps();
     search.properties = collector_.results();
@@ -56,18 +57,11 @@ class BoundedSearch {
   }
 
  private:
-  // Walks make better use of the work than a level that remains incomplete.
-  bool can_afford_next_level() const {
-    constexpr std::uint64_t kMinGrowth = 5;
-    return collector_.work() <= options_.max_level_work / kMinGrowth;
-  }
-
   StopCause search_levels() {
     for (std::uint32_t level = 0; level <= options_.max_delays; ++level) {
-      if (!collector_.is_finished() && !can_afford_next_level()) return StopCause::states;
       if (const auto cause = levels_.search(level)) return *cause;
       result_.summary.level_states.push_back(levels_.states());
-      result_.summary.coverage = levels_.coverage();
+      result_.coverage = levels_.coverage();
     }
     return StopCause::delays;
   }

@@ -24,17 +24,21 @@ struct BoundedModel {
   std::vector<Property> properties;
   // The actors whose fair steps are timers. All other steps are external events.
   std::vector<ActorId> servers;
-  // Encodes the part of a server's state that guides the walks. Required for walks only.
+  // Encodes the significant part of a server's state; see routine_events.h. Required for walks and
+  // for bystanders.
   std::function<std::string(const Actor&)> encode_feature = nullptr;
   // Creates the classifier of one thread. The search for a property then continues until it has a
   // permanent violation. If null, any violation decides its property.
   std::function<RunClassifier()> make_classifier = nullptr;
+  // The servers whose routine events the levels neither delay nor interrupt. The walks do both.
+  std::vector<ActorId> bystanders = {};
 };
 
 // Work is a deterministic estimate of CPU time. One unit is one transition. Limits on states and
 // work are checked between batches of tasks, so the search may exceed them slightly.
 struct BoundedOptions {
   std::uint32_t max_delays = kMaxDelays;      // the last level; 0 to kMaxDelays
+  std::uint32_t max_faults = UINT32_MAX;      // per run of a level
   std::uint64_t max_states = UINT64_MAX;      // distinct states of all levels
   std::uint32_t max_depth = UINT32_MAX;       // events per run
   std::uint64_t max_level_work = UINT64_MAX;  // the levels stop after this much work
@@ -68,6 +72,7 @@ struct BoundedResult {
   // system. A run overflows a link only if no other was found.
   ExploreResult search;
   BoundedSummary summary;
+  SearchCoverage coverage;  // of the complete levels
   WalkStatistics walks;
   // By property: why its result is unreliable, or an empty string. If it has a run nevertheless,
   // that run overflows a link or, if it has a severity, a worse one may have been missed.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "sim/base/quantities.h"
@@ -121,12 +122,23 @@ class DelayLevels::Task {
     branch.needs_replay = false;
   }
 
+  void list_choices() {
+    worker_.scheduler.list_choices(state_, delays_left_, choices_);
+    worker_.routine.reduce_choices(state_, choices_);
+    if (levels_.options_.max_faults == UINT32_MAX) return;
+    const auto& used = worker_.scheduler.stepper().environment(state_).environment.faults_used;
+    if (std::accumulate(used.begin(), used.end(), 0u) < levels_.options_.max_faults) return;
+    std::erase_if(choices_, [](const Choice& choice) {
+      return choice.action && is_fault(choice.action->kind());
+    });
+  }
+
   // Takes the first fair choice of each state and pushes the others. A task never stops in between,
   // so each cycle of such choices is found by the first run that enters it.
   void follow_default_schedule() {
     const std::size_t first_visit = result_.visits.size();
-    while (visit(first_visit, true)) {
-      worker_.scheduler.list_choices(state_, delays_left_, choices_);
+    while (visit(first_visit)) {
+      list_choices();
       const auto fair = std::ranges::find_if(choices_, &Choice::is_fair);
       if (fair == choices_.end()) {
         if (!choices_.empty()) push_branch(fair);
@@ -135,27 +147,21 @@ class DelayLevels::Task {
       }
       if (choices_.size() > 1) push_branch(fair);
       take(*fair);
-      if (fair->kind == Choice::Kind::heartbeat && delays_left_ == 0 &&
-          !worker_.scheduler.has_free_interruptions() && !deliver(fair->link, first_visit)) {
-        return;
-      }
+      if (fair->kind == Choice::Kind::heartbeat) deliver_if_forced(fair->link);
     }
   }
 
-  // Visits a state whose only choice is to deliver the heartbeat that was just sent on `link`, and
-  // takes that choice. Returns false if the state need not be expanded.
-  bool deliver(LinkId link, std::size_t first_visit) {
-    // Both lookups wait for memory at the same time.
-    const Fingerprint next = worker_.scheduler.stepper().predict_delivery(state_, link);
-    levels_.visited_.prefetch(state_.compute_key(next));
-    if (!visit(first_visit, false)) return false;
-    take({.action = Action::make(ActionKind::deliver, link)});
-    return true;
+  // Delivers the heartbeat that was just sent on `link` if there is no other choice. Such a state
+  // is not worth a visit: no property can change in it, and few runs meet there.
+  void deliver_if_forced(LinkId link) {
+    const Choice delivery{.action = Action::make(ActionKind::deliver, link)};
+    const bool can_deviate = delays_left_ > 0 || worker_.scheduler.has_free_interruptions();
+    if (!can_deviate || worker_.routine.is_forced(state_, delivery)) take(delivery);
   }
 
   // Returns whether the current state must be expanded, and if so records a visit. The visits from
   // `first_visit` on belong to the current run.
-  bool visit(std::size_t first_visit, bool may_change_properties) {
+  bool visit(std::size_t first_visit) {
     if (path_.size() > std::min(levels_.options_.max_depth, kMaxLevelRunEvents)) {
       result_.is_truncated = true;
       return false;
@@ -163,7 +169,7 @@ class DelayLevels::Task {
     Fingerprint key = state_.compute_key();
     levels_.visited_.prefetch(key);
     const std::uint32_t unmet = state_.unmet;
-    if (may_change_properties) worker_.monitor.observe(state_, path_);
+    worker_.monitor.observe(state_, path_);
     if (state_.unmet != unmet) key = state_.compute_key();
     const auto earlier = visit_ids_.find(key);
     if (earlier != visit_ids_.end() &&

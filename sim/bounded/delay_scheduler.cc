@@ -30,10 +30,8 @@ void shuffle_portably(std::vector<T>& values, Random& random) {
 
 }  // namespace
 
-Fingerprint ScheduledState::compute_key() const { return compute_key(fingerprint); }
-
-Fingerprint ScheduledState::compute_key(Fingerprint other) const {
-  Fingerprint key = other ^ component_fingerprint(is_gossiping ? 1 : 0, unmet);
+Fingerprint ScheduledState::compute_key() const {
+  Fingerprint key = fingerprint ^ component_fingerprint(is_gossiping ? 1 : 0, unmet);
   for (const Suspension suspension : suspended) {
     key ^= suspension.bits;
     key = splitmix64(key);

@@ -33,6 +33,7 @@ struct Suspension {
   constexpr Suspension(Kind kind, std::size_t target, StepCode code = 0)
       : bits(static_cast<std::uint64_t>(kind) << 56 | std::uint64_t{target} << 32 | code) {}
   constexpr Kind kind() const { return static_cast<Kind>(bits >> 56); }
+  constexpr std::size_t target() const { return bits >> 32 & 0xffffff; }
   auto operator<=>(const Suspension&) const = default;
   std::uint64_t bits = 0;
 };
@@ -47,8 +48,7 @@ struct ScheduledState : GlobalState {
   bool is_suspended(Suspension suspension) const {
     return std::ranges::binary_search(suspended, suspension.bits, {}, &Suspension::bits);
   }
-  Fingerprint compute_key() const;                   // covers all members
-  Fingerprint compute_key(Fingerprint other) const;  // as if `fingerprint` were `other`
+  Fingerprint compute_key() const;  // covers all members
 };
 
 struct Choice {

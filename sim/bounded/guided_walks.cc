@@ -11,13 +11,15 @@ namespace slotlab::sim {
 namespace {
 
 // Walk lengths, in events per actor.
-constexpr std::size_t kFreshWalkEvents = 100, kResumedWalkEvents = 10;
+constexpr std::size_t kFreshWalkEvents = 100, kResumedWalkEvents = 7;
 // One in so many walks starts in the initial state, and one in so many takes unscheduled actions.
 // The first walks do both more often, since a short search gains little from its corpus.
-constexpr std::uint64_t kEarlyWalks = 2048, kEarlyWalkPeriod = 2, kLateWalkPeriod = 8;
-// One in so many resumed walks continues to quiescence.
+constexpr std::uint64_t kEarlyWalks = 128, kEarlyWalkPeriod = 2, kLateWalkPeriod = 16;
+// One in so many resumed walks continues to quiescence although it has found nothing new.
 constexpr std::uint64_t kSettledWalkPeriod = 32;
-constexpr std::uint64_t kMaxTournamentSize = 16;
+// At one in so many routine events, a walk may deviate from the default schedule.
+constexpr std::uint64_t kRoutineChoicePeriod = 32;
+constexpr std::uint64_t kMaxTournamentSize = 64;
 // A batch is a fraction of the walks so far, because the corpus changes fastest at the start.
 constexpr std::uint64_t kWalkBatchDivisor = 16, kMaxWalkBatch = 256;
 constexpr std::size_t kMaxCorpusEntries = 500'000;
@@ -27,11 +29,11 @@ constexpr std::size_t kMaxCorpusEntries = 500'000;
 class WalkWeights {
  public:
   WalkWeights(Random& random, std::size_t actors)
-      : fault_(sample(random, 0, 7)),
-        recovery_(sample(random, 0, 6)),
-        suspend_(sample(random, 6, 11)),
-        resume_(sample(random, 0, 6)) {
-    while (steps_.size() < actors) steps_.push_back(sample(random, 4, 13));
+      : fault_(sample(random, 3, 10)),
+        recovery_(sample(random, 3, 9)),
+        suspend_(sample(random, 7, 11)),
+        resume_(sample(random, 0, 7)) {
+    while (steps_.size() < actors) steps_.push_back(sample(random, 6, 12));
   }
 
   // REQUIRES: `choices` is not empty.
@@ -56,10 +58,11 @@ class WalkWeights {
     if (choice.kind == Choice::Kind::suspend) {
       // Suspending single links subsumes suspending a whole actor, and varies the views more.
       const Suspension::Kind kind = choice.suspension->kind();
-      return kind == Suspension::Kind::link || kind == Suspension::Kind::timer ? suspend_ : 0;
+      if (kind == Suspension::Kind::input) return 0;
+      return kind == Suspension::Kind::output ? suspend_ / 4 : suspend_;
     }
     if (choice.kind != Choice::Kind::external) return kDefaultWeight;
-    if (choice.stale_heartbeat) return steps_[choice.action->a()] * suspend_ / kDefaultWeight;
+    if (choice.stale_heartbeat) return steps_[choice.action->a()] * suspend_ / kDefaultWeight / 4;
     if (choice.action->kind() == ActionKind::step) return steps_[choice.action->a()];
     return choice.action->kind() == ActionKind::recovery ? recovery_ : fault_;
   }
@@ -93,7 +96,7 @@ class GuidedWalks::Walk {
         worker_(worker),
         result_(result),
         random_(mix_keys(options_.seed, number)),
-        features_(model_.servers.size()) {
+        features_(model_.servers.size() + 1) {
     const std::uint64_t period = number < kEarlyWalks ? kEarlyWalkPeriod : kLateWalkPeriod;
     is_fresh_ = random_.below(period) == 0 || walks.corpus_.empty();
     if (random_.below(period) == 0) unscheduled_sixteenths_ = random_.between(1, 14);
@@ -111,8 +114,8 @@ class GuidedWalks::Walk {
     monitor.observe(state_, path_);
     take_random_events();
     // A new safety violation often comes with a liveness violation.
-    if (options_.settles_every_walk || is_fresh_ || monitor.undecided() != undecided ||
-        random_.below(kSettledWalkPeriod) == 0) {
+    if (options_.settles_every_walk || is_fresh_ || has_new_pair_ ||
+        monitor.undecided() != undecided || random_.below(kSettledWalkPeriod) == 0) {
       const ScheduledState end = state_;
       const std::vector<Action> path = path_;
       settle();
@@ -133,7 +136,7 @@ class GuidedWalks::Walk {
     RunPrefix prefix = *rarest->prefix;
     prefix.suspended.clear();
     for (const Suspension suspension : rarest->prefix->suspended) {
-      if (random_.bernoulli(3, 4)) prefix.suspended.push_back(suspension);
+      if (random_.bernoulli(7, 8)) prefix.suspended.push_back(suspension);
     }
     return prefix;
   }
@@ -165,12 +168,21 @@ class GuidedWalks::Walk {
         take_unscheduled_action();
         continue;
       }
+      if (random_.below(kRoutineChoicePeriod) != 0 && try_routine_event()) continue;
       worker_.scheduler.list_choices(state_, kMaxDelays, choices_);
       if (choices_.empty()) break;
       // The run may also stay here forever.
       if (is_fresh_ && std::ranges::none_of(choices_, &Choice::is_fair)) check_new_outcome();
       take(weights.choose(choices_, random_));
     }
+  }
+
+  // Takes the default action if it is routine.
+  bool try_routine_event() {
+    worker_.scheduler.list_choices(state_, 0, choices_);
+    if (choices_.empty() || !worker_.routine.is_routine(state_, choices_.front())) return false;
+    take(choices_.front());
+    return true;
   }
 
   void check_new_outcome() {
@@ -202,7 +214,7 @@ class GuidedWalks::Walk {
 
   void take(const Choice& choice) {
     // Listing the choices and evaluating the properties cost more than the transition.
-    worker_.meter.add(model_.servers.size() / 2);
+    worker_.meter.add(model_.servers.size() / 3);
     worker_.scheduler.take(state_, choice, path_);
     if (choice.action) worker_.monitor.observe(state_, path_);
   }
@@ -226,19 +238,20 @@ class GuidedWalks::Walk {
     check_new_outcome();
   }
 
-  // `server` is an index into BoundedModel::servers.
-  Fingerprint compute_feature(std::size_t server) {
+  // Each server has a feature. One more is the progress of the run, so that a rare state of a
+  // server is carried on through the later steps of a procedure, and into a fault.
+  Fingerprint compute_feature(std::size_t index) {
+    if (index < model_.servers.size())
+      return worker_.routine.hash_feature(state_, model_.servers[index]);
     const Stepper& stepper = worker_.scheduler.stepper();
-    const ActorId actor = model_.servers[server];
-    const Id local = stepper.local_id(state_, actor);
-    std::vector<Fingerprint>& known = worker_.features[server];
-    if (known.size() <= local) known.resize(local + 1);
-    if (known[local] != 0) return known[local];
-    Fingerprint hash = server + 1;
-    for (const char byte : model_.encode_feature(*stepper.local_state(state_, actor).actor)) {
-      hash = mix_keys(hash, static_cast<unsigned char>(byte));
+    const Environment& environment = stepper.environment(state_).environment;
+    constexpr Fingerprint kRadix = 257;
+    Fingerprint progress = 0;
+    for (const auto used : environment.faults_used) progress = progress * kRadix + used;
+    for (std::size_t i = 0; i < model_.system->actor_count(); ++i) {
+      progress = progress * kRadix + stepper.phase(state_, static_cast<ActorId>(i));
     }
-    return known[local] = hash;
+    return splitmix64(progress);
   }
 
   void record_features() {
@@ -249,6 +262,7 @@ class GuidedWalks::Walk {
       for (std::size_t b = 0; b < features_.size(); ++b) {
         const Fingerprint pair = changed + compute_feature(b);
         const auto known = walks_.corpus_ids_.find(pair);
+        has_new_pair_ = has_new_pair_ || known == walks_.corpus_ids_.end();
         if (known == walks_.corpus_ids_.end() ||
             path_.size() < walks_.corpus_[known->second].prefix->path.size()) {
           pairs.push_back(pair);
@@ -267,11 +281,12 @@ class GuidedWalks::Walk {
   TaskWorker& worker_;
   WalkResult& result_;
   Random random_;
-  bool is_fresh_ = false;                     // starts in the initial state
+  bool is_fresh_ = false;      // starts in the initial state
+  bool has_new_pair_ = false;  // it has seen a pair of features that the corpus lacks
   std::uint64_t unscheduled_sixteenths_ = 0;  // the probability of an unscheduled action
   ScheduledState state_;
   std::vector<Action> path_;
-  std::vector<Fingerprint> features_;  // by server, at the last call of record_features()
+  std::vector<Fingerprint> features_;  // at the last call of record_features()
   Fingerprint checked_key_ = 0;        // the state at the last call of check_new_outcome()
   std::vector<Choice> choices_;
 };

@@ -178,9 +178,6 @@ void ResultCollector::report_progress(std::string stage) {
   const double now = options_.budget.stopwatch.seconds();
   if (!options_.progress || now - reported_seconds_ < kSecondsBetweenReports) return;
   reported_seconds_ = now;
-  if (options_.max_total_work > 0 && options_.max_total_work < UINT64_MAX) {
-    stage += fmt::format(", {}% of the budget", 100 * work_ / options_.max_total_work);
-  }
   const auto violated = std::ranges::count(results_, Verdict::violated, &PropertyResult::verdict);
   options_.progress(stage + ", " + format_count(static_cast<std::uint64_t>(violated), "violation"));
 }

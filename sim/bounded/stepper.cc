@@ -155,16 +155,6 @@ void Stepper::prefetch(ActorId actor, Id local) const {
   __builtin_prefetch(summaries[local].timers);
 }
 
-[[gnu::flatten]] Fingerprint Stepper::predict_delivery(const GlobalState& state, LinkId link) {
-  const ChannelState& channel =
-      tables_.links[link].channel_states[state.components[tables_.link_component(link)]];
-  const ActorId receiver = tables_.receivers[link];
-  const CompactTransition transition = compute_transition(state, receiver, channel.head);
-  const std::vector<LocalSummary>& summaries = actors_[index(receiver)].summaries;
-  if (transition.state < summaries.size()) __builtin_prefetch(&summaries[transition.state]);
-  return state.fingerprint ^ channel.delta ^ transition.delta;
-}
-
 // Most events are heartbeats on an empty link, or deliveries without outputs. These two functions
 // take such an event without a SuccessorBuilder, and return false for any other.
 bool Stepper::try_heartbeat(GlobalState& state, ActorId actor, StepCode code) {

@@ -105,9 +105,6 @@ class Stepper {
   bool is_enabled(const GlobalState& state, Action action);
   // REQUIRES: `action` is enabled.
   void take(GlobalState& state, Action action);
-  // Returns the fingerprint after the next delivery on `link`, if that has no outputs, and starts
-  // to load the receiver's next state. REQUIRES: the delivery is enabled.
-  Fingerprint predict_delivery(const GlobalState& state, LinkId link);
 
  private:
   static constexpr std::size_t kNoOps = 8;

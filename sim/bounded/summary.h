@@ -23,7 +23,7 @@ struct BoundedSummary {
   // Entry k is the number of distinct states with up to k delays. Lists complete levels only.
   std::vector<std::uint64_t> level_states;
   std::uint64_t walks = 0;  // completed
-  SearchCoverage coverage;  // of the complete levels
+  std::uint64_t work = 0;   // of levels and walks; see BoundedOptions
 };
 
 // Returns "with 0 delays" or "with up to 2 delays". REQUIRES: level 0 is complete.

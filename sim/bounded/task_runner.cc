@@ -21,7 +21,7 @@ TaskWorker::TaskWorker(const BoundedModel& model, const Budget& budget)
       meter(budget),
       scheduler(space, model.servers, meter),
       monitor(model, space, scheduler.stepper(), meter),
-      features(model.servers.size()) {}
+      routine(model, scheduler) {}
 
 ScheduledState TaskWorker::replay(const RunPrefix& prefix) {
   ScheduledState state = scheduler.initial();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/bounded/property_monitor.h"
+#include "sim/bounded/routine_events.h"
 #include "sim/parallel/communicator.h"
 #include "sim/parallel/worker_pool.h"
 
@@ -32,8 +33,7 @@ struct TaskWorker {
   WorkMeter meter;
   DelayScheduler scheduler;
   PropertyMonitor monitor;
-  // Hashes of BoundedModel::encode_feature, by server and local state; 0 if not computed.
-  std::vector<std::vector<Fingerprint>> features;
+  RoutineEvents routine;
 };
 
 // The limits that any worker's transitions have reached.

@@ -13,7 +13,7 @@
 
 #include "models/protocol/dialect.h"
 #include "tests/properties/cluster_case.h"
-#include "tools/analysis/check/stages.h"
+#include "tools/analysis/check/search.h"
 #include "tools/analysis/check/timeline.h"
 
 namespace slotlab::generators {

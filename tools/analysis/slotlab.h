@@ -37,7 +37,7 @@ struct SearchProgress {
   double seconds = 0;        // Elapsed wall time.
 };
 
-// When a limit or cancellation stops the search, undecided properties are inconclusive or bounded.
+// When a limit or cancellation stops the search, undecided properties are inconclusive.
 // If no limit is set, the exhaustive search stops after at most 10 million states. A scenario that
 // is too large is also searched with delay bounding and random walks. Limits are polled, so a small
 // search may finish despite them.
@@ -99,8 +99,7 @@ struct PropertyReport {
 
 struct Report {
   // The verdicts compared with the scenario's expectations. Without expectations, every property
-  // must hold. `bounded` counts as `holds` if the options or the scenario ask for a delay bound,
-  // and otherwise as inconclusive.
+  // must hold. `bounded` counts as `holds`.
   enum class Status : std::uint8_t {
     passed,        // All verdicts are as expected. This includes expected violations.
     failed,        // At least one verdict is conclusive and not as expected.

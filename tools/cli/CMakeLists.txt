@@ -21,7 +21,6 @@ set(portable_sources
   report/brief_report.cc
   report/colour.cc
   report/help_formatter.cc
-  report/initial_orders_report.cc
   report/json_report.cc
   report/output.cc
   report/progress.cc

@@ -72,7 +72,7 @@ std::vector<NodeId> replica_migration_targets(const NodeState& state,
     }
   }
   const std::size_t my_shard_replicas = all_working[protocol::index(me.master)];
-  if (max_replicas < 2 || my_shard_replicas != max_replicas) return {};
+  if (orphans.empty() || max_replicas < 2 || my_shard_replicas != max_replicas) return {};
   // Only the barrier also excludes replicas that are PFAIL.
   std::vector<NodeId> healthy = find_replicas(state, me.master);
   std::erase_if(healthy, [&](NodeId node) { return is_failing(state.config.nodes.at(node)); });

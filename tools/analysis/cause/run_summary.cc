@@ -134,8 +134,9 @@ class RunDescriber {
 void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result) {
   for (std::size_t i = 0; i < result.violations.size(); ++i) {
     if (!result.violations[i]) continue;
-    result.violations[i] =
-        RunDescriber(target, i, *result.search.properties[i].run, budget).describe();
+    result.violations[i] = RunDescriber(find_run_target(target, result, i), i,
+                                        *result.search.properties[i].run, budget)
+                               .describe();
   }
 }
 

@@ -42,11 +42,12 @@ BriefAnswer make_brief_answer(const CheckResult& result) {
   if (result.answer == Answer::fail) {
     if (!reported || !result.violations[*reported]) return brief;
     brief.violation = result.violations[*reported]->violation;
-    brief.delays = result.violations[*reported]->delay_count;
+    brief.delays = result.origins.at(*reported).delays;
+    brief.may_need_more = !result.origins[*reported].has_exact_delays;
     return brief;
   }
   for (const properties::Violation& each : result.tolerated) {
-    if (each.severity != sim::Severity::documented) continue;
+    if (!each.is_documented_loss()) continue;
     // A lost key also raises the severity of other violations in its run, which say less.
     if (!brief.violation || !each.key.empty()) brief.violation = each;
   }
@@ -75,7 +76,8 @@ std::string describe_answer(const BriefAnswer& brief) {
   if (brief.violation->severity == sim::Severity::transient) {
     text = brief.violation->property + " is violated, but nothing is lost";
   }
-  if (brief.answer == Answer::fail) text += " (" + delays + ")";
+  if (brief.answer == Answer::fail)
+    text += (brief.may_need_more ? " (at least " : " (") + delays + ")";
   return brief.unchecked.empty() ? text : text + "; inconclusive: " + brief.unchecked;
 }
 

@@ -18,6 +18,7 @@ struct BriefAnswer {
   // For a failure, the delays that it needs. Otherwise the number of delays up to which all runs
   // were searched; nullopt after an exhaustive search, or if no bound was completed.
   std::optional<std::uint32_t> delays = {};
+  bool may_need_more = false;  // For a failure, `delays` is only a lower bound.
   std::string unchecked = {};  // Why the status is inconclusive, as a clause; otherwise empty.
 };
 

@@ -50,19 +50,16 @@ sim::Verdict combine_verdicts(const CheckTarget& target,
 }
 
 Status status_without_expectation(const CheckResult& result) {
-  if (result.verdict == sim::Verdict::holds) return Status::passed;
   if (result.verdict == sim::Verdict::violated) return Status::failed;
-  const bool is_requested_bound = result.verdict == sim::Verdict::bounded && result.max_delays;
-  return is_requested_bound ? Status::passed : Status::inconclusive;
+  return result.verdict == sim::Verdict::inconclusive ? Status::inconclusive : Status::passed;
 }
 
 Answer choose_answer(const CheckResult& result) {
   if (result.verdict == sim::Verdict::violated) return Answer::fail;
-  if (result.verdict == sim::Verdict::inconclusive) return Answer::inconclusive;
-  if (std::ranges::count(result.tolerated, sim::Severity::documented,
-                         &properties::Violation::severity) > 0) {
-    return Answer::documented_loss;
+  for (const properties::Violation& each : result.tolerated) {
+    if (each.is_documented_loss()) return Answer::documented_loss;
   }
+  if (result.verdict == sim::Verdict::inconclusive) return Answer::inconclusive;
   return result.verdict == sim::Verdict::holds ? Answer::pass : Answer::no_failure_found;
 }
 
@@ -74,9 +71,12 @@ void compare_with_expected(const CheckTarget& target, CheckResult& result) {
     if (meets_expectation(target, result, i)) continue;
     // An expected violation may need more delays than were searched, so `bounded` does not refute
     // it. Nor does a milder violation than expected, unless all requested runs were searched.
-    const bool may_be_worse =
-        properties[i].severity && properties[i].severity < target.expected_severity[i] &&
-        !result.search.complete && result.search.stopped_by != sim::StopCause::delays;
+    const bool has_searched_all =
+        result.search.complete ||
+        (result.max_delays && result.search.stopped_by == sim::StopCause::delays);
+    const bool may_be_worse = properties[i].severity &&
+                              properties[i].severity < target.expected_severity[i] &&
+                              !has_searched_all;
     const bool inconclusive = properties[i].verdict == sim::Verdict::inconclusive ||
                               properties[i].verdict == sim::Verdict::bounded || may_be_worse;
     result.unexpected[i] = !inconclusive;
@@ -106,31 +106,45 @@ std::uint32_t count_events_to_violation(const CheckTarget& target, std::size_t p
   return events;
 }
 
-// Maps the traces of the reduced cluster to the full cluster. Returns nullopt if one of them does
-// not reproduce there, which means that a pruned node affects the result.
-std::optional<CheckResult> validate_reduced_result(const CheckTarget& target, CheckResult result) {
+// Maps the run of property `index` from the reduced cluster to the full one. Returns false if it
+// does not reproduce there, which means that a pruned node affects the result.
+bool validate_reduced_run(const CheckTarget& target, std::size_t index,
+                          sim::PropertyResult& property) {
+  const std::size_t events = property.run->actions.size();
+  const Timeline timeline = *make_property_timeline(*target.reduced, property);
+  property.run = validate_counterexample(target, timeline, index);
+  if (!property.run) return false;
+  // Validation has inserted the operators' commands to the pruned nodes.
+  const std::size_t added_events = property.run->actions.size() - events;
+  if (property.depth) *property.depth += static_cast<std::uint32_t>(added_events);
+  if (property.modality == sim::Modality::always) {
+    property.depth = count_events_to_violation(target, index, *property.run);
+  }
+  return true;
+}
+
+// Returns false if validate_reduced_run() does.
+bool add_timelines(const CheckTarget& target, CheckResult& result) {
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
-    if (!property.run) continue;
-    const std::size_t events = property.run->actions.size();
-    property.run = validate_counterexample(target, *result.timelines[i], i);
-    if (!property.run) return std::nullopt;
-    // Validation has inserted the operators' commands to the pruned nodes.
-    const std::size_t added_events = property.run->actions.size() - events;
-    if (property.depth) *property.depth += static_cast<std::uint32_t>(added_events);
-    if (property.modality == sim::Modality::always) {
-      property.depth = count_events_to_violation(target, i, *property.run);
-    }
-    result.timelines[i] = make_property_timeline(target, property);
+    const CheckTarget& ordered = find_run_target(target, result, i);
+    if (property.run && ordered.reduced && !validate_reduced_run(ordered, i, property))
+      return false;
+    result.timelines.push_back(make_property_timeline(ordered, property));
   }
-  return result;
+  return true;
 }
 
 // Returns the target's assumptions, except for limits (as on elections) that no run has reached.
 std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
-                                                     const sim::ExploreResult& result) {
+                                                     const CheckResult& check) {
+  const sim::ExploreResult& result = check.search;
   std::vector<scenario::Assumption> list = target.assumptions;
   if (!target.system) return list;
+  std::erase_if(list, [&](const scenario::Assumption& each) {
+    return (check.varies_epochs && each.name == "initial-order") ||
+           (check.varies_ids && each.name == "node-ids");
+  });
   const sim::SystemSpec& spec = target.system->spec();
   for (std::size_t i = 0; i < spec.step_budgets.size(); ++i) {
     const std::size_t bound = spec.faults.size() + i;  // the order of System::bounds()
@@ -161,39 +175,56 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
     list.push_back(
         {"bounded-liveness", "liveness checked on a sample of the fair continuations of each run"});
   }
+  if (target.reduced) list.push_back({"pruned-nodes", "pruned: " + target.pruned_description});
+  if (check.bounded && !result.complete &&
+      !make_bounded_model(target.searched()).bystanders.empty()) {
+    list.push_back({"bystanders", "routine gossip with uninvolved nodes is on time"});
+  }
   return list;
 }
 
-// Moves non-permanent violations to `tolerated`; their verdict becomes bounded or inconclusive.
+// Moves non-permanent violations to `tolerated`, and gives their properties the verdict of the
+// search for a permanent one.
 void tolerate_mild_violations(const CheckTarget& target, CheckResult& result) {
-  const std::size_t levels = result.bounded ? result.bounded->level_states.size() : 0;
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
-    const properties::Violation violation = summarize_outcome(target, i, property);
+    const properties::Violation violation =
+        summarize_outcome(find_run_target(target, result, i).searched(), i, property);
     if (violation.severity == sim::Severity::permanent) continue;
     result.tolerated.push_back(violation);
-    std::string gap = result.unchecked();  // why a permanent violation may have been missed
-    if (gap.empty() && i < result.gaps.size()) gap = result.gaps[i];
-    if (gap.empty() && levels <= result.max_delays.value_or(0)) {  // levels are numbered from 0
-      gap = "the search for a permanent violation is incomplete";
-    }
     property = {.name = property.name,
                 .modality = property.modality,
-                .verdict = gap.empty() ? sim::Verdict::bounded : sim::Verdict::inconclusive,
                 .depth = {},
                 .run = {},
-                .explanation = gap};
-    if (!gap.empty()) continue;
-    property.explanation = "no permanent violation " + sim::format_delay_bound(*result.bounded);
+                .explanation = result.gaps[i]};
+    if (!result.bounded)
+      property.explanation = "the search for a permanent violation is incomplete";
+    if (!property.explanation.empty()) continue;
+    property.verdict = result.always_recovers ? sim::Verdict::holds : sim::Verdict::bounded;
+    property.explanation = result.always_recovers ? "apart from transient violations"
+                                                  : "no permanent violation " +
+                                                        sim::format_delay_bound(*result.bounded);
   }
+}
+
+CheckResult run_search(const CheckTarget& target, const SearchOptions& options,
+                       const AnalysisContext& context) {
+  if (options.allow_bounded && target.scenario) return search_in_stages(target, options, context);
+  if (options.max_delays && !target.scenario) {
+    throw InputError(
+        fmt::format("the textbook model '{}' is always searched exhaustively; omit the delay bound",
+                    target.name));
+  }
+  return search(target.searched(),
+                ExhaustiveSearch{make_exhaustive_options(target, options, context)});
 }
 
 }  // namespace
 
 bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index) {
   sim::Verdict verdict = result.search.properties[index].verdict;
-  if (verdict == sim::Verdict::bounded && result.max_delays) verdict = sim::Verdict::holds;
+  if (verdict == sim::Verdict::bounded) verdict = sim::Verdict::holds;
   if (verdict != find_expected_verdict(target, index, verdict)) return false;
   if (!target.has_expectations || verdict != sim::Verdict::violated) return true;
   const std::optional<sim::Severity> severity = target.expected_severity[index];
@@ -202,39 +233,20 @@ bool meets_expectation(const CheckTarget& target, const CheckResult& result, std
 
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
                          const AnalysisContext& context) {
-  if (target.reduced) {
-    auto validated =
-        validate_reduced_result(target, check_target(*target.reduced, options, context));
-    if (validated) {
-      target.settings = target.reduced->settings;
-      validated->assumptions.push_back({"pruned-nodes", "pruned: " + target.pruned_description});
-      return std::move(*validated);
-    }
-    target.reduced = nullptr;  // the reduction is not valid here, so search the full cluster
-    target.pruned_nodes.clear();
-  }
-  const std::uint64_t default_max_states = choose_default_max_states(target, options);
-  sim::ExploreOptions explore = make_explore_options(options, default_max_states);
-  explore.progress = context.on_search_progress;
-  explore.communicator = context.communicator;
-  if (explore.communicator != nullptr) explore.threads = 1;
-  SearchRequest request = ExhaustiveSearch{explore};
-  if (const auto delays = find_requested_delays(target, options)) {
-    sim::BoundedOptions levels = make_bounded_options(explore, context);
-    levels.max_delays = *delays;
-    levels.stop_at = choose_stop_severity(target);
-    request = BoundedSearch{.options = levels, .is_bound_requested = true};
-  } else if (uses_stages(target, options)) {
-    request = StagedSearch{options, explore};
-  }
-  CheckResult result = search(target, request, context);
-  if (choose_stop_severity(target)) tolerate_mild_violations(target, result);  // default checks
+  CheckResult result = run_search(target, options, context);
+  if (has_default_checks(target)) tolerate_mild_violations(target, result);
   // Under MPI this step gets no budget, because the ranks would exhaust it at different points, and
   // then report different runs.
   summarize_violations(target, context.communicator ? sim::Budget{} : options.budget, result);
-  result.assumptions = select_assumptions(target, result.search);
+  if (!add_timelines(target, result)) {
+    target.reduced = nullptr;  // the reduction is not valid here, so search the full cluster
+    target.pruned_nodes.clear();
+    return check_target(target, options, context);
+  }
+  if (target.reduced) target.settings = target.reduced->settings;
+  result.assumptions = select_assumptions(target.searched(), result);
   std::ranges::move(find_restrictions(target, result), std::back_inserter(result.assumptions));
-  add_option_bounds(options, default_max_states, result.search);
+  add_option_bounds(options, choose_default_max_states(target, options), result.search);
   result.initial_states = target.space->initial().size();
   const auto& properties = result.search.properties;
   result.verdict = combine_verdicts(target, properties);
@@ -247,21 +259,27 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
     result.status = Status::inconclusive;
     if (result.as_expected) result.as_expected = false;
   }
-  for (const sim::PropertyResult& property : properties) {
-    result.timelines.push_back(make_property_timeline(target, property));
-  }
   return result;
+}
+
+const CheckTarget& find_run_target(const CheckTarget& target, const CheckResult& result,
+                                   std::size_t property) {
+  return result.origins.empty() ? target : *result.origins.at(property).target;
 }
 
 std::optional<std::size_t> find_reported_property(const CheckResult& result) {
   const auto& properties = result.search.properties;
   if (const auto selected = result.selected_property)
     return properties[*selected].run ? selected : std::nullopt;
-  // The least rank wins: unexpected first, then the most severe, then the shortest.
+  // The least rank wins: unexpected first, then the most severe, then the simplest.
   const auto rank = [&](std::size_t p) {
     const auto severity = properties[p].severity.value_or(sim::Severity::permanent);
+    const std::uint32_t delays =
+        result.origins.empty() || properties[p].found_by == sim::SearchStage::exhaustive
+            ? 0
+            : result.origins[p].delays;
     return std::tuple(!result.unexpected[p], -static_cast<int>(severity),
-                      properties[p].run->actions.size());
+                      count_faults(*properties[p].run), delays, properties[p].run->actions.size());
   };
   std::optional<std::size_t> first;
   for (std::size_t i = 0; i < properties.size(); ++i) {

@@ -40,7 +40,6 @@ struct ViolationSummary {
   std::string cause = {};     // Sentences; empty unless removing a cause avoids the outcome.
   std::uint32_t line = 0;     // The line of the scenario file that has the cause, or 0.
   std::vector<std::string> delays = {};  // The delays (see max_delays) that the outcome needs.
-  std::uint32_t delay_count = 0;         // The fewest delays with which the search found it.
   std::vector<Change> changes = {};
   RunTable table = {};
   properties::Violation violation = {};  // The structured form of `outcome`.
@@ -48,17 +47,38 @@ struct ViolationSummary {
   std::optional<int> finding = {};  // The number of that mechanism in docs/findings.md.
 };
 
+// Where a staged search has found the run of a property.
+struct RunOrigin {
+  std::shared_ptr<const CheckTarget> target = {};  // In the order of epochs and IDs of the run.
+  std::string order = {};                          // See InitialOrders::describe().
+  std::uint32_t delays = 0;       // No run with fewer delays, and no more faults, is as severe.
+  bool has_exact_delays = false;  // A run with that many is.
+};
+
+// A run in which an operator gets an error and sends no further command.
+struct ProcedureStop {
+  std::string step, reply;  // The label of the step, if any, and the error.
+  std::optional<properties::Violation> open_slot = {};  // The slot that it leaves open, if any.
+  bool needs_fault = false;
+  bool is_certain = false;  // No run was found in which the procedure finishes.
+};
+
 struct CheckResult {
   sim::ExploreResult search;  // Its bounds include the limits from SearchOptions.
   // The requested delay bound. A delay is one deviation from the default schedule, and level N has
-  // the runs with up to N delays. The statistics in `search` describe these levels if the bound
-  // is set, and the exhaustive search otherwise.
+  // the runs with up to N delays. The statistics in `search` are sums over the orders of epochs and
+  // IDs. They describe the levels, unless none is complete or the exhaustive search is.
   std::optional<std::uint32_t> max_delays;
   std::optional<sim::BoundedSummary> bounded;  // Set if delay-bounded levels were searched.
   sim::WalkStatistics walks;                   // The random walks of a BoundedSearch.
-  std::vector<std::string> gaps;               // Per property: why `bounded` is unreliable.
-  std::string unhonoured;                      // What the model ignores in the scenario, or "".
-  std::string unreached_step;                  // "no run completes step 2", or empty.
+  sim::SearchCoverage coverage;                // Of the complete levels or exhaustive search.
+  std::vector<RunOrigin> origins;              // Per property; empty without stages.
+  bool always_recovers = false;  // The exhaustive search has shown that every violation ends.
+  bool varies_epochs = false, varies_ids = false;  // Whether all their orders were searched.
+  std::optional<ProcedureStop> stop;               // Searched only with the default properties.
+  std::vector<std::string> gaps;                   // Per property: why `bounded` is unreliable.
+  std::string unhonoured;                          // What the model ignores in the scenario, or "".
+  std::string unreached_step;                      // "no run completes step 2", or empty.
   sim::Verdict verdict = sim::Verdict::inconclusive;
   Answer answer = Answer::inconclusive;
   // nullopt if the target has no expectations: a textbook model, or a dialect that the scenario
@@ -70,7 +90,7 @@ struct CheckResult {
   std::vector<std::optional<ViolationSummary>> violations;  // Per property: set with a severity.
   // Violations that are too mild to fail the check. A scenario without a `check` key has the
   // default properties, which fail only on a permanent violation. In `search`, a property listed
-  // here has the verdict of the search for a permanent violation: bounded or inconclusive.
+  // here has the verdict of the search for a permanent violation.
   std::vector<properties::Violation> tolerated;
   // The target's assumptions, followed by the restrictions that arose during the search.
   std::vector<scenario::Assumption> assumptions;
@@ -81,9 +101,13 @@ struct CheckResult {
   const std::string& unchecked() const { return unhonoured.empty() ? search.omission : unhonoured; }
 };
 
+// Returns the target on which the run of `property` replays. `result` may own it.
+const CheckTarget& find_run_target(const CheckTarget& target, const CheckResult& result,
+                                   std::size_t property);
+
 // Returns the index of the property whose trace a report shows, or nullopt if there is no such
 // trace. This is `selected_property` if set. Otherwise it is a violated property, preferring
-// unexpected violations, then shorter counterexamples, then declaration order.
+// unexpected violations, then the severity, and then the fewest faults, delays and events.
 std::optional<std::size_t> find_reported_property(const CheckResult& result);
 
 // Like find_reported_property(), except that a scenario with only `sometimes` properties is
@@ -99,7 +123,7 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
                          const AnalysisContext& context = {});
 
 // Returns true if the property at `index` has its expected verdict and severity, or holds in a
-// target without expectations. `bounded` counts as `holds` only if the bound was requested.
+// target without expectations. `bounded` counts as `holds`.
 bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index);
 
 // Returns "PASS", "NO FAILURE FOUND", "DOCUMENTED LOSS", "INCONCLUSIVE" or "FAIL".

@@ -69,7 +69,7 @@ std::string describe_violating_state(const CheckTarget& target, const Explanatio
 // REQUIRES: report.property is violated. `target.reduced`, if set, omits the uninvolved nodes.
 void explain_graph(const CheckTarget& target, const ExplainOptions& options,
                    ExplanationReport& report) {
-  const CheckTarget& explored = target.reduced ? *target.reduced : target;
+  const CheckTarget& explored = target.searched();
   const sim::Space& space = *explored.space;
   const std::size_t property = *report.property;
   const bool has_faults = dynamic_cast<const sim::SystemSpace*>(&space) != nullptr;
@@ -118,7 +118,7 @@ ExplanationReport explain_result(const CheckTarget& target, const CheckResult& r
                     format_count(search.states, "state"), format_number(options.max_states));
   } else {
     context.on_progress("analysing the state graph");
-    explain_graph(target, options, report);
+    explain_graph(find_run_target(target, result, *report.property), options, report);
   }
   return report;
 }

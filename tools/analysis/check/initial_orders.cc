@@ -1,279 +1,244 @@
 #include "tools/analysis/check/initial_orders.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
-#include <compare>
-#include <map>
+#include <set>
 
 #include "models/protocol/id_comparisons.h"
-#include "sim/base/input_error.h"
-#include "sim/base/quantities.h"
+#include "models/scenario/involvement.h"
+#include "sim/parallel/batch.h"
 
 namespace slotlab {
 namespace {
 
-using NodeIds = std::vector<std::string>;  // by NodeId; includes the ids after CLUSTER RESET HARD
-using MasterEpochs = std::vector<protocol::Epoch>;  // in file order
+using scenario::Involvement;
+using NodeEpochs = std::vector<protocol::Epoch>;
+using NodeIndices = std::vector<std::size_t>;
 
-// A finished search. Its verdicts apply to each order of ids that agrees on the `compared` pairs.
-struct OrderSearch {
-  NodeIds ids;
-  protocol::IdComparisons::Pairs compared;
-  std::vector<sim::Verdict> verdicts;
+constexpr std::size_t kMaxEpochPermutations = 40'320;  // of 8 masters
 
-  bool covers(const NodeIds& other) const {
-    return std::ranges::all_of(compared, [&](const auto& pair) {
-      const std::size_t a = protocol::index(pair.first);
-      const std::size_t b = protocol::index(pair.second);
-      return (ids[a] < ids[b]) == (other[a] < other[b]);
-    });
+template <class Test>
+bool any_step(const scenario::Scenario& scenario, const Test& test) {
+  return std::ranges::any_of(scenario.operators,
+                             [&](const auto& op) { return std::ranges::any_of(op.steps, test); });
+}
+
+// A view that has an epoch or a slot owner, or a step that expects an epoch, relies on the
+// defaults.
+bool relies_on_default_epochs(const scenario::Scenario& scenario) {
+  const auto has_epoch = [](const scenario::ViewSpec& view) {
+    return !view.epochs.empty() || !view.owners.empty() || view.current_epoch ||
+           view.last_vote_epoch;
+  };
+  const auto tests_epoch = [](const oper::Step& step) {
+    return std::ranges::count(oper::list_conditions(step), oper::Condition::Test::epoch,
+                              &oper::Condition::test) > 0;
+  };
+  return std::ranges::any_of(scenario.views, has_epoch) || any_step(scenario, tests_epoch);
+}
+
+bool sends_literal_id(const scenario::Scenario& scenario, const std::string& id) {
+  return any_step(scenario, [&](const oper::Step& step) {
+    return step.send && std::ranges::count(step.send->args, id, &oper::CommandArg::text) > 0;
+  });
+}
+
+// Returns the masters in ascending order of their epochs.
+NodeIndices sort_masters(const scenario::Scenario& scenario, const NodeEpochs& epochs) {
+  NodeIndices masters;
+  for (std::size_t i = 0; i < epochs.size(); ++i) {
+    if (!scenario.nodes[i].replica_of) masters.push_back(i);
   }
-};
+  std::ranges::stable_sort(masters, {}, [&](std::size_t i) { return epochs[i]; });
+  return masters;
+}
 
-MasterEpochs list_master_epochs(const scenario::Scenario& scenario) {
-  MasterEpochs epochs;
-  for (const scenario::NodeSpec& node : scenario.nodes) {
-    if (!node.replica_of) epochs.push_back(node.epoch ? node.epoch->value : epochs.size() + 1);
+// Gives each of `masters` without a stated epoch the least unused one above those before it.
+NodeEpochs assign_epochs(const scenario::Scenario& scenario, const NodeIndices& masters) {
+  NodeEpochs epochs(scenario.nodes.size());
+  for (const std::size_t i : masters) {
+    if (scenario.nodes[i].epoch) epochs[i] = scenario.nodes[i].epoch->value;
+  }
+  protocol::Epoch next = 1;
+  for (const std::size_t i : masters) {
+    while (std::ranges::count(epochs, next) > 0) ++next;
+    if (!scenario.nodes[i].epoch) epochs[i] = next;
+    next = std::max(next, epochs[i]);
   }
   return epochs;
 }
 
-// An initial view that sets an epoch or a slot owner could be impossible with permuted epochs.
-bool depends_on_epochs(const scenario::ViewSpec& view) {
-  return !view.epochs.empty() || !view.owners.empty() || view.current_epoch || view.last_vote_epoch;
+// Returns what a run can depend on: the order of the masters whose epochs can be compared, and
+// whether one that can bump its epoch has the greatest.
+std::pair<NodeIndices, bool> classify_epochs(NodeIndices masters,
+                                             const std::vector<Involvement>& involvement) {
+  const bool can_skip_bump = involvement[masters.back()] == Involvement::full;
+  std::erase_if(masters, [&](std::size_t i) { return involvement[i] < Involvement::source; });
+  return {std::move(masters), can_skip_bump};
 }
 
-// Returns the number of distinct permutations, or a number above kMaxInitialOrders.
-template <class T>
-std::uint64_t count_permutations(std::span<const T> values) {
-  std::uint64_t count = 1;
-  std::map<T, std::uint64_t> seen;
-  for (std::size_t i = 0; i < values.size() && count <= kMaxInitialOrders; ++i) {
-    count = count * (i + 1) / ++seen[values[i]];  // n! / (k1! k2! ...) for repeated values
+// Returns the next hexadecimal number of the same length, or zero after the last.
+std::string increment_id(std::string id) {
+  for (auto digit = id.rbegin(); digit != id.rend(); ++digit) {
+    constexpr std::string_view kDigits = "0123456789abcdef0";
+    *digit = kDigits[kDigits.find(*digit) + 1];
+    if (*digit != '0') break;
   }
-  return count;
+  return id;
 }
-
-void reject_literal_ids(const CheckTarget& target) {
-  const auto is_id = [&](const oper::CommandArg& arg) {
-    return target.roles->directory.by_id(arg.text) != protocol::kNoNode;
-  };
-  for (const scenario::OperatorSpec& op : target.scenario->operators) {
-    for (const oper::Step& step : op.steps) {
-      if (!step.send || std::ranges::none_of(step.send->args, is_id)) continue;
-      throw InputError(
-          target.name, step.send->command_text.at,
-          "node IDs cannot be reordered if a command contains one; use the node's name");
-    }
-  }
-}
-
-// The first of these verdicts that any order has is the combined verdict. For a `sometimes`
-// property, `holds` comes first, because one witness suffices.
-std::array<sim::Verdict, 4> list_by_precedence(sim::Modality modality) {
-  using Verdict = sim::Verdict;
-  if (modality == sim::Modality::sometimes) {
-    return {Verdict::holds, Verdict::inconclusive, Verdict::bounded, Verdict::violated};
-  }
-  return {Verdict::violated, Verdict::inconclusive, Verdict::bounded, Verdict::holds};
-}
-
-// The report shows the result with the highest rank. Earlier members take precedence.
-struct ExampleRank {
-  bool has_selected_run = false;  // a run for the property that the caller has selected
-  bool has_unexpected_run = false;
-  bool has_counterexample = false;
-  std::optional<sim::Severity> severity = {};
-  bool is_inconclusive = false;
-
-  auto operator<=>(const ExampleRank&) const = default;
-};
-
-class InitialOrderChecker {
- public:
-  InitialOrderChecker(const CheckTarget& target, const SearchOptions& options,
-                      std::optional<std::size_t> property, const AnalysisContext& context)
-      : target_(target),
-        options_(options),
-        context_(context),
-        property_(property),
-        epochs_(list_master_epochs(*target.scenario)),
-        counts_(target.properties.size()),
-        severities_(target.properties.size()) {
-    for (const auto& identity : target.roles->directory.identities) ids_.push_back(identity.id);
-    result_.permutes_epochs = std::ranges::none_of(target.scenario->views, depends_on_epochs);
-    result_.orders = count_permutations<std::string>(initial_ids());
-    if (result_.permutes_epochs) result_.orders *= count_permutations<protocol::Epoch>(epochs_);
-    if (result_.orders > kMaxInitialOrders) {
-      throw InputError(fmt::format("{}: more than {} of epochs and node IDs; use fewer nodes",
-                                   target.name, format_count(kMaxInitialOrders, "order")));
-    }
-  }
-
-  InitialOrdersResult run() {
-    if (result_.permutes_epochs) std::ranges::sort(epochs_);
-    do {
-      if (!check_id_orders()) break;
-    } while (result_.permutes_epochs && std::ranges::next_permutation(epochs_).found);
-    for (std::size_t p = 0; p < counts_.size(); ++p) result_.properties.push_back(combine(p));
-    result_.status = decide_status();
-    return std::move(result_);
-  }
-
- private:
-  std::span<std::string> initial_ids() {
-    return std::span(ids_).first(target_.scenario->nodes.size());
-  }
-
-  // Checks each order of ids with the current epochs. Returns false if the budget is exhausted.
-  bool check_id_orders() {
-    std::vector<OrderSearch> searches;
-    std::ranges::sort(initial_ids());
-    do {
-      auto found =
-          std::ranges::find_if(searches, [&](const auto& each) { return each.covers(ids_); });
-      if (found == searches.end()) {
-        if (result_.searches > 0 && options_.budget.exhausted()) return false;
-        found = searches.insert(searches.end(), search());
-      }
-      for (std::size_t p = 0; p < counts_.size(); ++p) ++counts_[p][found->verdicts[p]];
-      ++result_.checked_orders;
-    } while (std::ranges::next_permutation(initial_ids()).found);
-    return true;
-  }
-
-  scenario::Scenario make_scenario() const {
-    scenario::Scenario scenario = *target_.scenario;
-    auto id = ids_.begin();
-    auto epoch = epochs_.begin();
-    for (scenario::NodeSpec& node : scenario.nodes) {
-      node.id = {.value = *id++, .at = node.name.at};
-      if (!node.replica_of) node.epoch = {.value = *epoch++, .at = node.name.at};
-    }
-    return scenario;
-  }
-
-  static InitialOrder read_order(std::vector<scenario::NodeSpec> nodes) {
-    InitialOrder order;
-    std::ranges::sort(nodes, {}, [](const scenario::NodeSpec& node) { return node.id->value; });
-    for (const scenario::NodeSpec& node : nodes) {
-      order.ids.push_back(node.name.value);
-      if (!node.replica_of) order.epochs.emplace_back(node.epoch->value, node.name.value);
-    }
-    std::ranges::sort(order.epochs);
-    return order;
-  }
-
-  OrderSearch search() {
-    CheckTarget target = make_target(make_scenario(), target_.dialect, target_.search);
-    target.has_expectations = false;
-    const std::string prefix =
-        fmt::format("order {} of {}: ", result_.checked_orders + 1, result_.orders);
-    AnalysisContext context = context_;
-    context.on_progress = [&](const std::string& text) { context_.on_progress(prefix + text); };
-    CheckResult check = check_target(target, options_, context);
-    OrderSearch done{ids_, target.roles->directory.comparisons->pairs(), {}};
-    for (const auto& property : check.search.properties) done.verdicts.push_back(property.verdict);
-    for (std::size_t p = 0; p < severities_.size(); ++p) {
-      severities_[p] = std::max(severities_[p], check.search.properties[p].severity);
-    }
-    if (++result_.searches == 1 || rank(check) > rank(result_.example)) {
-      result_.example_order = read_order(target.scenario->nodes);
-      result_.example_target = std::move(target);
-      result_.example = std::move(check);
-    }
-    return done;
-  }
-
-  ExampleRank rank(const CheckResult& check) const {
-    ExampleRank highest;
-    for (std::size_t p = 0; p < counts_.size(); ++p) {
-      const sim::PropertyResult& property = check.search.properties[p];
-      const bool has_run = property.run.has_value();
-      const bool is_unexpected =
-          target_.has_expectations &&
-          property.verdict != find_expected_verdict(target_, p, property.verdict);
-      const ExampleRank current{
-          .has_selected_run = has_run && property_ == p,
-          .has_unexpected_run = has_run && is_unexpected,
-          .has_counterexample = has_run && property.verdict == sim::Verdict::violated,
-          .severity = property.severity,
-          .is_inconclusive = property.verdict == sim::Verdict::inconclusive};
-      highest = std::max(highest, current);
-    }
-    return highest;
-  }
-
-  // Returns the result of property `p` over all orders. Unchecked orders are inconclusive.
-  PropertyOverOrders combine(std::size_t p) {
-    counts_[p][sim::Verdict::inconclusive] += result_.orders - result_.checked_orders;
-    PropertyOverOrders combined;
-    combined.severity = severities_[p];
-    for (const sim::Verdict verdict : list_by_precedence(target_.properties[p].modality)) {
-      combined.verdict = verdict;
-      combined.orders = counts_[p][verdict];
-      if (combined.orders > 0) break;
-    }
-    if (target_.has_expectations) {
-      combined.expected = find_expected_verdict(target_, p, combined.verdict);
-      if (combined.expected == sim::Verdict::violated) {
-        combined.expected_severity = target_.expected_severity[p];
-      }
-    }
-    return combined;
-  }
-
-  bool is_as_expected(const PropertyOverOrders& property) const {
-    const sim::Verdict expected = property.expected.value_or(sim::Verdict::holds);
-    const bool has_other_severity =
-        property.expected_severity && property.severity != property.expected_severity;
-    if (property.verdict == expected && !has_other_severity) return true;
-    // `bounded` counts as `holds` if a delay bound was requested.
-    return property.verdict == sim::Verdict::bounded && expected == sim::Verdict::holds &&
-           result_.example.max_delays.has_value();
-  }
-
-  // An unexpected result fails the check if it is definite, and otherwise makes it inconclusive.
-  Status decide_status() const {
-    bool is_conclusive = result_.example.unhonoured.empty();
-    for (const PropertyOverOrders& property : result_.properties) {
-      if (is_as_expected(property)) continue;
-      const bool is_definite = property.verdict != sim::Verdict::bounded &&
-                               property.verdict != sim::Verdict::inconclusive;
-      if (is_definite) return Status::failed;
-      is_conclusive = false;
-    }
-    return is_conclusive ? Status::passed : Status::inconclusive;
-  }
-
-  const CheckTarget& target_;
-  const SearchOptions& options_;
-  const AnalysisContext& context_;
-  std::optional<std::size_t> property_;
-  MasterEpochs epochs_;
-  NodeIds ids_;
-  std::vector<std::map<sim::Verdict, std::uint64_t>> counts_;  // orders, by property and verdict
-  std::vector<std::optional<sim::Severity>> severities_;       // the worst, by property
-  InitialOrdersResult result_;
-};
 
 }  // namespace
 
-InitialOrdersResult check_initial_orders(const CheckTarget& target, const SearchOptions& options,
-                                         std::optional<std::size_t> property,
-                                         const AnalysisContext& context) {
-  if (!target.scenario) {
-    throw InputError(
-        fmt::format("the textbook model '{}' has no epochs or node IDs to reorder", target.name));
+InitialOrders::InitialOrders(const CheckTarget& target, std::vector<std::string> goals)
+    : original_(target), scenario_(target.scenario.value()), goals_(std::move(goals)) {
+  Order& first = orders_.emplace_back();
+  protocol::Epoch masters = 0;
+  for (std::size_t i = 0; i < scenario_.nodes.size(); ++i) {
+    const scenario::NodeSpec& node = scenario_.nodes[i];
+    first.ids.push_back(target.roles->directory.identities[i].id);
+    has_stated_id_.push_back(node.id || sends_literal_id(scenario_, first.ids.back()));
+    first.epochs.push_back(0);
+    if (node.replica_of) continue;
+    ++masters;
+    first.epochs.back() = node.epoch ? node.epoch->value : masters;
+    varies_epochs_ = varies_epochs_ || !node.epoch;
   }
-  // OrderSearch needs all comparisons of ids, but each MPI process would record only its own.
-  if (context.communicator != nullptr) {
-    throw InputError("a check of all orders cannot use MPI; run it as one process");
+  if (relies_on_default_epochs(scenario_)) varies_epochs_ = false;
+  if (varies_epochs_) add_epoch_orders();
+}
+
+bool InitialOrders::varies_ids() const { return std::ranges::count(has_stated_id_, false) > 0; }
+
+void InitialOrders::add_epoch_orders() {
+  const std::vector<Involvement> involvement = scenario::find_involvement(scenario_);
+  const NodeIndices in_file_order = sort_masters(scenario_, orders_.front().epochs);
+  // Of the uninvolved masters, it matters only whether one has the greatest epoch. So the last with
+  // an open epoch and the last with a stated one are permuted, and the others precede them.
+  NodeIndices permuted, others;
+  std::set<bool> is_stated_seen;
+  for (auto i = in_file_order.rbegin(); i != in_file_order.rend(); ++i) {
+    const bool is_permuted = involvement[*i] >= Involvement::source ||
+                             is_stated_seen.insert(scenario_.nodes[*i].epoch.has_value()).second;
+    (is_permuted ? permuted : others).push_back(*i);
   }
-  reject_literal_ids(target);
-  return InitialOrderChecker(target, options, property, context).run();
+  std::ranges::sort(permuted);
+  std::ranges::sort(others);
+  std::set classes = {classify_epochs(in_file_order, involvement)};
+  for (std::size_t count = 0; count < kMaxEpochPermutations; ++count) {
+    // The others may also follow, since stated epochs can leave no room below them.
+    for (const bool others_precede : {true, false}) {
+      NodeIndices masters = permuted;
+      masters.insert(others_precede ? masters.begin() : masters.end(), others.begin(),
+                     others.end());
+      NodeEpochs epochs = assign_epochs(scenario_, masters);
+      if (classes.insert(classify_epochs(sort_masters(scenario_, epochs), involvement)).second) {
+        orders_.push_back({std::move(epochs), orders_.front().ids});
+      }
+    }
+    if (!std::ranges::next_permutation(permuted).found) return;
+  }
+  is_truncated_ = true;
+}
+
+const std::shared_ptr<CheckTarget>& InitialOrders::target(std::size_t index) {
+  Order& order = orders_.at(index);
+  if (order.target) return order.target;
+  scenario::Scenario ordered = scenario_;
+  for (std::size_t i = 0; i < ordered.nodes.size(); ++i) {
+    scenario::NodeSpec& node = ordered.nodes[i];
+    if (order.ids != orders_.front().ids) node.id = {.value = order.ids[i], .at = node.name.at};
+    if (order.epochs == orders_.front().epochs || node.replica_of) continue;
+    node.epoch = {.value = order.epochs[i], .at = node.name.at};
+  }
+  CheckTarget target = make_target(ordered, original_.dialect, original_.search);
+  target.name = original_.name;
+  if (index == 0) target.scenario_text = original_.scenario_text;
+  if (original_.reduced) prune_bystanders(target);
+  target.has_bystanders = original_.has_bystanders;
+  if (original_.has_own_properties) set_properties(original_.properties, target);
+  for (CheckTarget* each = &target; each && !goals_.empty(); each = each->reduced.get()) {
+    std::vector<sim::Property> checked = each->properties;
+    for (const std::string& goal : goals_) {
+      checked.push_back(properties::make_property(goal, sim::Modality::sometimes, each->roles));
+    }
+    set_properties(std::move(checked), *each);
+  }
+  return order.target = std::make_shared<CheckTarget>(std::move(target));
+}
+
+std::vector<InitialOrders::IdPair> InitialOrders::list_compared_ids(
+    const Order& order, sim::Communicator* ranks) const {
+  const protocol::Directory& searched = order.target->searched().roles->directory;
+  const auto find_node = [&](protocol::NodeId id) {
+    return protocol::index(original_.roles->directory.by_name(searched[id].name));
+  };
+  std::vector<IdPair> pairs;
+  for (const auto& [first, second] : searched.comparisons->pairs()) {
+    const std::size_t a = find_node(first), b = find_node(second);
+    // An index beyond the nodes stands for the new ID after CLUSTER RESET HARD.
+    if (a == b || std::max(a, b) >= order.ids.size()) continue;
+    pairs.push_back(order.ids[a] < order.ids[b] ? IdPair{a, b} : IdPair{b, a});
+  }
+  std::vector by_rank(ranks == nullptr ? 1 : ranks->size(), pairs);
+  sim::share_results(ranks, by_rank);
+  std::set<IdPair> all;
+  for (const std::vector<IdPair>& each : by_rank) all.insert(each.begin(), each.end());
+  return {all.begin(), all.end()};
+}
+
+// Returns IDs that agree with `pairs` and with the stated IDs, or nullopt if there are none.
+std::optional<std::vector<std::string>> InitialOrders::assign_ids(
+    const std::vector<IdPair>& pairs) const {
+  std::vector<std::string> ids = orders_.front().ids;
+  const auto find_unused_above = [&](std::string id) {
+    do id = increment_id(id);
+    while (std::ranges::count(ids, id) > 0);
+    return id;
+  };
+  // An open ID may have to precede a stated one, which cannot be raised.
+  const bool has_any_stated = std::ranges::count(has_stated_id_, true) > 0;
+  for (std::size_t i = 0; has_any_stated && i < ids.size(); ++i) {
+    if (!has_stated_id_[i]) ids[i] = find_unused_above(std::string(ids[i].size(), '0'));
+  }
+  // Raises each ID above those that must precede it. Only a cycle needs more passes than nodes.
+  for (std::size_t pass = 0; pass <= ids.size(); ++pass) {
+    const std::vector<std::string> before = ids;
+    for (const IdPair pair : pairs) {
+      if (ids[pair.smaller] < ids[pair.greater]) continue;
+      if (has_stated_id_[pair.greater]) return std::nullopt;
+      ids[pair.greater] = find_unused_above(ids[pair.smaller]);
+    }
+    if (ids == before) return ids;
+  }
+  return std::nullopt;
+}
+
+void InitialOrders::split(std::size_t index, sim::Communicator* ranks) {
+  Order& order = orders_.at(index);
+  for (const IdPair pair : list_compared_ids(order, ranks)) {
+    std::vector<IdPair> reversed = order.chosen;
+    reversed.push_back({pair.greater, pair.smaller});
+    auto ids = assign_ids(reversed);
+    if (!ids) continue;  // The scenario or the earlier choices imply this pair.
+    order.chosen.push_back(pair);
+    orders_.push_back({order.epochs, std::move(*ids), std::move(reversed)});
+  }
+}
+
+std::string InitialOrders::describe(std::size_t index) const {
+  const Order& order = orders_.at(index);
+  const auto name = [&](std::size_t node) { return scenario_.nodes[node].name.value; };
+  std::vector<std::string> epochs, ids, parts;
+  for (const std::size_t i : sort_masters(scenario_, order.epochs)) {
+    epochs.push_back(fmt::format("{} {}", name(i), order.epochs[i]));
+  }
+  for (const IdPair pair : order.chosen)
+    ids.push_back(name(pair.smaller) + " < " + name(pair.greater));
+  if (varies_epochs_) parts.push_back(fmt::format("config epochs {}", fmt::join(epochs, ", ")));
+  if (!ids.empty()) parts.push_back(fmt::format("node IDs {}", fmt::join(ids, ", ")));
+  return fmt::format("{}", fmt::join(parts, "; "));
 }
 
 }  // namespace slotlab

@@ -1,53 +1,63 @@
-// Checks a scenario for every order of its initial config epochs and node ids. The epochs decide
-// whether a destination bumps its epoch, and the ids decide which node wins an epoch collision.
+// The orders of the initial config epochs and node IDs that a scenario leaves open. The epochs
+// decide whether a destination bumps its epoch, and the IDs which node wins an epoch collision.
+//
+// One order represents all that give the same runs. For epochs, that follows from the scenario
+// (models/scenario/involvement.h). For IDs, a search records the pairs that the nodes compare, and
+// each new pair adds the order in which it is reversed.
 #pragma once
 
-#include <cstdint>
-#include <optional>
+#include <deque>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "tools/analysis/check/check.h"
+#include "tools/analysis/check/target.h"
 
 namespace slotlab {
 
-inline constexpr std::uint64_t kMaxInitialOrders = 1'000'000;  // fits 4 masters and 4 replicas
+class InitialOrders {
+ public:
+  // The first order is that of the file. `goals` are `sometimes` properties to append to those of
+  // `target`. REQUIRES: `target` is a scenario and outlives this object.
+  InitialOrders(const CheckTarget& target, std::vector<std::string> goals);
 
-// Node names in ascending order.
-struct InitialOrder {
-  std::vector<std::pair<protocol::Epoch, std::string>> epochs;  // masters only
-  std::vector<std::string> ids;
+  std::size_t size() const { return orders_.size(); }  // grows in split()
+  bool is_truncated() const { return is_truncated_; }  // Too many orders of epochs to list.
+  bool varies_epochs() const { return varies_epochs_; }
+  bool varies_ids() const;
+
+  // Returns the target in that order, pruned like the original. Compiles it on first use.
+  const std::shared_ptr<CheckTarget>& target(std::size_t index);
+  // Call it after each search of target(index), on all `ranks` together if there are any. Appends
+  // the orders of IDs that the search has not covered.
+  void split(std::size_t index, sim::Communicator* ranks);
+  // Returns the open choices of an order, as in "config epochs B 1, A 2; node IDs A1 < B", or "".
+  std::string describe(std::size_t index) const;
+
+ private:
+  struct IdPair {  // Indices of nodes.
+    std::size_t smaller = 0, greater = 0;
+    auto operator<=>(const IdPair&) const = default;
+  };
+  struct Order {
+    std::vector<protocol::Epoch> epochs;  // by node; 0 for a replica
+    std::vector<std::string> ids;         // by node
+    std::vector<IdPair> chosen = {};      // It represents the orders of IDs that agree with these.
+    std::shared_ptr<CheckTarget> target = {};
+  };
+
+  void add_epoch_orders();
+  std::vector<IdPair> list_compared_ids(const Order& order, sim::Communicator* ranks) const;
+  std::optional<std::vector<std::string>> assign_ids(const std::vector<IdPair>& pairs) const;
+
+  const CheckTarget& original_;
+  const scenario::Scenario& scenario_;
+  const std::vector<std::string> goals_;
+  std::vector<bool> has_stated_id_;  // by node
+  std::deque<Order> orders_;
+  bool is_truncated_ = false;
+  bool varies_epochs_ = false;
 };
-
-// One property over all orders. The order is treated like any other nondeterministic choice: one
-// counterexample or witness decides the property, and `holds` needs a proof for every order.
-struct PropertyOverOrders {
-  sim::Verdict verdict = sim::Verdict::inconclusive;
-  std::optional<sim::Verdict> expected;
-  std::optional<sim::Severity> severity, expected_severity;  // `severity`: the worst of any order
-  std::uint64_t orders = 0;  // the number of orders with this verdict
-};
-
-struct InitialOrdersResult {
-  std::uint64_t orders = 0;
-  std::uint64_t checked_orders = 0;  // less than `orders` if the budget was exhausted
-  std::uint64_t searches = 0;        // one search can cover several orders
-  bool permutes_epochs = true;       // false if the scenario's initial 'views' depend on the epochs
-  std::vector<PropertyOverOrders> properties;
-  Status status = Status::inconclusive;
-  // The order to show in a report: the first with the worst result. Its target has no expectations.
-  InitialOrder example_order;
-  CheckTarget example_target;
-  CheckResult example;
-};
-
-// Permutes the masters' epochs and all node ids, without prune_bystanders(). A search records which
-// pairs of ids the nodes compare, and also covers every order that agrees on those pairs. If
-// `property` is set, an order with a run for that property is preferred as the example.
-// ERRORS: throws InputError for a textbook model, a step that contains a literal node id, more than
-// kMaxInitialOrders orders, or MPI.
-InitialOrdersResult check_initial_orders(const CheckTarget& target, const SearchOptions& options,
-                                         std::optional<std::size_t> property = {},
-                                         const AnalysisContext& context = {});
 
 }  // namespace slotlab

@@ -27,7 +27,8 @@ std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResul
   const sim::PropertyResult& property = result.search.properties[*reported];
   const bool is_exhaustive = property.found_by == sim::SearchStage::exhaustive;
   sim::Trace trace =
-      make_trace(target, is_exhaustive ? "exhaustive" : "bounded", *result.timelines[*reported]);
+      make_trace(find_run_target(target, result, *reported),
+                 is_exhaustive ? "exhaustive" : "bounded", *result.timelines[*reported]);
   if (property.verdict == sim::Verdict::violated) trace.property = property.name;
   return trace;
 }

@@ -25,9 +25,10 @@ struct SearchOptions {
   std::optional<std::uint32_t> max_depth;  // In events from the initial state.
   std::optional<std::uint64_t> max_states;
   sim::Budget budget;  // Shared by all searches that use these options.
-  // Lets check_target() also use incomplete searches, and return Verdict::bounded: a search of the
-  // runs with few deviations ("delays") from a default schedule, and guided random walks.
+  // Makes check_target() run the stages of stages.h, which cover all orders of epochs and IDs and
+  // can return Verdict::bounded. Otherwise it runs one exhaustive search, in the order of the file.
   bool allow_bounded = false;
+  bool needs_graph = false;  // The stages start with the exhaustive search, as --explain requires.
   // Overrides the scenario's `max-delays`; 0 to sim::kMaxDelays. Requires `allow_bounded`.
   std::optional<std::uint32_t> max_delays;
 };

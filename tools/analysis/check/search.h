@@ -22,33 +22,25 @@ struct ExhaustiveSearch {
   bool requires_coverage = true;  // false: the caller accounts for unreached steps and faults
 };
 
-// Explores a space for sim::build_event_graph(). The result has no properties.
-struct GraphSearch {
-  sim::ExploreOptions options;
-  sim::Space* space = nullptr;  // must have the target's actors; null selects target.space
-};
-
 // Searches level by level, where level N has the runs with up to N deviations ("delays") from a
 // default schedule, and then runs guided random walks. REQUIRES: the target is a scenario.
 struct BoundedSearch {
   sim::BoundedOptions options;
   std::vector<std::size_t> properties = {};  // indices of the properties to check; empty: all
-  bool is_bound_requested = false;  // if set, `bounded` requires all levels up to the bound
+  bool requires_coverage = true;
 };
 
-// Runs a small exhaustive search, then the levels and walks of a BoundedSearch, then an exhaustive
-// search up to options.max_states. Stops once all properties are decided. May replace target.space.
-// REQUIRES: uses_stages(target, limits).
-struct StagedSearch {
-  SearchOptions limits;  // the user's explicit limits
-  sim::ExploreOptions options;
-};
-
-using SearchRequest = std::variant<ExhaustiveSearch, GraphSearch, BoundedSearch, StagedSearch>;
+using SearchRequest = std::variant<ExhaustiveSearch, BoundedSearch>;
 
 // Sets only the members of CheckResult that are declared before `verdict`. Each returned run is a
 // path of the unreduced system, even if the search has used a reduction.
-CheckResult search(const CheckTarget& target, const SearchRequest& request,
-                   const AnalysisContext& context = {});
+CheckResult search(const CheckTarget& target, const SearchRequest& request);
+
+// Applies the guard on unreached steps and faults to the merged results of several searches.
+void require_coverage(const CheckTarget& target, CheckResult& result);
+
+// Describes a scenario to sim::search_bounded().
+// REQUIRES: `target` is a scenario and outlives the model.
+sim::BoundedModel make_bounded_model(const CheckTarget& target);
 
 }  // namespace slotlab

@@ -1,99 +1,470 @@
+// StageRunner::run() has the sequence of the stages. The functions after it run one stage each.
 #include "tools/analysis/check/stages.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "models/node/node.h"
+#include "models/properties/names.h"
 #include "models/scenario/default_checks.h"
-#include "sim/base/input_error.h"
+#include "sim/os/memory.h"
 #include "tools/analysis/check/classifier.h"
+#include "tools/analysis/check/initial_orders.h"
+#include "tools/analysis/check/search.h"
+#include "tools/analysis/check/stage_results.h"
 
 namespace slotlab {
 namespace {
 
-// The default state limit of the exhaustive search in a staged check with has_deep_failover().
-constexpr std::uint64_t kLastStageStatesWithFailover = 2'000'000;
-// Transitions per state of an explicit state limit: for the levels, and for levels plus walks.
-constexpr std::uint64_t kLevelWorkPerState = 2, kTotalWorkPerState = 10;
+// Budgets count states and work (about one transition) instead of time, so that results are equal
+// on every machine. An explicit state limit replaces kBudgetStates.
+constexpr std::uint64_t kBudgetStates = 1'200'000, kWorkPerBudgetState = 10;
+// The levels up to kMinDelays may take this multiple of the budget, since a verdict needs them.
+constexpr std::uint64_t kMinLevelsFactor = 3;
+// The state limit of an exhaustive search that is unlikely to finish.
+constexpr std::uint64_t kTrialStates = 200'000;
+// If the first levels take more work than this per order, the exhaustive search is not tried.
+constexpr std::uint64_t kMaxLevelWorkForTrial = 100'000, kMaxLevelWorkForTrialWithFailover = 5'000;
+// A level typically takes this multiple of the work of the one before.
+constexpr std::uint64_t kLevelGrowth = 25;
+// The walks get at most this multiple of the work of the levels, so that small scenarios end soon.
+constexpr std::uint64_t kWalkWorkPerLevelWork = 100;
+// A complete exhaustive search is followed by levels and walks that look for a more severe
+// violation. Their work is proportional to the size of that search, within these limits.
+constexpr std::uint64_t kMinFollowUpWork = 20'000, kMaxFollowUpWork = 2'000'000;
+// The highest level that is searched unless the user asks for more.
+constexpr std::uint32_t kMaxDefaultDelays = 2;
 
-// Encodes a node's view of the slot owners, the roles and the masters' config epochs. The guided
-// walks look for new ways in which two such views disagree.
-std::string encode_node_view(const sim::Actor& actor) {
-  const auto& config = static_cast<const node::Node&>(actor).state().config;
-  sim::Encoder out;
-  sim::encode(out, config.owner);
-  for (const auto& [id, record] : config.nodes) {
-    sim::encode(out, record.replica);
-    if (!record.replica) sim::encode(out, record.config_epoch);
-  }
-  return out.str();
+// Whether the scenario has automatic failover on five or more nodes. A promotion then takes more
+// events than the exhaustive search can reach.
+bool has_deep_failover(const scenario::Scenario& scenario) {
+  constexpr std::size_t kMinNodes = 5;
+  return scenario::has_failure_detection(scenario) && scenario.nodes.size() >= kMinNodes;
 }
+
+// The goals from which a ProcedureStop is made.
+std::vector<std::string> list_procedure_goals(const CheckTarget& target) {
+  if (!has_default_checks(target) || target.scenario->operators.empty()) return {};
+  return {properties::kCommandRefused, properties::kProcedureDone};
+}
+
+class StageRunner {
+ public:
+  StageRunner(const CheckTarget& target, const SearchOptions& options,
+              const AnalysisContext& context)
+      : target_(target),
+        options_(options),
+        context_(context),
+        exhaustive_options_(make_exhaustive_options(target, options, context)),
+        has_default_checks_(has_default_checks(target)),
+        is_deep_(has_deep_failover(*target.scenario)),
+        orders_(target, list_procedure_goals(target)),
+        budget_(kWorkPerBudgetState *
+                std::min<std::uint64_t>(options.max_states.value_or(kBudgetStates), UINT32_MAX)) {
+    result_.max_delays = options.max_delays ? options.max_delays : target.scenario->max_delays;
+    for (const sim::Property& property : orders_.target(0)->properties) {
+      sim::PropertyResult& worst = evidence_.emplace_back().worst;
+      worst.name = property.name;
+      worst.modality = property.modality;
+    }
+  }
+
+  CheckResult run() {
+    if (result_.max_delays) {
+      search_levels(*result_.max_delays, UINT64_MAX);
+    } else if (target_.search == SearchKind::full) {
+      try_exhaustive_search(UINT64_MAX);
+      if (!exhaustive_.complete || !has_default_checks_) return finish();
+      search_levels(kMinDelays, UINT64_MAX);  // for the severity
+    } else if (has_default_checks_ && !options_.needs_graph) {
+      // The first permanent violation ends the search, so the simplest runs come first.
+      search_levels(kMinDelays, kMinLevelsFactor * budget_);
+      const auto max_work = is_deep_ ? kMaxLevelWorkForTrialWithFailover : kMaxLevelWorkForTrial;
+      if (can_continue() && (options_.max_states || work_ / orders_.size() <= max_work)) {
+        try_exhaustive_search(options_.max_states && !is_deep_ ? UINT64_MAX : kTrialStates);
+      }
+      spend_remaining_budget();
+    } else {
+      try_exhaustive_search(is_deep_ ? kTrialStates : kBudgetStates);
+      search_levels(kMinDelays, kMinLevelsFactor * budget_);
+      spend_remaining_budget();
+      if (can_continue() && !is_deep_) search_exhaustively(exhaustive_options_.max_states);
+    }
+    simplify_failures();
+    return finish();
+  }
+
+ private:
+  std::span<const PropertyEvidence> checked() const {  // without the procedure's goals
+    return std::span(evidence_).first(target_.properties.size());
+  }
+  static bool is_permanent(const PropertyEvidence& each) {
+    return each.worst.severity == sim::Severity::permanent;
+  }
+  bool is_decided() const {
+    if (has_default_checks_ && std::ranges::any_of(checked(), is_permanent)) return true;
+    return std::ranges::all_of(checked(), &PropertyEvidence::is_decided);
+  }
+  bool can_continue() const { return !cancelled_by_ && !is_decided(); }
+  std::uint32_t count_complete_levels() const {
+    return static_cast<std::uint32_t>(summary_.level_states.size());
+  }
+  std::uint64_t find_work_left(std::uint64_t limit) const { return limit - std::min(limit, work_); }
+
+  // Records a search of one order. found.search.properties[i] is the property `indices[i]`.
+  void record(std::size_t order, const CheckResult& found, const std::vector<std::size_t>& indices,
+              std::uint32_t delays) {
+    orders_.split(order, context_.communicator);
+    for (std::size_t i = 0; i < indices.size(); ++i) {
+      PropertyEvidence& evidence = evidence_[indices[i]];
+      const sim::PropertyResult& property = found.search.properties[i];
+      if (property.run) evidence.add_run(property, order, delays);
+      if (evidence.gap.empty()) evidence.gap = found.gaps[i];
+    }
+    result_.coverage.add(found.coverage);
+    result_.unhonoured = found.unhonoured;
+    omission_ = std::max(omission_, found.search.omission);  // keeps a non-empty text
+    if (bounds_.empty()) bounds_ = found.search.bounds;
+    for (std::size_t i = 0; i < found.search.bounds.size() && !exhaustive_.complete; ++i) {
+      if (found.search.bounds[i].hit) bounds_.at(i).hit = true;
+    }
+    const std::optional<sim::StopCause> cause = found.search.stopped_by;
+    if (cause == sim::StopCause::interrupt || cause == sim::StopCause::time ||
+        cause == sim::StopCause::memory) {
+      cancelled_by_ = cause;
+    }
+  }
+
+  // Continues beyond `max_states` if the search has expanded most of the states that it has found.
+  void try_exhaustive_search(std::uint64_t max_states) {
+    search_exhaustively(std::min(max_states, exhaustive_options_.max_states));
+    const bool is_wanted = can_continue() || (options_.needs_graph && !cancelled_by_);
+    if (is_wanted && is_converging_) {
+      const bool is_limited = has_default_checks_ && !options_.max_states;
+      search_exhaustively(is_limited ? kBudgetStates : exhaustive_options_.max_states);
+    }
+    if (!exhaustive_.complete) return;
+    budget_ = work_ + std::clamp(exhaustive_.transitions / 2, kMinFollowUpWork, kMaxFollowUpWork);
+    if (has_default_checks_ && can_continue()) prove_recovery();
+  }
+
+  // `max_states` is per order. The stage ends at the first order that exceeds it.
+  void search_exhaustively(std::uint64_t max_states) {
+    if (exhaustive_.complete || max_states <= exhaustive_limit_) return;
+    exhaustive_limit_ = max_states;
+    exhaustive_ = {};
+    std::vector<std::optional<sim::PropertyResult>> verdicts(evidence_.size());
+    for (std::size_t order = 0; order < orders_.size(); ++order) {
+      const sim::ExploreResult found = explore_order(order, max_states);
+      add_statistics(exhaustive_, found);
+      exhaustive_.complete = false;
+      is_converging_ =
+          found.stopped_by == sim::StopCause::states && found.frontier_size < found.states / 3;
+      if (!found.complete) {
+        limited_by_ = *found.stopped_by;
+        return;
+      }
+      for (std::size_t p = 0; p < verdicts.size(); ++p) {
+        const bool is_inconclusive = found.properties[p].verdict == sim::Verdict::inconclusive;
+        if (!verdicts[p] || is_inconclusive) verdicts[p] = found.properties[p];
+      }
+    }
+    if (orders_.is_truncated()) return;
+    exhaustive_.complete = true;
+    for (std::size_t p = 0; p < verdicts.size(); ++p) evidence_[p].exhaustive = verdicts[p];
+  }
+
+  sim::ExploreResult explore_order(std::size_t order, std::uint64_t max_states) {
+    const CheckTarget& searched = orders_.target(order)->searched();
+    ExhaustiveSearch request{.options = exhaustive_options_, .requires_coverage = false};
+    request.options.max_states = max_states;
+    CheckResult found = search(searched, request);
+    std::vector<std::size_t> indices;
+    for (sim::PropertyResult& property : found.search.properties) {
+      indices.push_back(indices.size());
+      if (!property.run || property.verdict != sim::Verdict::violated) continue;
+      property.severity = Classifier(searched).evaluate(indices.back(), *property.run).severity;
+    }
+    record(order, found, indices, count_complete_levels());
+    if (has_default_checks_) work_ += found.search.transitions;
+    // Only --explain reads the space again. A new one frees its memory, and has not yet learned
+    // which messages are inert, so that a repeated search equals a single one.
+    if (!found.search.complete || !options_.needs_graph) reset_space(searched);
+    return std::move(found.search);
+  }
+
+  // The exhaustive search has one run for each violated invariant, and others may be more severe.
+  // But none is if every invariant is eventually true forever, and no failover can be undone.
+  void prove_recovery() {
+    const auto is_replica = [](const scenario::NodeSpec& node) { return !!node.replica_of; };
+    if (std::ranges::any_of(target_.scenario->nodes, is_replica)) return;
+    scenario::Scenario relaxed = *target_.scenario;
+    relaxed.checks.clear();
+    for (const PropertyEvidence& each : checked()) {
+      if (each.is_decided()) continue;
+      if (each.worst.severity != sim::Severity::transient) return;
+      relaxed.checks.push_back({.property = {each.worst.name},
+                                .then = {},
+                                .modality = sim::Modality::eventually_always});
+    }
+    CheckTarget target = make_target(relaxed, target_.dialect);
+    if (target_.reduced) prune_bystanders(target);
+    StageRunner proof(target, options_, context_);
+    proof.search_exhaustively(exhaustive_limit_);
+    const auto holds = [](const PropertyEvidence& each) {
+      return !each.worst.run && each.is_decided();
+    };
+    result_.always_recovers = std::ranges::all_of(proof.checked(), holds);
+  }
+
+  // Returns a request for the undecided properties, with neither a level nor walks selected.
+  BoundedSearch make_request() const {
+    BoundedSearch request{.options = {.max_depth = exhaustive_options_.max_depth,
+                                      .shrinks_counterexamples = false,  // check_target() does
+                                      .threads = exhaustive_options_.threads,
+                                      .budget = options_.budget,
+                                      .communicator = context_.communicator},
+                          .requires_coverage = false};
+    if (has_default_checks_) request.options.stop_at = sim::Severity::permanent;
+    for (std::size_t p = 0; p < evidence_.size(); ++p) {
+      if (!evidence_[p].is_decided()) request.properties.push_back(p);
+    }
+    return request;
+  }
+
+  CheckResult search_order(std::size_t order, BoundedSearch request, std::uint32_t delays) {
+    announce_violations();
+    request.options.progress = [&](const std::string& text) {
+      context_.on_progress(fmt::format("order {} of {}, {}", order + 1, orders_.size(), text));
+    };
+    CheckResult found = search(orders_.target(order)->searched(), request);
+    work_ += found.bounded->work;
+    summary_.walks += found.bounded->walks;
+    record(order, found, request.properties, delays);
+    return found;
+  }
+
+  // Searches the levels up to `last` that are not yet complete, until work_ reaches `max_work`.
+  void search_levels(std::uint32_t last, std::uint64_t max_work) {
+    while (count_complete_levels() <= last && can_continue()) {
+      if (!search_next_level(max_work)) return;
+    }
+  }
+
+  // Returns whether the level is complete in every order.
+  bool search_next_level(std::uint64_t max_work) {
+    const std::uint32_t level = count_complete_levels();
+    const std::uint64_t work_before = work_;
+    std::vector<std::optional<sim::PropertyResult>> verdicts(evidence_.size());
+    levels_ = {};
+    has_bounded_search_ = true;
+    for (std::size_t order = 0; order < orders_.size(); ++order) {
+      if (!can_continue()) return false;
+      BoundedSearch request = make_request();
+      request.options.max_delays = level;
+      if (result_.max_delays) request.options.max_states = exhaustive_options_.max_states;
+      // An order that exceeds twice its share shows that the level is too large.
+      request.options.max_level_work =
+          find_work_left(max_work) / ((orders_.size() - order + 1) / 2);
+      const sim::ExploreResult found = search_order(order, request, level).search;
+      add_statistics(levels_, found);
+      if (found.stopped_by != sim::StopCause::delays) {
+        limited_by_ = *found.stopped_by;
+        return false;
+      }
+      for (std::size_t i = 0; order == 0 && i < request.properties.size(); ++i) {
+        verdicts[request.properties[i]] = found.properties[i];
+      }
+    }
+    if (orders_.is_truncated()) return false;
+    for (std::size_t p = 0; p < verdicts.size(); ++p) evidence_[p].level = verdicts[p];
+    summary_.level_states.push_back(levels_.states);
+    last_level_work_ = work_ - work_before;
+    return true;
+  }
+
+  // Searches a further level if it is likely to take at most half of the rest, and then walks.
+  void spend_remaining_budget() {
+    const std::uint64_t half = find_work_left(budget_) / 2;
+    if (count_complete_levels() > kMinDelays && kLevelGrowth * last_level_work_ <= half) {
+      search_levels(kMaxDefaultDelays, work_ + half);
+    }
+    const std::uint64_t available = std::max(find_work_left(budget_), budget_ / 4);
+    const std::uint64_t max_work = work_ + std::min(available, kWalkWorkPerLevelWork * work_);
+    // Walks can compare further IDs. Dividing the work among those orders too would leave each
+    // too little to build up a corpus.
+    const std::size_t count = orders_.size();
+    for (std::size_t order = 0; order < count && can_continue() && work_ < max_work; ++order) {
+      BoundedSearch request = make_request();
+      request.options.max_level_work = 0;
+      request.options.max_total_work =
+          std::max(find_work_left(max_work) / (count - order), kMinFollowUpWork);
+      request.options.seed = budget_ + order;  // A greater budget does not repeat the same walks.
+      search_order(order, request, count_complete_levels());
+    }
+  }
+
+  void simplify_failures() {
+    std::optional<sim::Severity> greatest;
+    for (const PropertyEvidence& each : checked())
+      greatest = std::max(greatest, each.worst.severity);
+    if (!greatest || (has_default_checks_ && greatest != sim::Severity::permanent)) return;
+    const std::uint64_t max_work = work_ + std::max(budget_ / 6, kMinFollowUpWork);
+    for (std::size_t p = 0; p < checked().size() && !cancelled_by_; ++p) {
+      if (evidence_[p].worst.severity == greatest) simplify_failure(p, max_work);
+    }
+  }
+
+  // Looks for an equally severe run with fewer faults, or else for the number of delays.
+  void simplify_failure(std::size_t property, std::uint64_t max_work) {
+    const PropertyEvidence& known = evidence_[property];
+    BoundedSearch request = make_request();
+    if (!has_default_checks_) request.properties.clear();  // Any default one is as good.
+    request.properties.push_back(property);
+    request.options.stop_at = known.worst.severity;
+    const std::uint32_t faults = count_faults(*known.worst.run);
+    for (std::uint32_t fewer = 0; fewer < faults; ++fewer) {
+      request.options.max_faults = fewer;
+      const std::uint32_t last = std::min(result_.max_delays.value_or(kMinDelays), kMinDelays);
+      for (std::uint32_t level = known.delays; level <= last; ++level) {
+        for (std::size_t order = 0; order < orders_.size(); ++order) {
+          if (!is_level_safe(order, level, request, max_work)) return;
+        }
+      }
+    }
+    request.options.max_faults = faults;
+    for (std::uint32_t level = known.delays; level <= kMaxDefaultDelays; ++level) {
+      if (known.has_exact_delays || !is_level_safe(known.order, level, request, max_work)) return;
+    }
+  }
+
+  // Returns whether the level is complete in that order, without a run that stops `request`.
+  bool is_level_safe(std::size_t order, std::uint32_t level, BoundedSearch request,
+                     std::uint64_t max_work) {
+    request.options.max_delays = level;
+    request.options.max_level_work = find_work_left(max_work);
+    const sim::ExploreResult found = search_order(order, request, level).search;
+    const auto stops = [&](const auto& each) { return each.severity >= request.options.stop_at; };
+    return found.stopped_by == sim::StopCause::delays &&
+           std::ranges::none_of(found.properties, stops);
+  }
+
+  // A named property does not end the search, so the user learns of its violation at once.
+  void announce_violations() {
+    if (has_default_checks_ || result_.max_delays || exhaustive_.complete || is_decided()) return;
+    announced_.resize(evidence_.size());
+    for (std::size_t p = 0; p < evidence_.size(); ++p) {
+      if (evidence_[p].worst.severity <= announced_[p]) continue;
+      announced_[p] = evidence_[p].worst.severity;
+      context_.on_violation(evidence_[p].worst);
+    }
+  }
+
+  // Returns why less than the minimum was searched, or "".
+  std::string describe_shortfall() const {
+    if (cancelled_by_) return "the search stopped early";
+    if (count_complete_levels() > result_.max_delays.value_or(kMinDelays)) return {};
+    return fmt::format("level {} is incomplete", count_complete_levels());
+  }
+
+  void set_statistics() {
+    const bool shows_levels =
+        !exhaustive_.complete && (count_complete_levels() > 0 || exhaustive_limit_ == 0);
+    sim::ExploreResult& search = result_.search = shows_levels ? levels_ : exhaustive_;
+    search.properties.clear();
+    search.bounds = bounds_;
+    search.omission = omission_;
+    search.seconds = stopwatch_.seconds();
+    search.cpu_seconds = stopwatch_.cpu_seconds();
+    search.peak_memory_bytes = os::peak_memory_bytes();
+    search.stopped_by = cancelled_by_.value_or(limited_by_);
+    if (is_decided() && target_.search != SearchKind::full)
+      search.stopped_by = sim::StopCause::decided;
+    if (describe_shortfall().empty()) search.stopped_by = sim::StopCause::delays;
+    if (search.complete) search.stopped_by.reset();
+    summary_.work = work_;
+    if (has_bounded_search_) result_.bounded = summary_;
+  }
+
+  CheckResult finish() {
+    set_statistics();
+    const std::string shortfall = describe_shortfall();
+    for (std::size_t p = 0; p < checked().size(); ++p) {
+      PropertyEvidence& evidence = evidence_[p];
+      if (!result_.unchecked().empty()) evidence.gap = result_.unchecked();
+      result_.search.properties.push_back(decide_property(evidence, shortfall));
+      result_.gaps.push_back(evidence.gap.empty() ? shortfall : evidence.gap);
+      result_.origins.push_back({orders_.target(evidence.order), orders_.describe(evidence.order),
+                                 evidence.delays, evidence.has_exact_delays});
+    }
+    const auto goals = std::span(evidence_).subspan(checked().size());  // list_procedure_goals()
+    if (!goals.empty() && goals[0].worst.run) {
+      result_.stop = describe_stop(orders_.target(goals[0].order)->searched(), *goals[0].worst.run);
+      result_.stop->is_certain = !goals[1].worst.run && count_complete_levels() > 0;
+    }
+    result_.varies_epochs = orders_.varies_epochs();
+    result_.varies_ids = orders_.varies_ids();
+    require_coverage(target_.searched(), result_);
+    return std::move(result_);
+  }
+
+  const CheckTarget& target_;
+  const SearchOptions& options_;
+  const AnalysisContext& context_;
+  const sim::ExploreOptions exhaustive_options_;
+  const bool has_default_checks_;
+  const bool is_deep_;
+  const os::Stopwatch stopwatch_;
+  InitialOrders orders_;
+  std::uint64_t budget_;  // of work
+  std::uint64_t work_ = 0, last_level_work_ = 0;
+
+  std::vector<PropertyEvidence> evidence_;  // The target's properties, then the procedure's goals.
+  std::vector<std::optional<sim::Severity>> announced_;  // by property
+  sim::ExploreResult exhaustive_, levels_;  // The statistics of the last stage of each kind.
+  std::uint64_t exhaustive_limit_ = 0;      // The state limit of the last exhaustive search.
+  bool is_converging_ = false;              // It would probably have finished with a higher one.
+  bool has_bounded_search_ = false;
+  sim::BoundedSummary summary_;
+  std::vector<sim::Bound> bounds_;
+  std::string omission_;
+  sim::StopCause limited_by_ = sim::StopCause::states;  // Why the last incomplete stage ended.
+  std::optional<sim::StopCause> cancelled_by_;          // Ends all stages.
+  CheckResult result_;
+};
 
 }  // namespace
 
-sim::BoundedOptions make_bounded_options(const sim::ExploreOptions& options,
-                                         const AnalysisContext& context) {
-  return {.max_states = options.max_states,
-          .max_depth = options.max_depth,
-          .shrinks_counterexamples = false,  // check_target() shrinks the worst one
-          .threads = options.threads,
-          .budget = options.budget,
-          .communicator = options.communicator,
-          .progress = context.on_progress};
-}
-
-std::optional<sim::Severity> choose_stop_severity(const CheckTarget& target) {
-  if (!target.scenario || !scenario::has_default_checks(*target.scenario)) return std::nullopt;
-  return sim::Severity::permanent;
-}
-
-bool has_deep_failover(const CheckTarget& target) {
-  constexpr std::size_t kMinNodes = 5;
-  return scenario::has_failure_detection(*target.scenario) &&
-         target.scenario->nodes.size() >= kMinNodes;
-}
-
-sim::BoundedModel make_bounded_model(const CheckTarget& target) {
-  const auto make_classifier = [&target]() -> sim::RunClassifier {
-    return [classifier = std::make_shared<Classifier>(target)](const sim::Property& property,
-                                                               const sim::Run& run) {
-      return classifier->classify(property, run).value_or(Classification{}).severity;
-    };
-  };
-  return {target.system, target.properties, target.roles->nodes, encode_node_view, make_classifier};
-}
-
-void limit_by_states(std::uint64_t max_states, sim::BoundedOptions& options) {
-  options.max_states = std::min(max_states, UINT64_MAX / kTotalWorkPerState);
-  options.max_level_work = kLevelWorkPerState * options.max_states;
-  options.max_total_work = kTotalWorkPerState * options.max_states;
-}
-
-bool uses_stages(const CheckTarget& target, const SearchOptions& options) {
-  return options.allow_bounded && target.scenario && target.search == SearchKind::exact &&
-         !find_requested_delays(target, options);
+CheckResult search_in_stages(const CheckTarget& target, const SearchOptions& options,
+                             const AnalysisContext& context) {
+  return StageRunner(target, options, context).run();
 }
 
 std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options) {
-  if (uses_stages(target, options) && has_deep_failover(target))
-    return kLastStageStatesWithFailover;
   const sim::Budget& budget = options.budget;
   const bool has_limit = options.max_states || options.max_depth || budget.max_memory_bytes != 0 ||
                          budget.max_seconds > 0;
   return has_limit || target.system == nullptr ? UINT64_MAX : kDefaultMaxStates;
 }
 
-std::optional<std::uint32_t> find_requested_delays(const CheckTarget& target,
-                                                   const SearchOptions& options) {
-  if (!options.allow_bounded) return std::nullopt;
-  if (!target.scenario) {
-    if (!options.max_delays) return std::nullopt;
-    throw InputError(
-        fmt::format("the textbook model '{}' is always searched exhaustively; omit the delay bound",
-                    target.name));
-  }
-  return options.max_delays ? options.max_delays : target.scenario->max_delays;
+sim::ExploreOptions make_exhaustive_options(const CheckTarget& target, const SearchOptions& options,
+                                            const AnalysisContext& context) {
+  sim::ExploreOptions explore =
+      make_explore_options(options, choose_default_max_states(target, options));
+  explore.progress = context.on_search_progress;
+  explore.communicator = context.communicator;
+  if (explore.communicator != nullptr) explore.threads = 1;
+  return explore;
+}
+
+bool has_default_checks(const CheckTarget& target) {
+  return target.scenario && !target.has_own_properties &&
+         scenario::has_default_checks(*target.scenario);
+}
+
+std::uint32_t count_faults(const sim::Run& run) {
+  return static_cast<std::uint32_t>(
+      std::ranges::count_if(run.actions, sim::is_fault, &sim::Action::kind));
 }
 
 }  // namespace slotlab

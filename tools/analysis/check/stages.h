@@ -1,42 +1,33 @@
-// Chooses the searches of a check and their limits. A staged check combines three: the exhaustive
-// search, levels (level N has the runs with up to N deviations, or "delays", from a default
-// schedule) and guided random walks. See docs/internals/search.md.
+// The search of `check`. Within a fixed budget of work, it combines three searches: the exhaustive
+// one, levels (level N has the runs with up to N deviations, or "delays", from a default schedule)
+// and guided random walks. A stage runs one of them in every order of initial_orders.h. See
+// docs/internals/search.md.
 #pragma once
 
-#include "sim/bounded/bounded_search.h"
 #include "tools/analysis/check/check.h"
 
 namespace slotlab {
 
-// Describes a scenario to sim::search_bounded().
-// REQUIRES: `target` is a scenario and outlives the model.
-sim::BoundedModel make_bounded_model(const CheckTarget& target);
+// Without a requested bound, a check is inconclusive unless it completes this level.
+inline constexpr std::uint32_t kMinDelays = 1;
 
-// Gives levels and walks about as much work as an exhaustive search of `max_states` states takes.
-void limit_by_states(std::uint64_t max_states, sim::BoundedOptions& options);
+// Returns what search() would, for all orders together. With a requested delay bound, runs only the
+// levels, and with SearchKind::full only the exhaustive search. The run of property p is a path of
+// result.origins[p].target->searched(). REQUIRES: `target` is a scenario.
+CheckResult search_in_stages(const CheckTarget& target, const SearchOptions& options,
+                             const AnalysisContext& context);
 
-// Whether the check is staged. A check with SearchKind::full or a requested delay bound is not,
-// for example. ERRORS: see find_requested_delays().
-bool uses_stages(const CheckTarget& target, const SearchOptions& options);
-
-// Returns the state limit that applies if `options` has none. A staged check with a deep failover
-// (see below) always gets one. Others get UINT64_MAX if `options` limits the depth, time or memory.
+// Returns the state limit of an exhaustive search if `options` has none: UINT64_MAX for a textbook
+// model, or if `options` limits the depth, time or memory.
 std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options);
 
-// Returns the delay bound that `options` or the scenario asks for, if any.
-// ERRORS: throws InputError if `options` asks for a bound on a textbook model.
-std::optional<std::uint32_t> find_requested_delays(const CheckTarget& target,
-                                                   const SearchOptions& options);
+// Returns the options of an exhaustive search that has the whole budget.
+sim::ExploreOptions make_exhaustive_options(const CheckTarget& target, const SearchOptions& options,
+                                            const AnalysisContext& context);
 
-// Converts the limits of an exhaustive search into the options of a delay-bounded one.
-sim::BoundedOptions make_bounded_options(const sim::ExploreOptions& options,
-                                         const AnalysisContext& context);
+// Whether the target has the default properties, which fail only on a permanent violation.
+bool has_default_checks(const CheckTarget& target);
 
-// Returns the severity at which a violation ends the search; nullopt if the file names its checks.
-std::optional<sim::Severity> choose_stop_severity(const CheckTarget& target);
-
-// Whether the scenario has automatic failover on five or more nodes. A promotion then takes more
-// events than the exhaustive search can reach.
-bool has_deep_failover(const CheckTarget& target);
+std::uint32_t count_faults(const sim::Run& run);
 
 }  // namespace slotlab

@@ -96,10 +96,9 @@ CheckTarget make_textbook_target(const std::string& path, const std::optional<st
   return target;
 }
 
-// Builds `space` and `full_space`. `drop_inert` omits messages that cannot change their receiver.
-void make_system_spaces(bool drop_inert, CheckTarget& target) {
-  target.space = std::make_unique<sim::SystemSpace>(
-      target.system, target.properties, sim::SystemSpaceOptions{.drop_inert = drop_inert});
+// Builds `space` and `full_space`.
+void make_system_spaces(CheckTarget& target) {
+  reset_space(target);
   target.full_space = [system = target.system, checked = target.properties] {
     return std::make_unique<sim::SystemSpace>(system, checked,
                                               sim::SystemSpaceOptions{.drop_inert = false});
@@ -138,7 +137,7 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   target.scenario = scenario;
   target.search = search.value_or(SearchKind::exact);
   target.settings.emplace_back("search", search_kind_name(target.search));
-  make_system_spaces(/*drop_inert=*/target.search != SearchKind::full, target);
+  make_system_spaces(target);
   return target;
 }
 
@@ -171,9 +170,15 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
   return scenario.expected(check.name(), name.empty() ? scenario.dialects.front().value : name);
 }
 
+void reset_space(const CheckTarget& target) {
+  const sim::SystemSpaceOptions options{.drop_inert = target.search != SearchKind::full};
+  target.space = std::make_unique<sim::SystemSpace>(target.system, target.properties, options);
+}
+
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target) {
   target.properties = std::move(properties);
-  make_system_spaces(/*drop_inert=*/true, target);
+  target.has_own_properties = true;
+  make_system_spaces(target);
 }
 
 void set_reachability_goal(const std::string& goal, CheckTarget& target) {
@@ -195,6 +200,7 @@ void set_reachability_goal(const std::string& goal, CheckTarget& target) {
 
 void prune_bystanders(CheckTarget& target) {
   if (!target.scenario || target.search == SearchKind::full) return;
+  target.has_bystanders = true;
   auto reduction = scenario::reduce_bystanders(*target.scenario, target.dialect);
   if (!reduction) return;
   target.reduced = std::make_unique<CheckTarget>(

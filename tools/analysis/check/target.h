@@ -46,6 +46,10 @@ struct CheckTarget {
   std::unique_ptr<CheckTarget> reduced;
   std::vector<std::string> pruned_nodes;  // Names of the removed nodes.
   std::string pruned_description;         // For example "D to T (represented by C)".
+  bool has_bystanders = false;      // Whether delay-bounded levels may treat nodes as bystanders.
+  bool has_own_properties = false;  // Whether set_properties() has replaced the scenario's.
+
+  const CheckTarget& searched() const { return reduced ? *reduced : *this; }
 };
 
 // Returns the expected verdict of the property at `index`, whose actual verdict is `found`. This is
@@ -61,11 +65,14 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
                                                       const scenario::CheckSpec& check,
                                                       const std::string& dialect);
 
-// Applies the bystander reduction: sets `target.reduced` if nodes that are uninvolved in the
-// scenario can be pruned. Has no effect on a full search or a textbook model.
+// Applies the bystander reduction: sets `has_bystanders`, and `reduced` if uninvolved nodes can
+// be pruned. Has no effect on a full search or a textbook model.
 void prune_bystanders(CheckTarget& target);
 
-// Replaces a scenario's properties, and rebuilds `space` with the reduction of SearchKind::exact.
+// Replaces a scenario's `space` with one that no search has used.
+void reset_space(const CheckTarget& target);
+
+// Replaces a scenario's properties, and rebuilds `space`.
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target);
 
 // Replaces a scenario's properties and expectations with a `sometimes` property that is named

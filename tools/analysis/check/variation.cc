@@ -70,7 +70,7 @@ scenario::Scenario make_default_scenario(const Variation& variation) {
   return scenario::load_text(
       fmt::format("title: {} from {} to {}, on {} and {}\n{}"
                   "operator: {{migrate: {}, to: {}}}\n"
-                  "faults: [{{crash: any, restart: never}}]\nmax-delays: 1\n",
+                  "faults: [{{crash: any, restart: never}}]\n",
                   subject, fmt::join(sources, " and "), others.front(),
                   format_count(masters, "master"), format_count(masters * replicas, "replica"),
                   cluster, slots, others.front()),
@@ -101,6 +101,8 @@ void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
     return std::ranges::any_of(
         used, [&](auto range) { return range.first <= slot && slot <= range.last; });
   };
+  const bool states_epochs = std::ranges::any_of(
+      scenario.nodes, [](const auto& node) { return node.epoch && node.joined; });
   for (; count < wanted; ++count) {
     scenario::NodeSpec added;
     added.name.value = find_unused_name(scenario, "");
@@ -116,7 +118,7 @@ void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
         longest_size = size;
       }
     }
-    added.epoch = Sourced<protocol::Epoch>{epoch + 1, {}};
+    if (states_epochs) added.epoch = Sourced<protocol::Epoch>{epoch + 1, {}};
     added.anchor = longest == nullptr;
     if (longest != nullptr) {
       added.slots.push_back({{longest->last, longest->last}, {}});
@@ -344,9 +346,6 @@ CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& var
   replace_faults(variation, scenario);
   if (variation.between) restrict_faults(*variation.between, scenario);
   if (variation.order) validate_windows(scenario);
-  // Allows at least one delay, which a fault needs in order to occur before a message arrives.
-  if (needs_delay_bound(scenario))
-    scenario.max_delays = std::max(scenario.max_delays.value_or(1), 1u);
   // The loader rejects what an option may have broken, such as an 'if' on a step that is gone.
   scenario::load_text(scenario::to_yaml(scenario), "the varied scenario");
   return make_target(scenario, std::nullopt, search);

@@ -28,7 +28,7 @@ struct Variation {
 
 // Loads `path` and applies `variation`, which drops the expected verdicts and reachability goals.
 // Without a path, starts from the documented migration of a slot with one key on three masters and
-// three replicas of Redis 8, with a permanent crash of any node and one delay.
+// three replicas of Redis 8, with a permanent crash of any node.
 // ERRORS: throws InputError that names the option, and as load_target().
 CheckTarget load_varied_target(const std::optional<std::string>& path, const Variation& variation,
                                const std::optional<std::string>& dialect,

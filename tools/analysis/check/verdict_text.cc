@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "models/properties/violation_text.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
@@ -101,7 +102,7 @@ std::string describe_bounded_search(const sim::BoundedSummary& summary) {
     text = fmt::format("all runs {} ({})", sim::format_delay_bound(summary),
                        format_count(summary.level_states.back(), "state"));
   }
-  return summary.walks == 0 ? text : text + "; " + format_count(summary.walks, "guided walk");
+  return summary.walks == 0 ? text : text + "; " + format_count(summary.walks, "random run");
 }
 
 std::string describe_severity_search(const CheckResult& result) {
@@ -127,6 +128,15 @@ bool is_shortest_run(const sim::PropertyResult& property) {
   return property.found_by == sim::SearchStage::exhaustive &&
          (property.modality != sim::Modality::always ||
           property.depth == property.run->actions.size());
+}
+
+std::string format_procedure_stop(const ProcedureStop& stop) {
+  std::string text = stop.needs_fault ? "after a fault, " : "";
+  text += stop.is_certain ? "the procedure stops" : "the procedure can stop";
+  if (!stop.step.empty()) text += " at step " + stop.step;
+  text += fmt::format(" with \"{}\"", stop.reply);
+  if (stop.open_slot) text += fmt::format(", which leaves {} open", format_slots(*stop.open_slot));
+  return text;
 }
 
 std::string format_counterexample(const CheckResult& result) {

@@ -34,4 +34,7 @@ bool depends_on_bounded_search(const CheckResult& result);
 // Whether no shorter counterexample or witness exists. REQUIRES: property.run is set.
 bool is_shortest_run(const sim::PropertyResult& property);
 
+// Returns a clause such as "the procedure can stop at step 3 with CLUSTERDOWN ...".
+std::string format_procedure_stop(const ProcedureStop& stop);
+
 }  // namespace slotlab

@@ -203,17 +203,12 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict == sim::Verdict::violated && property.run) {
-      result.violations[i] = summarize_violation(target, i, budget, property);
+      result.violations[i] =
+          summarize_violation(find_run_target(target, result, i).searched(), i, budget, property);
     } else {
       property.severity.reset();
     }
   }
-}
-
-bool needs_delay_bound(const scenario::Scenario& scenario) {
-  constexpr std::size_t kMaxExhaustiveNodes = 3;
-  return scenario.max_delays ||
-         (scenario::has_failure_detection(scenario) && scenario.nodes.size() > kMaxExhaustiveNodes);
 }
 
 void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& timeline) {

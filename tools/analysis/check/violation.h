@@ -42,10 +42,6 @@ std::optional<properties::Violation> find_violation_at(Classifier& classifier,
 // Returns the run of the first `events` actions, or of all if there are fewer.
 sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events);
 
-// Whether the scenario asks for a delay bound, or has too many nodes under automatic failover for
-// an analysis of its complete state graph.
-bool needs_delay_bound(const scenario::Scenario& scenario);
-
 // Sets TimelineEvent::routine_activity for gossip, failure detection and elections, unless the
 // event changes a role, a key, a node's own epoch or the owner of a migrating slot. The event at
 // the 1-based position `keep` is never routine. Also removes all mention of anchor slots, which

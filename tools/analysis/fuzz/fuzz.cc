@@ -142,6 +142,7 @@ Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const Ru
   target.has_expectations = false;
   CheckResult& result = finding.result;
   result.verdict = sim::Verdict::violated;
+  result.answer = Answer::fail;
   result.status = Status::failed;
   result.assumptions = target.assumptions;
   result.unexpected.resize(target.properties.size());

@@ -112,9 +112,9 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
   set_properties(std::move(checked), target);
   const sim::BoundedOptions options{
       .max_delays = std::min(scenario.max_delays.value_or(1) + stage.extra_delays, sim::kMaxDelays),
-      .max_states = kMaxProcedureStates};
-  const sim::ExploreResult found =
-      search(target, BoundedSearch{.options = options, .is_bound_requested = true}, context).search;
+      .max_states = kMaxProcedureStates,
+      .progress = context.on_progress};
+  const sim::ExploreResult found = search(target, BoundedSearch{options}).search;
   ProcedureResult result{.status = Status::passed};
   for (const sim::PropertyResult& property : found.properties) {
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
@@ -126,7 +126,8 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
     return result;
   }
   for (const sim::PropertyResult& property : found.properties) {
-    if (property.verdict == sim::Verdict::bounded) continue;
+    if (property.verdict == sim::Verdict::bounded && found.stopped_by == sim::StopCause::delays)
+      continue;
     result.status = Status::inconclusive;
     result.reason = found.stopped_by == sim::StopCause::delays ? property.explanation
                                                                : "the search ran out of its budget";

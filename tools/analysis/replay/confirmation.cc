@@ -70,7 +70,8 @@ std::vector<Confirmation> confirm_counterexamples(const CheckTarget& target,
     if (!property.run || (!is_violated && i != reported)) continue;
     ReplayOptions run_options = options;
     if (i != reported) run_options.stop_at.reset();
-    confirmations.push_back(confirm_run(target, *property.run, binary, run_options));
+    confirmations.push_back(
+        confirm_run(find_run_target(target, result, i), *property.run, binary, run_options));
     confirmations.back().property = property.name;
     confirmations.back().is_counterexample = is_violated;
   }

@@ -100,6 +100,11 @@ SelectedRun select_run_without_violation(const CheckTarget& target, CheckResult 
   return selected;
 }
 
+// Gives `target` the config epochs and node IDs with which the run was found.
+void adopt_order(const sim::Trace& trace, CheckTarget& target) {
+  if (trace.scenario_text != target.scenario_text) target = load_trace_target(trace, target.search);
+}
+
 }  // namespace
 
 SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::string>& property,
@@ -111,10 +116,14 @@ SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::str
   result.selected_property = selected;
   const auto reported = find_reported_property(result);
   if (!reported || !result.violations[*reported]) {
-    return select_run_without_violation(target, std::move(result));
+    SelectedRun run = select_run_without_violation(target, std::move(result));
+    adopt_order(run.trace, target);
+    return run;
   }
+  sim::Trace trace = *make_trace(target, result);
+  adopt_order(trace, target);
   const sim::PropertyResult& violated = result.search.properties[*reported];
-  return {.trace = *make_trace(target, result),
+  return {.trace = std::move(trace),
           .origin = fmt::format("a counterexample for '{}'", violated.name),
           .violation = violated.explanation,
           .verdict = sim::Verdict::violated};

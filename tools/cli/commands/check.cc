@@ -8,7 +8,7 @@
 
 #include "sim/base/input_error.h"
 #include "tools/analysis/cause/run_summary.h"
-#include "tools/analysis/check/fix.h"
+#include "tools/analysis/cause/variants.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/scenario_files.h"
 #include "tools/analysis/check/trace_replay.h"
@@ -22,7 +22,6 @@
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/check_summary.h"
 #include "tools/cli/report/explanation_report.h"
-#include "tools/cli/report/initial_orders_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/suite_report.h"
@@ -43,7 +42,6 @@ struct CheckOptions {
   std::optional<std::string> goal;          // A state to reach; replaces the properties.
   std::optional<std::string> junit, sarif;  // Output paths.
   bool explain = false;
-  bool all_orders = false;  // Check every order of the initial config epochs and node IDs.
   bool json = false;
   bool quiet = false;
   bool verbose = false;
@@ -131,10 +129,12 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
     result.selected_property = selected;
     if (!options.quiet || options.json) explain_violations(target, options.search.budget, result);
     const auto reported = find_reported_property(result);
-    if (!options.quiet && !options.json && reported && result.violations[*reported]) {
+    if (!options.quiet && !options.json && trace == nullptr && reported &&
+        result.violations[*reported]) {
       answer.fixes = find_fixes(target, result, *reported, options.search);
     }
-    answer.qualification = qualify_pass(target, options.search, result);
+    if (!options.quiet && !options.json)
+      answer.comparison = compare_with_documented(target, result, options.search);
     if (options.explain) {
       answer.explanation =
           explain_result(target, result, make_explain_options(options, trace), context);
@@ -161,35 +161,7 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
   return server.problem.empty() ? to_exit_status(result.status) : ExitStatus::inconclusive;
 }
 
-ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarget& original) {
-  const std::optional<std::size_t> selected = select_checked_property(options, original, nullptr);
-  InitialOrdersResult orders;
-  {
-    const Interrupt interrupt;
-    ProgressLine progress(!options.quiet);
-    orders = check_initial_orders(original, options.search, selected, progress.make_context());
-  }
-  const CheckTarget& target = orders.example_target;
-  CheckResult& result = orders.example;
-  result.selected_property = selected;
-  if (!options.quiet || options.json) explain_violations(target, options.search.budget, result);
-  if (options.trace) save_reported_trace(*options.trace, target, result);
-  if (options.json) {
-    write_out(format_json(report_to_json(summarize_initial_orders(orders))));
-  } else if (options.quiet || !find_reported_property(result)) {
-    write_out((options.quiet ? "" : format_initial_orders_answer(orders)) +
-              format_initial_orders(orders) + "\n" + format_verdicts(target, result));
-  } else {
-    const std::string report = format_answer(
-        target, result, {.trace = options.trace.value_or(""), .verbose = options.verbose});
-    // `report` is about one example order. It comes first only if it has the overall status.
-    write_out(orders.status == result.status ? report + "\n" + format_initial_orders(orders)
-                                             : format_initial_orders(orders) + "\n" + report);
-  }
-  return to_exit_status(orders.status);
-}
-
-ExitStatus explain_trace_and_report(const CheckOptions& options) {
+ExitStatus explain_trace_and_report(CheckOptions options) {
   if (options.dialect) {
     throw InputError("--dialect: a trace records its dialect; omit the option");
   }
@@ -198,13 +170,13 @@ ExitStatus explain_trace_and_report(const CheckOptions& options) {
   }
   const sim::Trace trace = read_trace_file(options.paths.front());
   CheckTarget target = load_trace_target(trace, SearchKind::exact);  // No node is pruned.
-  // The trace may hold back more events than `max-delays` in its scenario permits.
-  if (target.scenario) target.scenario->max_delays.reset();
+  // The trace has one order of epochs and IDs, and may exceed `max-delays` in its scenario.
+  options.search.allow_bounded = false;
   return check_and_report(options, std::move(target), &trace);
 }
 
-// Selects the mode for a single input: replay a trace on a server, explain a trace, check every
-// initial order of a scenario's config epochs and node IDs, or check the scenario as it is.
+// Selects the mode for a single input: replay a trace on a server, explain a trace, or check a
+// scenario.
 ExitStatus check_one(const CheckOptions& options) {
   if (options.trace) require_writable("--trace", *options.trace);
   std::optional<std::string> path;
@@ -218,7 +190,6 @@ ExitStatus check_one(const CheckOptions& options) {
   CheckTarget target =
       load_varied_target(path, options.variation, options.dialect, options.search.kind);
   save_scenario(options.out, target, options.search.max_delays);
-  if (options.all_orders) return check_orders_and_report(options, target);
   // Pruning removes uninvolved masters. A goal may name any node, so it needs them all.
   if (options.goal) set_reachability_goal(*options.goal, target);
   if (!options.all_nodes && !options.goal) prune_bystanders(target);
@@ -231,8 +202,6 @@ CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options
   const AnalysisContext context = progress.make_context(test_case.file + ": ");
   CaseResult result = check_case(test_case, options.search, !options.all_nodes, context);
   AnswerParts answer{.suggests_trace = false, .verbose = options.verbose};
-  if (result.target)
-    answer.qualification = qualify_pass(*result.target, options.search, result.check);
   const bool has_failed = result.status != CaseStatus::passed;
   if (result.target && (options.explain || options.json || has_failed)) {
     explain_violations(*result.target, options.search.budget, result.check);
@@ -290,11 +259,6 @@ void validate_suite_options(const CheckOptions& options) {
                     "--junit or --sarif",
                     flag));
   }
-  if (options.all_orders) {
-    throw InputError(
-        "check: --all-orders requires a single scenario file and cannot be combined with --junit "
-        "or --sarif");
-  }
   if (options.junit) validate_report_path("--junit", *options.junit, options.paths);
   if (options.sarif) validate_report_path("--sarif", *options.sarif, options.paths);
 }
@@ -321,11 +285,6 @@ ExitStatus check_as_suite(const CheckOptions& options) {
 }
 
 void validate_server_options(const CheckOptions& options, bool is_single) {
-  if (options.all_orders) {
-    throw InputError(
-        "--server cannot be combined with --all-orders; save the counterexample with --trace and "
-        "check that file with --server");
-  }
   if (options.server_options.stop_at && !is_single) {
     throw InputError(
         "--stop-at requires a single file and cannot be combined with --junit or --sarif");
@@ -373,6 +332,7 @@ ExitStatus check_each_dialect(const CheckOptions& options) {
 ExitStatus run_check(const CheckOptions& given) {
   CheckOptions options = given;
   options.search.allow_bounded = true;
+  options.search.needs_graph = options.explain;
   if (options.explain) options.search.kind = SearchKind::exact;  // Also for textbook models.
   const bool is_single = options.paths.size() <= 1 && !options.junit && !options.sarif &&
                          std::ranges::none_of(options.paths, is_scenario_directory);
@@ -395,8 +355,7 @@ void declare(CLI::App& command, CheckOptions& options) {
       "PATH", options.paths,
       "Scenario files, directories or names from slotlab list; with --explain or "
       "--server, also a trace. Default: the documented migration of slot 7 from A to "
-      "B on three masters and three replicas of Redis 8, with a crash of any node "
-      "and one delay");
+      "B on three masters and three replicas of Redis 8, with a crash of any node");
   add_dialect(command, options.dialect);
   command.get_option("--dialect")
       ->description("Server version to model, or a list such as redis-8,valkey-9");
@@ -404,7 +363,7 @@ void declare(CLI::App& command, CheckOptions& options) {
   command
       .add_option("--delays", options.search.max_delays,
                   "Check only the runs in which a link, timer or node is held back at most K "
-                  "times, and pass if none of them fails")
+                  "times (default: as many as the budget allows)")
       ->type_name("K")
       ->transform(count_validator(0, sim::kMaxDelays));
   add_trace(command, options.trace);
@@ -424,20 +383,16 @@ void declare(CLI::App& command, CheckOptions& options) {
       ->type_name("FILE");
   add_search_kind(command, options.search);
   explain_flag->excludes(quiet)->excludes("--search");
-  command
-      .add_flag("--all-orders", options.all_orders,
-                "Check every order of the initial config epochs and node IDs")
-      ->excludes(explain_flag);
   command.add_flag("--all-nodes", options.all_nodes,
-                   "Do not prune masters uninvolved in the scenario");
+                   "Search the nodes that the scenario does not involve like all others");
   add_threads(command, options.search.threads);
   command.add_option("--max-depth", options.search.max_depth, "Limit the search depth to N events")
       ->type_name("N")
       ->transform(count_validator(0, UINT32_MAX - 1));
   add_limits(command, options.search);
   add_goal(command, options.goal);
-  mark_as_expert(command, {"--explain", "--property", "--goal", "--junit", "--sarif",
-                           "--all-orders", "--all-nodes", "--stop-at", "--max-depth"});
+  mark_as_expert(command, {"--explain", "--property", "--goal", "--junit", "--sarif", "--all-nodes",
+                           "--stop-at", "--max-depth"});
 }
 
 }  // namespace

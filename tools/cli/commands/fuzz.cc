@@ -181,6 +181,14 @@ std::string describe_clean_sample(const fuzz::FuzzResult& result) {
   return text + format_early_stop(result.stopped_by);
 }
 
+std::string describe_documented_loss(const fuzz::FuzzResult& result) {
+  for (const properties::Violation& each : result.tolerated) {
+    if (each.severity != sim::Severity::documented) continue;
+    return fmt::format("a run violates {} in a documented way", each.property);
+  }
+  return {};
+}
+
 std::string format_sample_scope(const fuzz::FuzzResult& result) {
   std::string text;
   for (const properties::Violation& each : result.tolerated) {
@@ -238,8 +246,7 @@ Report run_model_fuzz(const FuzzOptions& options) {
   const std::string summary = describe_clean_sample(result), scope = format_sample_scope(result);
   if (result.findings.empty()) {
     checks.push_back(result.title);
-    report.text = result.status == Status::passed ? format_banner("PASS", green, summary)
-                                                  : format_banner("INCONCLUSIVE", yellow, summary);
+    report.text = format_sample_banner(result.status, describe_documented_loss(result), {summary});
     report.text += "\n" + wrap_text("Scenario: ", result.title);
     if (options.trace) {
       write_err(

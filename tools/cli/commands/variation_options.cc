@@ -58,7 +58,7 @@ void add_goal(CLI::App& command, std::optional<std::string>& goal) {
                       "Instead of checking the properties, find a run that reaches a state, such "
                       "as 'A.owner(7) = B and B.state = down'")
           ->type_name("GOAL");
-  for (const char* flag : {"--explain", "--property", "--all-orders", "--out"}) {
+  for (const char* flag : {"--explain", "--property", "--out"}) {
     option->excludes(flag);
   }
 }

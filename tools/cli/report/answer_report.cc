@@ -5,13 +5,13 @@
 
 #include <algorithm>
 
+#include "models/properties/violation_text.h"
 #include "models/protocol/rules.h"
 #include "models/scenario/default_checks.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/event_clause.h"
-#include "tools/analysis/check/fix.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/analysis/check/violation.h"
@@ -159,6 +159,10 @@ class AnswerWriter {
   }
 
  private:
+  bool is_sample() const {
+    return std::ranges::count(properties_, sim::Verdict::bounded, &sim::PropertyResult::verdict) >
+           0;
+  }
   bool shows_violation() const {
     return reported_ && properties_[*reported_].verdict == sim::Verdict::violated;
   }
@@ -170,6 +174,7 @@ class AnswerWriter {
   // Returns the banners and the table of the run.
   std::string format_result() const {
     std::string text = format_undecided();
+    if (result_.answer == Answer::documented_loss) return format_documented_loss() + text;
     if (result_.status == Status::failed && !shows_reason_for_failure()) {
       text += format_banner("FAIL", red, list_mismatches());
     }
@@ -180,7 +185,7 @@ class AnswerWriter {
 
   // Returns the labelled lines, such as "Fix:" and "Checked:", that follow the table of the run.
   std::string format_context() const {
-    std::string text = parts_.server;
+    std::string text = parts_.server + format_conditions();
     text += format_answer_line("Fix:", fmt::format("{}", fmt::join(parts_.fixes, "\n")));
     // The name of a default property is omitted, because the user did not choose that property.
     if (shows_violation() && !has_default_checks_) {
@@ -200,6 +205,27 @@ class AnswerWriter {
       }
     }
     return text + format_watch_line();
+  }
+
+  // Returns how many delays the reported run needs, and its order of config epochs and node IDs.
+  std::string format_conditions() const {
+    if (!reported_ || result_.origins.empty()) return {};
+    const RunOrigin& origin = result_.origins[*reported_];
+    std::string needs;
+    if (shows_violation() && origin.delays > 0) {
+      needs = fmt::format("{}{}. {}", origin.has_exact_delays ? "" : "at least ",
+                          format_count(origin.delays, "delay"), explain_delay_bound(origin.delays));
+    } else if (shows_violation() && origin.has_exact_delays) {
+      needs = "0 delays. It happens even if every message arrives at once.";
+    }
+    return format_answer_line("Needs:", needs) + format_answer_line("Start:", origin.order);
+  }
+
+  // Returns the lines on the user's procedure that every banner has, each after a newline.
+  std::string format_procedure_notes() const {
+    std::string text =
+        result_.stop ? "\n" + make_sentence(format_procedure_stop(*result_.stop)) : "";
+    return parts_.comparison.effect.empty() ? text : text + "\n" + parts_.comparison.effect;
   }
 
   std::string format_watch_line() const {
@@ -228,29 +254,33 @@ class AnswerWriter {
     };
     add(parts_.server_problem);
     add(result_.unhonoured);
-    for (std::size_t i = 0; i < properties_.size(); ++i) {
-      if (!meets_expectation(target_, result_, i)) add(describe_unmet_expectation(i));
-    }
+    if (result_.stop) add(format_procedure_stop(*result_.stop));
     const std::optional<sim::StopCause> cause = result_.search.stopped_by;
     const bool stopped_early =
         cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided;
-    if (result_.status == Status::inconclusive && stopped_early) {
-      add(fmt::format("the search stopped after {} ({}){}",
-                      format_count(result_.search.states, "state"), format_stop_cause(*cause),
-                      cause == sim::StopCause::states ? "; raise --max-states" : ""));
+    for (std::size_t i = 0; i < properties_.size(); ++i) {
+      // The default properties would each repeat how far the search went.
+      if (has_default_checks_ && stopped_early) break;
+      if (!meets_expectation(target_, result_, i)) add(describe_unmet_expectation(i));
     }
+    if (result_.status == Status::inconclusive && stopped_early) add(describe_early_stop(*cause));
+    if (!parts_.comparison.effect.empty()) reasons.push_back(parts_.comparison.effect);
     return format_banner("INCONCLUSIVE", yellow, fmt::format("{}", fmt::join(reasons, "\n")));
+  }
+
+  // Says how far the search went, and which option accepts that.
+  std::string describe_early_stop(sim::StopCause cause) const {
+    const std::string text = fmt::format(
+        "the search stopped after {} ({}){}", format_count(result_.search.states, "state"),
+        format_stop_cause(cause), cause == sim::StopCause::states ? "; raise --max-states" : "");
+    if (!result_.bounded || result_.bounded->level_states.empty()) return text;
+    return fmt::format("{}. It has covered all runs {}; use --delays {} to accept that", text,
+                       sim::format_delay_bound(*result_.bounded),
+                       result_.bounded->level_states.size() - 1);
   }
 
   std::string describe_unmet_expectation(std::size_t index) const {
     const sim::PropertyResult& property = properties_[index];
-    // A bounded verdict counts as a pass only if the user has chosen the bound.
-    if (property.verdict == sim::Verdict::bounded && !result_.max_delays) {
-      const std::size_t delays = result_.bounded->level_states.size() - 1;  // Level 0 has no delay.
-      return fmt::format(
-          "no failure was found {}, which is not a proof. Add --delays {} to accept it",
-          sim::format_delay_bound(*result_.bounded), delays);
-    }
     if (property.verdict != sim::Verdict::inconclusive) return describe_mismatch(index);
     const bool is_goal = property.modality == sim::Modality::sometimes;
     return is_goal && !property.explanation.empty() ? property.name + ": " + property.explanation
@@ -290,13 +320,23 @@ class AnswerWriter {
     std::string detail = severity_name(*property.severity);
     if (property.severity == sim::Severity::documented) detail += " risk";
     const std::string headline = make_sentence(violation.headline + format_origin(detail));
-    std::string banner = format_banner(
-        "FAIL", red, violation.cause.empty() ? headline : headline + "\n" + violation.cause);
+    std::string text = violation.cause.empty() ? headline : headline + "\n" + violation.cause;
     // The cause has a paragraph of its own, unless that makes the banner too long.
-    if (std::ranges::count(banner, '\n') > kMaxBannerLines) {
-      banner = format_banner("FAIL", red, headline + " " + violation.cause);
+    if (std::ranges::count(format_banner("FAIL", red, text), '\n') > kMaxBannerLines) {
+      text = headline + " " + violation.cause;
     }
-    return banner + format_run_table(violation.table);
+    const ProcedureComparison& comparison = parts_.comparison;
+    const std::string effect = comparison.effect.empty() ? "" : "\n" + comparison.effect;
+    if (comparison.shares_failure) {  // The user has asked about the change, so that comes first.
+      text = headline + " The documented order has this failure too." + effect;
+      if (!violation.cause.empty()) text += "\nThe failure of both: " + violation.cause;
+    } else {
+      text += effect;
+    }
+    if (result_.stop && result_.stop->is_certain) {
+      text += "\n" + make_sentence(format_procedure_stop(*result_.stop));
+    }
+    return format_banner("FAIL", red, text) + format_run_table(violation.table);
   }
 
   std::string format_witness(std::size_t index) const {
@@ -306,24 +346,52 @@ class AnswerWriter {
     const std::string& description = target_.scenario->description;
     if (!description.empty() && !result_.selected_property) text += "\n" + description;
     return format_banner("FOUND", green, text) +
-           format_run_table(tabulate_witness(target_, index, *property.run));
+           format_run_table(
+               tabulate_witness(find_run_target(target_, result_, index), index, *property.run));
+  }
+
+  // Returns the subject of a sentence on all searched runs, such as "no run with up to 1 delay".
+  std::string format_searched_runs() const {
+    if (!is_sample()) return "no run";
+    const std::string runs = "no run " + sim::format_delay_bound(*result_.bounded);
+    if (result_.bounded->walks == 0) return runs;
+    return fmt::format("{}, and none of {} with more,", runs,
+                       format_count(result_.bounded->walks, "random run"));
+  }
+
+  std::string format_documented_loss() const {
+    std::vector<std::string> losses, reasons;
+    const auto add = [](std::vector<std::string>& list, const std::string& text) {
+      if (!text.empty() && std::ranges::count(list, text) == 0) list.push_back(text);
+    };
+    for (const properties::Violation& each : result_.tolerated) {
+      if (!each.is_documented_loss()) continue;
+      // The views of a lost slot, and the cluster state, only follow from its loss.
+      if (!losses.empty() && each.key.empty()) continue;
+      add(losses, properties::format_violation(each));
+      add(reasons, format_excuse(each.excuse));
+    }
+    std::string text = make_sentence(join_with_and(losses) + format_origin("documented risk"));
+    for (const std::string& reason : reasons) text += "\n" + make_sentence(reason);
+    if (result_.status != Status::inconclusive) {
+      text += format_procedure_notes();
+      text += "\n" + make_sentence(format_searched_runs() + " does worse damage");
+    }
+    return format_banner(answer_name(result_.answer), yellow, text);
   }
 
   std::string format_pass() const {
-    const std::string scope = result_.max_delays ? "no run within the bounds below" : "no run";
+    const std::string scope = format_searched_runs();
+    const char* const word = answer_name(is_sample() ? Answer::no_failure_found : Answer::pass);
     if (has_default_checks_) {
-      const bool has_risk = std::ranges::count(result_.tolerated, sim::Severity::documented,
-                                               &properties::Violation::severity) > 0;
+      std::string answer =
+          make_sentence(scope + " loses a slot or does other permanent damage" + format_origin());
       const bool can_stop = std::ranges::count(target_.scenario->faults, sim::FaultKind::abort,
                                                &scenario::FaultSpec::kind) > 0;
-      const char* const damage = has_risk ? " does damage beyond the documented risks under Also"
-                                          : " loses a slot or does other permanent damage";
-      std::string answer = make_sentence(scope + damage + format_origin());
       if (can_stop) {
         answer += "\nAn operator that stops can leave the slot open, which counts as no damage.";
       }
-      if (!parts_.qualification.empty()) answer += "\n" + parts_.qualification;
-      return format_banner("PASS", green, answer);
+      return format_banner(word, green, answer + format_procedure_notes());
     }
     std::string text;
     for (const sim::PropertyResult& property : properties_) {
@@ -336,7 +404,7 @@ class AnswerWriter {
       if (property.modality == sim::Modality::eventually_always) text += " (In the end.)";
     }
     return format_banner(
-        "PASS", green,
+        word, green,
         text.empty()
             ? make_sentence("no run reaches the goal, as expected" + format_origin())
             : make_sentence(scope + " violates these properties" + format_origin()) + text);
@@ -366,7 +434,8 @@ class AnswerWriter {
       }
     }
     for (const properties::Violation& violation : result_.tolerated) {
-      if (shown == nullptr) add(format_headline(violation), severity_name(violation.severity));
+      if (shown == nullptr && !violation.is_documented_loss())
+        add(format_headline(violation), severity_name(violation.severity));
     }
     return format_answer_line("Also:", fmt::format("{}", fmt::join(lines, "\n")));
   }
@@ -379,10 +448,13 @@ class AnswerWriter {
       if (bound.is_budget && !is_zero && !limits_elections) faults.push_back(bound.name);
     }
     const char* const without_budgets = target_.scenario ? "without faults" : "of the model";
-    const std::string limits =
-        faults.empty() ? without_budgets : "with at most " + join_with_and(faults);
+    std::string limits = faults.empty() ? without_budgets : "with at most " + join_with_and(faults);
+    std::vector<std::string> varied;
+    if (result_.varies_epochs) varied.emplace_back("config epochs");
+    if (result_.varies_ids) varied.emplace_back("node IDs");
+    if (!varied.empty()) limits += ", in every order of " + join_with_and(varied);
     std::string text;
-    if (result_.search.complete && result_.tolerated.empty()) {
+    if (result_.search.complete && !is_sample()) {
       text = fmt::format("all runs {} ({})", limits, format_count(result_.search.states, "state"));
     } else if (result_.bounded && !result_.bounded->level_states.empty()) {
       const auto delays = static_cast<std::uint32_t>(result_.bounded->level_states.size() - 1);
@@ -390,8 +462,7 @@ class AnswerWriter {
                          explain_delay_bound(delays));
     }
     for (const scenario::Assumption& each : result_.assumptions) {
-      const bool is_in_banner = each.name == kEpochOrderAssumption;  // See qualify_pass().
-      if (!is_in_banner) assumptions.push_back(each.text);
+      assumptions.push_back(each.text);
     }
     return format_answer_line("Checked:", text) +
            format_answer_line("Assumes:", fmt::format("{}", fmt::join(assumptions, "; ")));

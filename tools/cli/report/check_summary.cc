@@ -51,6 +51,10 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
       violation && !violation->mechanism.empty() ? Json(violation->mechanism) : Json();
   json["finding"] = violation && violation->finding ? Json(*violation->finding) : Json();
   json["delays"] = violation ? Json(violation->delays) : Json();
+  const RunOrigin* const origin =
+      property.run && !result.origins.empty() ? &result.origins[index] : nullptr;
+  json["min_delays"] = origin && violation ? Json(origin->delays) : Json();
+  json["order"] = origin && !origin->order.empty() ? Json(origin->order) : Json();
   json["trace"] =
       result.timelines[index] ? Json(format_event_labels(*result.timelines[index])) : Json();
   const bool has_cycle = result.timelines[index] && result.timelines[index]->cycle_start;
@@ -99,7 +103,10 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
     add_property_result(target, result, i, report);
   }
   Json& json = report.details;
+  json["answer"] = answer_name(result.answer);
   json["verdict"] = verdict_name(result.verdict);
+  json["procedure_stop"] =
+      result.stop ? Json{{"step", result.stop->step}, {"reply", result.stop->reply}} : Json();
   json["as_expected"] = result.as_expected ? Json(*result.as_expected) : Json();
   json["properties"] = Json::array();
   for (std::size_t i = 0; i < search.properties.size(); ++i) {

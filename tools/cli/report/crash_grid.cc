@@ -28,7 +28,8 @@ bool is_pending_cell(const BriefAnswer& cell) {
 std::string format_grid_cell(const BriefAnswer& cell) {
   if (is_pending_cell(cell)) return {};
   std::string text = crash_points::label_cell(cell).word;
-  if (cell.delays && cell.status != Status::inconclusive) text += fmt::format(" {}", *cell.delays);
+  if (cell.delays && cell.status != Status::inconclusive)
+    text += fmt::format(" {}{}", *cell.delays, cell.may_need_more ? "+" : "");
   return colour_answer(cell, text);
 }
 
@@ -78,7 +79,8 @@ std::string format_grid_legend(const CrashGrid& grid) {
   for (const auto& [word, meaning] : meanings) lines.push_back({word, meaning});
   if (has_numbers) {
     lines.push_back(
-        {"0, 1", "the delays that a failure needs, or else up to which all runs were searched"});
+        {"0, 1, 2+",
+         "the delays that a failure needs, or else up to which all runs were searched"});
     lines.push_back({"", explain_delay_bound(1)});
   }
   if (scenario::has_default_checks(grid.scenario)) {

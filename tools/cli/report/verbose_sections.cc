@@ -35,7 +35,7 @@ std::string format_search_counts(const CheckResult& result) {
     parts.push_back("stopped because all properties are decided");
   } else if (search.stopped_by && search.stopped_by != sim::StopCause::delays) {
     parts.push_back(fmt::format("INCOMPLETE ({})", format_stop_cause(*search.stopped_by)));
-    if (!result.max_delays) {
+    if (search.frontier_size > 0) {
       parts.push_back(format_count(search.frontier_size, "state") + " in the frontier");
       parts.push_back(format_remaining_states(search));
     }

@@ -100,8 +100,8 @@ void search(const SlotContext& context, std::optional<std::uint32_t> delays,
     PlanViolation violation{check.then.empty() ? check.property.value : check.then,
                             property.severity, result.timelines[i]};
     if (violation.counterexample) {
-      violation.trace =
-          make_trace(target, delays ? "bounded" : "exhaustive", *violation.counterexample);
+      violation.trace = make_trace(find_run_target(target, result, i),
+                                   delays ? "bounded" : "exhaustive", *violation.counterexample);
       violation.trace->property = check.name();
     }
     out.violations.push_back(std::move(violation));

@@ -119,7 +119,8 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
     }
     const sim::Severity severity = property.severity.value_or(sim::Severity::permanent);
     if (property.verdict != sim::Verdict::violated || severity < options.fail_on) continue;
-    CounterexampleTest replayed = replay_counterexample(target, *property.run, binaries, interrupt);
+    CounterexampleTest replayed = replay_counterexample(find_run_target(target, checked, i),
+                                                        *property.run, binaries, interrupt);
     if (replayed.status == Status::passed && test.status != Status::passed) continue;
     test = std::move(replayed);
     if (test.status != Status::failed) continue;

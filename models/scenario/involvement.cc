@@ -1,0 +1,138 @@
+#include "models/scenario/involvement.h"
+
+#include <algorithm>
+#include <set>
+
+#include "models/scenario/build.h"
+#include "models/scenario/fault_syntax.h"
+#include "sim/base/text.h"
+
+namespace slotlab::scenario {
+namespace {
+
+// Returns "NODE" for CLUSTER SETSLOT 7 NODE B, "MEET" for CLUSTER MEET, and "GET" for GET k.
+std::string find_command_action(const oper::Command& command) {
+  const auto& args = command.args;
+  if (args.size() < 2 || !equals_ignore_case(args[0].text, "CLUSTER"))
+    return to_upper(args[0].text);
+  const bool is_setslot = args.size() > 3 && equals_ignore_case(args[1].text, "SETSLOT");
+  return to_upper(args[is_setslot ? 3 : 1].text);
+}
+
+class InvolvementFinder {
+ public:
+  explicit InvolvementFinder(const Scenario& scenario)
+      : scenario_(scenario), involvement_(scenario.nodes.size(), Involvement::bystander) {}
+
+  std::vector<Involvement> run() {
+    if (!scenario_.views.empty()) raise_all(Involvement::full);
+    if (scenario_.servers.max_false_suspicions > 0) raise_all(Involvement::failover);
+    add_slot_owners();
+    for (const OperatorSpec& op : scenario_.operators) {
+      for (const oper::Step& step : op.steps) add_step(step);
+      if (op.tool) add_tool(*op.tool);
+    }
+    for (const SessionSpec& session : scenario_.clients.sessions) {
+      raise(session.reads_from, Involvement::source);
+    }
+    for (const FaultSpec& fault : scenario_.faults) add_fault(fault);
+    return involvement_;
+  }
+
+ private:
+  void raise_all(Involvement minimum) {
+    for (Involvement& each : involvement_) each = std::max(each, minimum);
+  }
+
+  // A fault, or a command to a replica, can change the roles in a shard and involves all of it.
+  void raise(const std::string& name, Involvement minimum) {
+    const NodeSpec* const named = scenario_.node(name);
+    if (named == nullptr) return;
+    const bool involves_shard = named->replica_of || minimum == Involvement::failover;
+    for (std::size_t i = 0; i < involvement_.size(); ++i) {
+      const NodeSpec& node = scenario_.nodes[i];
+      const bool is_in_shard =
+          node.replica_of.value_or(node.name) == named->replica_of.value_or(named->name);
+      if (&node == named || (involves_shard && is_in_shard)) {
+        involvement_[i] = std::max(involvement_[i], minimum);
+      }
+    }
+  }
+
+  // Involves the owners of the slots that operators and clients name.
+  void add_slot_owners() {
+    Scenario without_nodes = scenario_;
+    without_nodes.nodes.clear();
+    for (const protocol::SlotRange named : named_slots(without_nodes)) {
+      const auto overlaps = [&](const auto& owned) {
+        return owned.value.first <= named.last && named.first <= owned.value.last;
+      };
+      for (const NodeSpec& node : scenario_.nodes) {
+        if (std::ranges::any_of(node.slots, overlaps)) raise(node.name.value, Involvement::source);
+      }
+    }
+  }
+
+  void add_step(const oper::Step& step) {
+    for (const oper::Condition& condition : oper::list_conditions(step)) {
+      raise(step.to.value, Involvement::failover);  // The procedure depends on its view.
+      if (condition.test != oper::Condition::Test::greatest_epoch) continue;
+      for (const std::string& node : condition.nodes) raise(node, Involvement::full);
+    }
+    if (step.move) {
+      raise(step.move->from.value, Involvement::source);
+      raise(step.move->to.value, Involvement::full);
+      return;
+    }
+    if (is_query(*step.send)) return;
+    const std::string action = find_command_action(*step.send);
+    const bool is_export = action == "MIGRATING" || action == "MIGRATE" || action == "MIGRATESLOTS";
+    if (action != "NODE") raise(step.to.value, is_export ? Involvement::source : Involvement::full);
+    const Involvement of_peer = action == "IMPORTING" ? Involvement::source : Involvement::full;
+    for (const oper::CommandArg& arg : step.send->args) {
+      if (arg.is_node()) raise(arg.text, of_peer);
+      constexpr std::size_t kIdLength = 40;  // A literal ID can be that of any node.
+      if (arg.text.size() == kIdLength) raise_all(Involvement::full);
+    }
+  }
+
+  void add_tool(const ToolSpec& tool) {
+    if (tool.kind != oper::ToolKind::reshard) return raise_all(Involvement::full);
+    raise(tool.from.value, Involvement::source);
+    for (const auto& source : tool.sources) raise(source.value, Involvement::source);
+    raise(tool.to.value, Involvement::full);
+  }
+
+  void add_fault(const FaultSpec& fault) {
+    const FaultSyntax& syntax = fault_syntax(fault.kind);
+    if (fault.any && !syntax.targets_operators()) raise_all(Involvement::failover);
+    // A partition that cuts off one node can make only that node fail.
+    const bool isolates_first = syntax.targets_pairs() && fault.first_side_size == 1 &&
+                                fault.actors.size() == scenario_.nodes.size();
+    for (const auto& actor : fault.actors) {
+      raise(actor.value, Involvement::failover);
+      if (isolates_first) break;
+    }
+  }
+
+  const Scenario& scenario_;
+  std::vector<Involvement> involvement_;
+};
+
+}  // namespace
+
+std::vector<Involvement> find_involvement(const Scenario& scenario) {
+  return InvolvementFinder(scenario).run();
+}
+
+bool is_query(const oper::Command& command) {
+  static const std::set<std::string> kQueries = {
+      "NODES",           "SLOTS",         "SHARDS",  "INFO",     "MYID",   "MYSHARDID",
+      "COUNTKEYSINSLOT", "GETKEYSINSLOT", "KEYSLOT", "REPLICAS", "SLAVES", "LINKS"};
+  const auto& args = command.args;
+  if (args.size() == 1) return equals_ignore_case(args[0].text, "PING");
+  return args.size() > 1 && equals_ignore_case(args[0].text, "CLUSTER") &&
+         kQueries.contains(to_upper(args[1].text));
+}
+
+}  // namespace slotlab::scenario

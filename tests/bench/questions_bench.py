@@ -1,0 +1,65 @@
+#!/usr/bin/env python3
+"""Measures the default search of `check` on generated questions and on the README's examples."""
+
+import argparse
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1]))
+
+from questions import generate_question  # noqa: E402
+
+MAX_QUESTION_SECONDS = 15
+MAX_SHARE = 0.05  # of the questions that take longer, and of those that are inconclusive
+EXAMPLES = {  # arguments -> target in CPU seconds
+    "check --crash B --between 4,5": 1,
+    "crash-points --process B --delays 1": 30,  # the demo
+    "crash-points --delays 0": 10,  # the first table on a terminal
+    "crash-points": 900,
+}
+
+
+def measure(program, *args):
+    """Returns the output and the CPU seconds."""
+    with subprocess.Popen([program, *args, "--threads", "1"], stdout=subprocess.PIPE) as child:
+        output = child.stdout.read()
+        _, status, usage = os.wait4(child.pid, 0)
+    assert os.waitstatus_to_exitcode(status) in (0, 1, 3), args
+    return output, usage.ru_utime + usage.ru_stime
+
+
+def measure_questions(program, seeds):
+    slow = inconclusive = 0
+    with tempfile.TemporaryDirectory() as directory:
+        for seed in seeds:
+            dialect, args = generate_question(seed, pathlib.Path(directory))
+            output, seconds = measure(program, "check", *args, "--dialect", dialect, "--json")
+            report = json.loads(output)
+            slow += seconds > MAX_QUESTION_SECONDS
+            inconclusive += report["status"] == "inconclusive"
+            print(f"{seconds:6.1f} s  {report['answer']:<16}  {dialect}", *args, flush=True)
+    print(f"{slow} of {len(seeds)} above {MAX_QUESTION_SECONDS} s, {inconclusive} inconclusive")
+    return max(slow, inconclusive) <= MAX_SHARE * len(seeds)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program")
+    parser.add_argument("--seed", type=int, default=1000, help="of the first question")
+    parser.add_argument("--count", type=int, default=100)
+    options = parser.parse_args()
+    is_met = measure_questions(options.program, range(options.seed, options.seed + options.count))
+    for command, target in EXAMPLES.items():
+        seconds = measure(options.program, *command.split())[1]
+        print(f"{seconds:6.1f} s  (target: {target} s)  {command}", flush=True)
+        is_met = is_met and seconds <= target
+    return 0 if is_met else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,165 @@
+#include "tools/analysis/cause/variants.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/properties/names.h"
+#include "models/protocol/key_slot.h"
+#include "models/scenario/default_checks.h"
+#include "sim/base/text.h"
+#include "tools/analysis/cause/counterfactual.h"
+#include "tools/analysis/cause/mention.h"
+#include "tools/analysis/check/brief_answer.h"
+#include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/stages.h"
+#include "tools/analysis/check/violation.h"
+
+namespace slotlab {
+namespace {
+
+constexpr std::uint64_t kMaxVariantStates = 150'000;  // per order and level
+constexpr std::size_t kMaxCorrections = 32;
+
+CheckResult check_variant(scenario::Scenario scenario, const CheckTarget& original,
+                          std::uint32_t max_delays, SearchOptions options) {
+  options.max_delays = max_delays;
+  options.max_states = std::min(options.max_states.value_or(UINT64_MAX), kMaxVariantStates);
+  scenario.expects.clear();
+  CheckTarget target = make_target(scenario, original.dialect);
+  return check_pruned_target(target, options);
+}
+
+// The bound under which a variant is compared with the violation of `property`.
+std::uint32_t choose_variant_delays(const CheckResult& result, std::size_t property) {
+  return result.max_delays.value_or(std::max(kMinDelays, result.origins.at(property).delays));
+}
+
+void keep_only_check(const std::string& name, scenario::Scenario& scenario) {
+  std::erase_if(scenario.checks, [&](const auto& check) { return check.name() != name; });
+}
+
+// A change is derived from a run, and so states the epochs and IDs of that run.
+void reopen_order(const scenario::Scenario& original, scenario::Scenario& changed) {
+  for (scenario::NodeSpec& node : changed.nodes) {
+    node.epoch = original.node(node.name.value)->epoch;
+    node.id = original.node(node.name.value)->id;
+  }
+}
+
+// Removes the faults. Adds a client, if there is none, that reads a key and a missing one.
+scenario::Scenario make_fault_free(scenario::Scenario scenario) {
+  scenario.faults.clear();
+  for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    if (!scenario.clients.sessions.empty()) break;
+    if (node.keys.empty() || node.keys.front().names.empty()) continue;
+    const std::string& key = node.keys.front().names.front().value;
+    scenario::SessionSpec& reader = scenario.clients.sessions.emplace_back();
+    reader.name.value = "c";
+    reader.policy.max_attempts = 0;  // unlimited
+    reader.map = {{node.keys.front().slot.value, node.name.value}};
+    for (const std::string& each : {key, fmt::format("new{{{}}}", protocol::hash_tag(key))}) {
+      reader.program.push_back({.commands = {{"GET", each}}});
+    }
+    scenario.clients.max_redirects = 4;  // More than any chain without a loop has.
+  }
+  scenario.checks = scenario::make_default_checks(scenario);
+  return scenario;
+}
+
+// Returns the violations of the default properties, the most severe first.
+std::vector<properties::Violation> list_found_violations(const CheckResult& result) {
+  // The last properties are those that a client notices, so they come first among equals.
+  std::vector<properties::Violation> found(result.tolerated.rbegin(), result.tolerated.rend());
+  for (const auto& summary : result.violations) {
+    if (summary) found.push_back(summary->violation);
+  }
+  std::ranges::stable_sort(found, std::greater(), &properties::Violation::severity);
+  return found;
+}
+
+// Returns the worst violation without faults and delays that `documented` does not have.
+std::optional<properties::Violation> find_own_violation(const CheckTarget& target,
+                                                        const scenario::Scenario& documented,
+                                                        const SearchOptions& options) {
+  const CheckResult own = check_variant(make_fault_free(*target.scenario), target, 0, options);
+  const CheckResult other = check_variant(make_fault_free(documented), target, 0, options);
+  if (other.status != Status::passed) return std::nullopt;
+  for (const properties::Violation& each : list_found_violations(own)) {
+    const auto is_same = [&](const properties::Violation& shared) {
+      return shared.property == each.property && shared.severity >= each.severity;
+    };
+    if (std::ranges::none_of(other.tolerated, is_same)) return each;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
+                                    std::size_t property, const SearchOptions& options) {
+  const sim::PropertyResult& violated = result.search.properties[property];
+  const auto is_as_severe = [&](const auto& each) { return each.severity >= violated.severity; };
+  std::vector<std::string> fixes;
+  for (ViolationSummary::Change change : result.violations[property]->changes) {
+    if (options.budget.exhausted()) break;
+    reopen_order(*target.scenario, change.scenario);
+    if (!has_default_checks(target)) keep_only_check(violated.name, change.scenario);
+    const CheckResult found =
+        check_variant(change.scenario, target, choose_variant_delays(result, property), options);
+    const std::string advice = make_sentence(change.advice);
+    if (std::ranges::any_of(found.search.properties, is_as_severe)) {
+      fixes.push_back(advice + " That prevents this run, but not every failure.");
+    } else if (std::ranges::all_of(found.gaps, &std::string::empty)) {
+      return {fmt::format("{} No such failure is then found {}.", advice,
+                          sim::format_delay_bound(*found.bounded))};
+    } else {
+      fixes.push_back(advice + " That prevents this run; not all others were checked.");
+    }
+  }
+  return fixes;
+}
+
+ProcedureComparison compare_with_documented(const CheckTarget& target, const CheckResult& result,
+                                            const SearchOptions& options) try {
+  if (!has_default_checks(target) || target.scenario->operators.size() != 1) return {};
+  scenario::Scenario documented = *target.scenario;
+  std::vector<std::string> differences;
+  for (std::size_t count = 0;; ++count) {
+    const auto corrections = list_corrections(documented, documented.operators.front().steps);
+    if (corrections.empty()) break;
+    if (count == kMaxCorrections) return {};
+    documented = change_plan(documented, 0, corrections.front());
+    const std::string difference = resolve_mentions(corrections.front().difference);
+    if (std::ranges::count(differences, difference) == 0) differences.push_back(difference);
+  }
+  if (differences.empty()) return {};
+
+  ProcedureComparison comparison;
+  const auto reported = find_reported_property(result);
+  const bool needs_fault = reported && count_faults(*result.search.properties[*reported].run) > 0;
+  if (reported && !result.origins.empty()) {
+    scenario::Scenario checked = documented;
+    if (!needs_fault) checked.faults.clear();
+    keep_only_check(result.search.properties[*reported].name, checked);
+    const CheckResult found =
+        check_variant(checked, target, result.origins[*reported].delays, options);
+    comparison.shares_failure =
+        found.search.properties.front().severity == sim::Severity::permanent;
+  }
+  if (reported && !needs_fault && !comparison.shares_failure)
+    return comparison;  // It is the effect.
+  if (const auto own = find_own_violation(target, documented, options)) {
+    const bool is_loop =
+        own->row() == properties::kBoundedRedirects && target.scenario->clients.sessions.empty();
+    const std::string effect = is_loop ? "a client is redirected in a loop" : format_headline(*own);
+    comparison.effect = make_sentence(
+        fmt::format("because {}, {}, even without a fault", join_with_and(differences), effect));
+  }
+  return comparison;
+} catch (const InputError&) {
+  return {};  // The corrected steps do not fit the rest of the scenario.
+}
+
+}  // namespace slotlab

@@ -1,0 +1,30 @@
+// Checks variants of a scenario for its report: whether the changes that remove one counterexample
+// also remove the others, and how the user's procedure compares with the documented one. These are
+// short searches, so each sentence states its bound.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/analysis/check/check.h"
+
+namespace slotlab {
+
+// Returns sentences such as "Send step 4 before step 5. That prevents this run, but not every
+// failure." Each has been checked by a replay of the run, and by a search in every open order.
+// REQUIRES: explain_violations() has described the violation of `property` in `result`.
+std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
+                                    std::size_t property, const SearchOptions& options);
+
+struct ProcedureComparison {
+  std::string effect =
+      {};  // A sentence on what only the user's steps cause without a fault, or "".
+  bool shares_failure = false;  // The documented steps have the reported failure too.
+};
+
+// Compares the first operator's steps with the documented ones. The result is empty unless they
+// differ, and the scenario has the default properties.
+ProcedureComparison compare_with_documented(const CheckTarget& target, const CheckResult& result,
+                                            const SearchOptions& options);
+
+}  // namespace slotlab

@@ -1,0 +1,82 @@
+#include "tools/analysis/check/stage_results.h"
+
+#include <algorithm>
+
+#include "models/operator/operator.h"
+#include "models/properties/names.h"
+#include "sim/base/printable.h"
+#include "sim/system/world.h"
+#include "tools/analysis/check/stages.h"
+
+namespace slotlab {
+
+bool PropertyEvidence::is_decided() const {
+  if (worst.run) return !worst.severity || worst.severity == sim::Severity::permanent;
+  return exhaustive && exhaustive->verdict != sim::Verdict::inconclusive;
+}
+
+void PropertyEvidence::add_run(const sim::PropertyResult& found, std::size_t found_order,
+                               std::uint32_t found_delays) {
+  const bool is_level = found.found_by == sim::SearchStage::level;
+  bool replaces = !worst.run || found.severity > worst.severity;
+  if (!replaces) {
+    if (found.severity < worst.severity) return;
+    const std::uint32_t faults = count_faults(*found.run), known = count_faults(*worst.run);
+    const bool shows_delays = faults == known && is_level && !has_exact_delays;
+    if (faults >= known && !shows_delays) return;
+    // The exhaustive search has the shortest run, so a level then adds only the number of delays.
+    replaces = faults < known || worst.found_by != sim::SearchStage::exhaustive;
+  }
+  delays = found_delays;
+  has_exact_delays = is_level;
+  if (!replaces) return;
+  worst = found;
+  order = found_order;
+}
+
+void add_statistics(sim::ExploreResult& total, const sim::ExploreResult& other) {
+  if (total.states == 0) {
+    total = other;
+    return;
+  }
+  total.states += other.states;
+  total.transitions += other.transitions;
+  total.depth = std::max(total.depth, other.depth);
+  total.collision_probability += other.collision_probability;
+  total.frontier_size += other.frontier_size;
+}
+
+sim::PropertyResult decide_property(const PropertyEvidence& evidence,
+                                    const std::string& shortfall) {
+  if (evidence.worst.run) return evidence.worst;
+  if (evidence.is_decided()) return *evidence.exhaustive;
+  sim::PropertyResult result =
+      evidence.level.value_or(evidence.exhaustive.value_or(evidence.worst));
+  if (evidence.gap.empty() && shortfall.empty()) return result;
+  result.verdict = sim::Verdict::inconclusive;
+  if (!evidence.gap.empty()) {
+    result.explanation = evidence.gap;
+  } else if (evidence.level) {
+    result.explanation += ", but " + shortfall;
+  }
+  return result;
+}
+
+ProcedureStop describe_stop(const CheckTarget& target, const sim::Run& run) {
+  sim::World world(target.system);
+  for (const sim::Action action : run.actions) world.take(action, sim::TraceLevel::none);
+  ProcedureStop stop;
+  for (const sim::ActorId id : target.roles->operators) {
+    const auto& op = static_cast<const oper::Operator&>(world.actor(id));
+    if (!op.is_refused()) continue;
+    if (!op.config().tool) stop.step = op.plan().at(op.phase()).label.value;
+    stop.reply = printable(op.format_error());
+  }
+  stop.open_slot = properties::find_violation(
+      properties::make_property(properties::kNoOpenSlots, sim::Modality::always, target.roles),
+      world);
+  stop.needs_fault = count_faults(run) > 0;
+  return stop;
+}
+
+}  // namespace slotlab

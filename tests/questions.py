@@ -2,7 +2,7 @@
 
 import random
 
-DEFAULT_BUDGET_STATES = 1_200_000  # The value of --max-states that gives the default budget.
+DEFAULT_BUDGET_STATES = 1_400_000  # The value of --max-states that gives the default budget.
 FIVE_TIMES_THE_BUDGET = ("--max-states", str(5 * DEFAULT_BUDGET_STATES))
 
 

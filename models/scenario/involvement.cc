@@ -76,7 +76,8 @@ class InvolvementFinder {
   void add_step(const oper::Step& step) {
     for (const oper::Condition& condition : oper::list_conditions(step)) {
       raise(step.to.value, Involvement::failover);  // The procedure depends on its view.
-      if (condition.test != oper::Condition::Test::greatest_epoch) continue;
+      using Test = oper::Condition::Test;
+      if (condition.test != Test::epoch && condition.test != Test::greatest_epoch) continue;
       for (const std::string& node : condition.nodes) raise(node, Involvement::full);
     }
     if (step.move) {

@@ -16,7 +16,6 @@ operator:
     - {step: failover, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 faults:
   - {crash: B, max: 1, restart: never}
-max-delays: 1
 check:
   sometimes: [promoted-and-unowned]
 expect: {promoted-and-unowned: reached}

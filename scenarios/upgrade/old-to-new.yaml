@@ -20,8 +20,6 @@ operator:
     - {step: await, to: B1, send: CLUSTER NODES, until: owner 7 B, retries: unlimited}
     - {step: promote, to: B1, send: CLUSTER FAILOVER}
 
-max-delays: 1
-
 check:
   always: [no-lost-writes]
   sometimes: [promoted]

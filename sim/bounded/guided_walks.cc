@@ -11,7 +11,7 @@ namespace slotlab::sim {
 namespace {
 
 // Walk lengths, in events per actor.
-constexpr std::size_t kFreshWalkEvents = 100, kResumedWalkEvents = 7;
+constexpr std::size_t kFreshWalkEvents = 100, kResumedWalkEvents = 6;
 // One in so many walks starts in the initial state, and one in so many takes unscheduled actions.
 // The first walks do both more often, since a short search gains little from its corpus.
 constexpr std::uint64_t kEarlyWalks = 128, kEarlyWalkPeriod = 2, kLateWalkPeriod = 16;
@@ -19,10 +19,17 @@ constexpr std::uint64_t kEarlyWalks = 128, kEarlyWalkPeriod = 2, kLateWalkPeriod
 constexpr std::uint64_t kSettledWalkPeriod = 32;
 // At one in so many routine events, a walk may deviate from the default schedule.
 constexpr std::uint64_t kRoutineChoicePeriod = 32;
+// Instead of one in so many choices, a timer fires early. One in so many walks holds back
+// heartbeats.
+constexpr std::uint64_t kEarlyTimerPeriod = 6, kHeldHeartbeatsPeriod = 4;
 constexpr std::uint64_t kMaxTournamentSize = 64;
 // A batch is a fraction of the walks so far, because the corpus changes fastest at the start.
 constexpr std::uint64_t kWalkBatchDivisor = 16, kMaxWalkBatch = 256;
 constexpr std::size_t kMaxCorpusEntries = 500'000;
+
+Action make_timer_action(ActorId server, StepCode code) {
+  return Action::make(ActionKind::step, static_cast<std::uint32_t>(server), code);
+}
 
 // The relative probabilities of the choices in one walk.
 // SOURCE: varying them between walks follows Groce et al., "Swarm testing", ISSTA 2012.
@@ -112,6 +119,7 @@ class GuidedWalks::Walk {
     state_ = worker_.replay(start);
     path_ = start.path;
     monitor.observe(state_, path_);
+    if (random_.below(kHeldHeartbeatsPeriod) == 0) hold_heartbeats(sample(model_.servers));
     take_random_events();
     // A new safety violation often comes with a liveness violation.
     if (options_.settles_every_walk || is_fresh_ || has_new_pair_ ||
@@ -169,6 +177,7 @@ class GuidedWalks::Walk {
         continue;
       }
       if (random_.below(kRoutineChoicePeriod) != 0 && try_routine_event()) continue;
+      if (random_.below(kEarlyTimerPeriod) == 0 && try_early_timer()) continue;
       worker_.scheduler.list_choices(state_, kMaxDelays, choices_);
       if (choices_.empty()) break;
       // The run may also stay here forever.
@@ -183,6 +192,38 @@ class GuidedWalks::Walk {
     if (choices_.empty() || !worker_.routine.is_routine(state_, choices_.front())) return false;
     take(choices_.front());
     return true;
+  }
+
+  // Fires any timer that needs no link. By default, a long one would wait for all other events.
+  bool try_early_timer() {
+    choices_.clear();
+    for (const ActorId server : model_.servers) {
+      for (const auto& timer : worker_.scheduler.stepper().find_step_list(state_, server).timers) {
+        if (timer.link == kNoLink)
+          choices_.push_back({.action = make_timer_action(server, timer.code)});
+      }
+    }
+    if (!choices_.empty()) take(sample(choices_));
+    return !choices_.empty();
+  }
+
+  // Sends `receiver` a heartbeat on about half of its links, and suspends them. These may be stale
+  // when they arrive.
+  void hold_heartbeats(ActorId receiver) {
+    Stepper& stepper = worker_.scheduler.stepper();
+    const std::size_t end =
+        std::min(options_.max_walk_events.value_or(SIZE_MAX), std::size_t{options_.max_depth});
+    for (const ActorId server : model_.servers) {
+      for (const EnabledAction& step : stepper.list_steps(state_, server)) {
+        const LinkId link = step.required_link;
+        if (link == kNoLink || stepper.tables().receivers[link] != receiver) continue;
+        if (path_.size() >= end || random_.bernoulli(1, 2)) continue;
+        if (!stepper.has_capacity(state_, step) || !stepper.is_heartbeat(state_, server, step))
+          continue;
+        take({.action = make_timer_action(server, step.code),
+              .suspension = Suspension(Suspension::Kind::link, link)});
+      }
+    }
   }
 
   void check_new_outcome() {
@@ -205,8 +246,7 @@ class GuidedWalks::Walk {
     for (const ActorId server : model_.servers) {
       for (const EnabledAction& step : stepper.list_steps(state_, server)) {
         if (step.fairness == kUnfair || !stepper.has_capacity(state_, step)) continue;
-        const auto actor = static_cast<std::uint32_t>(server);
-        choices_.push_back({.action = Action::make(ActionKind::step, actor, step.code)});
+        choices_.push_back({.action = make_timer_action(server, step.code)});
       }
     }
     if (!choices_.empty()) take(sample(choices_));

@@ -6,6 +6,7 @@
 #include "sim/drive/replay.h"
 #include "sim/explain/shrink.h"
 #include "tests/properties/cluster_case.h"
+#include "tools/analysis/check/initial_orders.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/check/trace_replay.h"
@@ -54,18 +55,6 @@ sim::ExploreResult search_by_walks(const CheckTarget& target) {
   return sim::search_bounded(model, options).search;
 }
 
-// States all epochs and IDs, so that `check` searches the same order as the other searches.
-CheckTarget fix_order(const CheckTarget& target) {
-  scenario::Scenario fixed = *target.scenario;
-  protocol::Epoch masters = 0;
-  for (std::size_t i = 0; i < fixed.nodes.size(); ++i) {
-    scenario::NodeSpec& node = fixed.nodes[i];
-    node.id = {.value = target.roles->directory.identities[i].id, .at = {}};
-    if (!node.replica_of) node.epoch = node.epoch.value_or(Sourced<protocol::Epoch>{++masters, {}});
-  }
-  return make_target(fixed);
-}
-
 bool is_conclusive(const sim::PropertyResult& property) {
   return property.verdict == sim::Verdict::holds || property.verdict == sim::Verdict::violated;
 }
@@ -78,7 +67,7 @@ RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
        {1, generate_failover_case({.replicas = 2, .migrations = 1})}});
   CheckTarget target =
       parse_target("generated", format_scenario(cluster) + kAllPropertyKinds, {}, {});
-  target = fix_order(target);
+  fix_initial_order(target);  // as in the other searches
   SearchOptions options;
   options.allow_bounded = true;
   options.max_states = 5000;

@@ -4,10 +4,10 @@ title: Documented order, 3+1 nodes, crash of the source
 dialect: redis-7.2
 
 cluster:
-  A: {slots: [7, anchor]}
-  B: {slots: [anchor]}
-  C: {slots: [anchor]}
-  A1: {replica-of: A}
+  A: {epoch: 1, slots: [7, anchor], id: "0101010101010101010101010101010101010101"}
+  B: {epoch: 2, slots: [anchor], id: "0202020202020202020202020202020202020202"}
+  C: {epoch: 3, slots: [anchor], id: "0303030303030303030303030303030303030303"}
+  A1: {replica-of: A, id: "0404040404040404040404040404040404040404"}
 
 servers: {failure-detection: true}
 

@@ -6,12 +6,12 @@ title: Documented order, 3+3 nodes, one crash, Redis 8
 dialect: redis-8
 
 cluster:
-  A: {slots: [7, anchor]}
-  B: {slots: [anchor]}
-  C: {slots: [anchor]}
-  A1: {replica-of: A}
-  B1: {replica-of: B}
-  C1: {replica-of: C}
+  A: {epoch: 1, slots: [7, anchor], id: "0101010101010101010101010101010101010101"}
+  B: {epoch: 2, slots: [anchor], id: "0202020202020202020202020202020202020202"}
+  C: {epoch: 3, slots: [anchor], id: "0303030303030303030303030303030303030303"}
+  A1: {replica-of: A, id: "0404040404040404040404040404040404040404"}
+  B1: {replica-of: B, id: "0505050505050505050505050505050505050505"}
+  C1: {replica-of: C, id: "0606060606060606060606060606060606060606"}
 
 servers: {failure-detection: true}
 

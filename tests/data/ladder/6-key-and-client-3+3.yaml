@@ -5,12 +5,13 @@ title: Documented order with a key and a client, 3+3 nodes, one crash
 dialect: valkey-9
 
 cluster:
-  A: {slots: [12182, anchor], keys: {12182: [foo]}}
-  B: {slots: [anchor]}
-  C: {slots: [anchor]}
-  A1: {replica-of: A}
-  B1: {replica-of: B}
-  C1: {replica-of: C}
+  A: {epoch: 1, slots: [12182, anchor], keys: {12182: [foo]},
+      id: "0101010101010101010101010101010101010101"}
+  B: {epoch: 2, slots: [anchor], id: "0202020202020202020202020202020202020202"}
+  C: {epoch: 3, slots: [anchor], id: "0303030303030303030303030303030303030303"}
+  A1: {replica-of: A, id: "0404040404040404040404040404040404040404"}
+  B1: {replica-of: B, id: "0505050505050505050505050505050505050505"}
+  C1: {replica-of: C, id: "0606060606060606060606060606060606060606"}
 
 servers: {failure-detection: true}
 

@@ -6,16 +6,16 @@ title: Documented order, 5+5 nodes, one crash
 dialect: redis-8
 
 cluster:
-  A: {slots: [7, anchor]}
-  B: {slots: [anchor]}
-  C: {slots: [anchor]}
-  D: {slots: [anchor]}
-  E: {slots: [anchor]}
-  A1: {replica-of: A}
-  B1: {replica-of: B}
-  C1: {replica-of: C}
-  D1: {replica-of: D}
-  E1: {replica-of: E}
+  A: {epoch: 1, slots: [7, anchor], id: "0101010101010101010101010101010101010101"}
+  B: {epoch: 2, slots: [anchor], id: "0202020202020202020202020202020202020202"}
+  C: {epoch: 3, slots: [anchor], id: "0303030303030303030303030303030303030303"}
+  D: {epoch: 4, slots: [anchor], id: "0404040404040404040404040404040404040404"}
+  E: {epoch: 5, slots: [anchor], id: "0505050505050505050505050505050505050505"}
+  A1: {replica-of: A, id: "0606060606060606060606060606060606060606"}
+  B1: {replica-of: B, id: "0707070707070707070707070707070707070707"}
+  C1: {replica-of: C, id: "0808080808080808080808080808080808080808"}
+  D1: {replica-of: D, id: "0909090909090909090909090909090909090909"}
+  E1: {replica-of: E, id: "0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a"}
 
 servers: {failure-detection: true}
 

@@ -33,19 +33,11 @@ def test_crash_between_steps_4_and_5(slotlab):
     assert_readable(text, 30)
     assert text.startswith("FAIL  Slot 7 is left without an owner (permanent, Redis 8).")
     assert "B crashes permanently after step 4 (SETSLOT NODE on B)" in flatten(text)
-    assert "--dialect valkey-9" in text
-    survives = slotlab.output("check", *BETWEEN, "--dialect", "valkey-9")
-    assert_readable(survives, 30)
-    assert survives.startswith("PASS") and "with up to 1 delay" in survives
+    assert "Needs:    1 delay." in text
 
 
-# Valkey 9.1.0 confirms the run with --server.
-def test_pass_that_depends_on_the_epochs_says_so(slotlab, write_file):
-    assert "but fails if the config epochs" in flatten(slotlab.output("check", *BETWEEN, status=1))
-    slotlab.expect(0, "in reverse order, the key", "check", *BETWEEN, "--dialect", "valkey-9")
-    args = ("check", *BETWEEN, "--dialect", "valkey-9")
-    assert "in reverse order, the key" in slotlab.json(*args)["assumptions"]["epoch-order"]
-    slotlab.expect(0, "in reverse order, the key", *args, "--quiet")
+def test_failure_that_depends_on_the_epochs_states_them(slotlab, write_file):
+    slotlab.expect(1, "Start: config epochs B 1, A 2", "check", *BETWEEN, "--dialect", "valkey-9")
     path = write_file("""title: t
 dialect: valkey-9
 cluster:
@@ -61,14 +53,41 @@ operator: {migrate: 7, to: B}
 
 def test_pass_does_not_deny_a_documented_loss(slotlab):
     text = slotlab.expect(0, "no replica has", "check", "--replicas", 0, *BETWEEN)
-    assert "beyond the documented risks" in text and "loses a slot" not in text
-    slotlab.expect(0, "can leave the slot open", "check", "--abort", "--between", "2,3")
+    assert text.startswith("DOCUMENTED LOSS  Slot 7 has no owner and the key k1{41432} is lost")
+    slotlab.expect(0, "can leave the slot open", "check", "--abort", "--delays", 1)
+
+
+def test_changed_procedure_is_compared_with_the_documented_one(slotlab):
+    # The CLUSTER SETSLOT manual gives the loop as the reason for the order of steps 1 and 2.
+    banner = flatten(slotlab.output("check", "--order", "2,1,3,4,5,6", status=1).split("\n\n")[0])
+    assert "The documented order has this failure too. Because step 2" in banner
+    assert "a client is redirected in a loop, even without a fault" in banner
+    swapped = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, status=1)
+    assert "has this failure too" not in flatten(swapped) and "Needs:    0 delays" in swapped
+
+
+def test_failure_without_a_fault_is_preferred(slotlab):
+    assert "crashes" not in slotlab.output("check", "--order", "1,2,4,5,6", status=1)
+
+
+@pytest.mark.parametrize("options", ((), ("--search", "full")))
+def test_small_scenario_with_a_transient_violation_is_proved(slotlab, options):
+    text = slotlab.output("check", "tests/data/field/own-id.yaml", *options)
+    assert text.startswith("PASS") and "(transient)" in text
+
+
+def test_error_of_the_procedure_is_in_the_first_lines(slotlab, write_file):
+    text = slotlab.output("check", "tests/data/field/new-master-not-ready.yaml").split("\n\n")[0]
+    assert "can stop at step 3" in text and "CLUSTERDOWN" in text and "slot 7 open" in flatten(text)
+    step = "{step: 1, to: B, send: CLUSTER SETSLOT 7 MIGRATING A}"
+    path = write_file(f"title: t\ncluster: {{masters: 2}}\noperator: {{steps: [{step}]}}\n")
+    slotlab.expect(3, "stops at step 1 with \"ERR I'm not the owner", "check", path)
 
 
 def test_order_and_its_fix(slotlab):
     text = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, "--delays", 0, status=1)
     assert "step 5 (SETSLOT NODE on A) runs before step 4" in flatten(text)
-    assert "Send step 4 before step 5. The same check then finds no such" in flatten(text)
+    assert "Send step 4 before step 5. No such failure is then found with 0" in flatten(text)
     slotlab.output("check", *BETWEEN, "--delays", 0)
     # One delay defeats the documented order too, so the fix must not be called complete.
     text = slotlab.output("check", "demo/wrong-order")
@@ -124,7 +143,8 @@ def test_saved_scenario_keeps_the_delay_bound(slotlab, tmp_path, delays, status)
 
 def test_options_vary_a_given_scenario(slotlab):
     slotlab.output("check", "demo/right-order")
-    slotlab.expect(1, "left without an owner", "check", "demo/right-order", *BETWEEN)
+    slotlab.expect(0, "No run with 0 delays", "check", "demo/right-order", *BETWEEN)  # as stated
+    slotlab.expect(1, "left without an owner", "check", "demo/right-order", *BETWEEN, "--delays", 1)
     args = ("manual/right-order-without-faults", "--masters", 4, "--delays", 0, "--all-nodes")
     report = slotlab.json("check", *args)
     assert "D" in report["assumptions"]["initial-order"]

@@ -141,7 +141,7 @@ def assert_inconclusive(slotlab, path, reason):
 
 def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
     message = "bounded no violation with up to 2 delays"
-    slotlab.expect(3, message, "check", DATA / "plain-failover.yaml", "--verbose")
+    slotlab.expect(0, message, "check", DATA / "plain-failover.yaml", "--verbose")
     slotlab.expect(0, message, "check", ELECTION, "--delays", 2, "--verbose")
     assert_inconclusive(
         slotlab,
@@ -151,7 +151,7 @@ def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
     path = write_election(
         write_file, "leads-to: [{crashed: slot-has-owner}]", "crashed leads to slot-has-owner"
     )
-    slotlab.expect(3, "with no delay after 1 election", "check", path, "--verbose")
+    slotlab.expect(0, "with no delay after 1 election", "check", path, "--verbose")
 
 
 def test_random_search_agrees(slotlab, write_file):

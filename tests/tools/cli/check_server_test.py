@@ -152,7 +152,6 @@ def test_stop_at(slotlab, server, action, status, message):
         ("cannot stop at event 999", (WRONG_ORDER, *SERVER, "--stop-at", "999")),
         ("there is no counterexample", (RIGHT_ORDER, *SERVER, "--stop-at", "1")),
         ("requires a single file", (WRONG_ORDER, FINDING, *SERVER, "--stop-at", "1")),
-        ("--all-orders", (WRONG_ORDER, *SERVER, "--all-orders")),
         ("textbook model", (SMALL_MODEL, *SERVER)),
         ("README.md", (WRONG_ORDER, "--server", "./README.md")),
     ],

@@ -32,7 +32,9 @@ CHECK_KEYS = [
     "target",
     "title",
     "dialect",
+    "answer",
     "verdict",
+    "procedure_stop",
     "as_expected",
     "properties",
     "tolerated",
@@ -79,6 +81,8 @@ PROPERTY_KEYS = [
     "mechanism",
     "finding",
     "delays",
+    "min_delays",
+    "order",
     "trace",
     "cycle_start",
 ]

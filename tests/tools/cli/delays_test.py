@@ -152,15 +152,19 @@ def test_a_proof_needs_no_further_stage(slotlab):
 @pytest.mark.parametrize(
     "limit", (("--max-states", "200k"), ("--max-time", "1h"), ("--max-memory", "8G"))
 )
-def test_stages_run_under_a_limit_and_announce_violations(slotlab, limit):
-    result = slotlab.run("check", "tests/data/failover/step-4-undoes-a-failover.yaml", *limit)
-    assert result.returncode == 0
-    assert "found a permanent violation of one-owner" in result.stderr
+def test_stages_run_under_a_limit(slotlab, limit):
+    slotlab.output("check", "tests/data/failover/step-4-undoes-a-failover.yaml", *limit)
+
+
+def test_violation_is_announced_if_the_search_continues(slotlab):
+    result = slotlab.run("check", find_ladder(3), "--max-states", 3000)
+    assert "violation of slot-has-owner; Ctrl-C ends the search" in result.stderr
 
 
 def test_bound_reached_under_a_limit_does_not_pass(slotlab):
     report = slotlab.json("check", find_ladder(2), "--max-states", 3000, status=3)
-    assert (report["verdict"], report["bounded"]["completed_delays"]) == ("bounded", 0)
+    assert (report["verdict"], report["bounded"]["completed_delays"]) == ("inconclusive", 0)
+    slotlab.expect(3, "use --delays 0 to accept that", "check", find_ladder(2), "--max-states", 3000)
 
 
 # SOURCE: the state count is that of a sequential search: kMaxStacks = 1 in delay_levels.cc.

@@ -1,11 +1,8 @@
-"""The failover defaults, `check --all-orders`, and the commands that guard a migration."""
+"""The failover defaults and the commands that guard a migration."""
 
-import itertools
 import json
 
 import pytest
-
-from harness import ROOT, SMALL_MODEL, WRONG_ORDER
 
 FOUR_NODES = """title: t
 cluster:
@@ -15,23 +12,6 @@ cluster:
   A1: {replica-of: A}
 """
 A_FAILS = "faults: [{crash: A, restart: never}]\n"
-# B and A1 collide unless B starts with the greater epoch. The smaller ID then takes epoch 4.
-COLLISION = """title: t
-dialect: redis-7.2
-cluster:
-  A: {epoch: %d, id: "%s", slots: [7, anchor]}
-  B: {epoch: %d, id: "%s", slots: [anchor]}
-  A1: {replica-of: A, id: "%s"}
-operator:
-  steps:
-    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
-    - {step: 2, to: B, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: 3, to: A1, send: CLUSTER FAILOVER TAKEOVER}
-    - {step: 4, to: B, send: CLUSTER NODES, expect: epoch 4 B}
-network: {suppress-heartbeats: [A, B, A1]}
-check: {always: [one-owner], sometimes: [procedure-done]}
-expect: {one-owner: holds, procedure-done: reached}
-"""
 
 
 def check(slotlab, *args):
@@ -41,11 +21,6 @@ def check(slotlab, *args):
 def make_operator(*steps):
     lines = "".join(f"    - {{step: {i}, {step}}}\n" for i, step in enumerate(steps))
     return "operator:\n  fair: true\n  retries: unlimited\n  steps:\n" + lines
-
-
-def make_collision(epochs=(1, 2), digits="abc"):
-    a, b, a1 = (digit * 40 for digit in digits)
-    return COLLISION % (epochs[0], a, epochs[1], b, a1)
 
 
 @pytest.fixture
@@ -113,43 +88,6 @@ def test_wait_covers_migrated_keys_only_before_7_2(reaches, dialect, can_lag):
     )
     assert reaches(text, "procedure-done")
     assert reaches(text, "command-refused", delays=1) == can_lag
-
-
-def test_all_orders_agrees_with_a_check_of_each_order(slotlab, write_file):
-    orders = itertools.product(itertools.permutations((1, 2)), itertools.permutations("abc"))
-    each = [check(slotlab, write_file(make_collision(*order)))["properties"] for order in orders]
-    with_trace = [sum(result[i]["trace"] is not None for result in each) for i in range(2)]
-    combined = check(slotlab, write_file(make_collision()), "--all-orders")
-    assert [item["orders"] for item in combined["properties"]] == with_trace == [6, 3]
-    assert combined["orders"] == combined["checked_orders"] == 12
-
-
-def test_violation_in_another_order_fails_and_replays(slotlab, write_file, tmp_path):
-    path, trace = write_file(make_collision()), tmp_path / "run.trace"
-    assert check(slotlab, path)["properties"][0]["verdict"] == "holds"
-    slotlab.expect(1, "epochs B 1, A 2", "check", path, "--all-orders", "--trace", trace)
-    assert "TAKEOVER" in slotlab.run("show", trace).stdout
-
-
-def test_all_orders_passes_only_if_every_search_is_complete(slotlab):
-    args = ("check", "scenarios/manual/right-order-without-faults.yaml", "--all-orders")
-    assert slotlab.output(*args).startswith("PASS")
-    slotlab.expect(0, "in 36 of 36 orders", *args)
-    slotlab.expect(3, "bounded in 36 of 36 orders", *args, "--max-states", 10)
-    slotlab.expect(3, "inconclusive", *args, "--max-depth", 2)
-
-
-@pytest.mark.parametrize(
-    "args, message",
-    (
-        ([SMALL_MODEL], "no epochs"),
-        ([WRONG_ORDER, WRONG_ORDER], "single scenario"),
-        ([ROOT / "tests/data/ladder/8-right-order-5+5.yaml"], "fewer nodes"),
-    ),
-)
-def test_all_orders_rejects_unsuitable_input(slotlab, args, message):
-    result = slotlab.run("check", "--all-orders", *args)
-    assert result.returncode == 2 and message in result.stderr
 
 
 ONE_SHARD = """title: t

@@ -19,8 +19,6 @@ OWNER = "slot-has-owner"
         (["check", WRONG_ORDER], 0, OWNER),  # expected
         (["check", WRONG_ORDER, "--crash", "B"], 1, OWNER),
         (["check", RIGHT_ORDER, "--max-depth", 2], 3, None),
-        (["check", WRONG_ORDER, "--all-orders"], 0, OWNER),
-        (["check", WRONG_ORDER, "--all-orders", "--max-depth", 2], 3, None),
         (["check", RIGHT_ORDER, WRONG_ORDER], 0, None),
         (["check", RIGHT_ORDER, WRONG_ORDER, "--dialect", "redis-7.0-bump-on-import"], 1, OWNER),
         (["check", RIGHT_ORDER, WRONG_ORDER, "--max-depth", 2], 3, None),
@@ -102,7 +100,6 @@ def test_invalid_goal(slotlab, message, goal):
         ("a node or of an operator", ["findings/fix-under-traffic"]),
         ("textbook model", ["textbook:two-phase-commit/3"]),
         ("requires a single scenario", [RIGHT_ORDER, WRONG_ORDER]),
-        ("excludes", [RIGHT_ORDER, "--all-orders"]),
     ],
 )
 def test_goal_is_never_ignored(slotlab, message, args):

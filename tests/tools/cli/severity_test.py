@@ -72,11 +72,9 @@ def test_undone_failover_is_permanent_although_the_invariant_recovers(slotlab, t
 
 
 def test_collision_is_transient_if_the_promoted_replica_wins(slotlab, write_file):
-    # Node IDs follow the order of declaration, and the smaller ID wins a collision.
-    replica = "  B1: {replica-of: B}\n"
-    text = edit_demo(
-        "undone-failover", (replica, ""), ("cluster:\n", "cluster:\n" + replica), ("pause", "crash")
-    )
+    # The smaller ID wins a collision.
+    ids = (("B1: {", f"B1: {{id: {'a' * 40}, "), (" B: {", f" B: {{id: {'b' * 40}, "))
+    text = edit_demo("undone-failover", *ids, ("pause", "crash"))
     report = check(slotlab, write_file(text), "--delays", 0)
     assert "undone" not in report["outcome"]
     assert report["severity"] == "transient"

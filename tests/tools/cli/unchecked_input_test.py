@@ -22,7 +22,6 @@ SEARCHES = [
     ["check"],
     ["check", "--explain"],
     ["check", "--delays", 1],
-    ["check", "--all-orders"],
     ["fuzz", "--runs", 20],
     ["check", "--goal", "procedure-done"],
     ["show"],
@@ -130,7 +129,7 @@ expect: {{failover-possible: holds}}
     slotlab.expect(1 if reason else 0, reason or "bounded", "check", path, "--verbose")
 
 
-@pytest.mark.parametrize("options", ([], ["--all-orders"], ["--junit", "report.xml"]))
+@pytest.mark.parametrize("options", ([], ["--junit", "report.xml"]))
 def test_expect_names_a_severity(slotlab, write_file, tmp_path, options):
     text = CLUSTER + """operator:
   fair: true

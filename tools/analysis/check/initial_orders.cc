@@ -19,30 +19,17 @@ using NodeIndices = std::vector<std::size_t>;
 
 constexpr std::size_t kMaxEpochPermutations = 40'320;  // of 8 masters
 
-template <class Test>
-bool any_step(const scenario::Scenario& scenario, const Test& test) {
-  return std::ranges::any_of(scenario.operators,
-                             [&](const auto& op) { return std::ranges::any_of(op.steps, test); });
-}
-
-// A view that has an epoch or a slot owner, or a step that expects an epoch, relies on the
-// defaults.
-bool relies_on_default_epochs(const scenario::Scenario& scenario) {
-  const auto has_epoch = [](const scenario::ViewSpec& view) {
-    return !view.epochs.empty() || !view.owners.empty() || view.current_epoch ||
-           view.last_vote_epoch;
-  };
-  const auto tests_epoch = [](const oper::Step& step) {
-    return std::ranges::count(oper::list_conditions(step), oper::Condition::Test::epoch,
-                              &oper::Condition::test) > 0;
-  };
-  return std::ranges::any_of(scenario.views, has_epoch) || any_step(scenario, tests_epoch);
+// A view that has an epoch or a slot owner could be impossible with other epochs.
+bool relies_on_default_epochs(const scenario::ViewSpec& view) {
+  return !view.epochs.empty() || !view.owners.empty() || view.current_epoch || view.last_vote_epoch;
 }
 
 bool sends_literal_id(const scenario::Scenario& scenario, const std::string& id) {
-  return any_step(scenario, [&](const oper::Step& step) {
+  const auto has_id = [&](const oper::Step& step) {
     return step.send && std::ranges::count(step.send->args, id, &oper::CommandArg::text) > 0;
-  });
+  };
+  return std::ranges::any_of(scenario.operators,
+                             [&](const auto& op) { return std::ranges::any_of(op.steps, has_id); });
 }
 
 // Returns the masters in ascending order of their epochs.
@@ -105,7 +92,7 @@ InitialOrders::InitialOrders(const CheckTarget& target, std::vector<std::string>
     first.epochs.back() = node.epoch ? node.epoch->value : masters;
     varies_epochs_ = varies_epochs_ || !node.epoch;
   }
-  if (relies_on_default_epochs(scenario_)) varies_epochs_ = false;
+  if (std::ranges::any_of(scenario_.views, relies_on_default_epochs)) varies_epochs_ = false;
   if (varies_epochs_) add_epoch_orders();
 }
 
@@ -239,6 +226,17 @@ std::string InitialOrders::describe(std::size_t index) const {
   if (varies_epochs_) parts.push_back(fmt::format("config epochs {}", fmt::join(epochs, ", ")));
   if (!ids.empty()) parts.push_back(fmt::format("node IDs {}", fmt::join(ids, ", ")));
   return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+void fix_initial_order(CheckTarget& target) {
+  protocol::Epoch masters = 0;
+  auto identity = target.roles->directory.identities.begin();
+  for (scenario::NodeSpec& node : target.scenario.value().nodes) {
+    node.id = {.value = (identity++)->id, .at = node.name.at};
+    if (node.replica_of) continue;
+    ++masters;
+    if (!node.epoch) node.epoch = {.value = masters, .at = node.name.at};
+  }
 }
 
 }  // namespace slotlab

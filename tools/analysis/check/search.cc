@@ -27,7 +27,7 @@ std::string encode_node_feature(const sim::Actor& actor) {
   sim::Encoder out;
   sim::encode(out, std::tie(config.owner, config.migrating_to, config.importing_from, state.keys));
   sim::encode(out, std::tie(me.replica, election.scheduled, election.sent, election.epoch));
-  sim::encode(out, state.memory.not_claiming);
+  sim::encode(out, std::tie(election.votes, state.memory.not_claiming));
   if (!me.replica) sim::encode(out, me.config_epoch);
   return out.str();
 }

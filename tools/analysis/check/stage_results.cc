@@ -21,7 +21,8 @@ void PropertyEvidence::add_run(const sim::PropertyResult& found, std::size_t fou
   bool replaces = !worst.run || found.severity > worst.severity;
   if (!replaces) {
     if (found.severity < worst.severity) return;
-    const std::uint32_t faults = count_faults(*found.run), known = count_faults(*worst.run);
+    const std::uint32_t known = count_faults(*worst.run);
+    const std::uint32_t faults = prefers_fewer_faults ? count_faults(*found.run) : known;
     const bool shows_delays = faults == known && is_level && !has_exact_delays;
     if (faults >= known && !shows_delays) return;
     // The exhaustive search has the shortest run, so a level then adds only the number of delays.

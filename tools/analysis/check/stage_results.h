@@ -17,6 +17,8 @@ struct PropertyEvidence {
   std::size_t order = 0;      // The order of that run.
   std::uint32_t delays = 0;   // See RunOrigin.
   bool has_exact_delays = false;
+  // False if a counterexample may do without a fault only because an operator idles forever.
+  bool prefers_fewer_faults = true;
   // The verdicts of the exhaustive search and of the highest complete level, if they have no run.
   std::optional<sim::PropertyResult> exhaustive, level;
   std::string gap;  // Why a search may have missed a violation.

@@ -18,7 +18,7 @@ namespace {
 
 // Budgets count states and work (about one transition) instead of time, so that results are equal
 // on every machine. An explicit state limit replaces kBudgetStates.
-constexpr std::uint64_t kBudgetStates = 1'200'000, kWorkPerBudgetState = 10;
+constexpr std::uint64_t kBudgetStates = 1'400'000, kWorkPerBudgetState = 10;
 // The levels up to kMinDelays may take this multiple of the budget, since a verdict needs them.
 constexpr std::uint64_t kMinLevelsFactor = 3;
 // The state limit of an exhaustive search that is unlikely to finish.
@@ -26,7 +26,7 @@ constexpr std::uint64_t kTrialStates = 200'000;
 // If the first levels take more work than this per order, the exhaustive search is not tried.
 constexpr std::uint64_t kMaxLevelWorkForTrial = 100'000, kMaxLevelWorkForTrialWithFailover = 5'000;
 // A level typically takes this multiple of the work of the one before.
-constexpr std::uint64_t kLevelGrowth = 25;
+constexpr std::uint64_t kLevelGrowth = 25, kLevelGrowthWithFailover = 100;
 // The walks get at most this multiple of the work of the levels, so that small scenarios end soon.
 constexpr std::uint64_t kWalkWorkPerLevelWork = 100;
 // A complete exhaustive search is followed by levels and walks that look for a more severe
@@ -66,6 +66,9 @@ class StageRunner {
       sim::PropertyResult& worst = evidence_.emplace_back().worst;
       worst.name = property.name;
       worst.modality = property.modality;
+      evidence_.back().prefers_fewer_faults =
+          property.modality == sim::Modality::always ||
+          std::ranges::all_of(target.scenario->operators, &scenario::OperatorSpec::fair);
     }
   }
 
@@ -262,7 +265,8 @@ class StageRunner {
       if (!can_continue()) return false;
       BoundedSearch request = make_request();
       request.options.max_delays = level;
-      if (result_.max_delays) request.options.max_states = exhaustive_options_.max_states;
+      if (result_.max_delays || options_.max_states)
+        request.options.max_states = exhaustive_options_.max_states;
       // An order that exceeds twice its share shows that the level is too large.
       request.options.max_level_work =
           find_work_left(max_work) / ((orders_.size() - order + 1) / 2);
@@ -286,7 +290,8 @@ class StageRunner {
   // Searches a further level if it is likely to take at most half of the rest, and then walks.
   void spend_remaining_budget() {
     const std::uint64_t half = find_work_left(budget_) / 2;
-    if (count_complete_levels() > kMinDelays && kLevelGrowth * last_level_work_ <= half) {
+    const std::uint64_t growth = is_deep_ ? kLevelGrowthWithFailover : kLevelGrowth;
+    if (count_complete_levels() > kMinDelays && growth * last_level_work_ <= half) {
       search_levels(kMaxDefaultDelays, work_ + half);
     }
     const std::uint64_t available = std::max(find_work_left(budget_), budget_ / 4);
@@ -323,7 +328,7 @@ class StageRunner {
     request.properties.push_back(property);
     request.options.stop_at = known.worst.severity;
     const std::uint32_t faults = count_faults(*known.worst.run);
-    for (std::uint32_t fewer = 0; fewer < faults; ++fewer) {
+    for (std::uint32_t fewer = 0; known.prefers_fewer_faults && fewer < faults; ++fewer) {
       request.options.max_faults = fewer;
       const std::uint32_t last = std::min(result_.max_delays.value_or(kMinDelays), kMinDelays);
       for (std::uint32_t level = known.delays; level <= last; ++level) {

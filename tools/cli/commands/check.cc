@@ -9,6 +9,7 @@
 #include "sim/base/input_error.h"
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/cause/variants.h"
+#include "tools/analysis/check/initial_orders.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/scenario_files.h"
 #include "tools/analysis/check/trace_replay.h"
@@ -129,8 +130,7 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
     result.selected_property = selected;
     if (!options.quiet || options.json) explain_violations(target, options.search.budget, result);
     const auto reported = find_reported_property(result);
-    if (!options.quiet && !options.json && trace == nullptr && reported &&
-        result.violations[*reported]) {
+    if (!options.quiet && !options.json && reported && result.violations[*reported]) {
       answer.fixes = find_fixes(target, result, *reported, options.search);
     }
     if (!options.quiet && !options.json)
@@ -161,7 +161,7 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
   return server.problem.empty() ? to_exit_status(result.status) : ExitStatus::inconclusive;
 }
 
-ExitStatus explain_trace_and_report(CheckOptions options) {
+ExitStatus explain_trace_and_report(const CheckOptions& options) {
   if (options.dialect) {
     throw InputError("--dialect: a trace records its dialect; omit the option");
   }
@@ -171,7 +171,10 @@ ExitStatus explain_trace_and_report(CheckOptions options) {
   const sim::Trace trace = read_trace_file(options.paths.front());
   CheckTarget target = load_trace_target(trace, SearchKind::exact);  // No node is pruned.
   // The trace has one order of epochs and IDs, and may exceed `max-delays` in its scenario.
-  options.search.allow_bounded = false;
+  if (target.scenario) {
+    fix_initial_order(target);
+    target.scenario->max_delays.reset();
+  }
   return check_and_report(options, std::move(target), &trace);
 }
 

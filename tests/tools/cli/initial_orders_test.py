@@ -1,0 +1,86 @@
+"""`check` covers the orders of epochs and node IDs. The oracle is a separate check of each."""
+
+import itertools
+import json
+
+import pytest
+
+from harness import RIGHT_ORDER
+
+COLLISION = """operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 2, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 3, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: 4, to: A1, send: CLUSTER NODES, expect: epoch 4 A1}
+network: {suppress-heartbeats: [A, B, A1]}
+check: {always: [one-owner], sometimes: [procedure-done]}
+"""
+
+
+def format_cluster(masters, replicas, epochs=(), ids=()):
+    """States the given epochs and ID digits, which are in the order of the nodes; None is open."""
+    text = "title: t\ncluster:\n"
+    for name, epoch, digit in itertools.zip_longest([*masters, *replicas], epochs, ids):
+        slots = "slots: [7, anchor], keys: {7: 1}" if name == "A" else "slots: [anchor]"
+        fields = [slots if name in masters else f"replica-of: {name[0]}"]
+        fields += [f"epoch: {epoch}"] if epoch else []
+        fields += [f"id: {digit * 40}"] if digit else []
+        text += f"  {name}: {{{', '.join(fields)}}}\n"
+    return text
+
+
+def check(slotlab, *args):
+    return json.loads(slotlab.run("check", "--json", "--threads", 1, *args).stdout)
+
+
+def test_run_in_any_order_decides_a_property(slotlab, write_file):
+    def has_runs(*order):
+        report = check(slotlab, write_file(format_cluster("AB", ["A1"], *order) + COLLISION))
+        return tuple(item["trace"] is not None for item in report["properties"])
+
+    orders = itertools.product(itertools.permutations((1, 2)), itertools.permutations("abc"))
+    each = {order: has_runs(*order) for order in orders}
+    assert each[(1, 2), ("a", "b", "c")] == (False, False)
+    assert each[(2, 1), ("a", "b", "c")] == (True, False)
+    assert each[(2, 1), ("a", "c", "b")] == (True, True)
+    assert has_runs() == has_runs((2, 1)) == has_runs((2, None), (None, None, "a")) == (True, True)
+    assert has_runs((1, 2)) == (False, False)
+    assert has_runs((), (None, "a", "b")) == (True, False)
+
+
+@pytest.mark.parametrize("dialect", ("redis-8", "valkey-9"))
+@pytest.mark.parametrize("fault", ("{crash: A, restart: never}", "{pause: B, after-step: 3}"))
+def test_every_distinct_order_of_epochs_is_searched(slotlab, write_file, dialect, fault):
+    def count_states(epochs):
+        text = format_cluster("ABCD", ["A1", "B1"], epochs, "abcdef")
+        text += f"operator: {{migrate: 7, to: B}}\nfaults: [{fault}]\n"
+        path = write_file(text + "check: {sometimes: [partitioned]}\n")  # never ends the search
+        return check(slotlab, path, "--dialect", dialect, "--delays", 0)["states"]
+
+    classes = {}
+    for a, b, c, d in itertools.permutations((1, 2, 3, 4)):
+        classes.setdefault((a < b, b == 4), set()).add(count_states((a, b, c, d)))
+    assert all(len(counts) == 1 for counts in classes.values())
+    assert count_states(()) == sum(counts.pop() for counts in classes.values())
+
+
+def test_trace_has_the_order_of_its_run(slotlab, write_file, tmp_path):
+    path, trace = write_file(format_cluster("AB", ["A1"]) + COLLISION), tmp_path / "run.trace"
+    slotlab.expect(1, "config epochs B 1, A 2", "check", path, "--trace", trace)
+    slotlab.expect(1, "one-owner VIOLATED", "show", trace)
+    slotlab.expect(1, "one-owner VIOLATED", "show", path)
+
+
+def test_saved_scenario_leaves_the_order_and_the_bound_open(slotlab, tmp_path):
+    path = tmp_path / "saved.yaml"
+    args = ("--crash", "B", "--between", "4,5", "--dialect", "valkey-9", "--out", path)
+    slotlab.output("check", *args, status=1)
+    assert not any(key in path.read_text() for key in ("epoch:", "id:", "max-delays:"))
+
+
+def test_pass_needs_a_complete_search(slotlab):
+    assert slotlab.output("check", RIGHT_ORDER).startswith("PASS")
+    assert slotlab.output("check", RIGHT_ORDER, "--delays", 2).startswith("NO FAILURE FOUND")
+    for limit in (("--max-states", 10), ("--max-depth", 2)):
+        assert slotlab.output("check", RIGHT_ORDER, *limit, status=3).startswith("INCONCLUSIVE")

@@ -1,0 +1,58 @@
+"""The default search of `check`, on failures that servers confirm and on generated questions."""
+
+import json
+
+import pytest
+
+from harness import SEED
+from questions import FIVE_TIMES_THE_BUDGET, generate_question
+
+
+def check(slotlab, *args):
+    return json.loads(slotlab.run("check", *args, "--json").stdout)
+
+
+# Each is confirmed on Redis 8.8.0 or Valkey 9.1.0, and needs two delays or other config epochs.
+@pytest.mark.parametrize(
+    "question",
+    (
+        "--crash A --between 3,4",
+        "--pause A --between 4,5",
+        "--restart A --between 2,3",
+        "--dialect valkey-9 --masters 4 --pause A --between 1,2",
+        "--dialect valkey-9 --crash B --between 4,5",
+        "tests/data/field/atomic-destination-fails.yaml --delays 1",
+    ),
+)
+def test_rare_failure_is_found(slotlab, question):
+    assert slotlab.output("check", *question.split(), status=1).startswith("FAIL")
+
+
+def test_reduced_levels_agree_with_the_unreduced_ones(slotlab, tmp_path, pytestconfig):
+    def summarize(report):
+        return report["answer"], [] if report["answer"] == "FAIL" else report["tolerated"]
+
+    wanted, compared = pytestconfig.getoption("scenarios") or 6, 0
+    for seed in range(SEED, SEED + 10 * wanted):
+        dialect, args = generate_question(seed, tmp_path)
+        args += ["--dialect", dialect, "--delays", 1 + seed % 2, "--max-states", "400k"]
+        unreduced = check(slotlab, *args, "--all-nodes")
+        if unreduced["status"] == "inconclusive":
+            continue
+        assert summarize(check(slotlab, *args)) == summarize(unreduced), args
+        compared += 1
+        if compared == wanted:
+            break
+    assert compared == wanted
+
+
+def test_greater_budget_seldom_finds_more(slotlab, tmp_path):
+    missed = []
+    for seed in range(SEED, SEED + 15):
+        dialect, args = generate_question(seed, tmp_path)
+        args += ["--dialect", dialect]
+        if check(slotlab, *args)["status"] != "passed":
+            continue
+        if check(slotlab, *args, *FIVE_TIMES_THE_BUDGET)["status"] == "failed":
+            missed.append(args)
+    assert len(missed) <= 1, missed

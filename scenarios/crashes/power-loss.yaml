@@ -1,8 +1,8 @@
 # A power loss discards writes that have not been fsynced. SETSLOT calls fsync only if it bumps the
-# config epoch. Here step 4 does, so the new ownership is durable before B replies. If B loses its
-# importing state before step 4, its epoch is still higher than A's.
+# config epoch. Step 4 usually does, so the new ownership is durable before B replies. But it does
+# not if B already has the greatest epoch, as after an earlier import.
 title: Documented order with a power loss
-description: The epoch bump forces an fsync, which makes step 4 durable.
+description: Step 4 is durable only if it bumps the epoch, which forces an fsync.
 dialect: redis-7.0
 
 cluster: {masters: 3, keys: {}}    # A, B and C; A owns slot 7
@@ -18,4 +18,4 @@ check:
   always: [slot-has-owner]
   sometimes: [crashed]
 
-expect: {slot-has-owner: holds, crashed: reached}
+expect: {slot-has-owner: permanent, crashed: reached}

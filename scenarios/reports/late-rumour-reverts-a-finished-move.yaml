@@ -7,9 +7,10 @@ title: A stale UPDATE reverts a completed migration
 description: A node with a partially updated view can make the owner release its slot.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
-cluster:
-  S: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
-  D: {epoch: 2, slots: [8, anchor]}
+# With the IDs in the other order, every release loses slot 8 in another way (finding 6).
+cluster:    # anchor: a slot that never migrates
+  S: {epoch: 1, slots: [7, anchor], id: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa}
+  D: {epoch: 2, slots: [8, anchor], id: bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb}
   O: {epoch: 3, slots: [anchor]}    # receives delayed heartbeats
 
 operator:

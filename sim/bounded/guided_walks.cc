@@ -39,7 +39,7 @@ class WalkWeights {
       : fault_(sample(random, 3, 10)),
         recovery_(sample(random, 3, 9)),
         suspend_(sample(random, 7, 11)),
-        resume_(sample(random, 0, 7)) {
+        resume_(sample(random, 0, 9)) {
     while (steps_.size() < actors) steps_.push_back(sample(random, 6, 12));
   }
 
@@ -182,7 +182,9 @@ class GuidedWalks::Walk {
       if (choices_.empty()) break;
       // The run may also stay here forever.
       if (is_fresh_ && std::ranges::none_of(choices_, &Choice::is_fair)) check_new_outcome();
-      take(weights.choose(choices_, random_));
+      const Choice& choice = weights.choose(choices_, random_);
+      if (choice.kind != Choice::Kind::resume || !try_single_delivery(*choice.suspension))
+        take(choice);
     }
   }
 
@@ -191,6 +193,16 @@ class GuidedWalks::Walk {
     worker_.scheduler.list_choices(state_, 0, choices_);
     if (choices_.empty() || !worker_.routine.is_routine(state_, choices_.front())) return false;
     take(choices_.front());
+    return true;
+  }
+
+  // Usually lets one message pass a suspended link, so that those behind it stay late.
+  bool try_single_delivery(Suspension suspension) {
+    if (suspension.kind() != Suspension::Kind::link || random_.bernoulli(1, 4)) return false;
+    const Action delivery =
+        Action::make(ActionKind::deliver, static_cast<LinkId>(suspension.target()));
+    if (!worker_.scheduler.stepper().is_enabled(state_, delivery)) return false;
+    take({.action = delivery});
     return true;
   }
 

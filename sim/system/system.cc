@@ -37,8 +37,6 @@ System::System(SystemSpec spec) : spec_(std::move(spec)) {
   const std::size_t actors = spec_.actors.size();
   require_in_spec(actors > 0 && actors < 254, "expected 1 to 253 actors");
   require_in_spec(spec_.names.size() == actors, "every actor needs one name");
-  require_in_spec(spec_.initial_status.empty() || spec_.initial_status.size() == actors,
-                  "initial_status must be empty or have one entry per actor");
   for (const LinkSpec& link : spec_.links) {
     require_in_spec(index(link.from) < actors && index(link.to) < actors && link.from != link.to,
                     "a link must connect two different actors");
@@ -88,7 +86,6 @@ const Actor& System::initial_actor(ActorId id) const {
 
 Environment System::initial_environment() const {
   Environment env;
-  env.status = spec_.initial_status;
   env.status.resize(actor_count(), Status::up);
   env.link_status.resize(actor_count() * actor_count(), LinkStatus::open);
   env.faults_used.resize(spec_.faults.size(), 0);

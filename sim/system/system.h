@@ -53,7 +53,6 @@ struct SystemSpec {
   std::vector<LinkSpec> links;  // sorted by (from, to, stream)
   std::vector<FaultRule> faults;
   std::vector<StepBudget> step_budgets;
-  std::vector<Status> initial_status;  // empty: all up
 };
 
 // A bound on the explored state space.

@@ -261,7 +261,7 @@ def test_added_master_takes_no_slot_in_use(slotlab, write_file):
         ("epochs/source-and-destination-equal", "A and B start with the same config epoch"),
         ("demo/unannounced-claim", "B crashes permanently after step 5"),
         ("demo/undone-failover", "without a vote"),
-        ("lessons/08-failover-does-not-help", "B crashes"),
+        ("lessons/08-failover-does-not-help", "B1 inherits only what B owned"),
         ("atomic/stale-reads", "acknowledges a write while A still claims it"),
         ("findings/fix-under-traffic", "STABLE clears the migrating state of S"),
         ("findings/moves-both-ways", "A and B each block in a MIGRATE"),

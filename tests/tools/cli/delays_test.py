@@ -1,5 +1,7 @@
 """Delay-bounded checks: verdicts, exit statuses and reports."""
 
+import json
+
 import pytest
 
 from harness import RIGHT_ORDER, ROOT, SMALL_MODEL, UNREACHABLE_FAULT, mask_json
@@ -170,10 +172,10 @@ def test_bound_reached_under_a_limit_does_not_pass(slotlab):
 # SOURCE: the state count is that of a sequential search: kMaxStacks = 1 in delay_levels.cc.
 @pytest.mark.no_sanitize
 def test_level_on_several_stacks_is_complete_at_any_thread_count(slotlab):
-    args = ["check", find_ladder(8), "--delays", 0, "--json", "--threads"]
-    one, three = (mask_json(slotlab.output(*args, threads, status=3)) for threads in (1, 3))
+    args = ["check", "--restart", "C", "--between", "3,4", "--delays", 1, "--json", "--threads"]
+    one, three = (mask_json(slotlab.output(*args, threads)) for threads in (1, 3))
     assert one == three
-    assert '"states": 105817' in one
+    assert json.loads(one)["states"] > 700_000  # over 100,000 in some order, so two stacks
 
 
 def test_liveness_without_any_election_is_inconclusive(slotlab, write_file):

@@ -7,12 +7,13 @@ import pytest
 
 from harness import RIGHT_ORDER
 
+# B and A1 collide unless B starts with the greater epoch. The smaller ID then takes epoch 4.
 COLLISION = """operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 3, to: A1, send: CLUSTER FAILOVER TAKEOVER}
-    - {step: 4, to: A1, send: CLUSTER NODES, expect: epoch 4 A1}
+    - {step: 4, to: B, send: CLUSTER NODES, expect: epoch 4 B}
 network: {suppress-heartbeats: [A, B, A1]}
 check: {always: [one-owner], sometimes: [procedure-done]}
 """
@@ -42,11 +43,11 @@ def test_run_in_any_order_decides_a_property(slotlab, write_file):
     orders = itertools.product(itertools.permutations((1, 2)), itertools.permutations("abc"))
     each = {order: has_runs(*order) for order in orders}
     assert each[(1, 2), ("a", "b", "c")] == (False, False)
-    assert each[(2, 1), ("a", "b", "c")] == (True, False)
-    assert each[(2, 1), ("a", "c", "b")] == (True, True)
-    assert has_runs() == has_runs((2, 1)) == has_runs((2, None), (None, None, "a")) == (True, True)
+    assert each[(2, 1), ("a", "b", "c")] == (True, True)
+    assert each[(2, 1), ("a", "c", "b")] == (True, False)
+    assert has_runs() == has_runs((2, 1)) == has_runs((2, None), (None, "b", None)) == (True, True)
     assert has_runs((1, 2)) == (False, False)
-    assert has_runs((), (None, "a", "b")) == (True, False)
+    assert has_runs((), (None, "b", "a")) == (True, False)
 
 
 @pytest.mark.parametrize("dialect", ("redis-8", "valkey-9"))

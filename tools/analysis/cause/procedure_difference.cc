@@ -137,7 +137,7 @@ class MigrationComparer {
         if (indices_[earlier]) index = std::max(index, *indices_[earlier] + 1);
       }
       oper::Step step = make_step(number);
-      step.label.value = fmt::format("added {}", number);
+      step.label.value = fmt::format("added {} (slot {})", number, slot_);
       change.plan.insert(change.plan.begin() + static_cast<std::ptrdiff_t>(change.positions[index]),
                          step);
       for (std::size_t i = index; i < change.positions.size(); ++i) ++change.positions[i];

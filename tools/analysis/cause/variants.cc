@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <stdexcept>
 
 #include "models/properties/names.h"
 #include "models/protocol/key_slot.h"
@@ -158,8 +159,10 @@ ProcedureComparison compare_with_documented(const CheckTarget& target, const Che
         fmt::format("because {}, {}, even without a fault", join_with_and(differences), effect));
   }
   return comparison;
+} catch (const std::invalid_argument&) {
+  return {};  // The corrected steps are not a valid plan.
 } catch (const InputError&) {
-  return {};  // The corrected steps do not fit the rest of the scenario.
+  return {};  // They do not fit the rest of the scenario.
 }
 
 }  // namespace slotlab

@@ -30,7 +30,7 @@ struct ViolatingRun {
   std::string property = {};
   sim::Modality modality = sim::Modality::always;  // a property can have several checks
   sim::Severity severity = sim::Severity::permanent;
-  sim::Run run = {};           // empty if the violation is tolerated
+  sim::Run run = {};
   std::uint64_t seed = 0;      // of the generated scenario, or else of the runs
   bool has_fault = false;      // the generated scenario allows a fault
   std::string mechanism = {};  // the kind of cause, if known; only for a generated scenario
@@ -42,7 +42,8 @@ struct ViolatingRun {
 
 struct Sample {  // the combined results of one or more searches
   RunStatistics statistics;
-  std::vector<ViolatingRun> failures, tolerated;
+  std::vector<ViolatingRun> failures;
+  std::vector<properties::Violation> tolerated;
   std::optional<sim::StopCause> stopped_by;  // set if the budget cancelled any work
   std::string unchecked;                     // why the runs may have missed a violation
 
@@ -52,8 +53,8 @@ struct Sample {  // the combined results of one or more searches
     statistics.unsettled_runs += other.statistics.unsettled_runs;
     statistics.events += other.statistics.events;
     failures.insert(failures.end(), other.failures.begin(), other.failures.end());
-    for (const ViolatingRun& violation : other.tolerated) {
-      const auto is_same = [&](const ViolatingRun& known) {
+    for (const properties::Violation& violation : other.tolerated) {
+      const auto is_same = [&](const properties::Violation& known) {
         return known.property == violation.property && known.severity == violation.severity;
       };
       if (std::ranges::none_of(tolerated, is_same)) tolerated.push_back(violation);
@@ -84,7 +85,8 @@ CheckResult search_walks(const CheckTarget& target, const RunOptions& options,
   return search(target, request);
 }
 
-Sample summarize_walks(const CheckResult& walked, const RunOptions& options) {
+Sample summarize_walks(const CheckTarget& target, const CheckResult& walked,
+                       const RunOptions& options) {
   Sample sample;
   sample.statistics = {.runs = walked.bounded->walks,
                        .unsettled_runs = walked.walks.unsettled,
@@ -96,10 +98,10 @@ Sample summarize_walks(const CheckResult& walked, const RunOptions& options) {
     const sim::PropertyResult& property = walked.search.properties[i];
     if (property.modality == sim::Modality::sometimes) continue;
     if (!walked.gaps[i].empty()) sample.unchecked = walked.gaps[i];
-    if (!property.severity) continue;
+    if (!property.severity || !property.run) continue;
     if (property.severity < options.fail_on) {
-      sample.tolerated.push_back({.property = property.name, .severity = *property.severity});
-    } else if (property.run) {
+      sample.tolerated.push_back(summarize_outcome(target, options.property.value_or(i), property));
+    } else {
       sample.failures.push_back(
           {property.name, property.modality, *property.severity, *property.run, options.seed});
     }
@@ -170,9 +172,7 @@ Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const Ru
 void finish_result(const Sample& sample, const RunOptions& options, FuzzResult& result) {
   result.statistics = sample.statistics;
   result.stopped_by = sample.stopped_by;
-  for (const ViolatingRun& each : sample.tolerated) {
-    result.tolerated.push_back({.property = each.property, .severity = each.severity});
-  }
+  result.tolerated = sample.tolerated;
   result.assumptions.push_back({"sampled", "sampled runs (not exhaustive) of at most " +
                                                format_count(options.max_events, "random event")});
   if (!result.findings.empty()) {
@@ -201,7 +201,7 @@ Sample fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
     rest.threads = 1;
     while (rest.runs > 0 && sample.failures.size() < kMaxFailuresPerScenario &&
            !sample.stopped_by) {
-      const Sample found = summarize_walks(search_walks(target, rest, {}), rest);
+      const Sample found = summarize_walks(target, search_walks(target, rest, {}), rest);
       rest.seed += found.statistics.runs;
       rest.runs -= found.statistics.runs;
       sample.add(found);
@@ -292,7 +292,7 @@ FuzzResult fuzz_scenario(CheckTarget target, const RunOptions& options,
     result.assumptions.push_back({"one-property", fmt::format("only {} is checked", name)});
   }
   const CheckResult walked = search_walks(target, options, context);
-  const Sample sample = summarize_walks(walked, options);
+  const Sample sample = summarize_walks(target, walked, options);
   if (!sample.failures.empty()) {
     result.findings.push_back(make_finding(std::move(target), sample.failures.front(), options));
   } else if (sample.statistics.runs > 0) {

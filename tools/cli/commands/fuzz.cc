@@ -15,6 +15,7 @@
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/trace_replay.h"
+#include "tools/analysis/check/violation.h"
 #include "tools/analysis/fuzz/server/counterexample.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
@@ -183,8 +184,7 @@ std::string describe_clean_sample(const fuzz::FuzzResult& result) {
 
 std::string describe_documented_loss(const fuzz::FuzzResult& result) {
   for (const properties::Violation& each : result.tolerated) {
-    if (each.severity != sim::Severity::documented) continue;
-    return fmt::format("a run violates {} in a documented way", each.property);
+    if (each.is_documented_loss()) return format_headline(each);
   }
   return {};
 }

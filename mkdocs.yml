@@ -27,6 +27,7 @@ nav:
   - Internals: internals
   - Findings: findings.md
   - Further failures: campaign.md
+  - Handover: handover.md
 
 plugins: [search]
 hooks: [docs/mkdocs/pages.py, docs/mkdocs/learn.py]

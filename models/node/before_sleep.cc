@@ -6,6 +6,7 @@
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/election.h"
 #include "models/node/failover/manual.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/heartbeat.h"
 #include "models/node/migration/reconcile.h"
 #include "models/node/persistence/persistence.h"
@@ -57,6 +58,7 @@ void before_sleep(Context& context) {
   // Flags set during a pass are handled by the next pass. Each election action and each job
   // transition happens only once, so a few passes suffice.
   constexpr int kMaxPasses = 8;
+  if (context.uses_handover()) handover::reconcile(context);
   resume_deferred_tasks(context);
   for (int pass = 0; has_work(context.todo); ++pass) {
     SIM_ASSERT(pass < kMaxPasses, "deferred work keeps requesting more work");
@@ -66,6 +68,7 @@ void before_sleep(Context& context) {
     // A save clears the request for another one, so the epoch of a new election can miss its fsync.
     // SOURCE: Redis 7.0.15, clusterSaveConfig.
     if (todo.save && context.memory().election.epoch > election_epoch) context.todo.save = false;
+    if (context.uses_handover()) handover::reconcile(context);
     if (todo.reconcile_jobs || !todo.cancel_jobs_reason.empty()) reconcile_jobs(context, todo);
     if (todo.update_state) update_state(context);
     if (todo.save) save_config(context, todo.fsync);

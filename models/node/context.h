@@ -52,6 +52,7 @@ struct Context {
   // Call after a change that may invalidate migration jobs.
   void schedule_job_reconciliation() { todo.reconcile_jobs |= !state.jobs.list.empty(); }
   bool rule(protocol::Rule r) const { return settings.dialect.has(r); }
+  bool uses_handover() const { return state.config.handover.has_value(); }  // handover_hooks.h
   sim::ActorId actor_of(NodeId id) const { return settings.directory[id].actor; }
   std::size_t slot_classes() const { return settings.slots.count(); }
 };

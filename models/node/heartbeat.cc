@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "models/node/handover_hooks.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication_history.h"
 #include "models/protocol/rules.h"
@@ -120,10 +121,12 @@ void set_receiver_fields(const Context& context, Packet& packet, NodeId to) {
 Packet build_packet(const Context& context, PacketType type, NodeId to) {
   Packet packet;
   packet.header = build_header(context, type);
+  if (context.uses_handover()) packet.handover = handover::make_gossip(context.state);
   if (!has_gossip(type)) return packet;
   set_receiver_fields(context, packet, to);
   const DurableState& config = context.state.config;
-  if (context.rule(Rule::shard_ids)) packet.shard = config.nodes.at(config.me).shard;
+  if (context.rule(Rule::shard_ids) && !context.uses_handover())
+    packet.shard = config.nodes.at(config.me).shard;
   if (context.rule(Rule::forget_gossiped)) {
     packet.forgotten.assign(context.state.memory.blacklist.begin(),
                             context.state.memory.blacklist.end());

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "models/node/failover/cluster_state.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/persistence/persistence.h"
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
@@ -92,8 +93,12 @@ NodeState initial_state(const NodeSettings& settings, NodeId me, const InitialCl
   for (const auto& [id, node] : cluster.nodes) add_node(state, settings, id, cluster);
   state.memory.replicating_from = mine.master;
   state.memory.history.id.creator = state.memory.attached.empty() ? mine.master : me;
+  const SlotMap owners = state.config.owner;
   const auto view = cluster.views.find(me);
   if (view != cluster.views.end()) apply_view(state, view->second);
+  if (settings.dialect.has(protocol::Rule::slot_records)) {
+    state.config.handover = handover::make_state(state.config, owners);
+  }
   const ClusterHealth status = evaluate_cluster(state, settings);
   state.memory.size = status.size;
   state.memory.state_ok = status.ok();

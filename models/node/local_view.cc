@@ -54,6 +54,10 @@ void write_slots(FactWriter& out) {
     const std::string slot = out.slot(i);
     out.label("owner of " + slot, out.name(config.owner[i]));
     out.facts.back().significant = config.owner[i] == config.me;
+    if (config.handover) {
+      out.label("record version of " + slot,
+                std::to_string(config.handover->slots[i].record.version));
+    }
     if (out.state.memory.not_claiming.has(static_cast<SlotClass>(i))) {
       out.plain(fmt::format("knows that the owner of {} no longer claims it", slot));
     }

@@ -71,17 +71,21 @@ bool repeats_last_entry(const History& history, const protocol::ReplicatedJob& u
 
 }  // namespace
 
+void propagate_command(Context& context, ReplicatedCommand command) {
+  if (!produces_stream(context)) return count_unreplicated_write(context);
+  propagate(context, std::move(command));
+}
+
 void propagate_set(Context& context, SlotClass slot, const std::string& key,
                    const StoredValue& stored, std::uint8_t rdb_version) {
   feed_exports(context, {.slot = slot, .key = key, .value = stored.value, .ttl_ms = stored.ttl_ms});
-  if (!produces_stream(context)) return count_unreplicated_write(context);
   ReplicatedCommand command;
   command.slot = slot;
   command.key = key;
   command.value = stored.value;
   command.ttl_ms = stored.ttl_ms;
   command.rdb_version = rdb_version;
-  propagate(context, std::move(command));
+  propagate_command(context, std::move(command));
 }
 
 void propagate_delete(Context& context, SlotClass slot, const std::string& key) {
@@ -90,12 +94,11 @@ void propagate_delete(Context& context, SlotClass slot, const std::string& key) 
 }
 
 void replicate_delete(Context& context, SlotClass slot, const std::string& key) {
-  if (!produces_stream(context)) return count_unreplicated_write(context);
   ReplicatedCommand command;
   command.kind = ReplicatedCommand::Kind::remove;
   command.slot = slot;
   command.key = key;
-  propagate(context, std::move(command));
+  propagate_command(context, std::move(command));
 }
 
 void propagate_job(Context& context, const Job& job) {

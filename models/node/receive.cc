@@ -7,6 +7,7 @@
 #include "models/node/failover/manual.h"
 #include "models/node/failover/membership.h"
 #include "models/node/failover/peer_state.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/heartbeat.h"
 #include "models/node/migration/reconcile.h"
 #include "models/node/ownership/epochs.h"
@@ -171,20 +172,10 @@ bool is_stale_role(const IncomingPacket& in, NodeId successor) {
          in.context.find(top_master(in.context.state, successor))->config_epoch > header_epoch;
 }
 
-// Unassigns the sender's slots that its header does not list.
-void del_unlisted_slots(const IncomingPacket& in) {
-  SlotSet slots = in.context.config().owner.slots_of(in.sender);
-  slots.remove_all(in.header().slots);
-  for (std::size_t c = slots.next(0); c != SlotSet::kNone; c = slots.next(c + 1)) {
-    del_slot(in.context, static_cast<SlotClass>(c));
-  }
-}
-
 // The successor may be this node. It then adopts the header's epoch, even a lower one.
 void learn_successor(const IncomingPacket& in, NodeId successor) {
   Context& context = in.context;
   if (context.rule(Rule::stale_role_ignored) && !context.find(successor)->replica) return;
-  if (context.rule(Rule::failover_moves_listed_slots)) del_unlisted_slots(in);
   if (context.rule(Rule::failover_moves_slots)) move_node_slots(context, in.sender, successor);
   set_node_as_master(context, successor);
   context.find(successor)->config_epoch = in.header().config_epoch;
@@ -244,9 +235,6 @@ void apply_slots(const IncomingPacket& in, bool was_replica) {
   const bool dirty = known && !context.config().owner.has_exact_slots(claimant, in.header().slots);
   const bool promoted = context.rule(Rule::promotion_always_updates) && was_replica;
   const bool replica = record.replica;
-  if (!replica) {
-    defend_recent_imports(context, in.sender, in.header().config_epoch, in.header().slots);
-  }
   if (!replica && (dirty || promoted)) {
     update_slots_config_with(context, in.sender, in.header().config_epoch, in.header().slots,
                              cancel_overlapping_tasks);
@@ -299,9 +287,11 @@ void apply_heartbeat(const IncomingPacket& in) {
     return;
   }
   apply_liveness(in);
-  const bool was_replica = in.record().replica;
-  if (!apply_role(in)) return;
-  apply_slots(in, was_replica);
+  if (!in.context.uses_handover()) {
+    const bool was_replica = in.record().replica;
+    if (!apply_role(in)) return;
+    apply_slots(in, was_replica);
+  }
   apply_collision(in);
   process_gossip(in.context, in.sender, in.packet);
   apply_shard(in);
@@ -322,8 +312,6 @@ void apply_update(const IncomingPacket& in) {
   set_node_as_master(context, in.packet.subject);
   subject->config_epoch = in.packet.subject_epoch;
   context.todo.save = context.todo.fsync = true;
-  defend_recent_imports(context, in.packet.subject, in.packet.subject_epoch,
-                        in.packet.subject_slots);
   update_slots_config_with(context, in.packet.subject, in.packet.subject_epoch,
                            in.packet.subject_slots, cancel_overlapping_tasks);
 }
@@ -347,7 +335,7 @@ void apply_other(const IncomingPacket& in) {
       on_mfstart(in.context, in.sender);
       break;
     case PacketType::update:
-      apply_update(in);
+      if (!in.context.uses_handover()) apply_update(in);
       break;
     case PacketType::ping:
     case PacketType::pong:
@@ -385,6 +373,7 @@ void receive_packet(Context& context, Sender from, const Packet& packet) {
       update_peer_state(context, in.sender, [](PeerState& memory) { memory.no_link = true; });
     }
     apply_header(in);
+    if (context.uses_handover()) handover::receive_gossip(context, in.sender, *packet.handover);
   }
   is_heartbeat(packet.header.type) ? apply_heartbeat(in) : apply_other(in);
 }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "models/node/blocked_clients.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/replication_history.h"
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
@@ -74,6 +75,7 @@ void request_sync(Context& context, sim::StepCode code) {
   request->connection = context.memory().master_connection;
   request->rdb_version = context.settings.dialect.rdb_version;
   request->executes_setslot = context.rule(Rule::setslot_replicated_first);
+  if (context.uses_handover()) request->handover = handover::make_gossip(context.state);
   request->replica = context.me();
   request->master = context.my_record().master;
   const sim::ActorId master = context.actor_of(request->master);
@@ -199,6 +201,9 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
     context.effects.note("full sync refused: not a master");
     return;
   }
+  if (context.uses_handover() && !handover::enroll(context, request.replica, *request.handover)) {
+    return context.effects.note("full sync refused: not the master of that shard");
+  }
   if (try_partial_resync(context, from, request)) return;
   attach(context, request);
   create_history(context.state);
@@ -220,6 +225,7 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
     data->migrating_to = context.config().migrating_to;
     data->importing_from = context.config().importing_from;
   }
+  if (context.uses_handover()) data->handover = handover::make_snapshot(context.state);
   context.effects.reply(from.actor, std::move(data));
   record_replica_offset(context, request.replica, context.memory().offset);
   for (const Job& job : context.state.jobs.list) {  // the snapshot includes active imports
@@ -262,6 +268,7 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   context.memory().loading = data.awaits_ack;
   context.memory().data_too_old = false;
   save_dump(context.state, context.settings);
+  if (context.uses_handover()) return handover::apply_update(context, *data.handover);
   if (data.awaits_ack && context.rule(Rule::setslot_replicated_first)) {
     load_open_slots(context, data.migrating_to, context.config().migrating_to);
     load_open_slots(context, data.importing_from, context.config().importing_from);

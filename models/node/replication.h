@@ -29,6 +29,8 @@ void propagate_set(Context& context, SlotClass slot, const std::string& key,
 void propagate_delete(Context& context, SlotClass slot, const std::string& key);
 // Propagates a deletion to the replicas only.
 void replicate_delete(Context& context, SlotClass slot, const std::string& key);
+// Appends a command to the stream, if this master has one.
+void propagate_command(Context& context, protocol::ReplicatedCommand command);
 // Replicates a SETSLOT. Returns the offset that the replicas must acknowledge.
 std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& args);
 

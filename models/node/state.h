@@ -20,6 +20,7 @@
 #include "models/node/job_state.h"
 #include "models/node/replication_state.h"
 #include "models/protocol/directory.h"
+#include "models/protocol/handover.h"
 #include "models/protocol/node_set.h"
 #include "models/protocol/slot_map.h"
 #include "models/protocol/slots.h"
@@ -61,11 +62,13 @@ struct DurableState {
   NodeId me = kNoNode;
   Epoch current_epoch = 0;
   Epoch last_vote_epoch = 0;
-  sim::FlatMap<NodeId, NodeRecord> nodes;  // includes `me`
-  SlotMap owner;                           // kNoNode: unassigned
-  SlotMap migrating_to, importing_from;    // kNoNode: not set
+  sim::FlatMap<NodeId, NodeRecord> nodes;           // includes `me`
+  SlotMap owner;                                    // kNoNode: unassigned
+  SlotMap migrating_to, importing_from;             // kNoNode: not set
+  std::optional<protocol::HandoverState> handover;  // set with Rule::slot_records
   auto members() const {
-    return std::tie(me, current_epoch, last_vote_epoch, nodes, owner, migrating_to, importing_from);
+    return std::tie(me, current_epoch, last_vote_epoch, nodes, owner, migrating_to, importing_from,
+                    handover);
   }
   bool operator==(const DurableState&) const = default;
 };
@@ -123,8 +126,13 @@ struct PendingSetslot {
   std::uint64_t offset = 0;      // replication offset that the replicas must acknowledge
   std::uint8_t needed = 0;       // number of acknowledgements required
   NodeSet acknowledged;
+  // The dialect `handover` also waits for other reasons; see handover/waits.cc.
+  enum class Purpose : std::uint8_t { setslot, hand_over, restore, prepare, admit };
+  Purpose purpose = Purpose::setslot;
+  SlotSet slots = {};  // those whose record has not changed since
   auto members() const {
-    return std::tie(args, caller, connection, timeout_ms, timer, offset, needed, acknowledged);
+    return std::tie(args, caller, connection, timeout_ms, timer, offset, needed, acknowledged,
+                    purpose, slots);
   }
   bool operator==(const PendingSetslot&) const = default;
 };
@@ -176,14 +184,13 @@ struct VolatileState {
   std::map<NodeId, std::uint8_t> replica_connections;  // the same by attached replica, unless 0
   std::optional<ClientPause> client_pause;
   std::vector<protocol::StreamEntry> unapplied;  // received from the master during the pause
-  // Rule::import_outranks_source: the source of each imported slot, while it still claims the slot.
-  std::map<SlotClass, NodeId> recent_imports;
+  std::uint64_t redirect_offset = 0;             // see handover::can_redirect()
   auto members() const {
     return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election,
                     has_flagged_master, manual, replicating_from, loading, attached, syncing,
                     without_setslot, offset, pending, connections, migration, waiting,
                     data_connection, acknowledged, waits, history, data_too_old, master_connection,
-                    replica_connections, client_pause, unapplied, recent_imports);
+                    replica_connections, client_pause, unapplied, redirect_offset);
   }
   bool operator==(const VolatileState&) const = default;
 };

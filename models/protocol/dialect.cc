@@ -250,6 +250,15 @@ constexpr VersionRow kVersions[] = {
     {"valkey-9", {9, 1, 0}, "9.1.0", Release::valkey_9},
 };
 
+constexpr VersionRow kHandover = {
+    kHandoverDialect,
+    {9, 1, 0},
+    "9.1.0",
+    Release::valkey_9,
+    make_rule_set({Rule::slot_records, Rule::epochs_per_shard, Rule::source_hands_over,
+                   Rule::target_pinned, Rule::setslot_waits_for_shard,
+                   Rule::restore_waits_for_shard, Rule::join_waits_for_shard})};
+
 // The wording of a server string from release `since` onwards. Braces are format placeholders.
 struct TextRow {
   ServerString text;
@@ -342,6 +351,9 @@ struct ParsedName {
 // Accepts the name of a row; a minor version of a row that is named after a major one ("8.8"); and
 // any full version, as a server reports it, that is not older than the product's first row.
 ParsedName parse_name(std::string_view name) {
+  if (name.starts_with(kHandover.name)) {
+    return {"valkey-", kHandover.modelled, name.substr(kHandover.name.size()), &kHandover};
+  }
   const std::size_t number_at = name.find('-') + 1;  // 0 without a dash
   const std::string_view base = name.substr(0, name.find_first_of("+-", number_at));
   ParsedName parsed{name.substr(0, number_at), base.substr(number_at), name.substr(base.size())};
@@ -411,7 +423,8 @@ std::optional<Dialect> find_dialect(std::string_view name) {
   RuleSet rules = compute_rules(row(parsed.row->base));
   for (std::size_t i = 0; i < kRuleCount; ++i) rules[i] = rules[i] != parsed.row->flipped[i];
   const auto release = static_cast<int>(100 * parsed.row->first[0] + parsed.row->first[1]);
-  const std::uint8_t rdb_version = find_rdb_version(name.substr(0, name.find('-')), release);
+  const std::string_view product = parsed.product.substr(0, parsed.product.size() - 1);
+  const std::uint8_t rdb_version = find_rdb_version(product, release);
   return apply_switches({std::string(parsed.row->name), parsed.row->base, rules, rdb_version},
                         parsed.switches);
 }
@@ -432,6 +445,10 @@ bool can_load_rdb(std::uint8_t own, std::uint8_t written) {
   return written <= own && !is_foreign;
 }
 
+std::string strip_switches(std::string_view name) {
+  return std::string(name.substr(0, name.size() - parse_name(name).switches.size()));
+}
+
 bool is_same_dialect(std::string_view a, std::string_view b) {
   const auto first = find_dialect(a);
   const auto second = find_dialect(b);
@@ -441,6 +458,7 @@ bool is_same_dialect(std::string_view a, std::string_view b) {
 std::string describe_approximation(std::string_view name) {
   const ParsedName parsed = parse_name(name);
   if (parsed.row == nullptr) return {};
+  if (parsed.row == &kHandover) return "handover is a proposal that no server implements";
   const std::string number(parsed.number), modelled(parsed.row->modelled);
   const std::string given = std::string(parsed.product) + number;
   std::string caveat(parsed.row->caveat);

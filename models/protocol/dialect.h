@@ -70,12 +70,16 @@ struct Dialect {
 // lists its nodes and omits `dialect` gets the baseline instead, so that its expectations keep
 // their meaning when this constant moves to a newer release.
 inline constexpr const char* kDefaultDialect = "redis-8";
+// Valkey 9 with the rules of docs/handover.md. No server implements it, so dialect_names() and
+// version_names() omit it.
+inline constexpr const char* kHandoverDialect = "handover";
 
 // Looks up a dialect such as "redis-7.0". Suffixes "+RULE" and "-RULE" enable and disable rules, as
 // in "redis-7.0-bump-on-import". A server version ("redis-6.2", "redis-7.2.11") gets all rule
 // differences that are known for it. Returns nullopt if the name is unknown or a suffix has no
 // effect.
 std::optional<Dialect> find_dialect(std::string_view name);
+std::string strip_switches(std::string_view name);  // "redis-7.0" for "redis-7.0-bump-on-import"
 bool is_same_dialect(std::string_view a, std::string_view b);  // compares canonical names
 // Returns a short clause if the model only approximates the named version, such as
 // "redis-8.8 modelled as Redis 8.6.2"; otherwise an empty string.

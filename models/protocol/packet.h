@@ -7,12 +7,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tuple>
 #include <vector>
 
 #include "models/protocol/directory.h"
+#include "models/protocol/handover.h"
 #include "models/protocol/slots.h"
 
 namespace slotlab::protocol {
@@ -87,8 +89,10 @@ struct Packet final : sim::Message {
   SlotSet subject_slots;            // update
   NodeId shard = kNoNode;           // 7.2+: the sender's shard, named by its first master
   std::vector<NodeId> forgotten;    // 7.2+: nodes on the sender's blacklist, ascending
+  std::optional<HandoverGossip> handover;
   auto members() const {
-    return std::tie(header, gossip, subject, subject_epoch, subject_slots, shard, forgotten);
+    return std::tie(header, gossip, subject, subject_epoch, subject_slots, shard, forgotten,
+                    handover);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
   // Only spontaneous heartbeats count against link capacity. Packets that the protocol triggers

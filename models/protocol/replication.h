@@ -5,11 +5,13 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
 
 #include "models/protocol/directory.h"
+#include "models/protocol/handover.h"
 #include "models/protocol/slot_map.h"
 #include "models/protocol/slots.h"
 
@@ -44,9 +46,10 @@ struct SyncRequest final : sim::Message {
   // The master derives these from the replica's REPLCONF VERSION.
   std::uint8_t rdb_version = 0;
   bool executes_setslot = false;
+  std::optional<HandoverGossip> handover;
   auto members() const {
     return std::tie(replica, master, history, offset, is_ahead, connection, rdb_version,
-                    executes_setslot);
+                    executes_setslot, handover);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
@@ -71,9 +74,10 @@ struct SyncData final : sim::Message {
   SlotMap importing_from;
   bool awaits_ack = false;  // Valkey 8.0: the replica is online once it has loaded the snapshot
   std::uint8_t rdb_version = 0;
+  std::optional<ShardUpdate> handover;
   auto members() const {
     return std::tie(master, history, offset, keys, ttl_ms, migrating_to, importing_from, awaits_ack,
-                    rdb_version);
+                    rdb_version, handover);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
@@ -89,8 +93,9 @@ struct ReplicatedCommand final : sim::Message {
   std::uint64_t ttl_ms = 0;       // set; 0: no expiry
   std::vector<std::string> args;  // setslot
   std::uint8_t rdb_version = 0;   // set: of the payload of a RESTORE; 0: every version accepts it
+  std::optional<ShardUpdate> handover;  // setslot: `args` is then only a label
   auto members() const {
-    return std::tie(kind, master, offset, slot, key, value, ttl_ms, args, rdb_version);
+    return std::tie(kind, master, offset, slot, key, value, ttl_ms, args, rdb_version, handover);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };

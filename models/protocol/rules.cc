@@ -143,15 +143,6 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
     {Rule::failover_moves_slots, "failover-moves-slots", kOwner,
      "When a demoted master announces its new master, the receiver reassigns the slots to "
      "that node immediately."},
-    {Rule::failover_moves_listed_slots, "failover-moves-listed-slots", kOwner,
-     "Proposed fix: a demoted master's header moves only the slots that it lists to the new "
-     "master."},
-    {Rule::import_outranks_source, "import-outranks-source", kOwner,
-     "Proposed fix: until the source of a completed import stops claiming the slot, the "
-     "destination bumps its epoch instead of releasing the slot to it."},
-    {Rule::election_outranks_bump, "election-outranks-bump", kOwner,
-     "Proposed fix: an election skips one epoch, and a bump without consensus takes the greatest "
-     "config epoch plus one."},
     {Rule::stale_role_ignored, "stale-role-ignored", kOther,
      "A header from a demoted master is discarded if it is older than the receiver's view "
      "of that node or of its new master."},
@@ -225,6 +216,26 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
      "After a restart, a replica's config epoch is that of its master instead of 0."},
     {Rule::todo_read_live, "before-sleep-rereads-flags", kOther,
      "Flags set during clusterBeforeSleep take effect in the same call or are lost."},
+    {Rule::slot_records, "slot-records", kOwner,
+     "Proposal: each slot has a record (version, shard) that all nodes pass on. The greatest "
+     "record wins, and the newest master of its shard owns the slot."},
+    {Rule::epochs_per_shard, "epochs-per-shard", kOwner,
+     "Proposal: only a failover changes a config epoch, and epochs are compared only within a "
+     "shard."},
+    {Rule::source_hands_over, "source-hands-over", kOwner,
+     "Proposal: only SETSLOT NODE on the empty, migrating source creates a slot's next record. "
+     "Without this rule, the destination does."},
+    {Rule::target_pinned, "target-pinned", kOwner,
+     "Proposal: a migration cannot be cancelled or redirected, and keys move only to its "
+     "destination."},
+    {Rule::setslot_waits_for_shard, "setslot-waits-for-shard", kOwner,
+     "Proposal: SETSLOT succeeds only after every member of the shard has it on disk."},
+    {Rule::restore_waits_for_shard, "restore-waits-for-shard", kOwner,
+     "Proposal: the source deletes a migrated key only after every member of the destination shard "
+     "has it."},
+    {Rule::join_waits_for_shard, "join-waits-for-shard", kOwner,
+     "Proposal: a new replica can be promoted only after it has synced and every member of the "
+     "shard knows it."},
 }};
 
 constexpr bool is_rule_table_ordered() {

@@ -66,9 +66,6 @@ enum class Rule : std::uint8_t {
   slots_listed_in_order,           // CLUSTER SLOTS is sorted by slot and includes node ids
   longer_strings_embedded,         // embstr up to 44 bytes instead of 39
   failover_moves_slots,            // a demoted master's header moves its slots to the new master
-  failover_moves_listed_slots,     // proposed: it moves only the slots that the header lists
-  import_outranks_source,          // proposed: a late claim of an import's source causes a bump
-  election_outranks_bump,          // proposed: elections skip an epoch that a bump can take
   stale_role_ignored,              // a stale header from a demoted master is discarded
   epoch_change_broadcast,          // unilateral epoch bumps and demotions are broadcast
   votes_rate_limited,              // one vote for a master's slots within twice the node timeout
@@ -100,9 +97,19 @@ enum class Rule : std::uint8_t {
   replica_shard_is_masters,        // a replica's shard id is accepted only if its master has it
   replica_reloads_masters_epoch,   // a restarted replica takes its master's epoch from nodes.conf
   todo_read_live,                  // 3.0: flags set during clusterBeforeSleep apply immediately
+  // The dialect `handover`, a proposal that no server implements. The others need the first.
+  slot_records,             // a versioned record names the shard of each slot
+  epochs_per_shard,         // only a failover changes a config epoch
+  source_hands_over,        // only the source creates the next record
+  target_pinned,            // a migration keeps its destination
+  setslot_waits_for_shard,  // every member must have a SETSLOT on disk
+  restore_waits_for_shard,  // every member must have a migrated key
+  join_waits_for_shard,     // every member must know a replica before it can be promoted
 };
+// The rules of released servers come first.
+inline constexpr std::size_t kReleasedRuleCount = static_cast<std::size_t>(Rule::slot_records);
 // Must refer to the last enumerator.
-inline constexpr std::size_t kRuleCount = static_cast<std::size_t>(Rule::todo_read_live) + 1;
+inline constexpr std::size_t kRuleCount = static_cast<std::size_t>(Rule::join_waits_for_shard) + 1;
 static_assert(kRuleCount <= kMaxRules);
 
 }  // namespace slotlab::protocol

@@ -5,11 +5,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
 
 #include "models/protocol/directory.h"
+#include "models/protocol/handover.h"
 #include "models/protocol/slots.h"
 
 namespace slotlab::protocol {
@@ -52,7 +54,8 @@ struct JobMessage final : sim::Message {
   SlotSet slots;                 // start, snapshot
   std::vector<KeyWrite> writes;  // snapshot, write
   std::string text;  // reject: the error; close: the reason, if it applies to both nodes
-  auto members() const { return std::tie(kind, job, attempt, slots, writes, text); }
+  std::optional<HandoverGossip> handover;
+  auto members() const { return std::tie(kind, job, attempt, slots, writes, text, handover); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
   bool uses_capacity() const override { return false; }
 };

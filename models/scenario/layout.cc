@@ -358,7 +358,8 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
       scenario.servers.partial_resync && (layout.is_live || can_reconnect_replica(scenario));
   settings.manual_failover = layout.is_live || sends_command(scenario, {"CLUSTER", "FAILOVER"});
   settings.replica_validity_factor = scenario.servers.replica_validity_factor;
-  settings.uses_wait = layout.is_live || sends_command(scenario, {"WAIT"});
+  settings.uses_wait = layout.is_live || sends_command(scenario, {"WAIT"}) ||
+                       layout.dialect.has(protocol::Rule::slot_records);
   settings.data_links = layout.is_live || uses_keys(scenario);
   settings.migrations = select_migration_mode(layout);
   settings.write_pause_timeout = sim::milliseconds(scenario.servers.write_pause_timeout_ms);

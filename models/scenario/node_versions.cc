@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "models/protocol/rules.h"
 #include "models/scenario/build_parts.h"
 #include "sim/base/text.h"
 
@@ -20,6 +21,18 @@ protocol::Dialect make_dialect(const Scenario& scenario, const std::string& name
   for (const RuleSetting& rule : scenario.rules) {
     if (dialect.has(rule.rule.value) != rule.enabled)
       dialect = dialect.with(rule.rule.value, rule.enabled);
+  }
+  for (std::size_t i = protocol::kReleasedRuleCount; i < protocol::kRuleCount; ++i) {
+    if (!dialect.rules[i] || name.starts_with(protocol::kHandoverDialect)) continue;
+    throw InputError(scenario.file, {},
+                     fmt::format("the rule '{}' exists only in the dialect 'handover'",
+                                 protocol::rule_name(static_cast<protocol::Rule>(i))));
+  }
+  for (const auto rule : {protocol::Rule::shard_ids, protocol::Rule::setslot_replicated_first}) {
+    if (dialect.has(rule) || !dialect.has(protocol::Rule::slot_records)) continue;
+    throw InputError(
+        scenario.file, {},
+        fmt::format("the dialect 'handover' needs the rule '{}'", protocol::rule_name(rule)));
   }
   return dialect;
 }
@@ -46,7 +59,8 @@ void check_node_dialect(const SystemLayout& layout, const NodeSpec& node) {
                                  common.name, problem));
   };
   constexpr auto kOldBus = protocol::Release::redis_3_0;
-  if ((own.release == kOldBus) != (common.release == kOldBus)) {
+  if ((own.release == kOldBus) != (common.release == kOldBus) ||
+      own.has(protocol::Rule::slot_records) != common.has(protocol::Rule::slot_records)) {
     fail("their cluster bus protocols are incompatible");
   }
   if (node.upgrade && !protocol::can_load_rdb(common.rdb_version, own.rdb_version)) {

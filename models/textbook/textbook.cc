@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "models/textbook/handover.h"
 #include "models/textbook/migrate_core.h"
 #include "models/textbook/peterson.h"
 #include "models/textbook/two_phase_commit.h"
@@ -26,6 +27,7 @@ unsigned parse_count(std::string_view model, std::string_view text) {
 
 std::vector<TextbookModel> textbook_models() {
   return {
+      {"handover", "MEMBERS-HANDOVERS[-CONTROL]", "abstract model of the handover proposal"},
       {"migrate-core", "NODES-ORDER-CRASHES-ABORTS[-...]",
        "minimal model of one slot migration: nodes, an admin and heartbeats"},
       {"peterson", "", "Peterson's lock for two processes"},
@@ -38,6 +40,7 @@ std::unique_ptr<sim::Space> make_textbook_space(std::string_view spec, bool drop
   const std::string_view name = spec.substr(0, slash);
   const std::string_view parameters =
       slash == std::string_view::npos ? std::string_view{} : spec.substr(slash + 1);
+  if (name == "handover") return handover::make_space(parameters);
   if (name == "migrate-core") {
     return make_migrate_core_space(parameters, drop_inert);
   }

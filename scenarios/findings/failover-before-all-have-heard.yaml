@@ -2,10 +2,10 @@
 # knows of neither change when A announces that it replicates A1. C reassigns all of A's slots in
 # its view, including slot 7, to A1 with A1's new config epoch, and notifies B that its claim is
 # stale. B releases the slot and deletes its keys, although A1 never claimed it.
-# The last dialect adds a proposed fix; see docs/campaign.md.
+# The last dialect is a proposal; see docs/handover.md.
 title: The source fails over before the migration has propagated
 description: After a migration, delay failover until all nodes report the new owner.
-dialect: [redis-8, valkey-9, redis-8+failover-moves-listed-slots]
+dialect: [redis-8, valkey-9, handover]
 
 cluster:
   A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
@@ -29,4 +29,4 @@ check:
 
 expect:
   slot-has-owner: violated
-  redis-8+failover-moves-listed-slots: {slot-has-owner: holds}
+  handover: {slot-has-owner: holds}

@@ -1,10 +1,10 @@
 # B stalls with step 4 in its socket, and B1 is elected with config epoch 4. B resumes, executes
 # step 4 and takes epoch 4 too. It has the smaller node ID, so it wins the collision and takes all
 # its slots back. The writes that B1 acknowledged are lost.
-# The last dialect adds a proposed fix; see docs/campaign.md.
+# The last dialect is a proposal; see docs/handover.md.
 title: SETSLOT NODE undoes a failover of the destination
 description: A config epoch taken without consensus can overturn an election.
-dialect: [redis-8, redis-8+election-outranks-bump]
+dialect: [redis-8, handover]
 
 cluster:
   A: {slots: [7, anchor]}    # anchor: a slot that never migrates
@@ -30,4 +30,4 @@ check:
 
 expect:
   one-owner: violated
-  redis-8+election-outranks-bump: {one-owner: holds}
+  handover: {one-owner: holds}

@@ -146,10 +146,15 @@ def write_procedure(page):
 
 def test_every_level_is_solved_and_fits(each_engine, server):
     browser = each_engine
-    for number in range(1, 15):
-        assert browser.text("#kicker") == f"Level {number} of 14"
+    for number in range(1, 16):
+        assert browser.text("#kicker") == f"Level {number} of 15"
         assert not browser.find("#crashes").is_displayed()
-        if number < 14:
+        if number == 15:
+            assert "version 1" in browser.text("main")
+            assert_readable(browser, number)
+            browser.find('#dialect [value="handover-slot-records"]').click()
+            browser.wait(lambda: "version 1" not in browser.text("main"))
+        if number != 14:
             for line in server.call("open", level=LEVELS[number])["info"]["level"]["solution"]:
                 assert_readable(browser, number)
                 enter(browser, line)
@@ -161,7 +166,7 @@ def test_every_level_is_solved_and_fits(each_engine, server):
         browser.click("#next-level")
         browser.wait(lambda: not is_solved(browser))
     browser.open(browser.current_url)
-    assert browser.text("#solved-count") == "14/14"
+    assert browser.text("#solved-count") == "15/15"
 
 
 def test_every_state_of_every_solution_fits(page, server):

@@ -13,8 +13,8 @@ LAYERS = {
         "client_state job_state replication_state state config served_settings context step_codes "
         "event_identity handlers replies",
         "ownership serving persistence heartbeat replication propagation replication_history "
-        "replica_validity blocked_clients",
-        "failover migration",
+        "replica_validity blocked_clients handover_hooks",
+        "failover migration", "handover",
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
     "tools": ["cluster", "analysis", "cli"],
     "tools/cluster": ["cluster actor_driver",

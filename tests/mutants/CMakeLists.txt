@@ -3,6 +3,8 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
      ${PROJECT_SOURCE_DIR}/models/node/*.cc)
 # local_view.cc only formats state for display.
 list(REMOVE_ITEM sources models/node/local_view.cc)
+# No server implements handover/, so nothing can be compared with it.
+list(FILTER sources EXCLUDE REGEX "^models/node/handover/")
 set(mutated ${CMAKE_CURRENT_BINARY_DIR}/mutated)
 list(TRANSFORM sources PREPEND ${mutated}/ OUTPUT_VARIABLE mutated_sources)
 list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE own_sources)
@@ -16,7 +18,8 @@ add_custom_command(
 # Replaces slotlab_node.
 add_library(slotlab_mutated_node OBJECT EXCLUDE_FROM_ALL ${mutated_sources})
 set_source_files_properties(${mutated_sources} PROPERTIES UNITY_GROUP all)
-slotlab_sources(slotlab_mutated_node ../../models/protocol/*.cc ../../models/node/local_view.cc)
+slotlab_sources(slotlab_mutated_node ../../models/protocol/*.cc ../../models/node/local_view.cc
+  ../../models/node/handover/*.cc)
 target_link_libraries(slotlab_mutated_node PRIVATE slotlab_sim)
 target_compile_options(slotlab_mutated_node PRIVATE
   -w -include ${CMAKE_CURRENT_SOURCE_DIR}/mutation.h $<$<CONFIG:Release>:-O1>)

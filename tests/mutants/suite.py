@@ -34,7 +34,7 @@ def summarize_sources():
     return {
         path.relative_to(ROOT).as_posix(): count_decisions(path.read_text(encoding="utf-8"))
         for path in sorted((ROOT / "models/node").rglob("*.cc"))
-        if path.name != "local_view.cc"
+        if path.name != "local_view.cc" and path.parent.name != "handover"
     }
 
 

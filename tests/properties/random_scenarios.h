@@ -63,8 +63,8 @@ class RandomScenarioBuilder {
     const std::string name = random_element({"redis-3.0", "redis-7.0", "redis-7.2", "valkey-8.0"});
     if (!one_in(4)) return name;
     const auto base = protocol::find_dialect(name);
-    const auto rule =
-        static_cast<protocol::Rule>(*rc::gen::inRange<std::size_t>(0, protocol::kRuleCount));
+    const auto rule = static_cast<protocol::Rule>(
+        *rc::gen::inRange<std::size_t>(0, protocol::kReleasedRuleCount));
     return base->with(rule, !base->has(rule)).name;
   }
 

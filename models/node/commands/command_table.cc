@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "models/node/handover_hooks.h"
 #include "models/node/modules.h"
 #include "models/protocol/command_versions.h"
 #include "models/protocol/rules.h"
@@ -114,6 +115,9 @@ std::optional<Reply> check_subcommand_args(const Context& context, const Args& a
 Reply run_subcommand(Context& context, const Args& args) {
   const CommandSpec* spec = find_subcommand(context, args);
   if (auto rejection = check_subcommand(context, spec, args)) return *std::move(rejection);
+  if (context.uses_handover()) {
+    if (auto reply = handover::intercept(context, spec->name, args)) return *std::move(reply);
+  }
   return spec->run(context, args);
 }
 

@@ -13,6 +13,7 @@
 #include "models/node/before_sleep.h"
 #include "models/node/blocked_clients.h"
 #include "models/node/failover/manual.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/modules.h"
 #include "models/node/ownership/setslot.h"
 #include "models/node/replication.h"
@@ -29,6 +30,7 @@ Caller make_caller(const PendingSetslot& pending) {
 
 void on_replicated(Context& context, Sender, const protocol::ReplicatedCommand& command) {
   if (apply_replicated(context, command) != ApplyResult::run_setslot) return;
+  if (context.uses_handover()) return handover::apply_update(context, *command.handover);
   const Reply reply = context.rule(protocol::Rule::setslot_replicated_first)
                           ? setslot_from_master(context, command.args)
                           : setslot(context, command.args);
@@ -57,7 +59,7 @@ void on_acknowledged(Context& context, Sender, const protocol::ReplicationAck& a
   auto& pending = context.memory().pending;
   context.memory().syncing.erase(ack.replica);
   record_replica_offset(context, ack.replica, ack.offset);
-  if (!context.memory().attached.contains(ack.replica)) return;
+  if (context.uses_handover() || !context.memory().attached.contains(ack.replica)) return;
   for (PendingSetslot& each : pending) {
     if (ack.offset >= each.offset) each.acknowledged.insert(ack.replica);
   }
@@ -92,6 +94,7 @@ void on_setslot_timeout(Context& context, sim::StepCode code) {
   const auto position = std::ranges::find(pending, step_b(code), &PendingSetslot::timer);
   const PendingSetslot expired = *position;
   pending.erase(position);
+  if (context.uses_handover()) return handover::fail_wait(context, expired);
   context.effects.note("SETSLOT timed out: the replicas did not acknowledge it");
   send_reply(context, make_caller(expired),
              Reply::error("NOREPLICAS Not enough good replicas to write."));

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "models/node/commands/cluster_commands.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/migration/reconcile.h"
 #include "models/node/ownership/setslot.h"
 #include "models/node/ownership/slot_table.h"
@@ -75,9 +76,13 @@ std::optional<Reply> check_whole_classes(const Context& context, const Requested
 Reply change_slots(Context& context, Change change, const RequestedSlots& requested) {
   if (const auto rejection = check_whole_classes(context, requested)) return *rejection;
   const protocol::SlotClasses& classes = context.settings.slots;
-  for (std::size_t c = 0; c < classes.count(); ++c) {
+  SlotSet slots;
+  for (SlotClass slot = 0; slot < classes.count(); ++slot) {
+    if (requested.has(classes.range(slot).first)) slots.add(slot);
+  }
+  if (context.uses_handover()) return handover::assign_slots(context, slots);
+  for (std::size_t c = slots.next(0); c != SlotSet::kNone; c = slots.next(c + 1)) {
     const auto slot = static_cast<SlotClass>(c);
-    if (!requested.has(classes.range(slot).first)) continue;
     context.config().importing_from[slot] = kNoNode;
     cancel_tasks(context, "slots configuration updated",
                  [&](const Job& job) { return job.slots.has(slot); });

@@ -6,6 +6,7 @@
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/manual.h"
 #include "models/node/failover/peer_state.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/persistence/persistence.h"
@@ -77,8 +78,7 @@ void recompute_rank(Context& context) {
 void request_votes(Context& context) {
   DurableState& config = context.config();
   Election& election = context.memory().election;
-  config.current_epoch += context.rule(Rule::election_outranks_bump) ? 2U : 1U;
-  election.epoch = config.current_epoch;
+  election.epoch = ++config.current_epoch;
   election.sent = true;
   context.effects.note_routine("requests votes in epoch {}", election.epoch);
   protocol::Packet request = build_packet(context, PacketType::auth_request);
@@ -114,6 +114,9 @@ std::string_view check_election_preconditions(const NodeState& state,
     return "no election: the master owns no slots";
   }
   if (state.memory.data_too_old && !manual) return "no election: this replica's data is too old";
+  if (state.config.handover && !handover::is_electable(state, settings)) {
+    return "no election: the shard has not admitted this replica";
+  }
   return {};
 }
 
@@ -137,7 +140,10 @@ std::string_view check_vote_request(Context& context, const protocol::Header& he
     return "no vote: recently voted for a replica of this master";
   }
   // SOURCE: Redis 7.0.15, the last check of clusterSendFailoverAuthIfNeeded.
-  const NodeId newer = find_newer_owner(context.state, header.slots, header.config_epoch);
+  NodeId newer = find_newer_owner(context.state, header.slots, header.config_epoch);
+  if (context.uses_handover()) {  // epochs are comparable only within a shard
+    newer = master->config_epoch > header.config_epoch ? candidate->master : kNoNode;
+  }
   if (newer == kNoNode) return {};
   if (context.rule(Rule::denied_vote_updates)) send_update(context, header.sender, newer);
   return "no vote: a slot is claimed at a greater epoch";

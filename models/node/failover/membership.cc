@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "models/node/failover/peer_state.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/heartbeat.h"
 #include "models/node/migration/reconcile.h"
 #include "models/node/ownership/slot_table.h"
@@ -112,6 +113,7 @@ void process_forgotten(Context& context, const protocol::Packet& packet) {
     // A node in handshake has a random ID on a server, so it is not found by its real one.
     const NodeRecord* record = context.find(node);
     if (record == nullptr || record->handshake) continue;
+    if (context.uses_handover() && !handover::can_forget(context.state, node)) continue;
     if (node == context.me()) {
       context.effects.note("forgotten node ignored: refers to this node");
     } else if (node == context.my_record().master) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "models/node/failover/manual.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/migration/admission.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
@@ -200,8 +201,10 @@ void advance(Context& context, Job& job, const JobMessage& message) {
       return apply_writes(context, message.writes);
     case Kind::paused:
       job.phase = JobPhase::paused;
+      if (context.uses_handover()) return handover::prepare_import(context, job, *message.handover);
       return send_job_message(context, job, Kind::request);
     case Kind::request:
+      if (context.uses_handover()) return handover::commit_export(context, job, *message.handover);
       return grant(context, job);
     case Kind::grant:
       job.phase = JobPhase::granted;
@@ -313,21 +316,22 @@ void enable_job_resume(const NodeState& state, const NodeSettings& settings, Ena
 }
 
 // Without clocks, the pause times out only if the target is unreachable or has disconnected.
+// The dialect `handover` does not rely on that.
 void enable_pause_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  enable_job_steps(state, settings, out, StepKind::job_pause_timeout,
-                   [&](const Job& job, sim::EnabledStep& step) {
-                     const bool granted = job.phase == JobPhase::granted;
-                     step.delay_min = granted
-                                          ? std::max(settings.write_pause_timeout, sim::seconds(2))
-                                          : settings.write_pause_timeout;
-                     step.delay_max = step.delay_min + kJobCronPeriod;
-                     if (settings.timed_guards || job.target_disconnected) {
-                       step.peer = sim::kNoActor;
-                     } else {
-                       step.guard = sim::Guard::unreachable;
-                     }
-                     return !job.is_import && (granted || job.phase == JobPhase::paused);
-                   });
+  enable_job_steps(
+      state, settings, out, StepKind::job_pause_timeout,
+      [&](const Job& job, sim::EnabledStep& step) {
+        const bool granted = job.phase == JobPhase::granted;
+        step.delay_min = granted ? std::max(settings.write_pause_timeout, sim::seconds(2))
+                                 : settings.write_pause_timeout;
+        step.delay_max = step.delay_min + kJobCronPeriod;
+        if (settings.timed_guards || job.target_disconnected || state.config.handover) {
+          step.peer = sim::kNoActor;
+        } else {
+          step.guard = sim::Guard::unreachable;
+        }
+        return !job.is_import && (granted || job.phase == JobPhase::paused);
+      });
 }
 
 bool needs_connection(const Job& job) {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "models/node/failover/manual.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
 #include "models/node/serving/keyspace.h"
@@ -123,6 +124,7 @@ Job* find_job(Context& context, const JobId& id) {
 void send_job_message(Context& context, const Job& job, JobMessage::Kind kind, std::string text) {
   auto message = make_job_message(job, kind);
   message->text = std::move(text);
+  if (context.uses_handover()) message->handover = handover::make_gossip(context.state);
   if (kind == JobMessage::Kind::start) message->slots = job.slots;
   context.effects.send(context.actor_of(job.peer()), protocol::kMigration, std::move(message));
 }
@@ -191,6 +193,7 @@ void cancel_job(Context& context, Job& job, std::string_view reason, std::string
 
 void drop_keys(Context& context, const SlotSet& slots) {
   for_each_slot(context, slots, [&](SlotClass slot) {
+    if (context.uses_handover() && handover::keeps_keys(context.state, slot)) return;
     if (context.config().owner[slot] != context.me()) delete_keys_in_slot(context, slot);
   });
 }

@@ -12,30 +12,27 @@ using protocol::Rule;
 
 namespace {
 
-Epoch max_config_epoch(const NodeState& state) {
-  Epoch max = 0;
-  for (const auto& [id, record] : state.config.nodes) max = std::max(max, record.config_epoch);
-  return max;
+bool keeps_epoch(Context& context) {
+  return context.uses_handover() && context.rule(Rule::epochs_per_shard) &&
+         !context.my_record().replica;
 }
 
 }  // namespace
 
 Epoch max_epoch(const NodeState& state) {
-  return std::max(state.config.current_epoch, max_config_epoch(state));
+  Epoch max = state.config.current_epoch;
+  for (const auto& [id, record] : state.config.nodes) max = std::max(max, record.config_epoch);
+  return max;
 }
 
 bool bump_config_epoch_without_consensus(Context& context) {
   NodeRecord& mine = context.my_record();
-  // The current epoch may be that of an election whose result this node does not know yet.
-  const bool ignores_current = context.rule(Rule::election_outranks_bump);
-  const Epoch max = ignores_current ? max_config_epoch(context.state) : max_epoch(context.state);
-  if (mine.config_epoch != 0 && mine.config_epoch == max) {
+  if (keeps_epoch(context)) return false;
+  if (mine.config_epoch != 0 && mine.config_epoch == max_epoch(context.state)) {
     context.effects.note("epoch kept: already the greatest");
     return false;
   }
-  Epoch& current = context.config().current_epoch;
-  mine.config_epoch = (ignores_current ? max : current) + 1;
-  current = std::max(current, mine.config_epoch);
+  mine.config_epoch = ++context.config().current_epoch;
   context.todo.save = context.todo.fsync = true;
   context.todo.broadcast |= context.rule(Rule::epoch_change_broadcast);
   context.effects.note_routine("epoch bumped");
@@ -46,7 +43,7 @@ void handle_config_epoch_collision(Context& context, NodeId sender) {
   const NodeRecord* other = context.find(sender);
   SIM_ASSERT(other != nullptr);
   NodeRecord& mine = context.my_record();
-  if (!context.rule(Rule::epoch_collision_resolved)) return;
+  if (!context.rule(Rule::epoch_collision_resolved) || keeps_epoch(context)) return;
   if (mine.replica || other->replica || other->config_epoch != mine.config_epoch) return;
   if (!context.settings.directory.has_smaller_id(context.me(), sender)) {
     context.effects.note("epoch collision: the node with the smaller ID resolves it");
@@ -57,23 +54,6 @@ void handle_config_epoch_collision(Context& context, NodeId sender) {
   context.todo.save = context.todo.fsync = true;
   context.todo.broadcast |= context.rule(Rule::epoch_change_broadcast);
   context.effects.note("epoch collision: moved to a new epoch");
-}
-
-void defend_recent_imports(Context& context, NodeId claimant, Epoch epoch, const SlotSet& slots) {
-  auto& imports = context.memory().recent_imports;
-  if (imports.empty()) return;
-  std::erase_if(imports, [&](const auto& entry) {
-    const auto [slot, source] = entry;
-    return context.config().owner[slot] != context.me() || (source == claimant && !slots.has(slot));
-  });
-  const bool is_contested =
-      std::ranges::any_of(imports, [&](const auto& entry) { return entry.second == claimant; });
-  // Equal epochs are left to collision resolution. If both nodes bumped, they could tie forever.
-  if (!is_contested || context.my_record().config_epoch >= epoch) return;
-  context.config().current_epoch = max_epoch(context.state) + 1;
-  context.my_record().config_epoch = context.config().current_epoch;
-  context.todo.save = context.todo.fsync = context.todo.broadcast = true;
-  context.effects.note("epoch bumped: the source of an import still claims the slot");
 }
 
 }  // namespace slotlab::node

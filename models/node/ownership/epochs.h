@@ -22,9 +22,4 @@ bool bump_config_epoch_without_consensus(Context& context);
 // SOURCE: Redis 7.0.15, clusterHandleConfigEpochCollision in src/cluster.c.
 void handle_config_epoch_collision(Context& context, NodeId sender);
 
-// Rule::import_outranks_source, which no release has. Call before applying a claim of `claimant` to
-// `slots`. If it would take a slot that this node has just imported from the claimant, raises this
-// node's config epoch above `epoch`. Forgets the imports that the claimant has released.
-void defend_recent_imports(Context& context, NodeId claimant, Epoch epoch, const SlotSet& slots);
-
 }  // namespace slotlab::node

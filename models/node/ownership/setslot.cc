@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "models/node/handover_hooks.h"
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
@@ -22,15 +23,8 @@ using protocol::Reply;
 using protocol::Rule;
 using protocol::ServerString;
 
-enum class Action : std::uint8_t { migrating, importing, stable, node };
-
-// A validated SETSLOT command.
-struct Request {
-  SlotClass slot = 0;
-  Action action = Action::stable;
-  NodeId node = kNoNode;            // unused for STABLE
-  std::uint64_t timeout_ms = 2000;  // Valkey: the wait for the replicas; 0: unlimited
-};
+using Request = SetslotRequest;
+using Action = Request::Action;
 
 // A request or an error reply.
 struct ParseResult {
@@ -104,7 +98,8 @@ std::optional<std::string> check_target(Context& context, const Request& request
       request.node == context.me()) {
     return "Target node is myself";
   }
-  if (context.rule(Rule::setslot_checks_replica_target) && context.find(request.node)->replica) {
+  if (context.rule(Rule::setslot_checks_replica_target) && context.find(request.node)->replica &&
+      !context.uses_handover()) {
     return "Target node is not a master";
   }
   if (request.action == Action::node && context.config().owner[request.slot] == context.me() &&
@@ -193,12 +188,8 @@ void close_import(Context& context, const Request& request) {
   const bool to_my_master =
       context.rule(Rule::setslot_replicated_first) && request.node == context.my_record().master;
   if (importing_from == kNoNode || (!to_myself && !to_my_master)) return;
-  const NodeId source = importing_from;
   importing_from = kNoNode;
   if (!to_myself) return;
-  if (context.rule(Rule::import_outranks_source)) {
-    context.memory().recent_imports[request.slot] = source;
-  }
   if (context.rule(Rule::bump_on_import)) bump_config_epoch_without_consensus(context);
   if (context.rule(Rule::broadcast_after_import)) announce(context);
 }
@@ -225,7 +216,6 @@ void execute(Context& context, const Request& request) {
   DurableState& config = context.config();
   switch (request.action) {
     case Action::migrating:
-      context.memory().recent_imports.erase(request.slot);  // the slot may move back
       config.migrating_to[request.slot] = request.node;
       break;
     case Action::importing:
@@ -258,13 +248,8 @@ bool replicate_first(Context& context, const std::vector<std::string>& args,
                          .timeout_ms = request.timeout_ms,
                          .acknowledged = {}};
   pending.needed = static_cast<std::uint8_t>(count_setslot_replicas(context.state));
-  const auto& others = context.memory().pending;
-  while (pending.timer < UINT8_MAX &&
-         std::ranges::count(others, pending.timer, &PendingSetslot::timer) > 0) {
-    ++pending.timer;
-  }
   pending.offset = propagate_setslot(context, args);
-  context.memory().pending.push_back(std::move(pending));
+  add_pending(context, std::move(pending));
   context.reply_later = true;
   context.effects.note_routine("SETSLOT waits for the replicas");
   return true;
@@ -279,12 +264,22 @@ Reply run(Context& context, const std::vector<std::string>& args) {
 
 }  // namespace
 
+void add_pending(Context& context, PendingSetslot pending) {
+  std::vector<PendingSetslot>& all = context.memory().pending;
+  while (pending.timer < UINT8_MAX &&
+         std::ranges::count(all, pending.timer, &PendingSetslot::timer) > 0) {
+    ++pending.timer;
+  }
+  all.push_back(std::move(pending));
+}
+
 Reply setslot(Context& context, const std::vector<std::string>& args) {
   if (context.my_record().replica) {
     return Reply::error("ERR Please use SETSLOT only with masters.");
   }
   ParseResult parsed = parse_setslot(context, args);
   if (parsed.error) return *std::move(parsed.error);
+  if (context.uses_handover()) return handover::set_slot(context, parsed.request);
   if (replicate_first(context, args, parsed.request)) return Reply::nil();
   execute(context, parsed.request);
   return Reply::ok();

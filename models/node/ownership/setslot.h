@@ -11,6 +11,18 @@
 
 namespace slotlab::node {
 
+// A validated SETSLOT command.
+struct SetslotRequest {
+  enum class Action : std::uint8_t { migrating, importing, stable, node };
+  SlotClass slot = 0;
+  Action action = Action::stable;
+  NodeId node = kNoNode;            // unused for STABLE
+  std::uint64_t timeout_ms = 2000;  // Valkey: the wait for the replicas; 0: unlimited
+};
+
+// Appends to memory().pending, with an unused timer.
+void add_pending(Context& context, PendingSetslot pending);
+
 // Runs "CLUSTER SETSLOT slot MIGRATING id | IMPORTING id | STABLE | NODE id [TIMEOUT ms]". With
 // Rule::setslot_replicated_first and online replicas, sets context.reply_later and keeps the
 // command in memory().pending until the replicas have executed it.

@@ -39,7 +39,9 @@ void record_interrupted_clients(NodeState& state) {
     if (!caller.is_node) state.interrupted_clients.insert(caller.actor);
   };
   for (const PendingSetslot& pending : state.memory.pending) {
-    state.interrupted_clients.insert(pending.caller);
+    if (pending.caller == sim::kNoActor) continue;
+    record(
+        {.actor = pending.caller, .is_node = pending.purpose == PendingSetslot::Purpose::restore});
   }
   for (const WaitingCommand& waiting : state.memory.waiting) record(waiting.caller);
   for (const auto& [number, wait] : state.memory.waits) record(wait.caller);
@@ -143,7 +145,7 @@ void load_config(Context& context) {
 }
 
 void verify_config_with_data(Context& context) {
-  if (context.my_record().replica) return;
+  if (context.my_record().replica || context.uses_handover()) return;
   bool changed = false;
   for (std::size_t i = 0; i < context.slot_classes(); ++i) {
     const auto slot = static_cast<SlotClass>(i);

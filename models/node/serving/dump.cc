@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "models/node/handover_hooks.h"
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/rules.h"
@@ -92,6 +93,12 @@ Reply restore(Context& context, const Args& args) {
   return Reply::ok();
 }
 
+Reply restore_asking(Context& context, const Args& args) {
+  if (context.uses_handover() && context.caller.is_node)
+    return handover::import_key(context, args, restore);
+  return restore(context, args);
+}
+
 }  // namespace
 
 std::string make_dump_payload(const NodeSettings& settings, std::string_view value) {
@@ -102,7 +109,7 @@ std::string make_dump_payload(const NodeSettings& settings, std::string_view val
 
 std::vector<CommandSpec> dump_commands() {
   return {one_key({"dump", 2, "r", dump}), one_key({"restore", -4, "w", restore}),
-          one_key({"restore-asking", -4, "wa", restore})};
+          one_key({"restore-asking", -4, "wa", restore_asking})};
 }
 
 }  // namespace slotlab::node

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "models/node/blocked_clients.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
 #include "models/node/serving/dump.h"
@@ -101,6 +102,7 @@ Args make_restore_command(Context& context, const Migration& migration, const st
   Args args = {"RESTORE-ASKING", key, std::to_string(ttl_ms),
                make_dump_payload(context.settings, context.state.keys[migration.slot].at(key))};
   if (migration.replace) args.push_back("REPLACE");
+  if (context.uses_handover()) handover::append_migration(context.state, migration.slot, args);
   return args;
 }
 
@@ -139,6 +141,7 @@ Reply finish_migrate(Context& context, Reply reply) {
     context.state.unlogged.erase(key);
     propagate_delete(context, migration.slot, key);
   }
+  if (context.uses_handover()) context.memory().redirect_offset = context.memory().offset;
   update_write_offset(context, migration.caller, !migration.deleted_keys.empty());
   migration.deleted_keys.clear();
   return reply;
@@ -192,6 +195,8 @@ void on_key_reply(Context& context, const Reply& reply) {
   migration.keys.erase(migration.keys.begin());
   if (reply.is_error()) {
     if (migration.error.empty()) migration.error = reply.text;
+    // In the model, an error can overtake the replies that wait for the shard.
+    migration.preamble_failed |= context.uses_handover();
     return;
   }
   if (migration.preamble_failed || migration.copy) return;

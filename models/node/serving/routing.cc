@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "models/node/handover_hooks.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/served_settings.h"
 #include "models/node/serving/keyspace.h"
@@ -130,6 +131,9 @@ std::optional<Reply> route(const Context& context, const RoutedRequest& request,
         lookup.existing > 0 && context.rule(Rule::ask_with_missing_keys_tryagain);
     if (partially_present) return try_again();
     if (lookup.migrating_to == context.me()) return std::nullopt;  // migrating to itself
+    if (context.uses_handover() && !handover::can_redirect(context.state, context.settings)) {
+      return Reply::error("TRYAGAIN The migration has not reached every replica yet");
+    }
     return redirect(context, "ASK", lookup.slot, lookup.migrating_to);
   }
   if (lookup.importing && (connection.asking || request.asking_flag)) {

@@ -26,7 +26,7 @@ TEST(Textbook, MakesModelsByName) {
 
 TEST(Textbook, RejectsInvalidSpecifications) {
   EXPECT_EQ(load_error("paxos"),
-            "unknown textbook model 'paxos'; expected one of migrate-core, peterson, "
+            "unknown textbook model 'paxos'; expected one of handover, migrate-core, peterson, "
             "two-phase-commit");
   EXPECT_EQ(load_error("two-phase-commit"),
             "two-phase-commit/: expected a number of resource managers, 1 to 12, as in "

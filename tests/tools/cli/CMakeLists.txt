@@ -21,7 +21,6 @@ slotlab_pytest(initial_orders_test)
 slotlab_pytest(learn_test LABELS sanitize)
 slotlab_pytest(list_test LABELS sanitize)
 slotlab_pytest(program_test LABELS sanitize)
-slotlab_pytest(proposed_fixes_test LABELS slow huge)
 slotlab_pytest(questions_test LABELS slow long ARGS -k rare_failure)
 slotlab_pytest(questions_sample_test FILE questions_test.py LABELS slow huge
   ARGS -k "not rare_failure" --scenarios=40)

@@ -11,7 +11,7 @@ import pytest
 from harness import ROOT, SEED, WRONG_ORDER, serve_page
 
 LEVELS = [path.read_text() for path in sorted((ROOT / "tools/cli/web/levels").glob("*.yaml"))]
-PLAYED = range(1, 14)  # level 14 is a procedure
+PLAYED = range(1, 14)  # level 14 is a procedure, and level 15 needs another dialect
 STEP_4, STEP_5 = (f"{node}> CLUSTER SETSLOT 749 NODE B" for node in "BA")
 RANDOM_LINES = int(os.environ.get("SLOTLAB_CASES", 400))
 
@@ -26,9 +26,9 @@ def describe(server, number):
     return server.call("open", level=LEVELS[number])["info"]["level"]
 
 
-def play(server, number, lines):
+def play(server, number, lines, dialect=""):
     """Returns the entry of the last line."""
-    response = server.call("open", level=LEVELS[number], lines=lines)
+    response = server.call("open", level=LEVELS[number], lines=lines, dialect=dialect)
     assert "stopped" not in response
     return response["entries"][-1]
 
@@ -51,8 +51,8 @@ def replay(server, scenario, lines):
 
 def test_list(slotlab):
     numbers = [line.split()[0] for line in slotlab.output("learn", "--list").splitlines()]
-    assert numbers == [*map(str, range(1, 15)), "sandbox"]
-    slotlab.expect_error("expected 1 to 14 or 'sandbox'", "learn", "15")
+    assert numbers == [*map(str, range(1, 16)), "sandbox"]
+    slotlab.expect_error("expected 1 to 15 or 'sandbox'", "learn", "16")
 
 
 @pytest.mark.parametrize("number", PLAYED)
@@ -73,6 +73,24 @@ def test_the_steps_in_order_and_time_solve_only_level_3(server, number, between)
     steps = [line for i, (_, line) in offered if not done >> i & 1]
     lines = [line for step in steps for line in (*between, step)] + ["settle"]
     assert play(server, number, lines)["progress"]["solved"] == (number == 3)
+
+
+def test_the_attacks_of_levels_8_and_10_fail_in_level_15(server):
+    migrate = describe(server, 15)["solution"][0]
+    for attack, owner in ([STEP_4, STEP_5, "crash B"], "B1"), ([STEP_4, "settle", STEP_5], "B"):
+        entry = play(server, 15, [migrate, "advance 10ms", *attack, "settle"])
+        assert not entry["progress"]["solved"]
+        assert list_claims(entry, 749) == [owner]
+        assert entry["cluster"]["nodes"][0]["version"] == 2
+
+
+def test_level_15_has_an_attack_without_each_rule(server):
+    level = describe(server, 15)
+    dialects = [f"handover-{rule}" for rule in level["without"]]
+    assert play(server, 15, level["solution"], dialects[0])["progress"]["solved"]
+    for dialect in dialects:
+        lines = server.call("hint", level=LEVELS[15], dialect=dialect)["lines"]
+        assert play(server, 15, lines, dialect)["progress"]["solved"]
 
 
 def test_level_8_has_other_solutions(server):

@@ -130,7 +130,7 @@ def test_each_rule_has_a_case_or_is_listed(slotlab, scenario_texts, transcripts)
             or any(
                 transcript_fails(slotlab, transcripts, *flip)
                 for flip in flips
-                if row["dialects"][flip[0]] or flip[0] in TURN_ON_IN
+                if flip[0] in SERVERS and (row["dialects"][flip[0]] or flip[0] in TURN_ON_IN)
             )
         ):
             without_case.add(row["rule"])

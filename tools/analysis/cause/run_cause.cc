@@ -165,9 +165,7 @@ class ConditionFinder {
   void test_rules() {
     const std::string& name = history_.target().dialect;
     const auto actual = protocol::find_dialect(name);
-    // A dialect's name is a release ("redis-7.0"), followed by any switches ("+rule", "-rule").
-    const std::size_t first_switch = name.find_first_of("+-", name.find('-') + 1);
-    const auto release = protocol::find_dialect(name.substr(0, first_switch));
+    const auto release = protocol::find_dialect(protocol::strip_switches(name));
     for (std::size_t i = 0; actual && release && i < protocol::kRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
       const auto setting = std::ranges::find_if(

@@ -29,7 +29,7 @@ constexpr std::size_t kShrinkBudgets[] = {24, 8, 8};
 void ChangeFinder::find_changed_rules() {
   const protocol::Dialect before = *protocol::find_dialect(result_.old_side.dialect);
   const protocol::Dialect after = *protocol::find_dialect(result_.new_side.dialect);
-  for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+  for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
     if (before.rules[i] != after.rules[i]) changed_rules_.push_back(static_cast<protocol::Rule>(i));
   }
 }

@@ -191,7 +191,7 @@ class SideComparer {
     if (result_.count_binaries() == 2) measure_new_binary(equal_probes);
     finder_.find_changed_rules();
     finder_.attribute_runs(probes, results);
-    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+    for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
       report_unseen_rule(rule, equal_probes.contains(rule));
     }

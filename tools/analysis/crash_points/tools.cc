@@ -124,7 +124,8 @@ void expand_tool(scenario::Scenario& scenario, const std::string& dialect) {
 
 oper::ToolVersion select_tool_version(const std::string& dialect) {
   if (dialect.starts_with("redis-3.0")) return oper::ToolVersion::redis_trib_3_0;
-  if (dialect.starts_with("valkey")) return oper::ToolVersion::valkey_cli_8_0;
+  if (dialect.starts_with("valkey") || dialect.starts_with(protocol::kHandoverDialect))
+    return oper::ToolVersion::valkey_cli_8_0;
   return oper::ToolVersion::redis_cli_7_0;
 }
 

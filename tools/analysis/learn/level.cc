@@ -161,7 +161,7 @@ Level parse_level(std::string_view text, const std::string& file) {
   const MapReader top = Value(tree, tree.at, file, "the level")
                             .map({"title", "intro", "lesson", "scenario", "setup", "steps", "goals",
                                   "any-order", "mistakes", "moves", "solution", "hide", "procedure",
-                                  "node", "slot", "commands", "crash-map"});
+                                  "node", "slot", "commands", "crash-map", "without"});
   Level level;
   level.title = top.require("title").text();
   level.intro = top.require("intro").text();
@@ -179,6 +179,7 @@ Level parse_level(std::string_view text, const std::string& file) {
   level.solution = read_texts(top, "solution");
   level.hidden = read_texts(top, "hide");
   level.crash_map = read_texts(top, "crash-map");
+  level.without = read_texts(top, "without");
   level.procedure = read_text(top, "procedure");
   level.node = read_text(top, "node");
   if (const auto slot = top.find("slot")) {

@@ -39,6 +39,7 @@ struct Level {
   std::vector<std::string> solution;
   std::vector<std::string> hidden;     // parts of the page that the level does not need
   std::vector<std::string> crash_map;  // the processes whose crash outcomes are shown
+  std::vector<std::string> without;    // the rules of which the learner may remove one
   std::string procedure;               // if set, the learner edits this text; see check_procedure()
   std::string node;                    // the console's initial node
   std::optional<protocol::Slot> slot;  // the slot that the page shows

@@ -24,14 +24,14 @@ class DialectProber {
         interrupt_(interrupt),
         table_(protocol::find_dialect(binary.dialect)->rules),
         rules_(table_) {
-    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+    for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       result_.rules.push_back({.rule = static_cast<protocol::Rule>(i), .in_table = table_[i]});
     }
   }
 
   // Copies another binary's measured rules. `suspects` and rules decided by count are probed again.
   void inherit(const MeasuredDialect& other, const std::set<protocol::Rule>& suspects) {
-    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+    for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       const RuleMeasurement& known = other.rules[i];
       if (known.evidence != RuleEvidence::measured) continue;
       rules_[i] = known.enabled;
@@ -51,7 +51,8 @@ class DialectProber {
         if (measurement.evidence != RuleEvidence::measured) measure(probe, measurement);
       }
     }
-    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) result_.rules[i].enabled = rules_[i];
+    for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i)
+      result_.rules[i].enabled = rules_[i];
     result_.name = format_name(rules_);
     return result_;
   }
@@ -59,7 +60,7 @@ class DialectProber {
  private:
   std::string format_name(const RuleSet& rules) const {
     std::string name = binary_.dialect;
-    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+    for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       if (rules[i] == table_[i]) continue;
       name += fmt::format("{}{}", rules[i] ? '+' : '-', rule_name(static_cast<protocol::Rule>(i)));
     }

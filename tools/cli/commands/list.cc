@@ -126,16 +126,20 @@ std::string format_dialect_matrix() {
     }
     rows.push_back({"", std::string(protocol::rule_description(rule_at(r)))});
   }
-  return "Version-specific server rules:\n" + format_table(rows, 2);
+  return "Version-specific server rules:\n" + format_table(rows, 2) +
+         "The dialect handover is valkey-9 with the proposed rules. No server implements it.\n";
 }
 
 std::string format_dialect_names() {
-  return fmt::format("Server versions (compare them with slotlab list dialects):\n  {}\n",
-                     fmt::join(protocol::dialect_names(), ", "));
+  return fmt::format(
+      "Server versions (compare them with slotlab list dialects):\n  {}\n"
+      "  handover (a proposal that no server implements)\n",
+      fmt::join(protocol::dialect_names(), ", "));
 }
 
 Json dialects_to_json() {
-  const std::vector<protocol::Dialect> dialects = list_dialects();
+  std::vector<protocol::Dialect> dialects = list_dialects();
+  dialects.push_back(*protocol::find_dialect(protocol::kHandoverDialect));
   Json json = Json::array();
   for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
     Json row{{"rule", protocol::rule_name(rule_at(r))},

@@ -36,15 +36,10 @@ std::string format_answer_line(const char* label, const std::string& text) {
   return text.empty() ? text : wrap_text(fmt::format("{:<10}", label), text);
 }
 
-// Returns "redis-7.0" for "redis-7.0-bump-on-import".
-std::string find_release_name(const std::string& dialect) {
-  return dialect.substr(0, dialect.find_first_of("+-", dialect.find('-') + 1));
-}
-
 // Returns a line for each rule in which the checked server differs from its release.
 std::vector<std::string> list_modified_rules(
     const std::string& dialect, const std::vector<scenario::RuleSetting>& settings = {}) {
-  const auto release = protocol::find_dialect(find_release_name(dialect));
+  const auto release = protocol::find_dialect(protocol::strip_switches(dialect));
   auto actual = protocol::find_dialect(dialect);
   if (!release || !actual) return {};
   for (const auto& setting : settings)
@@ -241,7 +236,7 @@ class AnswerWriter {
     if (!target_.scenario) return {};
     return fmt::format(" ({}{}{}{})", detail, detail.empty() ? "" : ", ",
                        modified_rules_.empty() ? "" : "modified ",
-                       format_dialect(find_release_name(target_.dialect)));
+                       format_dialect(protocol::strip_switches(target_.dialect)));
   }
 
   // Returns the INCONCLUSIVE banner with each distinct reason, or "" if the result is known.
@@ -491,7 +486,10 @@ std::string format_answer(const CheckTarget& target, const CheckResult& result,
 }
 
 std::string format_dialect(const std::string& dialect) {
-  std::string text = find_release_name(dialect);
+  std::string text = protocol::strip_switches(dialect);
+  if (text == protocol::kHandoverDialect) {
+    return text == dialect ? "the handover proposal" : "a modified handover proposal";
+  }
   const std::size_t dash = text.find('-');
   if (dash == std::string::npos || !protocol::find_dialect(text) ||
       !protocol::find_dialect(dialect)) {

@@ -41,7 +41,8 @@ Json slot_map_to_json(const properties::ActorRoles& roles, const protocol::SlotM
   return json;
 }
 
-Json node_card_to_json(const learn::Driver& driver, sim::ActorId id) {
+Json node_card_to_json(const learn::Driver& driver, sim::ActorId id,
+                       std::optional<protocol::Slot> slot) {
   const properties::ActorRoles& roles = *driver.model().roles;
   const node::Node& actor = driver.get_node(id);
   const node::NodeState& state = actor.state();
@@ -51,6 +52,10 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id) {
   json["status"] = cluster::format_status(driver.world().environment().status[index(id)]);
   json["master"] = node_name_to_json(roles, mine.replica ? mine.master : protocol::kNoNode);
   json["epoch"] = mine.config_epoch;
+  const auto slot_class = slot ? roles.slots.find_class(*slot) : std::nullopt;
+  if (state.config.handover && slot_class) {
+    json["version"] = state.config.handover->slots[*slot_class].record.version;
+  }
   json["ok"] = state.memory.state_ok;
   json["owners"] = slot_map_to_json(roles, state.config.owner);
   json["migrating"] = slot_map_to_json(roles, state.config.migrating_to);
@@ -159,7 +164,7 @@ Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot) 
     json[key] = Json::array();
   }
   for (const sim::ActorId id : nodes) {
-    json["nodes"].push_back(node_card_to_json(driver, id));
+    json["nodes"].push_back(node_card_to_json(driver, id, slot));
     for (const sim::ActorId peer : nodes) {
       const Json pair = Json::array({system.name(id), system.name(peer)});
       if (!system.is_open(driver.world().environment(), id, peer)) {

@@ -55,6 +55,7 @@ Json level_to_page_json(const learn::Level& level) {
   json["lesson"] = level.lesson;
   json["hide"] = level.hidden;
   json["crash_map"] = level.crash_map;
+  json["without"] = level.without;
   json["node"] = level.node;
   json["procedure"] = level.procedure;
   json["solution"] = level.solution;

@@ -52,7 +52,8 @@ app.onChange = ({ isArriving } = {}) => {
   classes.toggle("has-procedure", Boolean(app.level?.procedure));
   byId("procedure").hidden = !app.level?.procedure;
   byId("console").hidden = Boolean(app.level?.procedure);
-  byId("dialect").hidden = byId("open-editor").hidden = app.level?.goals.length > 0;
+  byId("open-editor").hidden = app.level?.goals.length > 0;
+  byId("dialect").hidden = byId("open-editor").hidden && app.level.without.length === 0;
   drawLog(isArriving ? 0 : Infinity);
   drawTimeControls();
   if (!app.replay) updateLink();
@@ -87,6 +88,16 @@ function findSource(place) {
   return { level: catalog.levels[numbers.indexOf(place.level)].text };
 }
 
+// Returns the name and label of each dialect in the menu.
+function listDialects() {
+  const rules = app.level?.without ?? [];
+  if (rules.length === 0) {
+    return [...new Set([...catalog.dialects, app.info.dialect])].map((name) => [name, name]);
+  }
+  const base = rules.reduce((name, rule) => name.replace(`-${rule}`, ""), app.info.dialect);
+  return [[base, "All rules"], ...rules.map((rule) => [`${base}-${rule}`, `No ${rule}`])];
+}
+
 // Opens the session that the link parameters name. With `searches`, shows the checker's run of it.
 async function load({ do: typedLines, at, ...place }, searches) {
   app.isPlaying = false;
@@ -108,9 +119,8 @@ async function load({ do: typedLines, at, ...place }, searches) {
   app.accepted = app.replay = null;
   adopt(source, response);
   if (at) select(listPath().findLast((entry) => listLines(entry).length <= at) ?? app.root);
-  const dialects = new Set([...catalog.dialects, app.info.dialect]);
-  setChildren(byId("dialect"), [...dialects].map((name) =>
-    el("option", { selected: name === app.info.dialect }, name)));
+  setChildren(byId("dialect"), listDialects().map(([value, label]) =>
+    el("option", { value, selected: value === app.info.dialect }, label)));
   if (app.level?.procedure) {
     byId("procedure-text").value = loadStored("procedure", app.level.procedure);
   }

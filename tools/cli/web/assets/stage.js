@@ -166,6 +166,7 @@ function drawRole(node, was) {
 }
 
 function drawEpoch(node, was) {
+  if (node.version) return tag("", node.version !== was.version, `version ${node.version}`);
   if (!shows("epochs") || node.master) return null;
   const isNew = node.epoch !== was.epoch;
   return tag("", isNew, `epoch ${isNew && !was.master ? `${was.epoch} → ` : ""}${node.epoch}`);

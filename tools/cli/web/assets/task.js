@@ -32,7 +32,11 @@ function describeHint({ result, lines }, count) {
   return ["", count === 1 ? "Try this next:" : "One solution from here:", lines.slice(0, count)];
 }
 
+// Whether the level asks to remove a rule, and the learner has not yet done so.
+const hasAllRules = () => app.level.without.length > 0 && byId("dialect").selectedIndex === 0;
+
 const requestHint = (count) => enqueue(async () => {
+  if (hasAllRules()) return giveFeedback("", "First remove a rule, in the menu at the top.");
   giveFeedback("", "Searching…");
   giveFeedback(...describeHint(await askAboutSession({ op: "hint" }), count));
 });
@@ -45,7 +49,7 @@ export function scheduleReachabilityCheck() {
   const entry = app.current;
   const progress = entry.progress;
   if (!entry.parent || !progress || progress.solved || progress.mistake) return;
-  if (app.level.goals.length === 0 || app.level.procedure) return;
+  if (app.level.goals.length === 0 || app.level.procedure || hasAllRules()) return;
   reachabilityTimer = setTimeout(async () => {
     const hint = await askAboutSession({ op: "hint", quick: true }).catch(() => ({}));
     if (entry !== app.current || app.feedback || hint.result !== "unreachable") return;

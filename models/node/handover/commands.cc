@@ -1,0 +1,157 @@
+// The commands whose meaning differs from Valkey 9.
+#include <algorithm>
+
+#include "models/node/failover/cluster_state.h"
+#include "models/node/handover/shard.h"
+#include "models/node/ownership/slot_table.h"
+#include "models/node/replies.h"
+#include "models/node/serving/keyspace.h"
+
+namespace slotlab::node::handover {
+namespace {
+
+constexpr std::size_t kMigrationArgs = 4;  // the three fields of the record, and the target
+
+// Returns the reason for which a SETSLOT that names a node of `shard` is refused, or "".
+std::string_view check_setslot(Context& context, const SetslotRequest& request, ShardId shard) {
+  using enum SetslotRequest::Action;
+  const SlotState& slot = own(context).slots[request.slot];
+  if (context.in_exec) return "SETSLOT cannot wait for the shard in a transaction";
+  if (request.action != stable && shard == kNoShard) return "The node's shard is not known yet";
+  if (request.action == node) {
+    return shard == slot.target ? "" : "The slot is not migrating to that node";
+  }
+  if (shard == own(context).shard) return "Target node is in my own shard";
+  if (request.action == importing) return is_ours(context, request.slot) ? "I own the slot" : "";
+  if (!context.rule(Rule::target_pinned)) return "";
+  if (slot.source != kNoShard && has_keys(context.state, request.slot)) {
+    return "Keys have been imported; complete the migration";
+  }
+  if (shard == slot.target || is_gone(context.state, slot.target)) return "";
+  return "The slot is migrating; complete that migration first";
+}
+
+Reply block_caller(Context& context, Purpose purpose, SlotClass slot, std::uint64_t timeout_ms) {
+  wait_for_shard(context, purpose, make_set(slot), timeout_ms, context.caller);
+  context.reply_later = true;
+  return Reply::nil();
+}
+
+std::optional<Reply> forget_member(Context& context, NodeId node) {
+  if (node == context.me() || node == context.my_record().master) return std::nullopt;
+  if (can_forget(context.state, node)) return std::nullopt;
+  if (!own(context).roster.contains(node)) return err("Can't forget a master that has replicas");
+  const NodeRecord* record = context.find(node);
+  if (record != nullptr && !is_failing(*record) && !record->no_addr) {
+    return err("Can't forget a running member of my shard; shut it down or reset it first");
+  }
+  remove_member(context, node);
+  return record == nullptr ? std::optional(Reply::ok()) : std::nullopt;
+}
+
+// A master may leave its shard only if nothing depends on it.
+bool can_leave_shard(Context& context) {
+  if (!is_master(context.state)) return true;
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    if (keeps_keys(context.state, slot)) return false;
+  }
+  return own(context).roster.size() == 1;
+}
+
+}  // namespace
+
+Reply set_slot(Context& context, const SetslotRequest& request) {
+  using enum SetslotRequest::Action;
+  SlotState& slot = own(context).slots[request.slot];
+  const ShardId shard = request.action == stable ? kNoShard : context.find(request.node)->shard;
+  const bool is_owner = is_ours(context, request.slot);
+  if (request.action == node && !context.rule(Rule::source_hands_over)) {
+    if (!is_owner && request.node == context.me()) create_record(context, request.slot, shard);
+    return Reply::ok();
+  }
+  const bool is_source = slot.target != kNoShard || (is_owner && shard != own(context).shard);
+  if (request.action == node && !is_source) return Reply::ok();
+  const std::string_view obstacle = check_setslot(context, request, shard);
+  if (!obstacle.empty()) return err(obstacle);
+  const bool hands_over = request.action == node && is_owner;
+  if (hands_over && has_keys(context.state, request.slot)) return err("The slot still has keys");
+  const bool opens = request.action == importing || request.action == migrating;
+  if (opens && context.rule(Rule::setslot_waits_for_shard) &&
+      !has_shard_reached(context.state, 0)) {
+    return make_no_replicas_error();
+  }
+  if (request.action == importing) slot.source = shard;
+  if (request.action == migrating) slot.target = shard;
+  if (request.action == stable) slot = {.record = slot.record};
+  replicate(context, make_set(request.slot));
+  return block_caller(context, hands_over ? Purpose::hand_over : Purpose::setslot, request.slot,
+                      request.timeout_ms);
+}
+
+Reply assign_slots(Context& context, const SlotSet& slots) {
+  if (!is_master(context.state)) return err("Please use ADDSLOTS only with masters.");
+  for (const SlotClass slot : to_list(slots)) {
+    if (is_gone(context.state, own(context).slots[slot].record.shard)) continue;
+    return err("The slot belongs to a shard; forget all of its nodes first");
+  }
+  for (const SlotClass slot : to_list(slots)) {
+    create_record(context, slot, own(context).shard, /*is_handover=*/false);
+  }
+  replicate(context, slots);
+  return Reply::ok();
+}
+
+void append_migration(const NodeState& state, SlotClass slot, Args& args) {
+  const SlotState& mine = state.config.handover->slots[slot];
+  args.push_back(std::to_string(mine.record.version));
+  args.push_back(mine.record.is_handover ? "1" : "0");
+  args.push_back(std::to_string(index(mine.record.shard)));
+  args.push_back(std::to_string(index(mine.target)));
+}
+
+Reply import_key(Context& context, Args args, Reply (*restore)(Context&, const Args&)) {
+  const std::size_t first = args.size() - kMigrationArgs;
+  const auto read = [&](std::size_t i) { return *read_number<std::uint32_t>(args[first + i]); };
+  const SlotRecord record{read(0), read(1) == 1, static_cast<ShardId>(read(2))};
+  const bool is_target = static_cast<ShardId>(read(3)) == own(context).shard;
+  args.resize(first);
+  const SlotClass slot = *find_key_class(context.settings, args[1]);
+  if (!merge_record(context, slot, record) || own(context).slots[slot].source == kNoShard ||
+      (context.rule(Rule::target_pinned) && !is_target)) {
+    return err("The slot is not migrating to this node");
+  }
+  // The record precedes the keys of each MIGRATE in the stream.
+  const auto is_same_batch = [&](const PendingSetslot& each) {
+    return each.purpose == Purpose::restore && each.slots.has(slot);
+  };
+  if (std::ranges::none_of(context.memory().pending, is_same_batch)) {
+    replicate(context, make_set(slot));
+  }
+  const Reply reply = restore(context, args);
+  return reply.is_error() ? reply : block_caller(context, Purpose::restore, slot, kWaitMs);
+}
+
+std::optional<Reply> intercept(Context& context, std::string_view subcommand, const Args& args) {
+  if (subcommand.starts_with("cluster|delslots") || subcommand == "cluster|flushslots") {
+    return err("A slot leaves its shard only by a migration");
+  }
+  if (subcommand == "cluster|setslot" && !is_master(context.state)) {
+    return err("This node is not the master of its shard");  // redis-cli ignores the usual error
+  }
+  if (subcommand == "cluster|forget") {
+    return forget_member(context, context.settings.directory.by_id(args[2]));
+  }
+  if (subcommand == "cluster|failover" && !is_electable(context.state, context.settings)) {
+    return err("The shard has not admitted this replica yet");
+  }
+  const bool replicates = subcommand == "cluster|replicate";
+  if ((replicates || subcommand == "cluster|reset") && !can_leave_shard(context)) {
+    return err("A master with slots, imports or replicas can't leave its shard");
+  }
+  if (!replicates) return std::nullopt;
+  const NodeRecord* master = context.find(context.settings.directory.by_id(args[2]));
+  if (master == nullptr || master->shard != kNoShard) return std::nullopt;
+  return err("The node's shard is not known yet");
+}
+
+}  // namespace slotlab::node::handover

@@ -1,0 +1,141 @@
+// The terms and members of shards, and the roles that follow from them.
+#include <algorithm>
+
+#include "models/node/handover/shard.h"
+#include "models/node/ownership/slot_table.h"
+#include "models/node/serving/keyspace.h"
+
+namespace slotlab::node::handover {
+namespace {
+
+// The first update of a term has all slots, because a partial resync has no snapshot.
+void start_term(Context& context, protocol::Term term) {
+  own(context).terms[own(context).shard] = term;
+  SlotSet all;
+  all.add(0, context.slot_classes());
+  replicate(context, all);
+  for (const SlotClass slot : to_list(all)) {
+    if (keeps_keys(context.state, slot) || find_active_job(context, make_set(slot))) continue;
+    delete_keys_in_slot(context, slot);
+  }
+}
+
+// A master must be in the node table, or its replicas could neither follow nor replace it.
+void add_missing_masters(Context& context) {
+  auto& nodes = context.config().nodes;
+  if (nodes.size() == 1) return;  // after CLUSTER RESET
+  for (const auto& [shard, term] : own(context).terms) {
+    const NodeRecord* master = context.find(term.master);
+    if ((master != nullptr && master->shard != kNoShard) || is_gone(context.state, shard)) continue;
+    nodes[term.master].shard = shard;
+    save(context);
+  }
+}
+
+}  // namespace
+
+NodeId find_master(const NodeState& state, ShardId shard) {
+  if (shard == kNoShard) return kNoNode;
+  const protocol::Terms& terms = state.config.handover->terms;
+  const auto term = terms.find(shard);
+  const bool is_known = term != terms.end() && state.config.nodes.contains(term->second.master);
+  return is_known ? term->second.master : kNoNode;
+}
+
+bool is_master(const NodeState& state) {
+  return find_master(state, state.config.handover->shard) == state.config.me;
+}
+
+bool is_gone(const NodeState& state, ShardId shard, NodeId except) {
+  return shard == kNoShard || std::ranges::none_of(state.config.nodes, [&](const auto& entry) {
+           return entry.first != except && entry.second.shard == shard;
+         });
+}
+
+bool merge_terms(Context& context, const protocol::Terms& terms) {
+  HandoverState& mine = own(context);
+  bool has_new_term = false;
+  for (const auto& [shard, term] : terms) {
+    if (mine.terms.contains(shard) && term <= mine.terms.at(shard)) continue;
+    mine.terms[shard] = term;
+    context.config().current_epoch = std::max(context.config().current_epoch, term.epoch);
+    has_new_term |= shard == mine.shard;
+    save(context);
+  }
+  return has_new_term;
+}
+
+bool is_electable(const NodeState& state, const NodeSettings& settings) {
+  const HandoverState& mine = *state.config.handover;
+  const protocol::ShardMember admitted{mine.incarnation, true};
+  return !settings.dialect.has(Rule::join_waits_for_shard) ||
+         (mine.roster.contains(state.config.me) && mine.roster.at(state.config.me) == admitted);
+}
+
+bool can_forget(const NodeState& state, NodeId node) {
+  if (state.config.handover->roster.contains(node)) return false;
+  if (!state.config.nodes.contains(node)) return true;
+  const ShardId shard = state.config.nodes.at(node).shard;
+  return find_master(state, shard) != node || is_gone(state, shard, node);
+}
+
+bool enroll(Context& context, NodeId replica, const HandoverGossip& gossip) {
+  HandoverState& mine = own(context);
+  if (!is_master(context.state) || gossip.shard != mine.shard) return false;
+  if (mine.roster.contains(replica) && mine.roster.at(replica).incarnation == gossip.incarnation) {
+    return true;
+  }
+  mine.roster[replica] = {.incarnation = gossip.incarnation};
+  // The wait starts again, with the new roster.
+  std::erase_if(context.memory().pending,
+                [](const PendingSetslot& each) { return each.purpose == Purpose::admit; });
+  replicate(context, {});
+  return true;
+}
+
+void remove_member(Context& context, NodeId node) {
+  own(context).roster.erase(node);
+  save(context);
+  if (is_master(context.state)) replicate(context, {});
+}
+
+void leave_shard(Context& context) {
+  HandoverState& mine = own(context);
+  mine.shard = context.my_record().shard;
+  ++mine.incarnation;
+  for (SlotState& slot : mine.slots) slot = {.record = slot.record};
+  mine.roster.clear();
+  mine.terms.emplace(mine.shard, {context.my_record().config_epoch, context.me()});
+  if (is_master(context.state)) mine.roster[context.me()] = {mine.incarnation, true};
+  save(context);
+}
+
+void record_role_change(Context& context) {
+  const NodeRecord& me = context.my_record();
+  if (me.shard != own(context).shard) leave_shard(context);
+  const protocol::Term term{me.config_epoch, context.me()};
+  if (!me.replica && term > own(context).terms.at(me.shard) &&
+      is_electable(context.state, context.settings)) {
+    start_term(context, term);
+  }
+  add_missing_masters(context);
+}
+
+void derive_roles(Context& context) {
+  for (auto& [id, node] : context.config().nodes) {
+    const NodeId master = find_master(context.state, node.shard);
+    if (master == kNoNode) continue;
+    if (id == master) {
+      set_node_as_master(context, id);
+      node.config_epoch = own(context).terms.at(node.shard).epoch;
+    } else if (node.master != master) {
+      if (id == context.me()) set_my_master(context, {.master = master, .close_slots = false});
+      node.replica = true;
+      record_master(context, id, master);
+      save(context);
+    }
+  }
+  context.my_record().shard = own(context).shard;  // set_my_master() copies one that may be stale
+}
+
+}  // namespace slotlab::node::handover

@@ -1,0 +1,82 @@
+// The operations that the sources of this directory share. See handover_hooks.h.
+#pragma once
+
+#include "models/node/handover_hooks.h"
+#include "models/protocol/rules.h"
+
+namespace slotlab::node::handover {
+
+using protocol::HandoverGossip;
+using protocol::HandoverState;
+using protocol::kNoShard;
+using protocol::Rule;
+using protocol::ShardId;
+using protocol::SlotRecord;
+using protocol::SlotState;
+using Purpose = PendingSetslot::Purpose;
+
+inline constexpr std::uint64_t kWaitMs = SetslotRequest{}.timeout_ms;
+
+inline HandoverState& own(Context& context) { return *context.config().handover; }
+// Whether the slot's record names this node's shard.
+inline bool is_ours(Context& context, SlotClass slot) {
+  return own(context).slots[slot].record.shard == own(context).shard;
+}
+inline void save(Context& context) {
+  context.todo.save = context.todo.fsync = context.todo.update_state = true;
+}
+inline SlotSet make_set(SlotClass slot) {
+  SlotSet slots;
+  slots.add(slot);
+  return slots;
+}
+inline std::vector<SlotClass> to_list(const SlotSet& slots) {
+  std::vector<SlotClass> list;
+  for (std::size_t c = slots.next(0); c != SlotSet::kNone; c = slots.next(c + 1)) {
+    list.push_back(static_cast<SlotClass>(c));
+  }
+  return list;
+}
+
+// records.cc
+
+// Keeps the greater record. Returns true if the node then has `record`.
+bool merge_record(Context& context, SlotClass slot, SlotRecord record);
+void create_record(Context& context, SlotClass slot, ShardId shard, bool is_handover = true);
+// Saves the state, and appends `slots`, the terms and the roster to the replication stream.
+void replicate(Context& context, const SlotSet& slots);
+void derive_slot_table(Context& context);
+
+// members.cc
+
+// Returns the master of the shard's newest term, or kNoNode if it is not in the node table.
+NodeId find_master(const NodeState& state, ShardId shard);
+bool is_master(const NodeState& state);  // of this node's newest term
+// True if the node table has no node of the shard, other than `except`.
+bool is_gone(const NodeState& state, ShardId shard, NodeId except = kNoNode);
+// Returns true if this node's shard has a new term.
+bool merge_terms(Context& context, const protocol::Terms& terms);
+void remove_member(Context& context, NodeId node);
+// Starts a term after a promotion, and leaves the shard after REPLICATE or replica migration.
+void record_role_change(Context& context);
+void derive_roles(Context& context);
+
+// waits.cc
+
+// Waits until every member has acknowledged the stream so far. A `timeout_ms` of 0 is unlimited.
+void wait_for_shard(Context& context, Purpose purpose, const SlotSet& slots,
+                    std::uint64_t timeout_ms = 0, const Caller& caller = {});
+// True if every other member is an online replica that has acknowledged `offset`.
+bool has_shard_reached(const NodeState& state, std::uint64_t offset);
+Reply make_no_replicas_error();
+
+// atomic.cc
+
+// Returns an unfinished job of this master for one of `slots`, or nullptr.
+Job* find_active_job(Context& context, const SlotSet& slots);
+// Ends the job for a slot that has a new record, unless it is the export that created the record.
+void end_outdated_job(Context& context, SlotClass slot);
+// Makes the sender drop the copies of failed migrations, by a handover to this shard itself.
+void revoke_copies(Context& context, const HandoverGossip& gossip);
+
+}  // namespace slotlab::node::handover

@@ -1,0 +1,151 @@
+// The one synchronous operation of the design: a master waits until every member of its shard has
+// acknowledged its replication stream.
+#include <algorithm>
+
+#include "models/node/handover/shard.h"
+#include "models/node/migration/jobs.h"
+#include "models/node/replies.h"
+
+namespace slotlab::node::handover {
+namespace {
+
+struct PurposeRow {
+  const char* subject;
+  Rule rule;  // without it, the master does not wait
+};
+// Indexed by Purpose.
+constexpr PurposeRow kPurposes[] = {{"SETSLOT", Rule::setslot_waits_for_shard},
+                                    {"handover", Rule::setslot_waits_for_shard},
+                                    {"RESTORE", Rule::restore_waits_for_shard},
+                                    {"imported keys", Rule::restore_waits_for_shard},
+                                    {"new member", Rule::join_waits_for_shard}};
+const PurposeRow& find_row(Purpose purpose) { return kPurposes[static_cast<std::size_t>(purpose)]; }
+
+bool has_reached(const NodeState& state, NodeId member, std::uint64_t offset) {
+  const VolatileState& memory = state.memory;
+  if (member == state.config.me) return true;
+  if (!memory.attached.contains(member) || memory.syncing.contains(member)) return false;
+  return offset <= (memory.acknowledged.contains(member) ? memory.acknowledged.at(member) : 0);
+}
+
+Caller get_caller(const PendingSetslot& pending) {
+  return {pending.caller, pending.connection, pending.purpose == Purpose::restore};
+}
+
+// Every member knows that the slots are empty and where they go, so none can create another record.
+void hand_over(Context& context, const PendingSetslot& pending) {
+  for (const SlotClass slot : to_list(pending.slots)) {
+    const ShardId target = own(context).slots[slot].target;
+    if (target != kNoShard) create_record(context, slot, target);
+  }
+  replicate(context, pending.slots);
+  if (pending.caller == sim::kNoActor) return;
+  // OK must mean that the record survives this node.
+  wait_for_shard(context, Purpose::setslot, {}, pending.timeout_ms, get_caller(pending));
+}
+
+void finish_wait(Context& context, const PendingSetslot& pending) {
+  switch (pending.purpose) {
+    case Purpose::setslot:
+    case Purpose::restore:
+      return send_reply(context, get_caller(pending), Reply::ok());
+    case Purpose::hand_over:
+      return hand_over(context, pending);
+    case Purpose::prepare:
+      if (const Job* job = find_active_job(context, pending.slots)) {
+        send_job_message(context, *job, JobMessage::Kind::request);
+      }
+      return;
+    case Purpose::admit:
+      for (auto& [id, member] : own(context).roster) member.is_admitted = true;
+      return replicate(context, {});
+  }
+}
+
+void finish_ready_waits(Context& context) {
+  const auto is_ready = [&](const PendingSetslot& each) {
+    return !context.rule(find_row(each.purpose).rule) ||
+           has_shard_reached(context.state, each.offset);
+  };
+  std::vector<PendingSetslot>& waits = context.memory().pending;
+  while (true) {
+    const auto ready = std::ranges::find_if(waits, is_ready);
+    if (ready == waits.end()) return;
+    const PendingSetslot pending = std::move(*ready);
+    waits.erase(ready);
+    finish_wait(context, pending);
+  }
+}
+
+// Starts the waits that need no command, also after a timeout, a restart or a failover.
+void start_background_waits(Context& context) {
+  SlotSet atomic;
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    if (own(context).slots[slot].is_atomic && is_ours(context, slot)) atomic.add(slot);
+  }
+  bool needs_admission = std::ranges::any_of(
+      own(context).roster, [](const auto& entry) { return !entry.second.is_admitted; });
+  for (const PendingSetslot& pending : context.memory().pending) {
+    if (pending.purpose == Purpose::hand_over) atomic.remove_all(pending.slots);
+    if (pending.purpose == Purpose::admit) needs_admission = false;
+  }
+  if (!atomic.empty()) wait_for_shard(context, Purpose::hand_over, atomic);
+  if (needs_admission) wait_for_shard(context, Purpose::admit, {});
+}
+
+}  // namespace
+
+// Not NOREPLICAS, which valkey-cli ignores in step 5.
+Reply make_no_replicas_error() { return err("Not every member of the shard is reachable"); }
+
+bool has_shard_reached(const NodeState& state, std::uint64_t offset) {
+  return std::ranges::all_of(state.config.handover->roster, [&](const auto& entry) {
+    return has_reached(state, entry.first, offset);
+  });
+}
+
+bool can_redirect(const NodeState& state, const NodeSettings& settings) {
+  if (!is_master(state) || !settings.dialect.has(Rule::setslot_waits_for_shard)) return true;
+  for (const auto& [id, member] : state.config.handover->roster) {
+    // Clients do not wait for a failed member. If it is promoted, it lacks other writes too.
+    const bool has_failed = !state.config.nodes.contains(id) || state.config.nodes.at(id).fail;
+    if (!member.is_admitted || has_failed) continue;
+    if (!has_reached(state, id, state.memory.redirect_offset)) return false;
+  }
+  return true;
+}
+
+void wait_for_shard(Context& context, Purpose purpose, const SlotSet& slots,
+                    std::uint64_t timeout_ms, const Caller& caller) {
+  add_pending(context, {.args = {find_row(purpose).subject},
+                        .caller = caller.actor,
+                        .connection = caller.connection,
+                        .timeout_ms = timeout_ms,
+                        .offset = context.memory().offset,
+                        .acknowledged = {},
+                        .purpose = purpose,
+                        .slots = slots});
+}
+
+void fail_wait(Context& context, const PendingSetslot& pending) {
+  if (pending.caller != sim::kNoActor) {
+    send_reply(context, get_caller(pending), make_no_replicas_error());
+  } else if (Job* job = find_active_job(context, pending.slots)) {
+    fail_job(context, *job, "Not every member of the shard is reachable (the slots may yet move)");
+  }
+}
+
+void reconcile(Context& context) {
+  record_role_change(context);
+  if (!is_master(context.state)) {
+    for (const auto& each : std::exchange(context.memory().pending, {})) fail_wait(context, each);
+  } else if (!context.memory().manual.running) {  // a manual failover needs a constant offset
+    start_background_waits(context);
+    finish_ready_waits(context);
+  }
+  if (!context.todo.update_state) return;  // every change of their inputs sets it
+  derive_slot_table(context);
+  derive_roles(context);
+}
+
+}  // namespace slotlab::node::handover

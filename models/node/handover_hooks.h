@@ -1,0 +1,59 @@
+// The calls from the shared handlers into handover/, which implements a proposal that no server
+// has. SOURCE: docs/handover.md.
+// REQUIRES (all but the first): Context::uses_handover().
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "models/node/context.h"
+#include "models/node/ownership/setslot.h"
+
+namespace slotlab::node::handover {
+
+// Converts an initial view. `owners` has the actual owner of each slot, whose record wins.
+protocol::HandoverState make_state(const DurableState& config, const SlotMap& owners);
+
+// Continues the commands that wait for the shard. Then derives the owners, open slots and roles of
+// the node table from the records and terms, which overrides any other change to them.
+void reconcile(Context& context);
+
+// The cluster bus. `sender` is a known node.
+protocol::HandoverGossip make_gossip(const NodeState& state);
+void receive_gossip(Context& context, NodeId sender, const protocol::HandoverGossip& gossip);
+
+// Replication.
+protocol::ShardUpdate make_snapshot(const NodeState& state);
+void apply_update(Context& context, const protocol::ShardUpdate& update);
+// Adds a replica to the roster before its sync. Returns false if the sync must be refused.
+bool enroll(Context& context, NodeId replica, const protocol::HandoverGossip& gossip);
+// Reports that the shard has not acknowledged a command, which is no longer pending.
+void fail_wait(Context& context, const PendingSetslot& pending);
+
+// Membership.
+bool is_electable(const NodeState& state, const NodeSettings& settings);
+// False for a member of this shard, and for a master that a known node may have to replace.
+bool can_forget(const NodeState& state, NodeId node);
+// Call after this node has left its shard, as by CLUSTER RESET.
+void leave_shard(Context& context);
+
+// Commands. Returns nullopt if the handler of the subcommand, such as "cluster|forget", is to run.
+std::optional<Reply> intercept(Context& context, std::string_view subcommand, const Args& args);
+Reply set_slot(Context& context, const SetslotRequest& request);
+// ADDSLOTS. ERRORS: returns an error reply if a node of a slot's shard is still known.
+Reply assign_slots(Context& context, const SlotSet& slots);
+// Appends the slot's record and target to a RESTORE-ASKING of MIGRATE.
+void append_migration(const NodeState& state, SlotClass slot, Args& args);
+// Runs such a command. `restore` is the handler of the plain command.
+Reply import_key(Context& context, Args args, Reply (*restore)(Context&, const Args&));
+// False while a member that may be promoted lacks the last SETSLOT or MIGRATE, which ended at
+// VolatileState::redirect_offset. It would not redirect to a key that a client writes after an ASK.
+bool can_redirect(const NodeState& state, const NodeSettings& settings);
+// True if this node's shard owns or imports the slot.
+bool keeps_keys(const NodeState& state, SlotClass slot);
+
+// Atomic slot migration: the target has received all writes, and then the source its request.
+void prepare_import(Context& context, Job& job, const protocol::HandoverGossip& source);
+void commit_export(Context& context, Job& job, const protocol::HandoverGossip& target);
+
+}  // namespace slotlab::node::handover

@@ -1,0 +1,86 @@
+// The state and messages of the dialect `handover`, a proposal that no server implements.
+// SOURCE: docs/handover.md.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <tuple>
+#include <vector>
+
+#include "models/protocol/directory.h"
+#include "models/protocol/slots.h"
+#include "sim/base/flat_map.h"
+
+namespace slotlab::protocol {
+
+using ShardId = NodeId;  // the node that created the shard
+inline constexpr ShardId kNoShard = kNoNode;
+
+// Names the shard that owns a slot. The greatest record wins.
+struct SlotRecord {
+  std::uint32_t version = 0;  // 0: the slot has never been assigned
+  bool is_handover = false;   // false: ADDSLOTS created it, so keys may be on other shards
+  ShardId shard = kNoShard;
+  auto members() const { return std::tie(version, is_handover, shard); }
+  auto operator<=>(const SlotRecord&) const = default;
+};
+
+// Names the master of a shard. The greatest term wins.
+struct Term {
+  Epoch epoch = 0;
+  NodeId master = kNoNode;
+  auto members() const { return std::tie(epoch, master); }
+  auto operator<=>(const Term&) const = default;
+};
+using Terms = sim::FlatMap<ShardId, Term>;
+
+// A node's record of a slot, and its shard's part in the migration that leads to the next record.
+struct SlotState {
+  SlotRecord record = {};
+  // The shard of the next record. The source keeps it until that shard has announced the record.
+  ShardId target = kNoShard;
+  ShardId source = kNoShard;  // set while the slot is importing
+  bool is_atomic = false;     // the migration ends without a further command
+  auto members() const { return std::tie(record, target, source, is_atomic); }
+  bool operator==(const SlotState&) const = default;
+};
+
+// A node for which the master of its shard waits.
+struct ShardMember {
+  std::uint16_t incarnation = 0;
+  bool is_admitted = false;  // it may be promoted
+  auto members() const { return std::tie(incarnation, is_admitted); }
+  bool operator==(const ShardMember&) const = default;
+};
+using Roster = sim::FlatMap<NodeId, ShardMember>;
+
+// The addition to nodes.conf.
+struct HandoverState {
+  std::vector<SlotState> slots = {};  // indexed by slot class
+  Terms terms = {};
+  ShardId shard = kNoShard;
+  std::uint16_t incarnation = 0;  // how often this node has left a shard
+  Roster roster = {};             // the members of `shard`
+  auto members() const { return std::tie(slots, terms, shard, incarnation, roster); }
+  bool operator==(const HandoverState&) const = default;
+};
+
+// The addition to a bus packet, to PSYNC and to the messages of an atomic slot migration.
+struct HandoverGossip {
+  std::vector<SlotRecord> records = {};  // indexed by slot class
+  Terms terms = {};
+  ShardId shard = kNoShard;  // this and the rest describe the sender
+  std::uint16_t incarnation = 0;
+  SlotSet prepared = {};  // it has a copy of these slots from an atomic slot migration
+  auto members() const { return std::tie(records, terms, shard, incarnation, prepared); }
+};
+
+// A part of a master's state, in its replication stream or in a snapshot.
+struct ShardUpdate {
+  std::map<SlotClass, SlotState> slots = {};
+  Terms terms = {};
+  Roster roster = {};
+  auto members() const { return std::tie(slots, terms, roster); }
+};
+
+}  // namespace slotlab::protocol

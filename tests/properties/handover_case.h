@@ -1,0 +1,39 @@
+// Generates and runs one case of the ownership claim without preconditions. See docs/handover.md.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace slotlab::generators {
+
+struct HandoverOutcome {
+  enum class Verdict {
+    passed,
+    outside_assumptions,  // a shard has no electable member left
+    lost_slot,            // it has no owner, or the nodes disagree
+    lost_key,
+    two_owners,  // the current masters of two shards accept new keys in one slot
+    undone_failover,
+    no_progress,
+    no_refinement,
+  };
+  Verdict verdict = Verdict::passed;
+  std::string log = {};  // the scenario, the events and the reason; only on request
+  // What happened while faults were injected.
+  bool has_overlap = false;    // a failover in the source or destination of a migrating slot
+  bool has_migration = false;  // a slot ended on another shard
+  bool has_member_change = false;
+  std::size_t refined_changes = 0;
+};
+
+struct HandoverOptions {
+  std::string dialect;
+  bool checks_steps = true;        // false: judge only the state in which the run ends
+  bool checks_refinement = false;  // REQUIRES: the dialect has slot records
+  bool keeps_log = false;
+};
+
+// The seed determines the scenario and its schedule.
+HandoverOutcome run_handover_case(std::uint64_t seed, const HandoverOptions& options);
+
+}  // namespace slotlab::generators

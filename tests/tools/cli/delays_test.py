@@ -166,7 +166,7 @@ def test_violation_is_announced_if_the_search_continues(slotlab):
 def test_bound_reached_under_a_limit_does_not_pass(slotlab):
     report = slotlab.json("check", find_ladder(2), "--max-states", 3000, status=3)
     assert (report["verdict"], report["bounded"]["completed_delays"]) == ("inconclusive", 0)
-    slotlab.expect(3, "use --delays 0 to accept that", "check", find_ladder(2), "--max-states", 3000)
+    slotlab.expect(3, "use --delays 0 to accept", "check", find_ladder(2), "--max-states", 3000)
 
 
 # SOURCE: the state count is that of a sequential search: kMaxStacks = 1 in delay_levels.cc.

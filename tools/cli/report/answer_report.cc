@@ -488,7 +488,7 @@ std::string format_answer(const CheckTarget& target, const CheckResult& result,
 std::string format_dialect(const std::string& dialect) {
   std::string text = protocol::strip_switches(dialect);
   if (text == protocol::kHandoverDialect) {
-    return text == dialect ? "the handover proposal" : "a modified handover proposal";
+    return text == dialect ? "handover proposal" : "modified handover proposal";
   }
   const std::size_t dash = text.find('-');
   if (dash == std::string::npos || !protocol::find_dialect(text) ||

@@ -29,6 +29,11 @@ bool is_open_slot(const node::DurableState& config, protocol::SlotClass slot) {
          config.importing_from[slot] != protocol::kNoNode;
 }
 
+// An interruption excuses an unfinished migration only until a recovery has finished.
+bool is_interrupted(const ActorRoles& roles, const sim::SystemView& view) {
+  return operator_aborted(roles, view) && !procedure_done(roles, view);
+}
+
 Damage make_data_damage(const Rating& rating, Violation violation, std::size_t event) {
   violation.rate(rating);
   const bool is_excused = !rating.excuse.empty();
@@ -271,7 +276,7 @@ Rating DamageMonitor::rate_slot(protocol::SlotClass slot, bool is_unowned,
   // A node ignores gossip about a slot that it is importing.
   if (!is_unowned) {
     return classify(
-        {.is_unfinished = is_open_on_any(slot), .was_interrupted = operator_aborted(roles_, view)});
+        {.is_unfinished = is_open_on_any(slot), .was_interrupted = is_interrupted(roles_, view)});
   }
   return rate_gone_owner(slot);
 }
@@ -322,11 +327,12 @@ Rating DamageMonitor::rate_lasting_violation(std::string_view property,
                                              const sim::SystemView& view) const {
   if (property == kSlotsMoved) {
     const bool had_fault = std::ranges::any_of(nodes_, &NodeHistory::had_fault);
-    return classify({.is_unfinished = true, .was_interrupted = had_fault});
+    return classify(
+        {.is_unfinished = true, .was_interrupted = had_fault || operator_aborted(roles_, view)});
   }
   LossFacts facts{.is_partitioned = !is_connected(roles_, view),
                   .is_unfinished = property == kNoOpenSlots || property == kNoOrphanedKeys,
-                  .was_interrupted = operator_aborted(roles_, view)};
+                  .was_interrupted = is_interrupted(roles_, view)};
   for (std::size_t i = 0; property == kNoOrphanedKeys && i < roles_.slots.count(); ++i) {
     const auto slot = static_cast<protocol::SlotClass>(i);
     for (const NodeHistory& node : nodes_) {

@@ -2,6 +2,7 @@
 // search reached the states that a scenario is meant to exercise. It can also be the premise of
 // leads-to.
 #include <algorithm>
+#include <set>
 
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
@@ -73,7 +74,7 @@ bool owner_changed(const ActorRoles& roles, const sim::SystemView& view) {
   });
 }
 
-// Finds a slot of a requested move that only its initial shard claims.
+// Finds a slot of a requested move that only one of its sources claims.
 std::optional<Violation> find_unmoved_slot(const ActorRoles& roles, const sim::SystemView& view) {
   for (const RequestedMove& move : roles.moves) {
     const auto slot = roles.slots.find_class(move.slots.first);
@@ -165,11 +166,36 @@ PropertyInfo make_goal(const char* name, PredicateFn holds, Input input, const c
           .holds = holds};
 }
 
+std::set<protocol::Slot> list_named_slots(const oper::Operator& op) {
+  std::set<protocol::Slot> slots;
+  for (const oper::Step& step : op.plan()) {
+    if (step.move) slots.insert(step.move->slot.value);
+    if (!step.send) continue;
+    for (const protocol::SlotRange range : step.send->slots) slots.insert(range.first);
+  }
+  return slots;
+}
+
+// Whether another operator has waited for the end of this one, and finished on the same slots.
+bool has_finished_recovery(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
+  const auto awaits_end = [&](const auto& entry) {
+    return entry.second.actor == id && entry.second.finished == 0;
+  };
+  return any_operator(roles, view, [&](const oper::Operator& other) {
+    if (!other.is_done() || std::ranges::none_of(other.config().binding.dependencies, awaits_end)) {
+      return false;
+    }
+    const std::set<protocol::Slot> slots = list_named_slots(get_operator(view, id));
+    return !slots.empty() && std::ranges::includes(list_named_slots(other), slots);
+  });
+}
+
 }  // namespace
 
 bool procedure_done(const ActorRoles& roles, const sim::SystemView& view) {
-  return !roles.operators.empty() &&
-         !any_operator(roles, view, [](const oper::Operator& op) { return !op.is_done(); });
+  return !roles.operators.empty() && std::ranges::all_of(roles.operators, [&](sim::ActorId id) {
+    return get_operator(view, id).is_done() || has_finished_recovery(roles, view, id);
+  });
 }
 
 bool operator_aborted(const ActorRoles& roles, const sim::SystemView& view) {
@@ -188,7 +214,7 @@ std::vector<PropertyInfo> list_progress_properties() {
        .find = find_running_operator,
        .message = "{0} is still at step {1}"},
       make_goal(kProcedureDone, procedure_done, Input::actors,
-                "Every operator has finished every step."),
+                "Every operator, or its recovery, has finished every step."),
       make_goal(kOperatorAborted, operator_aborted, Input::actors,
                 "An operator has aborted with steps remaining."),
       make_goal(kCommandRefused, command_refused, Input::actors,
@@ -199,7 +225,7 @@ std::vector<PropertyInfo> list_progress_properties() {
       make_goal("owner-changed", owner_changed, Input::views,
                 "A live node claims a slot that it did not own initially."),
       {.name = kSlotsMoved,
-       .description = "Every slot that an operator's steps migrate has left its initial shard.",
+       .description = "Every slot that an operator's steps migrate has left each of its sources.",
        .modality = sim::Modality::sometimes,
        .backends = kModel | kServerFuzz,
        .projection = encode_slots_and_keys,

@@ -25,7 +25,7 @@ namespace slotlab::properties {
 // Slots that an operator's steps ask to move out of their shard.
 struct RequestedMove {
   protocol::SlotRange slots;
-  std::vector<std::string> sources;  // the names of the initial owner and of its replicas
+  std::vector<std::string> sources;  // the nodes of the shards that the slots should leave
 };
 
 // Identifies the nodes, operators and clients of a system, and its initial slots and keys.

@@ -160,38 +160,60 @@ std::optional<oper::Dependency> make_dependency(const SystemLayout& layout,
   return std::nullopt;  // an analysis has removed that operator from the scenario
 }
 
-// Whether the operators' steps give `slot` to another shard than `sources`, and never revoke that.
-bool requests_move(const Scenario& scenario, protocol::Slot slot,
-                   const std::vector<std::string>& sources) {
-  bool is_requested = false;
+bool sends_word(const oper::Step& step, const char* word) {
+  return step.send && std::ranges::any_of(step.send->args, [&](const oper::CommandArg& arg) {
+           return equals_ignore_case(arg.text, word);
+         });
+}
+
+// Names a shard by its initial master.
+std::string find_initial_shard(const Scenario& scenario, const std::string& name) {
+  const NodeSpec* const node = scenario.node(name);
+  return node != nullptr && node->replica_of ? node->replica_of->value : name;
+}
+
+// Returns the shards that have `slot` at the start or on the way, but should not have it once the
+// operators are done. The last request of each operator counts, unless a later step can revoke it.
+std::set<std::string> list_left_shards(const Scenario& scenario, protocol::Slot slot,
+                                       const std::string& owner) {
+  std::set<std::string> passed = {owner}, permitted;
   for (const OperatorSpec& op : scenario.operators) {
+    if (op.tool) return {};      // It reports its own failure, and may move the slot anywhere.
+    std::set<std::string> last;  // the possible owners after the steps so far; empty: no request
     for (const oper::Step& step : op.steps) {
-      if (!step.send || step.send->args.size() < 2) continue;
-      const auto has = [&](const char* word) {
-        return std::ranges::any_of(step.send->args, [&](const oper::CommandArg& arg) {
-          return equals_ignore_case(arg.text, word);
-        });
-      };
-      if (has("CANCEL") || has("CANCELSLOTMIGRATIONS")) return false;
-      if (!contains_slot(step.send->slots, slot) || !(has("NODE") || has("IMPORT"))) continue;
-      const std::string& destination = has("NODE") ? step.send->args.back().text : step.to.value;
-      if (std::ranges::count(sources, destination) > 0) return false;
-      if (!step.only_if) is_requested = true;
+      if (sends_word(step, "CANCEL") || sends_word(step, "CANCELSLOTMIGRATIONS")) {
+        if (scenario.operators.size() > 1) return {};  // It can follow any other's request.
+        if (passed.contains(find_initial_shard(scenario, step.to.value))) last = passed;
+      }
+      const bool names_owner = sends_word(step, "NODE");
+      if (!names_owner && !sends_word(step, "IMPORT")) continue;
+      if (!contains_slot(step.send->slots, slot)) continue;
+      const auto named = std::ranges::find_if(step.send->args, &oper::CommandArg::is_node);
+      if (names_owner && named == step.send->args.end()) continue;
+      const std::string shard =
+          find_initial_shard(scenario, names_owner ? named->text : step.to.value);
+      if (last.empty()) last = passed;
+      if (!step.only_if) last.clear();
+      last.insert(shard);
+      passed.insert(shard);
     }
+    permitted.merge(last);
   }
-  return is_requested;
+  if (permitted.empty()) return {};
+  std::erase_if(passed, [&](const std::string& shard) { return permitted.contains(shard); });
+  return passed;
 }
 
 void add_requested_moves(const Scenario& scenario, properties::ActorRoles& roles) {
   for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
     if (roles.initial_owner[slot] == protocol::kNoNode) continue;
-    const std::string& owner = roles.directory[roles.initial_owner[slot]].name;
-    properties::RequestedMove move{roles.slots.range(slot), {owner}};
-    for (const NodeSpec& node : scenario.nodes) {
-      if (node.replica_of && node.replica_of->value == owner)
-        move.sources.push_back(node.name.value);
+    properties::RequestedMove move{roles.slots.range(slot), {}};
+    const std::set<std::string> left = list_left_shards(
+        scenario, move.slots.first, roles.directory[roles.initial_owner[slot]].name);
+    for (const std::string& name : scenario.node_names()) {
+      if (left.contains(find_initial_shard(scenario, name))) move.sources.push_back(name);
     }
-    if (requests_move(scenario, move.slots.first, move.sources)) roles.moves.push_back(move);
+    if (!left.empty()) roles.moves.push_back(std::move(move));
   }
 }
 

@@ -30,10 +30,8 @@ std::vector<CheckSpec> make_default_checks(const Scenario& scenario) {
   }
   add("views-agree", sim::Modality::eventually_always);
   // The others ignore an anchor slot that no replica takes over, although it stops the cluster.
-  const bool can_lose_anchor = std::ranges::any_of(scenario.nodes, [&](const NodeSpec& node) {
-    return node.replica_of && scenario.node(node.replica_of->value)->anchor;
-  });
-  if (can_lose_anchor) add("state-ok", sim::Modality::eventually_always);
+  if (std::ranges::any_of(scenario.nodes, &NodeSpec::anchor))
+    add("state-ok", sim::Modality::eventually_always);
   add("replicas-have-master", sim::Modality::eventually_always);
   if (scenario.operators.empty()) return checks;
   add("procedure-done", sim::Modality::leads_to, "no-open-slots");

@@ -21,8 +21,8 @@ constexpr std::uint64_t kSettledWalkPeriod = 32;
 constexpr std::uint64_t kRoutineChoicePeriod = 32;
 // Instead of one in so many choices, a timer fires early. One in so many walks holds back
 // heartbeats.
-constexpr std::uint64_t kEarlyTimerPeriod = 6, kHeldHeartbeatsPeriod = 4;
-constexpr std::uint64_t kMaxTournamentSize = 64;
+constexpr std::uint64_t kEarlyTimerPeriod = 6, kHeldHeartbeatsPeriod = 2;
+constexpr std::uint64_t kMaxTournamentSize = 24;
 // A batch is a fraction of the walks so far, because the corpus changes fastest at the start.
 constexpr std::uint64_t kWalkBatchDivisor = 16, kMaxWalkBatch = 256;
 constexpr std::size_t kMaxCorpusEntries = 500'000;
@@ -144,7 +144,7 @@ class GuidedWalks::Walk {
     RunPrefix prefix = *rarest->prefix;
     prefix.suspended.clear();
     for (const Suspension suspension : rarest->prefix->suspended) {
-      if (random_.bernoulli(7, 8)) prefix.suspended.push_back(suspension);
+      if (random_.bernoulli(15, 16)) prefix.suspended.push_back(suspension);
     }
     return prefix;
   }

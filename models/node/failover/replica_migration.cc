@@ -72,11 +72,12 @@ std::vector<NodeId> replica_migration_targets(const NodeState& state,
     }
   }
   const std::size_t my_shard_replicas = all_working[protocol::index(me.master)];
-  if (orphans.empty() || max_replicas < 2 || my_shard_replicas != max_replicas) return {};
+  if (max_replicas < 2 || my_shard_replicas != max_replicas) return {};
   // Only the barrier also excludes replicas that are PFAIL.
   std::vector<NodeId> healthy = find_replicas(state, me.master);
   std::erase_if(healthy, [&](NodeId node) { return is_failing(state.config.nodes.at(node)); });
   if (healthy.size() <= kMigrationBarrier) return {};
+  if (orphans.empty()) return {};  // A comparison of IDs would make `check` search both orders.
   if (find_migration_candidate(state, settings, all_working, max_replicas) != state.config.me)
     return {};
   return orphans;

@@ -84,6 +84,23 @@ def test_error_of_the_procedure_is_in_the_first_lines(slotlab, write_file):
     slotlab.expect(3, "stops at step 1 with \"ERR I'm not the owner", "check", path)
 
 
+@pytest.mark.parametrize(
+    "name, status, message",
+    (
+        ("waits-forever", 0, "can stop at step 4 without the reply that it waits for"),
+        ("gives-up", 0, "can stop at step 4 without the reply that it waits for"),
+        ("second-move-fails", 1, "B still owns slot 7"),
+        ("earlier-cancel", 1, "A still owns slot 7"),
+        ("earlier-assignment", 1, "A still owns slot 7"),
+        ("partial-recovery", 1, "is still open on B"),
+        ("anchor-is-lost", 0, "DOCUMENTED LOSS"),
+    ),
+)
+def test_end_of_the_run_is_judged(slotlab, name, status, message):
+    args = (f"tests/data/ends/{name}.yaml", "--dialect", "valkey-9", "--delays", 1)
+    assert message in flatten(slotlab.output("check", *args, status=status).split("\n\n")[0])
+
+
 def test_order_and_its_fix(slotlab):
     text = slotlab.output("check", "--order", "1,2,3,5,4,6", *BETWEEN, "--delays", 0, status=1)
     assert "step 5 (SETSLOT NODE on A) runs before step 4" in flatten(text)

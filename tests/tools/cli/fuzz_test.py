@@ -132,7 +132,7 @@ def test_finds_deadlock(slotlab):
 @pytest.mark.no_sanitize
 def test_known_finding_is_rediscovered(slotlab, tmp_path):
     report = slotlab.json(*TWO_MIGRATIONS, "--out", tmp_path, status=1)
-    finding = report["findings"][0]
+    (finding,) = report["findings"]
     assert finding["property"] == "no-key-loss"
     assert "still claims slot 3300 with a higher config epoch" in finding["cause"]
     assert finding["found_in"] == [{"seed": 2, "operations": "reshard + migration"}]

@@ -55,11 +55,11 @@ struct RunOrigin {
   bool has_exact_delays = false;  // A run with that many is.
 };
 
-// A run in which an operator gets an error and sends no further command.
+// A run in which an operator gets no further, because of an error or a condition that stays false.
 struct ProcedureStop {
-  std::string step, reply;  // The label of the step, if any, and the error.
+  std::string step, reply;  // The label of the step, and the error; either can be empty.
   std::optional<properties::Violation> open_slot = {};  // The slot that it leaves open, if any.
-  bool needs_fault = false;
+  bool needs_fault = false, needs_delay = false;
   bool is_certain = false;  // No run was found in which the procedure finishes.
 };
 

@@ -69,9 +69,10 @@ ProcedureStop describe_stop(const CheckTarget& target, const sim::Run& run) {
   ProcedureStop stop;
   for (const sim::ActorId id : target.roles->operators) {
     const auto& op = static_cast<const oper::Operator&>(world.actor(id));
-    if (!op.is_refused()) continue;
+    if (op.is_done() || (!op.is_refused() && !stop.step.empty())) continue;
     if (!op.config().tool) stop.step = op.plan().at(op.phase()).label.value;
     stop.reply = printable(op.format_error());
+    if (op.is_refused()) break;
   }
   stop.open_slot = properties::find_violation(
       properties::make_property(properties::kNoOpenSlots, sim::Modality::always, target.roles),

@@ -37,7 +37,7 @@ void add_statistics(sim::ExploreResult& total, const sim::ExploreResult& other);
 // Returns the verdict. `shortfall` says why less than the minimum was searched, or is empty.
 sim::PropertyResult decide_property(const PropertyEvidence& evidence, const std::string& shortfall);
 
-// Describes the error at which an operator has stopped. REQUIRES: one has, at the end of `run`.
+// Describes where an operator has stopped. REQUIRES: one is not done at the end of `run`.
 ProcedureStop describe_stop(const CheckTarget& target, const sim::Run& run);
 
 }  // namespace slotlab

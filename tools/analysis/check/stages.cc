@@ -365,6 +365,45 @@ class StageRunner {
     }
   }
 
+  std::optional<ProcedureStop> describe_stop_of(const PropertyEvidence& evidence) {
+    if (!evidence.worst.run) return std::nullopt;
+    ProcedureStop stop =
+        describe_stop(orders_.target(evidence.order)->searched(), *evidence.worst.run);
+    stop.needs_delay = evidence.delays > 0;
+    return stop;
+  }
+
+  // Looks for a run without faults and delays in which an operator polls in vain.
+  std::optional<ProcedureStop> find_endless_wait() {
+    scenario::Scenario fault_free = *target_.scenario;
+    fault_free.faults.clear();
+    fault_free.clients = {};
+    for (scenario::OperatorSpec& op : fault_free.operators) {
+      op.fair = true;
+      op.may_abort = false;
+    }
+    fault_free.checks = {{.property = {properties::kProcedureDone},
+                          .then = {},
+                          .modality = sim::Modality::eventually_always}};
+    CheckTarget target = make_target(fault_free, target_.dialect);
+    prune_bystanders(target);
+    StageRunner runner(target, options_, context_);
+    runner.search_levels(0, budget_);
+    return runner.describe_stop_of(runner.evidence_.front());
+  }
+
+  std::optional<ProcedureStop> find_stop() {
+    if (evidence_.size() == checked().size()) return std::nullopt;
+    const PropertyEvidence &refused = evidence_[checked().size()], &done = evidence_.back();
+    std::optional<ProcedureStop> stop = describe_stop_of(refused);
+    const bool is_routine = stop && !stop->needs_fault && !stop->needs_delay;
+    if (!is_routine && !cancelled_by_ && std::ranges::none_of(checked(), is_permanent)) {
+      if (auto wait = find_endless_wait()) stop = std::move(wait);
+    }
+    if (stop) stop->is_certain = !done.worst.run && count_complete_levels() > 0;
+    return stop;
+  }
+
   // Returns why less than the minimum was searched, or "".
   std::string describe_shortfall() const {
     if (cancelled_by_) return "the search stopped early";
@@ -392,6 +431,7 @@ class StageRunner {
   }
 
   CheckResult finish() {
+    result_.stop = find_stop();
     set_statistics();
     const std::string shortfall = describe_shortfall();
     for (std::size_t p = 0; p < checked().size(); ++p) {
@@ -401,11 +441,6 @@ class StageRunner {
       result_.gaps.push_back(evidence.gap.empty() ? shortfall : evidence.gap);
       result_.origins.push_back({orders_.target(evidence.order), orders_.describe(evidence.order),
                                  evidence.delays, evidence.has_exact_delays});
-    }
-    const auto goals = std::span(evidence_).subspan(checked().size());  // list_procedure_goals()
-    if (!goals.empty() && goals[0].worst.run) {
-      result_.stop = describe_stop(orders_.target(goals[0].order)->searched(), *goals[0].worst.run);
-      result_.stop->is_certain = !goals[1].worst.run && count_complete_levels() > 0;
     }
     result_.varies_epochs = orders_.varies_epochs();
     result_.varies_ids = orders_.varies_ids();

@@ -132,9 +132,11 @@ bool is_shortest_run(const sim::PropertyResult& property) {
 
 std::string format_procedure_stop(const ProcedureStop& stop) {
   std::string text = stop.needs_fault ? "after a fault, " : "";
+  if (stop.needs_delay && !stop.needs_fault) text = "when a message is late, ";
   text += stop.is_certain ? "the procedure stops" : "the procedure can stop";
   if (!stop.step.empty()) text += " at step " + stop.step;
-  text += fmt::format(" with \"{}\"", stop.reply);
+  text += stop.reply.empty() ? " without the reply that it waits for"
+                             : fmt::format(" with \"{}\"", stop.reply);
   if (stop.open_slot) text += fmt::format(", which leaves {} open", format_slots(*stop.open_slot));
   return text;
 }

@@ -185,6 +185,12 @@ ViolationSummary summarize_violation(const CheckTarget& target, std::size_t prop
   for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
   if (checked.explain && checked.modality != sim::Modality::leads_to && !checked.holds(world)) {
     result.explanation = checked.explain(world);
+    // The first slots without an owner can be others than those that remain so.
+    const auto first = properties::find_violation(checked, world);
+    const properties::Violation& last = outcome.outcome;
+    if (first && last.slots && first->row() == last.row() && first->slots != last.slots) {
+      result.explanation = format_violation(last);
+    }
   }
   result.severity = outcome.severity;
   return {.outcome = format_outcome(outcome), .violation = outcome.outcome};

@@ -222,8 +222,13 @@ Sample fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
 
 std::vector<std::vector<ViolatingRun>> group_failures(const std::vector<ViolatingRun>& failures) {
   std::map<std::tuple<bool, std::string, std::string>, std::vector<ViolatingRun>> by_kind;
-  for (const ViolatingRun& each : failures)
-    by_kind[{each.has_fault, each.property, each.mechanism}].push_back(each);
+  std::map<std::string, std::string> first_property;  // One mechanism can violate several.
+  for (const ViolatingRun& each : failures) {
+    first_property.try_emplace(each.mechanism, each.property);
+    const std::string& property =
+        each.mechanism.empty() ? each.property : first_property[each.mechanism];
+    by_kind[{each.has_fault, property, each.mechanism}].push_back(each);
+  }
   std::vector<std::vector<ViolatingRun>> groups;  // the fault-free groups come first
   for (auto& entry : by_kind) groups.push_back(std::move(entry.second));
   return groups;

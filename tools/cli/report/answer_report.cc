@@ -211,7 +211,7 @@ class AnswerWriter {
       needs = fmt::format("{}{}. {}", origin.has_exact_delays ? "" : "at least ",
                           format_count(origin.delays, "delay"), explain_delay_bound(origin.delays));
     } else if (shows_violation() && origin.has_exact_delays) {
-      needs = "0 delays. It happens even if every message arrives at once.";
+      needs = "0 delays. No link, timer or node has to be held back.";
     }
     return format_answer_line("Needs:", needs) + format_answer_line("Start:", origin.order);
   }

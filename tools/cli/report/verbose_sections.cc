@@ -32,7 +32,7 @@ std::string format_search_counts(const CheckResult& result) {
                                     fmt::format("depth {}", search.depth)};
   if (search.rounds > 1) parts.push_back(fmt::format("{} search passes", search.rounds));
   if (search.stopped_by == sim::StopCause::decided) {
-    parts.push_back("stopped because all properties are decided");
+    parts.push_back("stopped because the answer is known");
   } else if (search.stopped_by && search.stopped_by != sim::StopCause::delays) {
     parts.push_back(fmt::format("INCOMPLETE ({})", format_stop_cause(*search.stopped_by)));
     if (search.frontier_size > 0) {

@@ -98,10 +98,13 @@ cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) c
 }
 
 properties::LossFacts PropertyChecks::describe_task(const std::string& property) const {
+  const auto holds = [&](const char* goal) {
+    return monitor_.evaluate(goal, {}).verdict == Verdict::holds;
+  };
+  const bool has_aborted = holds(properties::kOperatorAborted);
   if (property == properties::kSlotsMoved)
-    return {.is_unfinished = true, .was_interrupted = context_.last_fault.has_value()};
-  return {.was_interrupted =
-              monitor_.evaluate(properties::kOperatorAborted, {}).verdict == Verdict::holds};
+    return {.is_unfinished = true, .was_interrupted = has_aborted || context_.last_fault};
+  return {.was_interrupted = has_aborted && !holds(properties::kProcedureDone)};
 }
 
 bool PropertyChecks::delays_messages() const {

@@ -27,7 +27,7 @@ std::string_view check_setslot(Context& context, const SetslotRequest& request, 
   if (slot.source != kNoShard && has_keys(context.state, request.slot)) {
     return "Keys have been imported; complete the migration";
   }
-  if (shard == slot.target || is_gone(context.state, slot.target)) return "";
+  if (shard == slot.target || is_forgotten(context.state, slot.target)) return "";
   return "The slot is migrating; complete that migration first";
 }
 
@@ -39,9 +39,17 @@ Reply block_caller(Context& context, Purpose purpose, SlotClass slot, std::uint6
 
 std::optional<Reply> forget_member(Context& context, NodeId node) {
   if (node == context.me() || node == context.my_record().master) return std::nullopt;
-  if (can_forget(context.state, node)) return std::nullopt;
-  if (!own(context).roster.contains(node)) return err("Can't forget a master that has replicas");
   const NodeRecord* record = context.find(node);
+  if (can_forget(context.state, node)) {
+    const auto names_node = [&](const auto& entry) { return entry.second.master == node; };
+    if (record != nullptr || std::ranges::none_of(own(context).terms, names_node))
+      return std::nullopt;
+    context.memory().blacklist.insert(node);  // is_forgotten() needs the entry, which expires
+    return Reply::ok();
+  }
+  if (!own(context).roster.contains(node)) {
+    return err("Can't forget a master that has replicas, or is running and has slots or imports");
+  }
   if (record != nullptr && !is_failing(*record) && !record->no_addr) {
     return err("Can't forget a running member of my shard; shut it down or reset it first");
   }
@@ -91,7 +99,7 @@ Reply set_slot(Context& context, const SetslotRequest& request) {
 Reply assign_slots(Context& context, const SlotSet& slots) {
   if (!is_master(context.state)) return err("Please use ADDSLOTS only with masters.");
   for (const SlotClass slot : to_list(slots)) {
-    if (is_gone(context.state, own(context).slots[slot].record.shard)) continue;
+    if (is_forgotten(context.state, own(context).slots[slot].record.shard)) continue;
     return err("The slot belongs to a shard; forget all of its nodes first");
   }
   for (const SlotClass slot : to_list(slots)) {

@@ -1,6 +1,7 @@
 // The terms and members of shards, and the roles that follow from them.
 #include <algorithm>
 
+#include "models/node/failover/cluster_state.h"
 #include "models/node/handover/shard.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/serving/keyspace.h"
@@ -32,6 +33,13 @@ void add_missing_masters(Context& context) {
   }
 }
 
+void follow_master(Context& context, NodeId master) {
+  const bool was_master = !context.my_record().replica;
+  set_my_master(context, {.master = master, .close_slots = false});
+  // A master that a forgotten member deposes cannot sync with it, and must be able to replace it.
+  if (was_master && !own(context).roster.contains(master)) context.memory().data_too_old = false;
+}
+
 }  // namespace
 
 NodeId find_master(const NodeState& state, ShardId shard) {
@@ -50,6 +58,13 @@ bool is_gone(const NodeState& state, ShardId shard, NodeId except) {
   return shard == kNoShard || std::ranges::none_of(state.config.nodes, [&](const auto& entry) {
            return entry.first != except && entry.second.shard == shard;
          });
+}
+
+bool is_forgotten(const NodeState& state, ShardId shard) {
+  if (shard == kNoShard) return true;
+  const protocol::Terms& terms = state.config.handover->terms;
+  return is_gone(state, shard) && terms.contains(shard) &&
+         state.memory.blacklist.contains(terms.at(shard).master);
 }
 
 bool merge_terms(Context& context, const protocol::Terms& terms) {
@@ -75,7 +90,13 @@ bool is_electable(const NodeState& state, const NodeSettings& settings) {
 bool can_forget(const NodeState& state, NodeId node) {
   if (state.config.handover->roster.contains(node)) return false;
   if (!state.config.nodes.contains(node)) return true;
-  const ShardId shard = state.config.nodes.at(node).shard;
+  const NodeRecord& record = state.config.nodes.at(node);
+  const auto needs_node = [&](const SlotState& slot) {
+    return find_master(state, slot.record.shard) == node || find_master(state, slot.target) == node;
+  };
+  const bool is_running = !is_failing(record) && !record.no_addr;
+  if (is_running && std::ranges::any_of(state.config.handover->slots, needs_node)) return false;
+  const ShardId shard = record.shard;
   return find_master(state, shard) != node || is_gone(state, shard, node);
 }
 
@@ -129,7 +150,7 @@ void derive_roles(Context& context) {
       set_node_as_master(context, id);
       node.config_epoch = own(context).terms.at(node.shard).epoch;
     } else if (node.master != master) {
-      if (id == context.me()) set_my_master(context, {.master = master, .close_slots = false});
+      if (id == context.me()) follow_master(context, master);
       node.replica = true;
       record_master(context, id, master);
       save(context);

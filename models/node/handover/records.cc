@@ -38,6 +38,29 @@ NodeId derive_owner(Context& context, const SlotState& slot) {
   return context.find(master)->shard == slot.record.shard ? master : kNoNode;
 }
 
+// True if the sender was the last member of `shard` and has left it, so the shard has no keys.
+bool has_dissolved(Context& context, ShardId shard, NodeId sender, const HandoverGossip& gossip) {
+  return find_master(context.state, shard) == sender && gossip.shard != shard &&
+         gossip.terms.contains(shard) && gossip.terms.at(shard) == own(context).terms.at(shard);
+}
+
+// Cancels the migrations to a shard that the sender has dissolved. That of an empty slot is
+// completed instead, because an earlier master may have created its record.
+void end_dissolved_migrations(Context& context, NodeId sender, const HandoverGossip& gossip) {
+  if (!is_master(context.state)) return;
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    SlotState& mine = own(context).slots[slot];
+    if (!is_ours(context, slot) || mine.is_atomic) continue;
+    if (!has_dissolved(context, mine.target, sender, gossip)) continue;
+    if (has_keys(context.state, slot)) {
+      mine.target = kNoShard;
+    } else {
+      mine.is_atomic = true;
+    }
+    replicate(context, make_set(slot));
+  }
+}
+
 }  // namespace
 
 HandoverState make_state(const DurableState& config, const SlotMap& owners) {
@@ -117,6 +140,7 @@ void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossi
     mine.slots[slot].target = kNoShard;  // the destination has the record
     save(context);
   }
+  end_dissolved_migrations(context, sender, gossip);
   revoke_copies(context, gossip);
   reconcile(context);
 }
@@ -151,6 +175,14 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
     if (is_exported) delete_keys_in_slot(context, slot);
   }
   save(context);
+}
+
+void forward_slots(Context& context) {
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    const NodeId master = find_master(context.state, own(context).slots[slot].record.shard);
+    if (master != context.me() || is_ours(context, slot)) continue;
+    create_record(context, slot, own(context).shard);
+  }
 }
 
 void derive_slot_table(Context& context) {

@@ -45,6 +45,8 @@ bool merge_record(Context& context, SlotClass slot, SlotRecord record);
 void create_record(Context& context, SlotClass slot, ShardId shard, bool is_handover = true);
 // Saves the state, and appends `slots`, the terms and the roster to the replication stream.
 void replicate(Context& context, const SlotSet& slots);
+// Hands the slots of a shard that this node has dissolved to its present shard. They are empty.
+void forward_slots(Context& context);
 void derive_slot_table(Context& context);
 
 // members.cc
@@ -54,6 +56,9 @@ NodeId find_master(const NodeState& state, ShardId shard);
 bool is_master(const NodeState& state);  // of this node's newest term
 // True if the node table has no node of the shard, other than `except`.
 bool is_gone(const NodeState& state, ShardId shard, NodeId except = kNoNode);
+// True for kNoShard, and for a shard that is gone because its master was recently forgotten. A live
+// shard can be missing from the node table too, after CLUSTER RESET or a change of its members.
+bool is_forgotten(const NodeState& state, ShardId shard);
 // Returns true if this node's shard has a new term.
 bool merge_terms(Context& context, const protocol::Terms& terms);
 void remove_member(Context& context, NodeId node);

@@ -77,6 +77,15 @@ void finish_ready_waits(Context& context) {
   }
 }
 
+// The wait of a job that has ended must not complete the next job for the same slots.
+void drop_waits_without_job(Context& context) {
+  std::erase_if(context.memory().pending, [&](const PendingSetslot& each) {
+    if (each.purpose != Purpose::prepare) return false;
+    const Job* job = find_active_job(context, each.slots);
+    return job == nullptr || job->phase != JobPhase::paused;
+  });
+}
+
 // Starts the waits that need no command, also after a timeout, a restart or a failover.
 void start_background_waits(Context& context) {
   SlotSet atomic;
@@ -137,6 +146,7 @@ void fail_wait(Context& context, const PendingSetslot& pending) {
 
 void reconcile(Context& context) {
   record_role_change(context);
+  drop_waits_without_job(context);
   if (!is_master(context.state)) {
     for (const auto& each : std::exchange(context.memory().pending, {})) fail_wait(context, each);
   } else if (!context.memory().manual.running) {  // a manual failover needs a constant offset
@@ -144,6 +154,7 @@ void reconcile(Context& context) {
     finish_ready_waits(context);
   }
   if (!context.todo.update_state) return;  // every change of their inputs sets it
+  forward_slots(context);
   derive_slot_table(context);
   derive_roles(context);
 }

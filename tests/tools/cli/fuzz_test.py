@@ -19,6 +19,7 @@ from harness import (
 )
 
 # For redis-7.0, seed 2 generates two migrations in which one node is both source and target.
+OWNER_ONLY = ("--property", "slot-has-owner")  # otherwise the seed decides which fails first
 TWO_MIGRATIONS = ("fuzz", "--dialect", "redis-7.0", "--seed", "2", "--count", "1")
 
 
@@ -172,7 +173,7 @@ def test_invalid_options(slotlab):
 @pytest.mark.no_sanitize
 def test_counterexample_is_shrunk_and_replays(slotlab, tmp_path):
     trace = tmp_path / "small.trace"
-    [finding] = slotlab.json("fuzz", WRONG_ORDER, "--trace", trace, status=1)["findings"]
+    [finding] = slotlab.json("fuzz", WRONG_ORDER, *OWNER_ONLY, "--trace", trace, status=1)["findings"]
     # Without the fault, the violation would be transient.
     assert finding["severity"] == "permanent"
     assert len(finding["trace"]) == 5  # steps 1, 2, 3 and 5, and the crash
@@ -234,7 +235,7 @@ def test_out_does_not_overwrite_files(slotlab, tmp_path):
 
 
 def test_counterexample_has_the_report_of_check(slotlab):
-    fuzzed = slotlab.output("fuzz", WRONG_ORDER, status=1)
+    fuzzed = slotlab.output("fuzz", WRONG_ORDER, *OWNER_ONLY, status=1)
     checked = slotlab.output("check", WRONG_ORDER)
     assert "step 5 (SETSLOT NODE on A) runs before step 4" in " ".join(fuzzed.split())
     # The third line names the fault, and either of the scenario's two will do.

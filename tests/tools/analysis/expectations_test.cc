@@ -6,7 +6,7 @@
 namespace slotlab {
 namespace expectations_test {
 
-TEST(Expectations, BoundedCountsAsHoldsOnlyOnRequest) {
+TEST(Expectations, BoundedCountsAsHolds) {
   CheckTarget target;
   target.expected = {sim::Verdict::holds};
   target.expected_severity = {std::nullopt};
@@ -14,9 +14,6 @@ TEST(Expectations, BoundedCountsAsHoldsOnlyOnRequest) {
   result.search.properties.emplace_back().verdict = sim::Verdict::bounded;
   for (const bool has_expectations : {false, true}) {
     target.has_expectations = has_expectations;
-    result.max_delays.reset();
-    EXPECT_FALSE(meets_expectation(target, result, 0));
-    result.max_delays = 0;
     EXPECT_TRUE(meets_expectation(target, result, 0));
   }
   target.expected = {sim::Verdict::violated};

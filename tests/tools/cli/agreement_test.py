@@ -119,7 +119,7 @@ def test_earlier_excuse_does_not_cover_a_later_loss_in_the_model(slotlab, file):
 def test_anchor_slots_do_not_hide_a_dead_cluster(slotlab, write_file):
     text = (DATA / "no-majority.yaml").read_text()
     assert rate_by_check(slotlab, write_file(text), "state-ok") == "permanent"
-    slotlab.expect(0, "PASS", "check", write_file(text.replace("max: 2", "max: 1")))
+    slotlab.expect(0, "NO FAILURE FOUND", "check", write_file(text.replace("max: 2", "max: 1")))
     no_replica = text.replace("[B, C], max: 2", "A") + "check: {eventually-always: [state-ok]}\n"
     assert rate_by_check(slotlab, write_file(no_replica), "state-ok") == "documented"
 

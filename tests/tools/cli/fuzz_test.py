@@ -173,7 +173,8 @@ def test_invalid_options(slotlab):
 @pytest.mark.no_sanitize
 def test_counterexample_is_shrunk_and_replays(slotlab, tmp_path):
     trace = tmp_path / "small.trace"
-    [finding] = slotlab.json("fuzz", WRONG_ORDER, *OWNER_ONLY, "--trace", trace, status=1)["findings"]
+    report = slotlab.json("fuzz", WRONG_ORDER, *OWNER_ONLY, "--trace", trace, status=1)
+    [finding] = report["findings"]
     # Without the fault, the violation would be transient.
     assert finding["severity"] == "permanent"
     assert len(finding["trace"]) == 5  # steps 1, 2, 3 and 5, and the crash

@@ -22,7 +22,7 @@ OWNER = "slot-has-owner"
         (["check", RIGHT_ORDER, WRONG_ORDER], 0, None),
         (["check", RIGHT_ORDER, WRONG_ORDER, "--dialect", "redis-7.0-bump-on-import"], 1, OWNER),
         (["check", RIGHT_ORDER, WRONG_ORDER, "--max-depth", 2], 3, None),
-        (["fuzz", WRONG_ORDER, "--runs", 200], 1, OWNER),
+        (["fuzz", WRONG_ORDER, "--runs", 200, "--property", OWNER], 1, OWNER),
         (["crash-points", WRONG_ORDER, "--process", "operator"], 1, OWNER),
         (["crash-points", "reshard", "--process", "operator", "--max-states", 2], 3, None),
         (["crash-points", WRONG_ORDER, *ORDERS], 1, OWNER),

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "models/client/client.h"
+#include "models/operator/operator.h"
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
 #include "models/protocol/key_slot.h"
@@ -327,8 +328,10 @@ Rating DamageMonitor::rate_lasting_violation(std::string_view property,
                                              const sim::SystemView& view) const {
   if (property == kSlotsMoved) {
     const bool had_fault = std::ranges::any_of(nodes_, &NodeHistory::had_fault);
-    return classify(
-        {.is_unfinished = true, .was_interrupted = had_fault || operator_aborted(roles_, view)});
+    const bool has_stopped = !std::ranges::all_of(roles_.operators, [&](sim::ActorId id) {
+      return static_cast<const oper::Operator&>(view.actor(id)).is_done();
+    });
+    return classify({.is_unfinished = true, .was_interrupted = had_fault || has_stopped});
   }
   LossFacts facts{.is_partitioned = !is_connected(roles_, view),
                   .is_unfinished = property == kNoOpenSlots || property == kNoOrphanedKeys,

@@ -7,6 +7,7 @@
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
 #include "models/properties/violation_kinds.h"
+#include "sim/base/text.h"
 
 namespace slotlab::properties {
 
@@ -85,8 +86,16 @@ std::optional<Violation> find_unmoved_slot(const ActorRoles& roles, const sim::S
         owners.push_back(view.system().name(id));
     }
     const auto is_source = [&](const auto& name) { return std::ranges::count(move.sources, name); };
-    if (!owners.empty() && std::ranges::all_of(owners, is_source))
-      return at_slot(roles, *slot, {.nodes = owners});
+    if (owners.empty() || !std::ranges::all_of(owners, is_source)) continue;
+    // A source that gives up its last slot joins the destination's shard, and can be promoted
+    // there.
+    const bool has_replaced_destination =
+        any_node(roles, view, [&](sim::ActorId id, const auto& state) {
+          const auto me = state.config.nodes.find(state.config.me);
+          return me != state.config.nodes.end() && !is_source(view.system().name(id)) &&
+                 me->second.master == roles.directory.by_name(owners.front());
+        });
+    if (!has_replaced_destination) return at_slot(roles, *slot, {.nodes = owners});
   }
   return std::nullopt;
 }
@@ -166,17 +175,20 @@ PropertyInfo make_goal(const char* name, PredicateFn holds, Input input, const c
           .holds = holds};
 }
 
+// Omits the slots that the operator only inspects.
 std::set<protocol::Slot> list_named_slots(const oper::Operator& op) {
   std::set<protocol::Slot> slots;
   for (const oper::Step& step : op.plan()) {
     if (step.move) slots.insert(step.move->slot.value);
-    if (!step.send) continue;
+    if (!step.send || step.send->slots.empty()) continue;
+    const std::string command = to_upper(step.send->args[0].text + " " + step.send->args[1].text);
+    if (!command.starts_with("CLUSTER ") || command.ends_with("KEYSINSLOT")) continue;
     for (const protocol::SlotRange range : step.send->slots) slots.insert(range.first);
   }
   return slots;
 }
 
-// Whether another operator has waited for the end of this one, and finished on the same slots.
+// Whether another operator has waited for the end of this one, and finished on one of its slots.
 bool has_finished_recovery(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
   const auto awaits_end = [&](const auto& entry) {
     return entry.second.actor == id && entry.second.finished == 0;
@@ -186,7 +198,8 @@ bool has_finished_recovery(const ActorRoles& roles, const sim::SystemView& view,
       return false;
     }
     const std::set<protocol::Slot> slots = list_named_slots(get_operator(view, id));
-    return !slots.empty() && std::ranges::includes(list_named_slots(other), slots);
+    return std::ranges::any_of(list_named_slots(other),
+                               [&](protocol::Slot slot) { return slots.contains(slot); });
   });
 }
 

@@ -172,36 +172,53 @@ std::string find_initial_shard(const Scenario& scenario, const std::string& name
   return node != nullptr && node->replica_of ? node->replica_of->value : name;
 }
 
+bool cancels_migration(const oper::Step& step) {
+  return sends_word(step, "CANCEL") || sends_word(step, "CANCELSLOTMIGRATIONS");
+}
+
+// Returns the shards that may have `slot` after the steps of `op`, or none if they do not concern
+// it. Adds their destinations to `passed`, the shards that may have had it.
+std::set<std::string> list_final_shards(const Scenario& scenario, const OperatorSpec& op,
+                                        protocol::Slot slot, std::set<std::string>& passed) {
+  std::set<std::string> last;
+  for (const oper::Step& step : op.steps) {
+    const std::string receiver = find_initial_shard(scenario, step.to.value);
+    if (cancels_migration(step) && passed.contains(receiver)) last = passed;
+    const bool names_owner = sends_word(step, "NODE");
+    if (!names_owner && !sends_word(step, "IMPORT")) continue;
+    if (!contains_slot(step.send->slots, slot)) continue;
+    const auto named = std::ranges::find_if(step.send->args, &oper::CommandArg::is_node);
+    if (names_owner && named == step.send->args.end()) continue;
+    const std::string shard = names_owner ? find_initial_shard(scenario, named->text) : receiver;
+    if (last.empty()) last = passed;
+    if (!step.only_if) last.clear();
+    last.insert(shard);
+    passed.insert(shard);
+  }
+  return last;
+}
+
 // Returns the shards that have `slot` at the start or on the way, but should not have it once the
-// operators are done. The last request of each operator counts, unless a later step can revoke it.
+// operators are done.
 std::set<std::string> list_left_shards(const Scenario& scenario, protocol::Slot slot,
                                        const std::string& owner) {
-  std::set<std::string> passed = {owner}, permitted;
+  std::set<std::string> passed = {owner};
   for (const OperatorSpec& op : scenario.operators) {
-    if (op.tool) return {};      // It reports its own failure, and may move the slot anywhere.
-    std::set<std::string> last;  // the possible owners after the steps so far; empty: no request
-    for (const oper::Step& step : op.steps) {
-      if (sends_word(step, "CANCEL") || sends_word(step, "CANCELSLOTMIGRATIONS")) {
-        if (scenario.operators.size() > 1) return {};  // It can follow any other's request.
-        if (passed.contains(find_initial_shard(scenario, step.to.value))) last = passed;
-      }
-      const bool names_owner = sends_word(step, "NODE");
-      if (!names_owner && !sends_word(step, "IMPORT")) continue;
-      if (!contains_slot(step.send->slots, slot)) continue;
-      const auto named = std::ranges::find_if(step.send->args, &oper::CommandArg::is_node);
-      if (names_owner && named == step.send->args.end()) continue;
-      const std::string shard =
-          find_initial_shard(scenario, names_owner ? named->text : step.to.value);
-      if (last.empty()) last = passed;
-      if (!step.only_if) last.clear();
-      last.insert(shard);
-      passed.insert(shard);
-    }
-    permitted.merge(last);
+    // A tool reports its own failure, and may move the slot anywhere.
+    if (op.tool && (op.tool->selects_slots() || op.tool->slot.value == slot)) return {};
+    list_final_shards(scenario, op, slot, passed);
   }
-  if (permitted.empty()) return {};
-  std::erase_if(passed, [&](const std::string& shard) { return permitted.contains(shard); });
-  return passed;
+  if (passed.size() == 1) return {};
+  std::set<std::string> left = passed;
+  for (const OperatorSpec& op : scenario.operators) {
+    const auto supersedes = [&](const OperatorSpec& other) {
+      return other.wait_for == op.name && !list_final_shards(scenario, other, slot, passed).empty();
+    };
+    if (std::ranges::any_of(scenario.operators, supersedes)) continue;
+    for (const std::string& shard : list_final_shards(scenario, op, slot, passed))
+      left.erase(shard);
+  }
+  return left;
 }
 
 void add_requested_moves(const Scenario& scenario, properties::ActorRoles& roles) {

@@ -77,7 +77,8 @@ class InvolvementFinder {
     for (const oper::Condition& condition : oper::list_conditions(step)) {
       raise(step.to.value, Involvement::failover);  // The procedure depends on its view.
       using Test = oper::Condition::Test;
-      if (condition.test != Test::epoch && condition.test != Test::greatest_epoch) continue;
+      if (condition.test == Test::epoch) raise_all(Involvement::source);  // Every rank matters.
+      if (condition.test != Test::greatest_epoch) continue;
       for (const std::string& node : condition.nodes) raise(node, Involvement::full);
     }
     if (step.move) {

@@ -1,5 +1,5 @@
 title: t
-dialect: redis-8
+dialect: valkey-9
 cluster: {masters: 3, replicas: 0}
 operator:
   steps:

@@ -93,11 +93,19 @@ def test_error_of_the_procedure_is_in_the_first_lines(slotlab, write_file):
         ("earlier-cancel", 1, "A still owns slot 7"),
         ("earlier-assignment", 1, "A still owns slot 7"),
         ("partial-recovery", 1, "is still open on B"),
+        ("late-gossip-blocks-a-poll", 0, "without the reply that it waits for"),
+        ("later-operator-fails", 1, "still owns slot 7"),
+        ("unrelated-tool", 1, "still owns slot 7"),
+        ("recovery-of-one-slot", 1, "is still open"),
+        ("epoch-is-tested", 1, "without an owner"),
+        ("observer", 0, "NO FAILURE FOUND"),
+        ("rollback", 0, "can stop at step"),
+        ("source-is-promoted", 0, "NO FAILURE FOUND"),
         ("anchor-is-lost", 0, "DOCUMENTED LOSS"),
     ),
 )
 def test_end_of_the_run_is_judged(slotlab, name, status, message):
-    args = (f"tests/data/ends/{name}.yaml", "--dialect", "valkey-9", "--delays", 1)
+    args = (f"tests/data/ends/{name}.yaml", "--delays", 1)
     assert message in flatten(slotlab.output("check", *args, status=status).split("\n\n")[0])
 
 

@@ -32,6 +32,8 @@ constexpr std::uint64_t kWalkWorkPerLevelWork = 100;
 // A complete exhaustive search is followed by levels and walks that look for a more severe
 // violation. Their work is proportional to the size of that search, within these limits.
 constexpr std::uint64_t kMinFollowUpWork = 20'000, kMaxFollowUpWork = 2'000'000;
+// The search for a procedure that waits in vain, which adds only a note to the answer.
+constexpr std::uint64_t kMaxWaitWork = 200'000;
 // The highest level that is searched unless the user asks for more.
 constexpr std::uint32_t kMaxDefaultDelays = 2;
 
@@ -373,22 +375,25 @@ class StageRunner {
     return stop;
   }
 
-  // Looks for a run without faults and delays in which an operator polls in vain.
+  // Looks for a run in which an operator waits in vain, although every node recovers.
   std::optional<ProcedureStop> find_endless_wait() {
-    scenario::Scenario fault_free = *target_.scenario;
-    fault_free.faults.clear();
-    fault_free.clients = {};
-    for (scenario::OperatorSpec& op : fault_free.operators) {
+    scenario::Scenario recovering = *target_.scenario;
+    std::erase_if(recovering.faults, [](const scenario::FaultSpec& fault) {
+      return !fault.recovers || fault.kind == sim::FaultKind::abort;
+    });
+    for (scenario::OperatorSpec& op : recovering.operators) {
       op.fair = true;
       op.may_abort = false;
     }
-    fault_free.checks = {{.property = {properties::kProcedureDone},
+    recovering.checks = {{.property = {properties::kProcedureDone},
                           .then = {},
                           .modality = sim::Modality::eventually_always}};
-    CheckTarget target = make_target(fault_free, target_.dialect);
+    CheckTarget target = make_target(recovering, target_.dialect);
     prune_bystanders(target);
     StageRunner runner(target, options_, context_);
-    runner.search_levels(0, budget_);
+    runner.budget_ = kMaxWaitWork;
+    runner.search_levels(result_.max_delays.value_or(kMaxDefaultDelays), kMaxWaitWork);
+    runner.simplify_failures();
     return runner.describe_stop_of(runner.evidence_.front());
   }
 
@@ -398,7 +403,8 @@ class StageRunner {
     std::optional<ProcedureStop> stop = describe_stop_of(refused);
     const bool is_routine = stop && !stop->needs_fault && !stop->needs_delay;
     if (!is_routine && !cancelled_by_ && std::ranges::none_of(checked(), is_permanent)) {
-      if (auto wait = find_endless_wait()) stop = std::move(wait);
+      const auto wait = find_endless_wait();
+      if (wait && (!stop || !wait->needs_fault)) stop = wait;
     }
     if (stop) stop->is_certain = !done.worst.run && count_complete_levels() > 0;
     return stop;

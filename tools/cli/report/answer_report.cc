@@ -383,7 +383,8 @@ class AnswerWriter {
           make_sentence(scope + " loses a slot or does other permanent damage" + format_origin());
       const bool can_stop = std::ranges::count(target_.scenario->faults, sim::FaultKind::abort,
                                                &scenario::FaultSpec::kind) > 0;
-      if (can_stop) {
+      if (can_stop ||
+          std::ranges::any_of(target_.scenario->operators, &scenario::OperatorSpec::may_abort)) {
         answer += "\nAn operator that stops can leave the slot open, which counts as no damage.";
       }
       return format_banner(word, green, answer + format_procedure_notes());

@@ -103,7 +103,9 @@ properties::LossFacts PropertyChecks::describe_task(const std::string& property)
   };
   const bool has_aborted = holds(properties::kOperatorAborted);
   if (property == properties::kSlotsMoved)
-    return {.is_unfinished = true, .was_interrupted = has_aborted || context_.last_fault};
+    return {.is_unfinished = true,
+            .was_interrupted =
+                has_aborted || holds(properties::kCommandRefused) || context_.last_fault};
   return {.was_interrupted = has_aborted && !holds(properties::kProcedureDone)};
 }
 

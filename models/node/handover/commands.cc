@@ -88,7 +88,9 @@ Reply set_slot(Context& context, const SetslotRequest& request) {
       !has_shard_reached(context.state, 0)) {
     return make_no_replicas_error();
   }
-  if (request.action == importing) slot.source = shard;
+  // Imported keys are from the shard of the record, whichever node the command names.
+  const bool has_imported = slot.source != kNoShard && has_keys(context.state, request.slot);
+  if (request.action == importing) slot.source = has_imported ? slot.record.shard : shard;
   if (request.action == migrating) slot.target = shard;
   if (request.action == stable) slot = {.record = slot.record};
   replicate(context, make_set(request.slot));
@@ -128,6 +130,7 @@ Reply import_key(Context& context, Args args, Reply (*restore)(Context&, const A
       (context.rule(Rule::target_pinned) && !is_target)) {
     return err("The slot is not migrating to this node");
   }
+  own(context).slots[slot].source = record.shard;
   // The record precedes the keys of each MIGRATE in the stream.
   const auto is_same_batch = [&](const PendingSetslot& each) {
     return each.purpose == Purpose::restore && each.slots.has(slot);

@@ -178,6 +178,8 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
 }
 
 void forward_slots(Context& context) {
+  // Only a shard that has admitted this node is known not to be dissolved as well.
+  if (!is_electable(context.state, context.settings)) return;
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
     const NodeId master = find_master(context.state, own(context).slots[slot].record.shard);
     if (master != context.me() || is_ours(context, slot)) continue;

@@ -74,13 +74,11 @@ void reconcile_task(Context& context, Job& job) {
   if (replica) cancel_job(context, job, "switching to replica");
 }
 
-// Redis: whether the job is a master's cancelled import whose deletions this node has not received.
-// A promoted replica deletes the keys itself.
+// Redis: whether the job is a master's cancelled import or completed export, whose deletions this
+// node has not received. A promoted replica deletes the keys itself.
 bool awaits_trim(Context& context, const Job& job) {
-  if (is_source_driven(context) || !job.is_import || job.phase != JobPhase::cancelled ||
-      job.peer() != kNoNode) {
-    return false;
-  }
+  const JobPhase leaves_keys = job.is_import ? JobPhase::cancelled : JobPhase::done;
+  if (is_source_driven(context) || job.phase != leaves_keys || job.peer() != kNoNode) return false;
   for (std::size_t c = job.slots.next(0); c != SlotSet::kNone; c = job.slots.next(c + 1)) {
     if (!context.state.keys[c].empty()) return true;
   }

@@ -29,6 +29,7 @@ constexpr std::uint64_t kMaxLevelWorkForTrial = 100'000, kMaxLevelWorkForTrialWi
 constexpr std::uint64_t kLevelGrowth = 25, kLevelGrowthWithFailover = 100;
 // The walks get at most this multiple of the work of the levels, so that small scenarios end soon.
 constexpr std::uint64_t kWalkWorkPerLevelWork = 100;
+constexpr std::uint64_t kMinWalkWorkWithFailover = 2'000'000;  // per order
 // A complete exhaustive search is followed by levels and walks that look for a more severe
 // violation. Their work is proportional to the size of that search, within these limits.
 constexpr std::uint64_t kMinFollowUpWork = 20'000, kMaxFollowUpWork = 2'000'000;
@@ -298,9 +299,11 @@ class StageRunner {
     }
     const std::uint64_t available = std::max(find_work_left(budget_), budget_ / 4);
     const std::uint64_t max_work = work_ + std::min(available, kWalkWorkPerLevelWork * work_);
-    // Walks can compare further IDs. Dividing the work among those orders too would leave each
-    // too little to build up a corpus.
-    const std::size_t count = orders_.size();
+    // Walks need much work in one order to build up a corpus. If that is scarce, they keep to the
+    // orders of epochs, which come first.
+    const std::uint64_t affordable = (max_work - work_) / kMinWalkWorkWithFailover;
+    const std::uint64_t count = std::clamp<std::uint64_t>(is_deep_ ? affordable : UINT64_MAX,
+                                                          epoch_orders_, orders_.size());
     for (std::size_t order = 0; order < count && can_continue() && work_ < max_work; ++order) {
       BoundedSearch request = make_request();
       request.options.max_level_work = 0;
@@ -462,7 +465,8 @@ class StageRunner {
   const bool is_deep_;
   const os::Stopwatch stopwatch_;
   InitialOrders orders_;
-  std::uint64_t budget_;  // of work
+  const std::size_t epoch_orders_ = orders_.size();  // before any search has added orders of IDs
+  std::uint64_t budget_;                             // of work
   std::uint64_t work_ = 0, last_level_work_ = 0;
 
   std::vector<PropertyEvidence> evidence_;  // The target's properties, then the procedure's goals.

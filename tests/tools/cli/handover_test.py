@@ -91,3 +91,8 @@ def test_the_destination_takes_a_slot_long_after_its_source_was_forgotten(play):
         f"C> GET {KEY}",
         A="slots: [7], keys: {7: 1}",
     )
+
+
+def test_imported_keys_stay_readable_if_another_source_is_named(play):
+    commands = "B> CLUSTER SETSLOT 7 IMPORTING D; B> CLUSTER FORGET D; crash D"
+    play(f"{MOVE_KEY}; {commands}", D="slots: []")

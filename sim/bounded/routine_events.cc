@@ -62,11 +62,13 @@ void RoutineEvents::reduce_choices(const ScheduledState& state, std::vector<Choi
   if (model_.bystanders.empty() || choices.size() < 2) return;
   const Choice next = choices.front();
   const bool is_heartbeat = next.kind == Choice::Kind::heartbeat;
-  if (!is_routine(state, next)) return;
+  const bool is_delivery =
+      next.kind == Choice::Kind::standard && next.action->kind() == ActionKind::deliver;
+  if (!is_heartbeat && !is_delivery) return;
   // Before a round of gossip, an external event needs no delay, whereas it does within the round.
   if (is_heartbeat && !state.is_gossiping && !scheduler_.has_free_interruptions()) return;
   const LinkSpec& link = links_[is_heartbeat ? next.link : next.action->a()];
-  if (has_bystander(link)) {
+  if (has_bystander(link) && is_routine(state, next)) {
     choices.resize(1);
     return;
   }

@@ -27,3 +27,8 @@ def test_report(slotlab, name, release, status, answer, evidence):
     args = [ROOT / f"tests/data/field/{name}.yaml", "--server", install_server(release)]
     text = " ".join(slotlab.output("fuzz", *args, "--runs", 1, status=status).split())
     assert text.startswith(answer) and evidence in text and "New" not in text
+
+
+def test_promoted_replica_trims_a_completed_export(slotlab):
+    trace = ROOT / "tests/data/field/promoted-replica-trims.trace"
+    slotlab.expect(1, "violation confirmed", "check", trace, "--server", install_server(REDIS))

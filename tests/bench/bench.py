@@ -168,7 +168,7 @@ def bench_ladder(program, long):
     report["cpu_seconds"] = sum(os.times()[2:4]) - sum(before[2:4])
     record(files[5].stem, report, PLAIN_CHECK_TARGET, report["as_expected"])
     # Uses the whole budget. The walks may find the violation that the file describes.
-    report = check(program, files[1], "--threads", "1", statuses=(1, 3))
+    report = check(program, files[1], "--threads", "1", statuses=(0, 1))
     is_bounded = "slot-has-owner" in select_properties(report, "bounded")
     record(files[1].stem, report, PLAIN_CHECK_TARGET, is_bounded)
     # Finding these ownerless slots is a stretch goal, but they must never be ruled out.

@@ -65,7 +65,7 @@ def test_navigation_lists_every_page(browser, site):
     browser.get(site)
     tabs = [tab.text for tab in browser.find_all(".md-tabs__link")]
     sections = ["Home", "Tutorial", "How-to guides", "Reference", "Internals"]
-    assert tabs == [*sections, "Findings", "Further failures"]
+    assert tabs == [*sections, "Findings", "Further failures", "Handover"]
     links = browser.find_all(".md-nav--primary a[href$='.html'].md-nav__link")
     assert len(links) == len(list(ROOT.glob("docs/**/*.md")))
 
